@@ -1,4 +1,4 @@
-// `npm test`: runs all checks, one after the other. The last line is `N passed, N failed`.
+// `npm test`: runs all checks, one after the other. The last line is `N passed, N failed, N skipped`.
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -47,7 +47,7 @@ const env = {
   FORCE_COLOR: process.stdout.isTTY ? '1' : '0',
 };
 const began = Date.now();
-const total = { passed: 0, failed: 0 };
+const total = { passed: 0, failed: 0, skipped: 0 };
 /** All failures. They are printed again at the end. */
 const failures = [];
 const children = new Set();
@@ -72,19 +72,24 @@ function execute(file, args, { show = false, more = {} } = {}) {
 }
 
 /**
- * Runs one phase of the checks. `work` resolves with the numbers of passed and failed tests. After a failure, the result also contains the
+ * Runs one phase of the checks. `work` resolves with the numbers of passed, failed and skipped tests. After a failure, the result also contains the
  * output to print.
  */
 async function runPhase(name, work) {
   const start = Date.now();
   console.log(`── ${name}`);
-  const { passed, failed, output = '' } = await work();
+  const { passed, failed, skipped = 0, output = '' } = await work();
   total.passed += passed;
   total.failed += failed;
+  total.skipped += skipped;
   if (failed > 0 && output.trim() !== '') console.log(output.trimEnd());
   const seconds = ((Date.now() - start) / 1000).toFixed(1);
-  console.log(`   ${failed === 0 ? 'ok' : 'FAILED'}  ${name}: ${passed} passed, ${failed} failed, ${seconds} s`);
+  console.log(
+    `   ${failed === 0 ? 'ok' : 'FAILED'}  ${name}: ${formatCounts({ passed, failed, skipped })}, ${seconds} s`,
+  );
 }
+
+const formatCounts = ({ passed, failed, skipped }) => `${passed} passed, ${failed} failed, ${skipped} skipped`;
 
 /** The checks that start no tests. Each of them uses one core. */
 async function checkSources() {
@@ -106,12 +111,13 @@ async function runCheck(file, args) {
  * one failure, even if a project has written no report.
  */
 function readReports(names, ok) {
-  const sum = { passed: 0, failed: 0 };
+  const sum = { passed: 0, failed: 0, skipped: 0 };
   for (const file of names.map((name) => join(reports, name, 'report.json')).filter((name) => existsSync(name))) {
     const report = JSON.parse(readFileSync(file, 'utf8'));
     failures.push(...listFailures(report));
     sum.passed += report.numPassedTests;
     sum.failed += report.numFailedTests + report.numRuntimeErrorTestSuites;
+    sum.skipped += report.numPendingTests;
   }
   return { ...sum, failed: ok ? sum.failed : Math.max(sum.failed, 1) };
 }
@@ -160,15 +166,17 @@ function* listPythonFolders(folder) {
 }
 
 async function runPythonTests() {
-  const sum = { passed: 0, failed: 0, output: '' };
+  const sum = { passed: 0, failed: 0, skipped: 0, output: '' };
   for (const folder of [...listPythonFolders(join(root, 'libs')), ...listPythonFolders(join(root, 'examples'))]) {
     const args = ['-B', '-m', 'unittest', 'discover', '-s', relative(root, folder), '-p', 'test_*.py'];
     const { ok, output } = await execute('python3', args);
     const ran = Number(/^Ran (\d+) test/m.exec(output)?.[1] ?? 0);
     const bad = [...output.matchAll(/(?:failures|errors)=(\d+)/g)].reduce((n, [, count]) => n + Number(count), 0);
     const failed = ok ? 0 : Math.max(bad, 1);
-    sum.passed += Math.max(ran - failed, 0);
+    const skipped = Number(/\bskipped=(\d+)/.exec(output)?.[1] ?? 0);
+    sum.passed += Math.max(ran - failed - skipped, 0);
     sum.failed += failed;
+    sum.skipped += skipped;
     if (!ok) sum.output += output;
   }
   return sum;
@@ -183,7 +191,7 @@ async function runToolTests() {
     ...files.map((file) => `tools/${file}`),
   ]);
   const count = (word) => Number(new RegExp(`^# ${word} (\\d+)`, 'm').exec(output)?.[1] ?? 0);
-  return { passed: count('pass'), failed: ok ? 0 : Math.max(count('fail'), 1), output };
+  return { passed: count('pass'), failed: ok ? 0 : Math.max(count('fail'), 1), skipped: count('skipped'), output };
 }
 
 async function checkLeftovers() {
@@ -198,7 +206,7 @@ async function checkLeftovers() {
 function finish() {
   rmSync(scratch, { recursive: true, force: true });
   if (failures.length > 0) console.log(formatFailures(failures));
-  console.log(`${total.passed} passed, ${total.failed} failed`);
+  console.log(formatCounts(total));
 }
 
 /** Stops all processes that this run started, and removes their files. */
