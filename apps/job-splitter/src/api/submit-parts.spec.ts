@@ -100,7 +100,7 @@ describe('submitting a job in parts', () => {
 
   it('accepts a sealed upload although the reply of the store was lost, and does not abandon the job', async () => {
     const before = api.store.abandoned.length;
-    api.store.onAppended = () => (api.store.answersLost = true);
+    api.store.onAppended = () => (api.store.loseNextReply = true);
     const { status, body } = await upload(manyLines);
     expect([status, body.state, api.store.abandoned.length]).toEqual([202, 'running', before]);
   });

@@ -123,8 +123,8 @@ describe('submitting a job', () => {
   });
 
   it('accepts a job although the reply to its creation was lost', async () => {
-    api.store.answersLost = true;
     for (const job of [mapJob, { code: { text }, input: { range: [0, 8] } }]) {
+      api.store.loseNextReply = true;
       const { status, body } = await post().send(job);
       expect([status, body.state]).toEqual([202, 'running']);
     }

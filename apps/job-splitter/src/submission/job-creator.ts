@@ -1,16 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
-import {
-  type JobRecord,
-  type JobSpec,
-  type ReplyOf,
-  type RequestOf,
-  abandonJob,
-  type createJob,
-  getJob,
-} from '@das/contracts';
-import { type JobId, getErrorMessage } from '@das/kernel';
+import { type JobRecord, type JobSpec, type ReplyOf, type RequestOf, abandonJob, type createJob } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
 import { LOGGER, type Logger } from '@das/platform';
-import { isTransient } from '@das/store-client';
 import { JobStoreClient } from '../job-store-client.js';
 import { LocalStart } from './local-start.js';
 import { RunningUploads } from './input/running-uploads.js';
@@ -37,6 +28,8 @@ const takeoversMax = 2;
 
 /**
  * Creates jobs in the store. Only the store decides which job owns a submission key, so concurrent submissions on several nodes are safe.
+ * After a temporary fault, the caller must repeat the request. It must not read the job instead: a job that can be read may still be missing
+ * on the standby of the database, and a failover would then lose it.
  */
 @Injectable()
 export class JobCreator {
@@ -69,24 +62,6 @@ export class JobCreator {
         throw createKeyInUseFault(held.job, held.contact);
       await this.abandon(body.job, `${held.contact} has stopped uploading the job`);
     }
-  }
-
-  /**
-   * Calls `act`, which creates or seals the job of a submission. While the store is unavailable, repeats the call for up to `forMs`. A call
-   * can succeed although its reply is lost. So after each failure, this method checks whether the job exists.
-   * @throws a permanent fault of `act`, immediately; its last temporary fault after `forMs`.
-   */
-  confirm(job: JobId, forMs: number, act: () => Promise<JobRecord>): Promise<JobRecord> {
-    return this.store.retry(forMs, async () => {
-      try {
-        return await act();
-      } catch (error) {
-        if (!isTransient(error)) throw error;
-        const { body } = await this.store.ask(getJob, { job });
-        if (body.job === undefined || body.job.state === 'submitted') throw error;
-        return body.job;
-      }
-    });
   }
 
   /** Abandons an upload. Errors are only logged, because the store deletes idle uploads. */

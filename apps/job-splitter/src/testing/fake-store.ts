@@ -53,6 +53,8 @@ export class FakeStore {
   fault: Fault | undefined;
   /** If true, jobs are created and sealed, but the replies are lost. */
   answersLost = false;
+  /** Like `answersLost`, but for one reply. */
+  loseNextReply = false;
   /** Number of `get-job` requests. */
   gets = 0;
   /** Current and maximum number of concurrent requests that append a block. */
@@ -155,7 +157,9 @@ export class FakeStore {
   }
 
   #deliverReply<T>(reply: T): T {
-    if (this.answersLost) throw new Fault('STORE_UNAVAILABLE', 'the connection was lost during the commit');
+    const isLost = this.answersLost || this.loseNextReply;
+    this.loseNextReply = false;
+    if (isLost) throw new Fault('STORE_UNAVAILABLE', 'the connection was lost during the commit');
     return reply;
   }
 

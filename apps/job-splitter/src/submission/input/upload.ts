@@ -90,14 +90,12 @@ export class Upload {
 
   async finish(): Promise<JobRecord> {
     this.#unschedule();
-    const { job } = this.job.spec;
-    if (this.#creating === undefined)
-      return this.creation.confirm(job, apiLimits.storeTimeoutMs, () => this.#createWhole());
+    if (this.#creating === undefined) return this.store.retry(apiLimits.storeTimeoutMs, () => this.#createWhole());
     await this.#creating;
     await this.#sendFirst();
     await this.#sent;
     return this.#earlier === undefined
-      ? this.creation.confirm(job, uploadTimeoutMs, () => this.#seal())
+      ? this.store.retry(uploadTimeoutMs, () => this.#seal())
       : this.#findSameJob(this.#earlier);
   }
 

@@ -97,11 +97,18 @@ describe('storing new jobs', () => {
     store.onSealed = () => {
       store.onSealed = () => undefined;
       store.answersLost = true;
+      clock.callAfter(5_000, () => (store.answersLost = false));
       interruptStore(5_000);
     };
     const job = of();
     expect(await outcome(send(job))).toMatchObject({ state: 'running' });
     expect([store.jobs.size, store.abandoned]).toEqual([1, []]);
+  });
+
+  it('does not accept a job that can be read, but whose creation the store never confirms', async () => {
+    store.answersLost = true;
+    expect(await outcome(uploads.createPlain(rangeJob(), 10))).toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    expect(store.jobs.size).toBe(1);
   });
 
   describe('an upload whose job ended before the API repeated the request to seal it', () => {
@@ -146,7 +153,6 @@ describe('storing new jobs', () => {
     expect(code).toBe('STORE_UNAVAILABLE');
     expect(ms).toBeGreaterThanOrEqual(apiLimits.storeTimeoutMs);
     expect(ms).toBeLessThan(apiLimits.storeTimeoutMs + 1_000);
-    expect(store.gets).toBeLessThan(40);
   });
 
   it('abandons a submission if no store replies for longer than a restart takes', async () => {

@@ -32,7 +32,7 @@ export class Uploads {
   async createPlain(job: NewJob, items: number | undefined): Promise<JobRecord> {
     const known = { ...(items !== undefined && { items }), ...(job.keyed && { key: job.keyed.getKey() }) };
     const create = async (): Promise<JobRecord> => (await this.creation.create(job, known)).job;
-    return this.creation.confirm(job.spec.job, apiLimits.storeTimeoutMs, create);
+    return this.store.retry(apiLimits.storeTimeoutMs, create);
   }
 
   /**
