@@ -60,8 +60,7 @@ export function addSettingOptions(command: Command): Command {
     ],
     '--param-json <file>': 'file with parameters as one JSON object; --param overrides them',
     '--items-per-part <n>': 'number of items in a part, 1 to 1000000 (default: adjusted to parts of about 1 s)',
-    '--timeout <time>':
-      'an attempt is stopped if it makes no progress for this time, 100ms to 24h (default: 10s; 10m for items that are files; none for gather and main)',
+    '--timeout <time>': 'an attempt is stopped if it makes no progress for this time, 100ms to 24h (default: none)',
     '--deadline <time>': 'time after which the job fails if it has not ended, 1s to 30d (default: none)',
     '--retries <n>': 'number of retries of a failed item, 0 to 100 (default: 2)',
     '--retry-delay <time>':

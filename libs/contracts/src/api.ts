@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { commandSchema } from './command.js';
+import { runningItemSchema } from './running-item.js';
 import {
   bundlePathSchema,
   digestSchema,
@@ -155,6 +156,7 @@ export const jobViewSchema = z.object({
     .optional()
     .describe('how the input was read, such as `rows of towns.csv (id, name)`; only in the response to a submission'),
   openParts: z.number(),
+  running: z.array(runningItemSchema).optional().describe('the oldest running items, oldest first; omitted in lists'),
   waiting: waitingSchema.optional(),
   createdAt: z.string().describe('UTC, ISO 8601'),
   deadlineAt: z.string().optional().describe('time at which the job fails if it has not ended; UTC, ISO 8601'),

@@ -182,6 +182,8 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   items: z.int(),
   /** Time since the start of the attempt. */
   runningMs: z.number(),
+  itemMs: z.number().optional().describe('time since the start of the current item or import (ms)'),
+  importing: z.boolean().optional().describe('the worker still runs the top-level code of the script'),
   slot: count('number of the slot; omitted for a queued attempt').optional(),
 });
 export type NodeAttempt = z.infer<typeof nodeAttemptSchema>;

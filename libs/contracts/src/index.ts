@@ -21,6 +21,7 @@ export * from './objects.js';
 export * from './api.js';
 export * from './locks.js';
 export * from './retry.js';
+export * from './running-item.js';
 export * from './failures.js';
 export * from './timeline.js';
 export * from './away.js';

@@ -93,9 +93,7 @@ export const jobLimitsSchema = z.object({
     .min(100)
     .max(limits.timeoutMsMax)
     .optional()
-    .describe(
-      `time without progress after which an attempt is stopped (ms; default: ${limits.timeoutMsDefault}, ${limits.fileTimeoutMsDefault} for items that are files, no limit for gather and main)`,
-    ),
+    .describe('time without progress after which an attempt is stopped (ms; default: none)'),
   deadlineMs: z
     .int()
     .min(1_000)

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { JobView } from '@das/contracts';
+import type { JobEvent, JobView } from '@das/contracts';
 import type { Client } from '../client/client.js';
 import { followJob, withJobHint } from '../client/job-follower.js';
 import type { Context } from '../context.js';
@@ -14,6 +14,7 @@ import { readFileText } from '../input/text.js';
 import { resolveVenv } from '../input/venv.js';
 import { formatOutcome } from '../output/job.js';
 import { createProgressView } from '../output/progress.js';
+import { StallWatch } from '../output/stall-watch.js';
 import { checkOutput } from '../output/destination.js';
 import { checkOutputFolder } from '../output/output-folder.js';
 import { saveFiles } from './files.js';
@@ -90,10 +91,17 @@ async function watch(
     writeErr: world.err,
     clock,
   });
+  const readJob = (): Promise<JobView> => client.get(`/v1/jobs/${job.id}`, {}, interrupt.signal);
+  const stalls = new StallWatch(clock, readJob, (note) => view.showEvent(note));
+  const onEvent = (event: JobEvent): void => {
+    stalls.handleEvent(event);
+    view.showEvent(event);
+  };
   try {
     await interrupt.waitFor(client.learn(interrupt.signal));
-    return await interrupt.waitFor(followJob(client, job.id, (event) => view.showEvent(event), interrupt.signal));
+    return await interrupt.waitFor(followJob(client, job.id, onEvent, interrupt.signal));
   } finally {
+    stalls.close();
     view.close();
   }
 }

@@ -2,6 +2,7 @@ import type { Failure, JobView } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatCount, formatDuration, formatNumber, getHookName } from '../core/format.js';
 import { limitOptions } from '../core/limits.js';
+import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. */
 export function formatOutcome(job: JobView): string[] {
@@ -86,6 +87,7 @@ export function formatJob(job: JobView): string {
       job.decision && `${job.decision.outcome} (${job.decision.decidedAt}); ${describeHook(job, job.decision)}`,
     ],
     ['waiting', job.waiting?.text],
+    ['oldest', job.running?.[0] && describeRunningItem(job.running[0])],
     ['open parts', job.openParts > 0 ? formatNumber(job.openParts) : undefined],
     ['code', job.code && formatCode(job.code)],
     ['command', job.command && formatCommandRun(job.command)],

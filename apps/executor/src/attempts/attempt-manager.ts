@@ -94,9 +94,9 @@ export class ExecutorShell {
   listAttempts(): NodeAttempt[] {
     return [...this.#state.attempts.values()].map(({ key, state, assignment, slot }) => {
       const { job, generation, part, attempt } = assignment;
-      const { items, runningMs } = this.#runs.get(key)?.getProgress() ?? { items: 0, runningMs: 0 };
+      const progress = this.#runs.get(key)?.getProgress() ?? { items: 0, runningMs: 0 };
       const phase = state === 'queued' || state === 'running' ? state : 'committing';
-      return { job, generation, part, attempt, phase, items, runningMs, slot };
+      return { job, generation, part, attempt, phase, ...progress, slot };
     });
   }
 

@@ -115,18 +115,45 @@ describe('an attempt without progress', () => {
     return afterMs === undefined ? undefined : { afterMs, reason: (end as Commit).request.failures[0]?.message };
   }
 
-  it.each(['map', 'split', 'reduce'] as const)(
-    'is stopped after 10 s, or after the timeout of the job: %s',
+  it.each(['map', 'split', 'reduce', 'gather', 'main', 'hook'] as const)(
+    'continues, unless the job has a timeout: %s',
     async (kind) => {
-      expect(await runUntilKilled(kind)).toMatchObject({ afterMs: 10_000 });
-      expect(await runUntilKilled(kind, 3_000)).toMatchObject({ afterMs: 3_000 });
+      expect(await runUntilKilled(kind)).toBeUndefined();
+      const name = { map: 'item 0', hook: 'on_success' }[kind as string] ?? kind;
+      const reason = `${name}: no progress for 20 s; raise --timeout`;
+      expect(await runUntilKilled(kind, 20_000)).toEqual({ afterMs: 20_000, reason });
     },
   );
 
-  it.each(['gather', 'main', 'hook'] as const)('continues if the job has no timeout: %s', async (kind) => {
-    expect(await runUntilKilled(kind)).toBeUndefined();
-    const reason = `${kind === 'hook' ? 'on_success' : kind}: no progress for 20 s; raise --timeout`;
-    expect(await runUntilKilled(kind, 20_000)).toEqual({ afterMs: 20_000, reason });
+  it.each([
+    [undefined, false],
+    [1_000, true],
+  ])('is stopped during a long import only if the job has a timeout: %s', async (timeoutMs, isKilled) => {
+    const clock = new FakeClock();
+    let killed = false;
+    const worker = silent(() => (killed = true));
+    Object.assign(worker, { loaded: false, gone: new Promise(quiet), limit: async () => undefined });
+    worker.runtime.load = () => new Promise(quiet);
+    const run = new AttemptRun(toolsWith(clock, worker), createSpec(timeoutMs), toAssignment('main'));
+    void run.run();
+    await flushPromises();
+    await clock.advanceAsync(hourMs);
+    expect([killed, run.getProgress().importing]).toEqual([isKilled, true]);
+  });
+
+  it('reports for how long its current item has been running', async () => {
+    const clock = new FakeClock();
+    const worker = silent(quiet);
+    const spec = { ...createSpec(), input: { kind: 'range', from: 0, to: 9 } } as JobSpec;
+    const run = new AttemptRun(toolsWith(clock, worker), spec, toAssignment('map', 9));
+    void run.run();
+    await flushPromises();
+    clock.advance(3_000);
+    expect(run.getProgress()).toEqual({ items: 0, runningMs: 3_000, itemMs: 3_000 });
+    worker.runtime.readPosition = () => ({ item: 7, counter: 0 });
+    run.getProgress();
+    clock.advance(2_000);
+    expect(run.getProgress()).toEqual({ items: 7, runningMs: 5_000, itemMs: 2_000 });
   });
 });
 

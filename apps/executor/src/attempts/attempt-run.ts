@@ -26,15 +26,10 @@ import { runWithLease } from './lease.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
 import { PartRun } from './part-run.js';
 import { isPermanent } from '../store/store-faults.js';
-import { getTimeout } from './progress-watch.js';
+import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
 import { toWork, watchFirstPage } from './work.js';
 import { bindScript } from './worker-folders.js';
 import { WorkerStopper } from './worker-stopper.js';
-
-/**
- * Minimum timeout for the import of a script (ms). The job's own timeout can be shorter, because it is chosen for the run time of an item.
- */
-const importMsMin = 60_000;
 
 /** One attempt on this node, from reading its items to the reply of the store. */
 export class AttemptRun {
@@ -48,7 +43,7 @@ export class AttemptRun {
   /** The input files. Undefined if the items of the job are not files. */
   #files: FilePages | undefined;
   #worker: PooledWorker | undefined;
-  #startedMs: number | undefined;
+  readonly #progress: ProgressMeter;
   readonly #phases: PhaseTimer;
   #slot = 0;
   readonly #stopper: WorkerStopper;
@@ -67,10 +62,11 @@ export class AttemptRun {
       spec.command?.once === true && assignment.kind === 'main'
         ? new CommandRun(context, assignment, spec.limits.resources?.partOutputBytes)
         : undefined;
+    this.#progress = new ProgressMeter(assignment);
     this.#phases = new PhaseTimer(context.clock.monotonic());
     const { resources = {} } = spec.limits;
     this.#bounds = combineLimits(resources, context.limits);
-    this.#stopper = new WorkerStopper(context.clock, getTimeout(assignment.kind, spec), this.#bounds.wallMs);
+    this.#stopper = new WorkerStopper(context.clock, spec.limits.timeoutMs, this.#bounds.wallMs);
     const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
@@ -118,13 +114,9 @@ export class AttemptRun {
     return this.#stop.signal.aborted;
   }
 
-  /** Returns the number of processed items and the running time, for heartbeats. */
-  getProgress(): { items: number; runningMs: number } {
-    if (this.#startedMs === undefined) return { items: 0, runningMs: 0 };
-    const { item } = this.#worker?.runtime.readPosition() ?? {};
-    const { kind, from, to } = this.assignment;
-    const items = kind === 'map' && item !== undefined ? Math.min(Math.max(item - from, 0), to - from) : 0;
-    return { items, runningMs: this.context.clock.monotonic() - this.#startedMs };
+  /** Returns the progress of the attempt, for heartbeats. */
+  getProgress(): AttemptProgress {
+    return this.#progress.read(this.#worker, this.context.clock.monotonic());
   }
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
@@ -206,7 +198,7 @@ export class AttemptRun {
   }
 
   async #runIn(worker: PooledWorker): Promise<Commit> {
-    this.#startedMs = this.context.clock.monotonic();
+    this.#progress.start(this.context.clock.monotonic());
     if (!worker.loaded) {
       const failed = await this.#load(worker);
       if (failed !== undefined) return failed;
@@ -244,8 +236,7 @@ export class AttemptRun {
     // Release the code when the worker has exited. This is also necessary if the attempt is stopped before the code has arrived.
     taking.then(({ release }) => worker.gone.then(release)).catch(() => undefined);
     const code = await waitUnlessStopped(this.#stop.signal, taking);
-    const limitMs = Math.max(this.spec.limits.timeoutMs ?? 0, importMsMin);
-    const cancel = this.#stopper.watchImport(limitMs);
+    const cancel = this.#stopper.watchImport();
     try {
       await worker.limit(this.#bounds);
       const script = await bindScript(worker, this.spec, code, this.#hasFiles ? this.context.code.files : undefined);
@@ -255,7 +246,8 @@ export class AttemptRun {
     } catch (error) {
       this.#check();
       if (!(error instanceof WorkerExitedError)) throw error;
-      const timeout = this.#stopper.reason === 'importing' ? createImportTimeoutFailure(limitMs) : undefined;
+      const { reason, importMs } = this.#stopper;
+      const timeout = reason === 'importing' ? createImportTimeoutFailure(importMs) : undefined;
       return this.#part.toImportCrashCommit(error.exit, timeout, (await this.#stopper.readLimitHits()).memory);
     } finally {
       cancel();

@@ -34,7 +34,6 @@ import { RefusedError } from '../output/output.js';
 import { OutputLimit } from '../output/output-limit.js';
 import { createRejectionFailure } from '../store/store-faults.js';
 import type { StopReason } from './worker-stopper.js';
-import { getTimeout } from './progress-watch.js';
 
 export interface PartContext {
   readonly node: NodeId;
@@ -165,7 +164,7 @@ export abstract class PartCommits {
     const because = {
       ended: reason === 'importing' ? undefined : reason,
       memory,
-      timeoutMs: getTimeout(kind, this.spec),
+      timeoutMs: this.spec.limits.timeoutMs,
     };
     const cause = createExitFailure(toPartLabel(this.part), at, exit, because, this.context.bounds.words);
     if (kind !== 'map') return this.#commit(this.#toFailedOutcome(cause), busyMs);

@@ -1,7 +1,6 @@
-import type { JobSpec } from '@das/contracts';
 import { FakeClock } from '@das/testing';
 import { toDurationMs } from '@das/kernel';
-import { watchProgress, getTimeout } from './progress-watch.js';
+import { watchProgress } from './progress-watch.js';
 
 /** The clock of a node that can be suspended. While the node is suspended, time passes, but no timer fires. */
 class FreezingClock extends FakeClock {
@@ -60,22 +59,5 @@ describe('the watch over progress', () => {
       clock.advance(1_000);
     }
     expect(stuck).toBe(1);
-  });
-});
-
-describe('the time without progress', () => {
-  const limits = { retries: 2, tolerate: { items: 0 }, priority: 100, buckets: 1 };
-  const lines: JobSpec['input'] = { kind: 'blocks' };
-  const files: JobSpec['input'] = { kind: 'blocks', files: true };
-
-  it('is longer for files, because a program that reads a large file reports no progress', () => {
-    expect(getTimeout('map', { limits, input: lines })).toBe(10_000);
-    expect(getTimeout('map', { limits, input: files })).toBe(600_000);
-    expect(getTimeout('reduce', { limits, input: files })).toBe(10_000);
-  });
-
-  it('is unlimited for steps that run once, unless the job has a timeout', () => {
-    expect(getTimeout('gather', { limits, input: files })).toBeUndefined();
-    expect(getTimeout('gather', { limits: { ...limits, timeoutMs: 5 }, input: files })).toBe(5);
   });
 });

@@ -5,6 +5,9 @@ import { importing, watchProgress } from './progress-watch.js';
 /** The reason why the executor stopped a worker. */
 export type StopReason = 'importing' | 'stuck' | LimitKind;
 
+/** Minimum timeout for the import of a script (ms). The timeout of a job can be shorter, because it is chosen for the run time of an item. */
+const importMsMin = 60_000;
+
 /** Stops the worker of one attempt when it reaches a time limit, and stores the reason. */
 export class WorkerStopper {
   #reason: StopReason | undefined;
@@ -12,7 +15,7 @@ export class WorkerStopper {
 
   constructor(
     private readonly clock: Clock,
-    /** Maximum time without progress. */
+    /** Maximum time without progress. Undefined: no limit. */
     private readonly timeoutMs: number | undefined,
     private readonly wallMs: number | undefined,
   ) {}
@@ -32,9 +35,14 @@ export class WorkerStopper {
     this.#worker?.kill();
   }
 
+  /** Maximum time of the import (ms). Infinity if the job has no timeout. */
+  get importMs(): number {
+    return Math.max(this.timeoutMs ?? Number.POSITIVE_INFINITY, importMsMin);
+  }
+
   /** Limits the time of the import. */
-  watchImport(limitMs: number): Cancel {
-    return watchProgress(importing, this.clock, limitMs, () => this.stop('importing'));
+  watchImport(): Cancel {
+    return watchProgress(importing, this.clock, this.importMs, () => this.stop('importing'));
   }
 
   /** Limits the time without progress, and the total time of the part. */

@@ -10,8 +10,8 @@ export interface PackageSources {
   readonly indexUrl: string | undefined;
 }
 
-/** Maximum run time of pip (ms). */
-const pipMs = 120_000;
+/** Maximum run time of pip (ms). It is long, because some packages have several gigabytes. pip itself detects a silent server. */
+const pipMs = 3_600_000;
 /** Maximum length of pip's message (characters). Only the end of a longer message is kept, because the end contains the reason. */
 const messageCharsMax = 1_500;
 

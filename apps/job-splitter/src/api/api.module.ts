@@ -49,6 +49,7 @@ import { SessionKeys } from '../dashboard/session-keys.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
 import { Submitter } from '../submission/submitter.js';
 import { REST_TOKEN, TokenCheck, loadRestToken } from './token-check.js';
+import { Heartbeats } from '../cluster/heartbeats.js';
 import { Timelines } from '../dashboard/timelines.js';
 import { WaitingReasons } from '../jobs/waiting-reasons.js';
 import { Uploads } from '../submission/input/uploads.js';
@@ -96,6 +97,7 @@ import { Uploads } from '../submission/input/uploads.js';
     Retrier,
     Jobs,
     WaitingReasons,
+    Heartbeats,
     JobStream,
     CommandOutput,
     Results,

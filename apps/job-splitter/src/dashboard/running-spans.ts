@@ -1,30 +1,18 @@
-import {
-  type ExecutorHeartbeat,
-  type Spans,
-  type SpansEvent,
-  parsePartId,
-  timelineLimits,
-  updateAwayPeriods,
-} from '@das/contracts';
+import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateAwayPeriods } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { StoredTimeline } from '@das/store';
-
-/** Maximum age of a heartbeat (ms). An older one is ignored, because its node is possibly lost. */
-const ageMsMax = 5_000;
+import type { KnownHeartbeat } from '../cluster/heartbeats.js';
+import { heartbeatAgeMsMax } from '../jobs/running-items.js';
 
 /** Adds the running attempts of the latest heartbeats to a timeline from the store. */
-export function addRunning(
-  timeline: StoredTimeline,
-  job: JobId,
-  known: readonly { readonly heartbeat: ExecutorHeartbeat; readonly ageMs: number }[],
-): StoredTimeline {
+export function addRunning(timeline: StoredTimeline, job: JobId, known: readonly KnownHeartbeat[]): StoredTimeline {
   if (timeline.endedAt !== undefined) return timeline;
   const slots = [...timeline.slots];
   const spans = copySpans(timeline.spans);
   const ended = new Set(spans.lane.map((lane, i) => `${lane} ${spans.kind[i]} ${spans.item[i]} ${spans.attempt[i]}`));
   let running = 0;
   for (const { heartbeat, ageMs } of known) {
-    if (ageMs > ageMsMax) continue;
+    if (ageMs > heartbeatAgeMsMax) continue;
     for (const { job: owner, part, attempt, phase, slot, runningMs } of heartbeat.attempts) {
       const name = parsePartId(part);
       if (owner !== job || phase !== 'running' || slot === undefined || name === undefined) continue;

@@ -1,4 +1,4 @@
-import { executorHeartbeat, formatPartId, jobEnded, readTimeline, spansSchema } from '@das/contracts';
+import { formatPartId, jobEnded, readTimeline, spansSchema } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { flushPromises } from '@das/testing';
 import { Timelines } from './timelines.js';
@@ -6,6 +6,9 @@ import { Timelines } from './timelines.js';
 const emptySpans = { lane: [], start: [], ms: [], item: [], items: [], out: [], kind: [], attempt: [], phases: [] };
 
 type Handler = (message: object) => void;
+
+let known: object[] = [];
+const heartbeats = { list: () => known } as never;
 
 describe('Timelines', () => {
   it('share a result, but read the timeline again when the job has ended', async () => {
@@ -23,7 +26,7 @@ describe('Timelines', () => {
       },
     };
     const store = { resolve: async (id: string) => parseJobId(id) };
-    const timelines = new Timelines({ monotonic: () => 0 } as never, bus as never, store as never);
+    const timelines = new Timelines({ monotonic: () => 0 } as never, bus as never, store as never, heartbeats);
     await timelines.onApplicationBootstrap();
     await timelines.read('j-1');
     await timelines.read('j-1');
@@ -47,7 +50,12 @@ describe('Timelines', () => {
       return new Promise((_, reject) => (fail = reject));
     };
     const store = { resolve: async (id: string) => parseJobId(id) };
-    const timelines = new Timelines({ monotonic: () => now } as never, { request } as never, store as never);
+    const timelines = new Timelines(
+      { monotonic: () => now } as never,
+      { request } as never,
+      store as never,
+      heartbeats,
+    );
     const results = [timelines.read('j-1')];
     await flushPromises();
     now = 20_000;
@@ -71,7 +79,7 @@ describe('Timelines', () => {
       asked.push(operation);
       return { body: timeline };
     };
-    const timelines = new Timelines({ monotonic: () => 0 } as never, { request } as never, {} as never);
+    const timelines = new Timelines({ monotonic: () => 0 } as never, { request } as never, {} as never, heartbeats);
     const [one, other] = [
       await timelines.readAttempts(parseJobId('j-1')),
       await timelines.readAttempts(parseJobId('j-1')),
@@ -88,14 +96,11 @@ describe('Timelines', () => {
       asked.push(which);
       return { body: { ...body, now: 50_000 + Math.floor(now) } };
     };
-    let hear: Handler = () => undefined;
-    const subscribe = async (event: unknown, handler: Handler) => {
-      if (event === executorHeartbeat) hear = handler;
-    };
-    const create = () => new Timelines({ monotonic: () => now } as never, { request, subscribe } as never, {} as never);
+    const create = () =>
+      new Timelines({ monotonic: () => now } as never, { request } as never, {} as never, heartbeats);
     const job = parseJobId('j-1');
     beforeEach(() => {
-      [now, asked, body] = [0, [], { startedAt: 1, slots: [], spans: emptySpans, counts: {} }];
+      [now, asked, known, body] = [0, [], [], { startedAt: 1, slots: [], spans: emptySpans, counts: {} }];
     });
 
     it('read only the attempts that ended since the previous read, and those that a cached timeline lacks', async () => {
@@ -112,8 +117,7 @@ describe('Timelines', () => {
       const timelines = create();
       const attempt = { job, generation: 1, part: formatPartId('map', 0, 2, 0), attempt: 1, items: 0, runningMs: 5 };
       const running = { ...attempt, phase: 'running', slot: 0 };
-      await timelines.onApplicationBootstrap();
-      hear({ node: parseNodeId('node-1'), attempts: [running] });
+      known = [{ heartbeat: { node: parseNodeId('node-1'), attempts: [running] }, ageMs: 600.6 }];
       await timelines.readAttempts(job);
       now = 600.6;
       expect(spansSchema.parse((await timelines.readAttempts(job)).spans).out).toEqual(['running']);

@@ -1,18 +1,10 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import {
-  type ExecutorHeartbeat,
-  type Report,
-  type Timeline,
-  clusterActivity,
-  executorHeartbeat,
-  jobEnded,
-  readTimeline,
-  timelineLimits,
-} from '@das/contracts';
-import { type Cancel, type Clock, type JobId, type NodeId, deleteOldest } from '@das/kernel';
+import { type Report, type Timeline, clusterActivity, jobEnded, readTimeline, timelineLimits } from '@das/contracts';
+import { type Cancel, type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { StoredTimeline } from '@das/store';
+import { Heartbeats } from '../cluster/heartbeats.js';
 import { JobStoreClient } from '../job-store-client.js';
 import { createReport } from './report.js';
 import { type RecentAttempts, addRunning } from './running-spans.js';
@@ -46,7 +38,6 @@ const [recentMsMin, recentMsMax] = [900, 5_000];
 const toRecentAgeMax: ToAgeMax = (loadMs) => Math.min(recentMsMax, Math.max(recentMsMin, restFactor * loadMs));
 const readsMax = 100;
 const toSharedReport = convertOnce(createReport);
-const heartbeatsMax = 1_000;
 
 /** A timeline from the store, and the time at which it arrived (monotonic, ms). */
 type ReadTimeline = StoredTimeline & { readonly readAt: number };
@@ -63,24 +54,18 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
   readonly #recent = new Map<JobId, () => Promise<RecentAttempts | undefined>>();
   /** Jobs whose timelines have bins. */
   readonly #large = new Set<JobId>();
-  readonly #heartbeats = new Map<NodeId, { readonly heartbeat: ExecutorHeartbeat; readonly at: number }>();
-  readonly #stops: Cancel[] = [];
+  #cancel: Cancel = () => undefined;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: JobStoreClient,
+    private readonly heartbeats: Heartbeats,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
-    const stopHeartbeats = await this.bus.subscribe(executorHeartbeat, (heartbeat) => {
-      this.#heartbeats.delete(heartbeat.node);
-      this.#heartbeats.set(heartbeat.node, { heartbeat, at: this.clock.monotonic() });
-      deleteOldest(this.#heartbeats, heartbeatsMax);
-    });
     // When a job ends, discard its cached timelines, because they lack its last attempts. The next request reads the timeline again.
-    const stopEnds = await this.bus.subscribe(jobEnded, ({ job }) => this.#forgetTimelines(job));
-    this.#stops.push(stopHeartbeats, stopEnds);
+    this.#cancel = await this.bus.subscribe(jobEnded, ({ job }) => this.#forgetTimelines(job));
   }
 
   #forgetTimelines(job: JobId): void {
@@ -88,7 +73,7 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
   }
 
   onApplicationShutdown(): void {
-    for (const stop of this.#stops) stop();
+    this.#cancel();
   }
 
   /** @throws Fault JOB_NOT_FOUND. */
@@ -156,8 +141,7 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
 
   #addRunning(job: JobId, { readAt, ...timeline }: ReadTimeline): StoredTimeline {
     const now = this.clock.monotonic();
-    const known = [...this.#heartbeats.values()].map(({ heartbeat, at }) => ({ heartbeat, ageMs: now - at }));
-    return addRunning({ ...timeline, now: Math.round(timeline.now + now - readAt) }, job, known);
+    return addRunning({ ...timeline, now: Math.round(timeline.now + now - readAt) }, job, this.heartbeats.list());
   }
 
   /** Returns recent changes in the cluster, such as the loss of a node. Returns an empty list if no telemetry service replies. */

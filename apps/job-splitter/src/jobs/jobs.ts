@@ -12,9 +12,11 @@ import {
 } from '@das/contracts';
 import type { JobId, PartId, Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
+import { Heartbeats } from '../cluster/heartbeats.js';
 import { apiLimits } from '../config.js';
 import { JobStoreClient, type JobWithCounts } from '../job-store-client.js';
 import type { JobEndSignal } from './job-end-signals.js';
+import { listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
 import { WaitingReasons } from './waiting-reasons.js';
 
@@ -33,12 +35,19 @@ export class Jobs {
     @Inject(CLOCK) private readonly clock: Clock,
     private readonly store: JobStoreClient,
     private readonly reasons: WaitingReasons,
+    private readonly heartbeats: Heartbeats,
   ) {}
 
   /** @throws Fault JOB_NOT_FOUND. */
   async read(id: string): Promise<JobView> {
     const { record, counts } = await this.store.readJob(id);
-    return { ...toJobView(record, counts), ...this.reasons.find(record.spec.job, record.state) };
+    const { spec, state } = record;
+    const running = isJobEnded(state) ? [] : listRunningItems(spec.job, this.heartbeats.list());
+    return {
+      ...toJobView(record, counts),
+      ...this.reasons.find(spec.job, state),
+      ...(running.length > 0 && { running }),
+    };
   }
 
   /** Lists jobs, newest first. */

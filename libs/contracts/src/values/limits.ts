@@ -71,10 +71,6 @@ export const limits = {
    */
   keyKeptMs: 24 * 3600 * 1000,
   keyOwnerChars: 128,
-  /** Default time without progress after which an attempt is stopped (ms). `gather` and `main` have no default. */
-  timeoutMsDefault: 10_000,
-  /** Default timeout of an item that is a file. */
-  fileTimeoutMsDefault: 600_000,
   timeoutMsMax: 24 * 3600 * 1000,
   deadlineMsMax: 30 * 24 * 3600 * 1000,
   /** Longest pause before a retry (ms), unless the script requests a longer one with `das.Retry`. */

@@ -1,0 +1,48 @@
+import type { JobEvent, JobView } from '@das/contracts';
+import { FakeClock } from '@das/testing';
+import { progress, view } from '../testing/stub-cluster.js';
+import { createProgressView } from './progress.js';
+import { StallWatch } from './stall-watch.js';
+
+const running = { step: 'map', item: 7, part: 'map:4-9', node: 'node-2', ms: 61_000 };
+const text = 'item 7 has been running on node-2 for 1 min 01 s';
+
+function startWatch(mode: { terminal?: boolean; json?: boolean } = {}, job: object = { running: [running] }) {
+  const [clock, lines] = [new FakeClock(), [] as string[]];
+  const writeErr = (line: string): void => void lines.push(line);
+  const shown = createProgressView({ terminal: false, json: false, ...mode, clock, writeErr });
+  const readJob = async () => view('running', job) as JobView;
+  return { clock, lines, watch: new StallWatch(clock, readJob, (note) => shown.showEvent(note)) };
+}
+
+describe('StallWatch', () => {
+  it.each([true, false])('names the oldest running item after a minute (terminal: %s)', async (terminal) => {
+    const { clock, lines } = startWatch({ terminal });
+    await clock.advanceAsync(60_000);
+    expect(lines).toEqual([`note: ${text}`]);
+  });
+
+  it('gives the item as data with --json', async () => {
+    const { clock, lines } = startWatch({ json: true });
+    await clock.advanceAsync(60_000);
+    expect(JSON.parse(lines.join())).toMatchObject({ event: 'note', message: text, running });
+  });
+
+  it('counts from the last finished item, and doubles the pause between notes', async () => {
+    const { clock, lines, watch } = startWatch();
+    const countAfter = async (ms: number) => (await clock.advanceAsync(ms), lines.length);
+    await clock.advanceAsync(50_000);
+    watch.handleEvent(progress as JobEvent);
+    expect(await countAfter(50_000)).toBe(0);
+    watch.handleEvent({ ...progress, running: 1 } as JobEvent);
+    expect([await countAfter(10_000), await countAfter(119_000), await countAfter(1_000)]).toEqual([1, 1, 2]);
+    watch.close();
+    expect(await countAfter(3_600_000)).toBe(2);
+  });
+
+  it('is silent while no item runs', async () => {
+    const { clock, lines } = startWatch({}, {});
+    await clock.advanceAsync(600_000);
+    expect(lines).toEqual([]);
+  });
+});

@@ -1,0 +1,42 @@
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import { type ExecutorHeartbeat, executorHeartbeat } from '@das/contracts';
+import { type Cancel, type Clock, type NodeId, deleteOldest } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK } from '@das/platform';
+
+const nodesMax = 1_000;
+
+export interface KnownHeartbeat {
+  readonly heartbeat: ExecutorHeartbeat;
+  readonly ageMs: number;
+}
+
+/** Keeps the latest heartbeat of each executor. */
+@Injectable()
+export class Heartbeats implements OnApplicationBootstrap, OnApplicationShutdown {
+  readonly #latest = new Map<NodeId, { readonly heartbeat: ExecutorHeartbeat; readonly at: number }>();
+  #cancel: Cancel = () => undefined;
+
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(BUS) private readonly bus: ServiceBus,
+  ) {}
+
+  async onApplicationBootstrap(): Promise<void> {
+    this.#cancel = await this.bus.subscribe(executorHeartbeat, (heartbeat) => {
+      this.#latest.delete(heartbeat.node);
+      this.#latest.set(heartbeat.node, { heartbeat, at: this.clock.monotonic() });
+      deleteOldest(this.#latest, nodesMax);
+    });
+  }
+
+  onApplicationShutdown(): void {
+    this.#cancel();
+  }
+
+  /** Returns the heartbeats, including those of nodes that are lost. */
+  list(): KnownHeartbeat[] {
+    const now = this.clock.monotonic();
+    return [...this.#latest.values()].map(({ heartbeat, at }) => ({ heartbeat, ageMs: now - at }));
+  }
+}
