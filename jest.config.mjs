@@ -29,7 +29,7 @@ const slow = [
   'cluster/members',
   'operations/(retention|concurrency|behaviour)',
   '(cluster|membership|node)',
-  'database/connect',
+  'database/(connect|replication)',
   'fuzz/fuzz',
 ];
 const { DAS_TEST_TIER: tier } = process.env;

@@ -21,7 +21,7 @@ export const storeConfig = z.object({
       'expected postgres://user:password@host:port/database, with up to 16 host:port separated by commas, or one Unix socket: postgres://user:password@/database?host=/folder',
     )
     .describe(
-      'URL of the Postgres database, the same for every results-store. With several host:port, separated by commas, the service uses the server that accepts writes, so it follows a failover to a standby. URL of a Unix socket: postgres://user:password@/database?host=/folder.',
+      'URL of the Postgres database, the same for every results-store. With several host:port, separated by commas, the service probes each server on one more connection and uses the primary, so it follows a failover to a standby. URL of a Unix socket: postgres://user:password@/database?host=/folder.',
     ),
   DAS_DATABASE_POOL: integerSetting(
     { min: 2, max: 100, default: 8 },

@@ -1,4 +1,4 @@
-import { HostChoice, parseHosts, parseDatabaseName, hostsMax } from './database-hosts.js';
+import { type Primary, choosePrimary, parseHosts, parseDatabaseName, hostsMax } from './database-hosts.js';
 
 describe('a database URL', () => {
   it('names one server', () => {
@@ -33,20 +33,21 @@ describe('a database URL', () => {
   it('names the database', () => expect(parseDatabaseName('postgres://a:b@one,two:3/das?x=/y')).toBe('das'));
 });
 
-describe('the selection of a server', () => {
+describe('the primary', () => {
   const hosts = parseHosts('postgres://one,two/das');
-  it('keeps a working server, and selects the next one after a failure', () => {
-    const choice = new HostChoice(hosts);
-    const [one, two] = [choice.current, hosts[1]!];
-    choice.leave(one);
-    expect(choice.current).toBe(two);
-    choice.leave(two);
-    expect(choice.current).toBe(one);
-  });
-  it('does not change if a second connection to a former server fails', () => {
-    const choice = new HostChoice(hosts);
-    const one = choice.current;
-    for (let lost = 0; lost < 8; lost += 1) choice.leave(one);
-    expect(choice.current).toBe(hosts[1]);
+  type Probe = readonly [server: 0 | 1, timeline?: number];
+
+  // prettier-ignore
+  it.each<[string, Probe[], string | undefined]>([
+    ['is unknown while no server accepts writes', [[0], [1]], undefined],
+    ['stays while it does not reply and no other server accepts writes', [[0, 1], [0], [1]], 'one:5432'],
+    ['changes to a higher timeline, even if the old primary still replies', [[0, 1], [1, 2], [0, 1]], 'two:5432'],
+    ['does not return to a lower timeline, even if the new primary does not reply', [[1, 2], [1], [0, 1]], 'two:5432'],
+    ['keeps its address while it replies there', [[0, 1], [1, 1]], 'one:5432'],
+    ['changes to another address of the same timeline if it does not reply', [[0, 1], [0], [1, 1]], 'two:5432'],
+  ])('%s', (_, probes, where) => {
+    let primary: Primary | undefined;
+    for (const [server, timeline] of probes) primary = choosePrimary(primary, hosts[server]!, timeline);
+    expect(primary?.host.where).toBe(where);
   });
 });

@@ -38,22 +38,27 @@ const findSocketDirectory = (rest: string): string | undefined =>
 
 const addDefaultPort = (place: string): string => (place === '' || /:\d+$/.test(place) ? place : `${place}:5432`);
 
+/** The server that gets all statements. */
+export interface Primary {
+  readonly host: DatabaseHost;
+  /** Each promotion of a standby starts a higher timeline. */
+  readonly timeline: number;
+  /** Whether the server replied to its last probe as a primary. */
+  readonly isConfirmed: boolean;
+}
+
 /**
- * Selects the database server for new connections. The selection changes to the next server in the list if the current one does not reply
- * or is read-only.
- * If a pool loses several connections to a server at the same time, the selection moves by only one server.
+ * Returns the primary after a probe of `host`. `timeline` is undefined if that server is a standby or did not reply. Another server with a
+ * lower timeline is never chosen: it is an old primary, which lacks the newer commits.
  */
-export class HostChoice {
-  #index = 0;
-
-  constructor(readonly hosts: readonly DatabaseHost[]) {}
-
-  get current(): DatabaseHost {
-    return this.hosts[this.#index] as DatabaseHost;
-  }
-
-  /** Selects the next server in the list. Does nothing if `host` is no longer the selected server. */
-  leave(host: DatabaseHost): void {
-    if (host === this.current) this.#index = (this.#index + 1) % this.hosts.length;
-  }
+export function choosePrimary(
+  known: Primary | undefined,
+  host: DatabaseHost,
+  timeline: number | undefined,
+): Primary | undefined {
+  if (timeline === undefined) return known?.host === host ? { ...known, isConfirmed: false } : known;
+  const probed = { host, timeline, isConfirmed: true };
+  if (known === undefined || known.host === host || timeline > known.timeline) return probed;
+  // Two servers with the same timeline are two addresses of one database.
+  return timeline === known.timeline && !known.isConfirmed ? probed : known;
 }

@@ -1,6 +1,5 @@
-import { queryOnce } from '@das/testing';
+import { ReplicatedPostgres, queryOnce } from '@das/testing';
 import { clusterForTests, until } from '../harness.js';
-import { ReplicatedPostgres } from './replicated-postgres.js';
 import { expectCompleteResult, full, waitForMidway, work } from './work.js';
 
 const shape = work(400, 0.08);

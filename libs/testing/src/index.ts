@@ -3,3 +3,4 @@ export { createTestLog } from './log.js';
 export { natsServer } from './nats.js';
 export { isRunning } from './processes.js';
 export { type TestDatabase, type TestPostgres, databasePerTest, queryOnce, startTestPostgres } from './postgres.js';
+export { ReplicatedPostgres } from './replicated-postgres.js';

@@ -5,7 +5,6 @@ import { SystemClock, loadConfig } from '@das/platform';
 import { storeConfig } from '../config.js';
 import { storeDatabasePerTest } from '../testing/test-store.js';
 import { connectDatabase } from './connect.js';
-import { StandbyError } from './writable-client.js';
 
 const quiet = { warn: () => undefined };
 const postgres = storeDatabasePerTest();
@@ -92,13 +91,6 @@ describe('several servers in DAS_DATABASE_URL', () => {
       });
       expect((await pool.query('select 1 as one')).rows).toEqual([{ one: 1 }]);
       await dataSource.destroy();
-    });
-  });
-
-  it('reports a standby server with a retryable error', () => {
-    expect(new StandbyError('two:5432')).toMatchObject({
-      code: '57P03',
-      message: 'two:5432 is a standby and read-only',
     });
   });
 });

@@ -4,9 +4,9 @@ import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource } from 'typeorm';
 import type { StoreConfig } from '../config.js';
 import { entities } from './entities.js';
-import { HostChoice, parseHosts, parseDatabaseName } from '../database-hosts.js';
+import { parseHosts, parseDatabaseName } from '../database-hosts.js';
 import { migrations } from '../migrations/migrations.js';
-import { createWritableConfig } from './writable-client.js';
+import { PrimaryPool } from './primary-pool.js';
 
 /** Pause before another try to connect to Postgres, in milliseconds. */
 const againMs = 250;
@@ -53,6 +53,8 @@ const sessionOptions = [
   'plan_cache_mode=force_generic_plan',
   `tcp_user_timeout=${unheardMs}`,
   `client_connection_check_interval=${lookMs}`,
+  // `Database` needs the warning about a commit that the standby has not confirmed.
+  'client_min_messages=warning',
 ]
   .map((setting) => `-c ${setting}`)
   .join(' ');
@@ -74,11 +76,16 @@ export async function connectDatabase(
   log: Pick<Logger, 'warn'>,
 ): Promise<Connected> {
   const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
-  const choice = new HostChoice(parseHosts(config.DAS_DATABASE_URL));
+  const hosts = parseHosts(config.DAS_DATABASE_URL);
+  const settings = createPoolSettings(config);
   for (;;) {
-    const pool = new pg.Pool(createPoolSettings(config, choice));
+    const pool =
+      hosts.length > 1
+        ? new PrimaryPool(settings, hosts, clock, log)
+        : new pg.Pool({ ...settings, connectionString: config.DAS_DATABASE_URL });
     const dataSource = createDataSource(pool, log);
     try {
+      if (pool instanceof PrimaryPool) await pool.findPrimary();
       await dataSource.initialize();
       await migrate(dataSource);
       return { dataSource, pool };
@@ -90,9 +97,8 @@ export async function connectDatabase(
   }
 }
 
-function createPoolSettings(config: StoreConfig, choice: HostChoice): PoolConfig {
-  const settings = {
-    connectionString: choice.current.url,
+function createPoolSettings(config: StoreConfig): PoolConfig {
+  return {
     max: config.DAS_DATABASE_POOL,
     connectionTimeoutMillis: Math.min(5_000, config.DAS_CONNECT_TIMEOUT_MS),
     application_name: 'das-results-store',
@@ -105,7 +111,6 @@ function createPoolSettings(config: StoreConfig, choice: HostChoice): PoolConfig
     keepAliveInitialDelayMillis: keepAliveAfterMs,
     options: sessionOptions,
   };
-  return { ...settings, ...createWritableConfig(choice) };
 }
 
 /**

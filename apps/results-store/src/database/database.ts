@@ -23,6 +23,15 @@ export type Query = <Row extends QueryResultRow>(
  */
 export type WriteAtCommit = (text: string, values?: readonly unknown[], name?: string) => undefined;
 
+/**
+ * Makes the commit of its transaction wait until the synchronous standbys have everything that the transaction has read. Does nothing on a
+ * server without such standbys.
+ * A commit that waits for a standby becomes visible if its session ends or Postgres restarts, and a failover can then still lose it. So a
+ * row that can be read does not justify the reply "already stored". Postgres waits only for transactions that have written to its log.
+ */
+export const waitForStandbySql = `select pg_logical_emit_message(true, 'das', '')
+  where current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') <> 'off'`;
+
 /** The connection pool. It converts database errors to faults that callers can handle. */
 export class Database {
   constructor(
@@ -32,12 +41,12 @@ export class Database {
   ) {}
 
   /**
-   * Runs one statement as its own transaction.
+   * Runs one statement as its own transaction. If it writes nothing, it can return rows that a standby does not have yet.
    * @throws Fault STORE_UNAVAILABLE. It is then unknown whether the statement was executed.
    */
   readonly query: Query = async (text, values = [], name) => {
     try {
-      return await queryRows(this.pool, text, values, name);
+      return await this.#useClient((client) => queryRows(client, text, values, name));
     } catch (thrown) {
       throw toDatabaseFault(thrown);
     }
@@ -68,12 +77,13 @@ export class Database {
    * run.
    * The first statement is sent together with `begin`. If `begin` fails, this statement runs outside a transaction, so it must not write.
    * Further statements are sent together if `act` does not wait for a reply between them.
+   * Resolves when the synchronous standbys have everything that `act` has written or read.
    * @throws Fault STORE_UNAVAILABLE (the transaction may have been committed anyway); any error of `act`, after a rollback.
    */
   async runTransaction<T>(act: (query: Query, lastly: WriteAtCommit) => Promise<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
-        return await this.#tryTransaction(act);
+        return await this.#useClient((client) => runOnClient(client, act), tryRollback);
       } catch (thrown) {
         if (!isConflict(thrown) || tries >= conflictTriesMax) throw toDatabaseFault(thrown);
         await new Promise<void>((resolve) => this.clock.callAfter(conflictWaitMs * tries, resolve));
@@ -81,21 +91,33 @@ export class Database {
     }
   }
 
-  async #tryTransaction<T>(act: (query: Query, lastly: WriteAtCommit) => Promise<T>): Promise<T> {
+  /** Runs `act` on one connection. After an error, the connection is closed, unless `recover` makes it usable again. */
+  async #useClient<T>(
+    act: (client: PoolClient) => Promise<T>,
+    recover?: (client: PoolClient) => Promise<boolean>,
+  ): Promise<T> {
     const client = await this.pool.connect();
     let broken: Error | undefined;
+    let unconfirmed: Fault | undefined;
     // If the connection is lost between two statements, the client emits `error`. Without a listener, this event would end the process.
     const recordError = (error: Error) => (broken = error);
-    client.on('error', recordError);
+    // If the wait for a standby is cancelled, Postgres reports success and only sends a warning, whose text depends on the locale.
+    const recordNotice = ({ routine }: { readonly routine: string | undefined }): void => {
+      if (routine === 'SyncRepWaitForLSN')
+        unconfirmed = new Fault('STORE_UNAVAILABLE', 'the standby of the database has not confirmed the commit');
+    };
+    client.on('error', recordError).on('notice', recordNotice);
     try {
-      return await runOnClient(client, act);
+      const result = await act(client);
+      if (unconfirmed) throw unconfirmed;
+      return result;
     } catch (thrown) {
-      // Close the connection without a rollback, because the server does not reply.
-      if (silent.test(getErrorMessage(thrown))) broken ??= new Error(getErrorMessage(thrown));
-      if (broken || !(await tryRollback(client))) broken ??= new Error(getErrorMessage(thrown));
+      // A server that does not reply gets no rollback.
+      const isUsable = !broken && !silent.test(getErrorMessage(thrown)) && (await recover?.(client));
+      if (isUsable !== true) broken ??= new Error(getErrorMessage(thrown));
       throw thrown;
     } finally {
-      client.off('error', recordError);
+      client.off('error', recordError).off('notice', recordNotice);
       client.release(broken);
     }
   }
@@ -132,6 +154,7 @@ async function runOnClient<T>(
   try {
     const result = await act(query, lastly);
     await began;
+    lastly(waitForStandbySql, [], 'wait-for-standby');
     void send(() => client.query('commit'));
     await waitForAnswers();
     return result;

@@ -31,7 +31,12 @@ const blockUntilClosed = (pid: number): void => {
 describe('a store that is blocked within a transaction, over TCP', () => {
   let pool: pg.Pool;
   beforeEach(() => {
-    pool = new pg.Pool({ connectionString: postgres.url, max: 1, idle_in_transaction_session_timeout: 50 });
+    pool = new pg.Pool({
+      connectionString: postgres.url,
+      max: 1,
+      pipeline: true,
+      idle_in_transaction_session_timeout: 50,
+    });
   });
   afterEach(() => pool.end());
 

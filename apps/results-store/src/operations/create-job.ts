@@ -75,7 +75,7 @@ export const createJob: StoreOperation<'createJob'> = async (db, request, raw) =
   if (block) checkBlock(block, raw);
   const first = decideFirstState(request);
   if (spec.bundle !== undefined && (await findStored(db.query, [spec.code])).length === 0) {
-    const job = await findRecord(db.query, spec.job);
+    const job = await db.runTransaction((query) => findRecord(query, spec.job));
     if (job === undefined) throw createBundleNotFoundFault(spec.code);
     return { job, existed: true };
   }
@@ -83,7 +83,8 @@ export const createJob: StoreOperation<'createJob'> = async (db, request, raw) =
   const made = await (spec.retry === undefined ? insert(db.query) : db.runTransaction((query) => insert(query)));
   if (made && spec.retry !== undefined) return { job: await requireRecord(db.query, spec.job), existed: false };
   if (made) return toCreatedReply(request, first, made);
-  if (!key) return { job: await requireRecord(db.query, spec.job), existed: true };
+  // Unlike a single statement, a transaction waits until the standby has the job.
+  if (!key) return { job: await db.runTransaction((query) => requireRecord(query, spec.job)), existed: true };
   const reply = await db.runTransaction<Reply>(async (query) => {
     const held = await lockKey(query, key);
     const verdict = compareStoredKey(held, { job: spec.job, digest: key.digest });

@@ -1,5 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import type { Database } from '../database/database.js';
+import type { Query } from '../database/database.js';
 import { nowMs } from '../tables/job-rows.js';
 import type { StoreOperation } from './operation.js';
 
@@ -21,7 +21,8 @@ export const claimTerm: StoreOperation<'claimTerm'> = async (db, { node, above }
     [node, above],
   );
   if (granted) return { ...toTerm(granted), granted: true };
-  const current = await read(db);
+  // Unlike a single statement, a transaction waits until the standby has the term.
+  const current = await db.runTransaction(read);
   // The claim also counts as granted if this node has the new term. In this case, the node has repeated its claim, because the first reply
   // was lost.
   return { ...toTerm(current), granted: current.term === above + 1 && current.leader === node };
@@ -35,16 +36,16 @@ export const renewTerm: StoreOperation<'renewTerm'> = async (db, { node, term })
     'renew-term',
   );
   if (held) return { term, leader: node, held: true };
-  return { ...toTerm(await read(db)), held: false };
+  return { ...toTerm(await read(db.query)), held: false };
 };
 
 export const currentTerm: StoreOperation<'currentTerm'> = async (db) => {
-  const row = await read(db);
+  const row = await read(db.query);
   return { ...toTerm(row), renewedAgoMs: row.ago };
 };
 
-async function read(db: Database): Promise<TermRow & { readonly ago: number }> {
-  const [row] = await db.query<TermRow & { ago: number }>(
+async function read(query: Query): Promise<TermRow & { readonly ago: number }> {
+  const [row] = await query<TermRow & { ago: number }>(
     `select term, leader, greatest(0, ${nowMs} - renewed_at) as ago
      from leadership_term t join leadership_renewal r on t.id = 1 and r.id = 1`,
     [],

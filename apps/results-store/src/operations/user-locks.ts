@@ -38,7 +38,7 @@ export const acquireLock: StoreOperation<'acquireLock'> = (db, request) =>
     const seen = await readRow(query, request.name);
     const refused = seen && (await decide(query, seen, request)).reply;
     // Most requests come from clients that wait for the lock. These clients get their reply here, before the row is locked. So their
-    // transactions write nothing, and cause no disk access.
+    // transactions write no row, and cause no disk access on a server without a standby.
     if (refused?.outcome === 'held') return refused;
     const row = (await readRow(query, request.name, 'for update')) ?? (await makeRow(query, request.name));
     return writeLock(query, request.name, await decide(query, row, request));

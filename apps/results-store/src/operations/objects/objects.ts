@@ -2,7 +2,7 @@ import { Fault, type StoredObject, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { ObjectStorage } from '@das/objects';
 import { checkPage } from '@das/store';
-import type { Database, Query } from '../../database/database.js';
+import { type Database, type Query, waitForStandbySql } from '../../database/database.js';
 import { nowMs } from '../../tables/job-rows.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
 
@@ -27,11 +27,12 @@ interface ObjectRow {
 
 /**
  * Finds complete copies of objects. Prefers copies that no client has reported as damaged. Uses `now()` instead of `nowMs`, because `now()`
- * returns the same value for all rows.
+ * returns the same value for all rows. If it finds a copy, it waits for the standby, because clients do not upload an object that exists.
  */
 const findSql = `
   select distinct on (sha256) key, sha256, bytes, files, doubted,
-    touched_at < (extract(epoch from now()) * 1000)::bigint - ${touchMs} as unused
+    touched_at < (extract(epoch from now()) * 1000)::bigint - ${touchMs} as unused,
+    (${waitForStandbySql}) as confirmed
   from objects where sha256 = any($1) and sealed order by sha256, doubted, key`;
 
 /** Records that copies of objects are in use. Locks the copies in a fixed order, which prevents deadlocks. */

@@ -2,8 +2,7 @@ import { appendFile, chown, cp, mkdtemp, readdir, rm, stat, writeFile } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ServerReaper, startPostgres, type PostgresServer } from '@das/supervisor';
-import { queryOnce } from '@das/testing';
-import { until } from '../harness.js';
+import { queryOnce } from './postgres.js';
 
 /** Settings for replication. With `synchronous`, a commit succeeds only when both servers have written it to disk. */
 const settings = { wal_level: 'replica', max_wal_senders: 4 };
@@ -34,9 +33,9 @@ export class ReplicatedPostgres {
       await copyAsStandby(folder, primary.adminUrl);
       await primary.restart();
       const standby = watchServer(await startPostgres({ dir: join(folder, 'standby'), bin, settings }));
-      const replicated = new ReplicatedPostgres(folder, primary, standby, serverReaper);
-      await replicated.waitUntilSynchronous();
-      return replicated;
+      // This commit waits until the standby has connected.
+      await queryOnce(primary.adminUrl, `select pg_logical_emit_message(true, 'test', '')`);
+      return new ReplicatedPostgres(folder, primary, standby, serverReaper);
     } catch (thrown) {
       await Promise.all(started.map((server) => server.stop()));
       await serverReaper.dismiss();
@@ -56,15 +55,13 @@ export class ReplicatedPostgres {
     await queryOnce(this.standby.adminUrl, 'select pg_promote(true, 60)');
   }
 
-  /** Waits until the replication is synchronous. From then on, every commit waits for the standby. */
-  private async waitUntilSynchronous(): Promise<void> {
-    await until('the replication is synchronous', async () => {
-      const rows = await queryOnce<{ sync_state: string }>(
-        this.primary.adminUrl,
-        'select sync_state from pg_stat_replication',
-      );
-      return rows[0]?.sync_state === 'sync';
-    });
+  /**
+   * Ends the wait of all commits that wait for the standby. These commits become visible on the primary, although the standby does not have
+   * them. Resolves with their number.
+   */
+  async interruptCommits(how: 'cancel' | 'terminate'): Promise<number> {
+    const text = `select pg_${how}_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'`;
+    return (await queryOnce(this.primary.adminUrl, text)).length;
   }
 
   async stop(): Promise<void> {

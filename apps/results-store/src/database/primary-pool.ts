@@ -1,0 +1,115 @@
+import { Socket } from 'node:net';
+import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
+import type { Logger } from '@das/platform';
+import pg, { type ClientBase, type Pool, type PoolConfig } from 'pg';
+import { type DatabaseHost, type Primary, choosePrimary } from '../database-hosts.js';
+
+/** Pause between two probes of a server (ms). */
+const probePauseMs = 500;
+
+/** Returns the timeline of a primary, and null on a standby. The name of a WAL file begins with its timeline, and any user may read it. */
+const timelineSql = `select case when not pg_is_in_recovery() then left(pg_walfile_name(pg_current_wal_lsn()), 8) end as timeline`;
+
+/** The server is read-only. The connection is closed, and nothing was written. */
+class StandbyError extends Error {
+  /** SQLSTATE `cannot_connect_now`. */
+  readonly code = '57P03';
+  constructor() {
+    super('the server is a standby and read-only');
+  }
+}
+
+/** @throws StandbyError; the error of the driver if the server did not reply. */
+async function readTimeline(server: Pick<ClientBase, 'query'>): Promise<number> {
+  const timeline = (await server.query<{ timeline: string | null }>(timelineSql)).rows[0]?.timeline;
+  if (typeof timeline !== 'string') throw new StandbyError();
+  return Number.parseInt(timeline, 16);
+}
+
+/** The open sockets of a pool. The driver alone cannot end a statement whose server is silent. */
+class Sockets {
+  readonly #open = new Set<Socket>();
+
+  readonly create = (): Socket => {
+    const socket = new Socket();
+    this.#open.add(socket);
+    return socket.once('close', () => this.#open.delete(socket));
+  };
+
+  destroy(): void {
+    for (const socket of this.#open) socket.destroy();
+  }
+}
+
+/**
+ * A connection pool that follows the primary among several servers. It probes each server on a connection of its own. If another server
+ * has become the primary, all running statements fail, and new connections go to that server.
+ * A slow reply alone ends no statement, so a busy machine causes no failover.
+ */
+export class PrimaryPool extends pg.Pool {
+  #primary: Primary | undefined;
+  readonly #sockets = new Sockets();
+  readonly #probeSockets = new Sockets();
+  readonly #probes: ReadonlyMap<DatabaseHost, Pool>;
+  readonly #timers = new Map<DatabaseHost, Cancel>();
+
+  constructor(
+    settings: PoolConfig,
+    hosts: readonly DatabaseHost[],
+    private readonly clock: Clock,
+    private readonly logger: Pick<Logger, 'warn'>,
+  ) {
+    // The old primary may return as a standby, which would reply with outdated rows. The types of the driver do not declare that the pool
+    // awaits `onConnect`.
+    super({ ...settings, onConnect: readTimeline as (client: ClientBase) => void });
+    this.options.stream = this.#sockets.create;
+    const probe = {
+      ...settings,
+      max: 1,
+      query_timeout: settings.connectionTimeoutMillis,
+      stream: this.#probeSockets.create,
+    };
+    const createProbe = ({ url }: DatabaseHost): Pool =>
+      // If an idle connection is lost, the next probe opens a new one.
+      new pg.Pool({ ...probe, connectionString: url }).on('error', () => undefined);
+    this.#probes = new Map(hosts.map((host) => [host, createProbe(host)]));
+  }
+
+  /**
+   * Starts the probes, and waits for the first result of each. Call this once, before the first statement.
+   * @throws Error with the reason for each server if none of them is a primary.
+   */
+  async findPrimary(): Promise<void> {
+    const reasons = await Promise.all([...this.#probes].map(([host, probe]) => this.#probe(host, probe)));
+    if (this.#primary === undefined) throw new Error(`no server accepts writes (${reasons.join('; ')})`);
+  }
+
+  override end(): Promise<void>;
+  override end(callback: () => void): void;
+  override end(callback?: () => void): Promise<void> | void {
+    for (const cancel of this.#timers.values()) cancel();
+    for (const probe of this.#probes.values()) if (!probe.ending) void probe.end();
+    this.#probeSockets.destroy();
+    return callback ? super.end(callback) : super.end();
+  }
+
+  /** Probes a server now, and then repeatedly. Resolves with the reason if the server is not a primary. */
+  async #probe(host: DatabaseHost, probe: Pool): Promise<string | undefined> {
+    const result = await readTimeline(probe).catch((thrown: unknown) => `${host.where}: ${getErrorMessage(thrown)}`);
+    if (this.ending) return undefined;
+    this.#use(choosePrimary(this.#primary, host, typeof result === 'number' ? result : undefined));
+    const repeat = (): void => void this.#probe(host, probe);
+    this.#timers.set(host, this.clock.callAfter(probePauseMs, repeat));
+    return typeof result === 'string' ? result : undefined;
+  }
+
+  #use(primary: Primary | undefined): void {
+    const old = this.#primary?.host;
+    this.#primary = primary;
+    if (primary === undefined || primary.host === old) return;
+    this.options.connectionString = primary.host.url;
+    this.#sockets.destroy();
+    if (old)
+      this.logger.warn({ from: old.where, to: primary.host.where }, 'another database server is now the primary');
+  }
+}

@@ -1,0 +1,131 @@
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
+import { type JobId, type PartId, parseNodeId } from '@das/kernel';
+import { Scenario, createJobSpec, encodeText, none } from '@das/store/contract';
+import { ReplicatedPostgres, queryOnce } from '@das/testing';
+import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { testStore } from '../testing/test-store.js';
+
+const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
+const node = parseNodeId('node-2');
+const unavailable = { code: 'STORE_UNAVAILABLE' };
+
+let postgres: ReplicatedPostgres;
+let store: PostgresResultStore;
+let s: Scenario;
+beforeAll(async () => {
+  postgres = await ReplicatedPostgres.start();
+  store = await testStore(postgres.url);
+  s = new Scenario(store, store);
+  await s.lead();
+}, 120_000);
+afterAll(async () => {
+  await store?.close();
+  await postgres?.stop();
+});
+
+describe('while the synchronous standby is unavailable', () => {
+  const createUploadSpec = () => createJobSpec({ input: { kind: 'blocks' } });
+  const [plain, keyed, upload, abandoned] = [createJobSpec(), createJobSpec(), createUploadSpec(), createUploadSpec()];
+  const codeText = 'def map(item): return item\n';
+  const key = { owner: 'anna', key: 'k', digest: sha256('body') };
+  const block = { no: 0, from: 0, to: 1, digest: sha256('1\n') };
+  const lock = { name: 'stock', holder: { kind: 'client', token: 'anna' }, ttlMs: 60_000 } as const;
+  const object = { key: 'o-1', sha256: sha256('ab'), bytes: 2 };
+  let job: JobId;
+  let part: PartId;
+
+  beforeAll(async () => {
+    [job, part] = await s.start();
+    for (const spec of [upload, abandoned]) await s.create(spec);
+    await store.putObjectPage({ key: object.key, page: 0, confirmed: 0 }, encodeText('ab'));
+    await postgres.standby.stop();
+  });
+  afterAll(() => postgres.standby.restart());
+
+  /** Interrupts every commit that waits for the standby, until the request has ended. Resolves with its reply or its error. */
+  async function interrupt(request: Promise<unknown>, how: 'cancel' | 'terminate'): Promise<unknown> {
+    let ended = false;
+    const outcome = request.catch((error: unknown) => error).finally(() => (ended = true));
+    while (!ended) await postgres.interruptCommits(how);
+    return outcome;
+  }
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['a job', () => store.createJob({ spec: plain, codeText }, none)],
+    ['a job with a key', () => store.createJob({ spec: { ...keyed, job: createJobSpec().job }, codeText, key }, none)],
+    ['a block', () => store.appendBlock({ job: upload.job, generation: 1, block }, encodeText('1\n'))],
+    ['the end of an upload', () => store.sealJob({ job: upload.job, generation: 1, items: 1 })],
+    ['an abandoned upload', () => store.abandonJob({ job: abandoned.job, reason: 'test' })],
+    ['a plan', () => s.assign(plain.job, [0, 10])],
+    ['a commit', () => s.commit(job, part)],
+    ['the end of a job', () => s.advance(job, 'succeeded')],
+    ['a cancellation', () => store.cancelJob({ job: plain.job, reason: 'test' })],
+    ['a lock', () => store.acquireLock(lock)],
+    ['an object', () => store.sealObject(object)],
+    ['that an object exists', () => store.findObjects({ objects: [object.sha256] })],
+    ['a term', () => store.claimTerm({ node, above: s.term })],
+  ])('the store does not confirm %s, also if the request is repeated', async (_, send) => {
+    expect(await interrupt(send(), 'terminate')).toMatchObject(unavailable);
+    expect(await interrupt(send(), 'terminate')).toMatchObject(unavailable);
+  });
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['a statement', () => s.create()],
+    ['a transaction', () => store.acquireLock({ ...lock, name: 'other' })],
+  ])('the store does not confirm %s whose wait for the standby was cancelled', async (_, send) => {
+    expect(await interrupt(send(), 'cancel')).toMatchObject(unavailable);
+  });
+
+  it('the store still replies to reads', async () => {
+    expect((await store.getJob({ job })).job?.spec.job).toBe(job);
+  });
+});
+
+describe('after the standby was promoted', () => {
+  /** Forwards connections to the primary. After `cut`, it drops all data and closes nothing, like a machine without power. */
+  async function startLink() {
+    const sockets: Socket[] = [];
+    let isCut = false;
+    const server = createServer((near) => {
+      const far = connect(postgres.primary.port, '127.0.0.1');
+      for (const [from, to] of [[near, far] as const, [far, near] as const])
+        sockets.push(from.on('data', (data) => isCut || to.write(data)).on('error', () => undefined));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    return {
+      url: postgres.url.replace(`:${postgres.primary.port},`, `:${(server.address() as AddressInfo).port},`),
+      cut: () => void (isCut = true),
+      [Symbol.dispose]: () => {
+        for (const socket of sockets) socket.destroy();
+        server.close();
+      },
+    };
+  }
+
+  it('the store ends its statements to a silent primary, and continues with the new one', async () => {
+    using link = await startLink();
+    const cutOff = await testStore(link.url);
+    try {
+      const job = await s.create();
+      link.cut();
+      const hanging = cutOff.getJob({ job }).catch((error: unknown) => error);
+      await postgres.promote();
+      expect(await hanging).toMatchObject({ ...unavailable, message: expect.not.stringContaining('timeout') });
+      expect(await cutOff.cancelJob({ job, reason: 'test' })).toMatchObject({ outcome: 'cancelled' });
+    } finally {
+      await cutOff.close();
+    }
+  });
+
+  it('a new store ignores the old primary, although it still runs and is the first server of the URL', async () => {
+    const fresh = await testStore(postgres.url);
+    try {
+      const job = await new Scenario(fresh, fresh).create();
+      expect(await queryOnce(postgres.standby.url, `select from jobs where id = '${job}'`)).toHaveLength(1);
+    } finally {
+      await fresh.close();
+    }
+  });
+});
