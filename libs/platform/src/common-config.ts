@@ -23,7 +23,14 @@ export const commonConfig = z.object({
     .regex(natsUrls, 'expected nats://host:port or tls://host:port, or several separated by commas')
     .default('nats://127.0.0.1:4222')
     .describe(
-      'URL of the NATS server, or URLs of several servers of one cluster, separated by commas. Events and logs require JetStream; with three or more servers, they have three replicas. tls:// requires TLS.',
+      'URL of the NATS server, or URLs of several servers of one cluster, separated by commas, the nearest first. Events and logs require JetStream; with three or more servers, they have three replicas. tls:// requires TLS.',
+    ),
+  DAS_NATS_FALLBACK_URL: z
+    .string()
+    .regex(natsUrls, 'expected nats://host:port or tls://host:port, or several separated by commas')
+    .optional()
+    .describe(
+      'Further URLs of the same NATS cluster, which are tried after DAS_NATS_URL. They do not change the number of replicas. `das up` and `das join` set it to the servers that NATS has announced.',
     ),
   DAS_NATS_CA: textSetting(
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',

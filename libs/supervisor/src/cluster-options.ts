@@ -74,7 +74,11 @@ export function createNodeEnvironment(
     /** REST port. If it is omitted, the node chooses a free port. */
     readonly port?: number | undefined;
   },
-  servers: { readonly natsUrl: string; readonly databaseUrl: string | undefined },
+  servers: {
+    readonly natsUrl: string;
+    readonly natsFallbackUrl?: string | undefined;
+    readonly databaseUrl: string | undefined;
+  },
 ): Record<string, string | undefined> {
   const stored = servers.databaseUrl;
   return {
@@ -89,6 +93,7 @@ export function createNodeEnvironment(
     DAS_REST_PORT: String(node.port ?? 0),
     ...createGossipEnvironment(options, node.index),
     DAS_NATS_URL: servers.natsUrl,
+    DAS_NATS_FALLBACK_URL: options.env['DAS_NATS_FALLBACK_URL'] ?? servers.natsFallbackUrl,
     DAS_DATABASE_URL: stored,
     // If the cluster starts its own Postgres, all results-stores are on this machine and can store their objects in one folder.
     ...(options.databaseUrl === undefined && !options.env['DAS_OBJECTS']

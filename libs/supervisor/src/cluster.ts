@@ -16,6 +16,7 @@ import { ensureKeyrings } from './gossip-keyring.js';
 import { type HomeRecord, readHomeRecord, updateHomeRecord } from './home-record.js';
 import { HomeWatch } from './home-watch.js';
 import { chooseNatsPort, chooseRestPorts } from './kept-ports.js';
+import { AnnouncedServers } from './nats/announced-servers.js';
 import { hasJetStream } from './nats/probe.js';
 import { ServerReaper } from './server-reaper.js';
 import { startNatsServer } from './nats/nats.js';
@@ -89,6 +90,7 @@ class LocalCluster implements Cluster {
   #servers: Promise<unknown> = Promise.resolve();
   #saving: Promise<void> = Promise.resolve();
   #watch: HomeWatch | undefined;
+  #announced: AnnouncedServers | undefined;
   #isSaved = true;
   #stopped: Promise<void> | undefined;
   #cancelStateCheck: Cancel = () => undefined;
@@ -188,6 +190,7 @@ class LocalCluster implements Cluster {
     this.#cancelStateCheck();
     // A server that is still starting cannot be stopped yet. So first wait until it has started.
     await this.#servers.catch(() => undefined);
+    this.#announced?.stop();
     await Promise.allSettled(this.nodes.map((node) => node.stop()));
     await this.nats?.stop();
     await this.postgres?.stop();
@@ -201,7 +204,7 @@ class LocalCluster implements Cluster {
   async #startServers(record: HomeRecord): Promise<void> {
     const { options } = this;
     const started = await Promise.allSettled([
-      options.natsUrl === undefined ? this.#startNats(record) : undefined,
+      options.natsUrl === undefined ? this.#startNats(record) : this.#findOtherNats(options.natsUrl),
       options.databaseUrl === undefined ? this.#startPostgres() : undefined,
     ]);
     for (const outcome of started) if (outcome.status === 'rejected') throw outcome.reason;
@@ -217,6 +220,12 @@ class LocalCluster implements Cluster {
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
     // supervisor is killed while it starts another one.
     void this.#save();
+  }
+
+  async #findOtherNats(natsUrl: string): Promise<void> {
+    if (this.#stopped) return;
+    this.#announced = new AnnouncedServers({ home: this.home, natsUrl, clock: this.#clock, note: this.#note });
+    await this.#announced.start();
   }
 
   async #startPostgres(): Promise<void> {
@@ -239,7 +248,7 @@ class LocalCluster implements Cluster {
     const env = createNodeEnvironment(
       this.options,
       { name, index, home: this.home, tokenFile: this.tokenFile, port },
-      { natsUrl: this.natsUrl, databaseUrl: this.databaseUrl },
+      { natsUrl: this.natsUrl, natsFallbackUrl: this.#announced?.fallbackUrl, databaseUrl: this.databaseUrl },
     );
     const logFile = join(this.home, 'log', `${name}.log`);
     const program = this.options.program ?? this.options.env['DAS_NODE_PROGRAM'] ?? nodeProgram;

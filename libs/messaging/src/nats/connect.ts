@@ -3,7 +3,7 @@ import { type BusLog, silentLog } from '../log.js';
 import { NatsMessageBus } from './nats-message-bus.js';
 
 export interface NatsOptions {
-  /** `nats://host:port`, or several URLs separated by commas. If one of them is `tls://`, every connection requires TLS. */
+  /** `nats://host:port`, or several URLs separated by commas, which are tried in order. If one of them is `tls://`, every connection requires TLS. */
   readonly url: string;
   readonly token?: string;
   /** Name of the connection in the monitoring of the NATS server: `<node>/<service>`. */
@@ -20,8 +20,15 @@ export interface NatsOptions {
  * restarted server do not all reconnect at the same moment.
  */
 const reconnectWaitMs = 200;
-/** Interval between pings (ms). After two pings without a reply, the connection is closed. */
-const pingMs = 5_000;
+/**
+ * A connection is closed after `maxPingOut` pings without a reply. `pingInterval` is in milliseconds. The client library counts pings, not
+ * time, so a blocked event loop does not close the connection.
+ * Frequent pings only help if there is another server to change to. With a single server, they would only use CPU time.
+ */
+const pings = {
+  single: { pingInterval: 5_000, maxPingOut: 2 },
+  cluster: { pingInterval: 1_000, maxPingOut: 3 },
+} as const;
 
 const tlsUrl = /(^|,)\s*tls:/;
 
@@ -33,20 +40,28 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
   // The client library ignores the scheme of the URL, so the option `tls` is set for `tls://`. The library then rejects a server without
   // TLS before it sends the token.
   const tls = options.tls ?? (tlsUrl.test(options.url) ? {} : undefined);
+  const servers = options.url.split(',').map((server) => server.trim());
   const settings: ConnectionOptions = {
-    servers: options.url.split(',').map((server) => server.trim()),
+    servers,
+    noRandomize: true,
     name: options.name,
     timeout: options.timeoutMs ?? 2_000,
     maxReconnectAttempts: -1,
     reconnectTimeWait: reconnectWaitMs,
     reconnectJitter: reconnectWaitMs / 5,
     ignoreAuthErrorAbort: true,
-    pingInterval: pingMs,
     // Without this option, the client library creates a stack trace for each request, which reduces the request rate by a third (measured).
     // The error messages of this adapter contain the subject, so they are useful without a stack trace.
     noAsyncTraces: true,
     ...(options.token === undefined ? {} : { token: options.token }),
     ...(tls === undefined ? {} : { tls }),
   };
-  return new NatsMessageBus(await connect(settings), options.log ?? silentLog);
+  const log = options.log ?? silentLog;
+  if (servers.length === 1) {
+    const connection = await connect({ ...settings, ...pings.single });
+    if ((connection.info?.connect_urls?.length ?? 0) <= 1) return new NatsMessageBus(connection, log);
+    // The server belongs to a cluster, and the pings of an open connection cannot be changed.
+    await connection.close();
+  }
+  return new NatsMessageBus(await connect({ ...settings, ...pings.cluster }), log);
 }

@@ -25,7 +25,7 @@ export function readNatsOptions(config: CommonConfig): Pick<NatsOptions, 'url' |
   const caFile = config.DAS_NATS_CA;
   if (caFile !== undefined) checkReadable(caFile);
   return {
-    url: config.DAS_NATS_URL,
+    url: [config.DAS_NATS_URL, config.DAS_NATS_FALLBACK_URL].filter(Boolean).join(','),
     ...(token === undefined ? {} : { token }),
     ...(caFile === undefined ? {} : { tls: { caFile } }),
   };
