@@ -122,8 +122,6 @@ async function openSandboxFor(
 ): Promise<Sandbox> {
   const { DAS_SANDBOX: choice, DAS_SCRIPT_READ_PATHS: readable, DAS_SCRIPT_WRITE_PATHS: writable } = config;
   const codeRoot = getCodeCacheFolder(config, context.node);
-  // Create the folder for code before the first worker starts. Landlock permits access only to folders that exist when a worker starts.
-  // Without the folder, the first workers of a new node could not read bundles.
   await mkdir(codeRoot, { recursive: true, mode: 0o711 });
   return openSandbox({
     choice,

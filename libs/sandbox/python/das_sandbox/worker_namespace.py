@@ -88,14 +88,18 @@ class WorkerNamespace:
             native.mount(source, shown, None, native.MS_BIND)
 
     def _name_account(self):
-        """Mounts an /etc/passwd with one line for the worker's user, because programs look up their own user name and
-        home folder."""
-        text = os.path.join(SCRATCH, '.das-passwd')
-        write(text, 'das:x:%d:%d::%s:/bin/sh\n' % (self._uid, self._gid, SCRATCH))
-        os.chmod(text, 0o444)
-        native.mount(text, '/etc/passwd', None, native.MS_BIND)
-        native.mount(None, '/etc/passwd', None, native.MS_REMOUNT | native.MS_BIND | native.MS_RDONLY | CLOSED)
-        os.unlink(text)
+        """Mounts an /etc/passwd and an /etc/group with one line each, because programs look up their own user name,
+        group and home folder."""
+        self._show_text('/etc/passwd', 'das:x:%d:%d::%s:/bin/sh\n' % (self._uid, self._gid, SCRATCH))
+        self._show_text('/etc/group', 'das:x:%d:\n' % self._gid)
+
+    def _show_text(self, path, text):
+        source = '/dev/shm/.das-text'
+        write(source, text)
+        os.chmod(source, 0o444)
+        native.mount(source, path, None, native.MS_BIND)
+        native.mount(None, path, None, native.MS_REMOUNT | native.MS_BIND | native.MS_RDONLY | CLOSED)
+        os.unlink(source)
 
     def _cover(self, path):
         native.mount('tmpfs', path, 'tmpfs', CLOSED | native.MS_NOEXEC | native.MS_RDONLY, 'size=4k,nr_inodes=1,mode=555')

@@ -5,6 +5,7 @@ const plan: BwrapPlan = {
   users: true,
   proc: true,
   shown: [{ path: '/usr' }, { path: '/bin', link: 'usr/bin' }],
+  settings: [{ path: '/etc/fonts' }],
   shared: { readable: ['/data/in'], writable: ['/data/out'] },
   scratchRoot: '/var/scratch',
   codeRoot: '/var/code',
@@ -12,11 +13,9 @@ const plan: BwrapPlan = {
 const toText = (changes: Partial<BwrapPlan> = {}): string => createBwrapArgs({ ...plan, ...changes }).join(' ');
 
 describe('the arguments of bubblewrap', () => {
-  it('remove the network and its settings, unless the job may use the network', () => {
+  it('remove the network, unless the job may use the network', () => {
     expect(toText()).toContain('--unshare-net');
-    expect(toText()).not.toContain('resolv.conf');
     expect(toText({ network: true })).not.toContain('--unshare-net');
-    expect(toText({ network: true })).toContain('--ro-bind-try /etc/resolv.conf /etc/resolv.conf');
   });
 
   it('create a user namespace for an ordinary user, and keep the capabilities of sandbox inits for root', () => {
@@ -28,6 +27,7 @@ describe('the arguments of bubblewrap', () => {
 
   it('show folders of the host at the same path, and links as links', () => {
     expect(toText()).toContain('--ro-bind /usr /usr --symlink usr/bin /bin');
+    expect(toText()).toContain('--ro-bind-try /etc/fonts /etc/fonts');
     expect(toText()).toContain('--dir /data --ro-bind /data/in /data/in --dir /data --bind /data/out /data/out');
   });
 

@@ -23,6 +23,8 @@ export interface BwrapPlan {
   /** True if a new /proc can be mounted in the sandbox. */
   readonly proc: boolean;
   readonly shown: readonly BindMount[];
+  /** The settings of the host, mostly in /etc. Those that do not exist are skipped. */
+  readonly settings: readonly BindMount[];
   readonly shared: SharedFolders;
   /** The folder that contains the workers' folders. */
   readonly scratchRoot: string;
@@ -48,19 +50,6 @@ const deviceLinks = [
   ['/proc/self/fd/1', '/dev/stdout'],
   ['/proc/self/fd/2', '/dev/stderr'],
 ] as const;
-/** Files in /etc that programs need. They reveal nothing about the users of the machine. */
-const settings = ['ld.so.cache', 'alternatives', 'localtime', 'nsswitch.conf', 'mime.types'];
-/** Files in /etc for name resolution. */
-const networkSettings = ['resolv.conf', 'hosts', 'host.conf', 'gai.conf', 'services', 'protocols'];
-/** Files in /etc with the certificates of trusted authorities, and the configuration of OpenSSL. */
-const certificates = [
-  'ssl/certs',
-  'ssl/openssl.cnf',
-  'pki/tls/certs',
-  'pki/tls/cert.pem',
-  'pki/ca-trust',
-  'ca-certificates',
-];
 /**
  * Capabilities that root keeps in the sandbox. Sandbox inits need them to set up namespaces, to switch to the worker's user and to signal
  * its processes.
@@ -77,10 +66,12 @@ export function createBwrapArgs(plan: BwrapPlan): string[] {
     ...(plan.users
       ? ['--unshare-user']
       : ['--cap-drop', 'ALL', ...capabilities.flatMap((cap) => ['--cap-add', `CAP_${cap}`])]),
-    ...plan.shown.flatMap(createShownArgs),
+    ...plan.shown.flatMap((mount) => createShownArgs('--ro-bind', mount)),
     '--dir',
     '/etc',
-    ...createEtcArgs(plan.network),
+    // Each sandbox init mounts the worker's own files over these, which is possible only if they exist.
+    ...['/etc/passwd', '/etc/group'].flatMap((path) => ['--ro-bind', '/dev/null', path]),
+    ...plan.settings.flatMap((mount) => createShownArgs('--ro-bind-try', mount)),
     ...plan.shared.readable.flatMap((path) => createBindArgs('--ro-bind', path)),
     ...plan.shared.writable.flatMap((path) => createBindArgs('--bind', path)),
     ...createDeviceArgs(),
@@ -107,24 +98,21 @@ export function createBwrapArgs(plan: BwrapPlan): string[] {
   ];
 }
 
-function createShownArgs({ path, link }: BindMount): string[] {
-  return link === undefined ? createBindArgs('--ro-bind', path) : ['--symlink', link, path];
+type BindOption = '--bind' | '--ro-bind' | '--ro-bind-try';
+
+function createShownArgs(bind: BindOption, { path, link }: BindMount): string[] {
+  return link === undefined ? createBindArgs(bind, path) : [...createParentArgs(path), '--symlink', link, path];
 }
+
+const createBindArgs = (bind: BindOption, path: string): string[] => [...createParentArgs(path), bind, path, path];
 
 /**
- * Returns the arguments that mount a path of the host. `--dir` creates missing parent folders with mode 0755. Without `--dir`, these
- * folders would have mode 0700, and workers with their own user account could not access them.
+ * Returns the arguments that create the missing parent folders of a path with mode 0755. Without `--dir`, these folders would have mode
+ * 0700, and workers with their own user account could not access them.
  */
-function createBindArgs(bind: '--bind' | '--ro-bind', path: string): string[] {
+function createParentArgs(path: string): string[] {
   const folder = path.slice(0, path.lastIndexOf('/'));
-  return [...(folder === '' ? [] : ['--dir', folder]), bind, path, path];
-}
-
-function createEtcArgs(network: boolean): string[] {
-  const names = network ? [...settings, ...networkSettings, ...certificates] : settings;
-  // Creates an empty /etc/passwd. Each sandbox init later mounts the worker's own file there, which is possible only if a file exists.
-  const accounts = ['--ro-bind', '/dev/null', '/etc/passwd'];
-  return [...accounts, ...names.flatMap((name) => ['--ro-bind-try', `/etc/${name}`, `/etc/${name}`])];
+  return folder === '' ? [] : ['--dir', folder];
 }
 
 const createDeviceArgs = (): string[] => [

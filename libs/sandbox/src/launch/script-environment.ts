@@ -15,6 +15,20 @@ export const pythonHashSeed = { PYTHONHASHSEED: '0' } as const;
 export const pythonOptions = ['-s', '-X', 'utf8'] as const;
 
 /**
+ * Numerical libraries start one thread per core in every process, unless these variables are set. All slots together would then have far
+ * more threads than cores. The list is that of joblib (`MAX_NUM_THREADS_VARS`).
+ */
+const oneThread = {
+  OMP_NUM_THREADS: '1',
+  OPENBLAS_NUM_THREADS: '1',
+  MKL_NUM_THREADS: '1',
+  BLIS_NUM_THREADS: '1',
+  VECLIB_MAXIMUM_THREADS: '1',
+  NUMBA_NUM_THREADS: '1',
+  NUMEXPR_NUM_THREADS: '1',
+} as const;
+
+/**
  * Returns the environment of a script. The interpreter's own folder comes first in PATH, so that a script finds the programs of its virtual
  * environment.
  */
@@ -22,6 +36,7 @@ export const createScriptEnvironment = (interpreter: string, { folder, mark }: L
   PATH: `${dirname(interpreter)}:/usr/local/bin:/usr/bin:/bin`,
   LANG: 'C.UTF-8',
   ...pythonHashSeed,
+  ...oneThread,
   HOME: folder,
   TMPDIR: folder,
   DAS_WORKER: mark,

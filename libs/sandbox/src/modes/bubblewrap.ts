@@ -6,6 +6,7 @@ import type { Command, LaunchedProcess, Launcher, LaunchContext } from '../launc
 import type { ForkServerSandbox } from '../fork-server/fork-server.js';
 import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-server-launcher.js';
 import { listSystemFolders } from './system-folders.js';
+import { listSystemSettings } from './system-settings.js';
 
 export interface BubblewrapOptions {
   readonly interpreter: string;
@@ -73,7 +74,8 @@ export class BubblewrapSandbox implements Launcher {
   #createSandbox(network: boolean, mounts: readonly string[]): ForkServerSandbox {
     const { bwrap: file, users, proc, root: scratchRoot, codeRoot, prefixes, shared } = this.options;
     const shown = listSystemFolders([...prefixes, ...mounts]);
-    const args = createBwrapArgs({ network, users, proc, shown, shared, scratchRoot, codeRoot });
+    const settings = listSystemSettings(network);
+    const args = createBwrapArgs({ network, users, proc, shown, settings, shared, scratchRoot, codeRoot });
     return { file, args, codeRoot, network, users, proc, shared: [...shared.readable, ...shared.writable] };
   }
 }

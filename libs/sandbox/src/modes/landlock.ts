@@ -1,8 +1,12 @@
+import { chmod, mkdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { removeMemoryLimit } from '../core/node-limits.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
 import type { Command, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
 import { readConfineSource } from '../launch/program-files.js';
 import { listSystemFolders } from './system-folders.js';
+import { listSystemSettings } from './system-settings.js';
+import { WorkerView } from './worker-view.js';
 
 export interface LandlockOptions {
   readonly interpreter: string;
@@ -13,37 +17,36 @@ export interface LandlockOptions {
   readonly launcher: Launcher;
 }
 
-/** Files in /etc that programs need. The settings of OpenSSL are included, because Node.js exits if they exist but cannot be read. */
-const settings = [
-  '/etc/ld.so.cache',
-  '/etc/alternatives',
-  '/etc/localtime',
-  '/etc/nsswitch.conf',
-  '/etc/mime.types',
-  '/etc/ssl/openssl.cnf',
-  '/etc/pki/tls/openssl.cnf',
-  '/etc/crypto-policies',
-];
-const networkSettings = [
-  '/etc/resolv.conf',
-  '/etc/hosts',
-  '/etc/host.conf',
-  '/etc/gai.conf',
-  '/etc/services',
-  '/etc/ssl/certs',
-  '/etc/pki',
-];
-
 /**
  * Starts workers that confine themselves before they run any code of users. Landlock restricts files, TCP and signals, and seccomp
  * restricts system calls. Without namespaces, some attacks are still possible; see docs/security.md.
  */
 export class LandlockSandbox implements Launcher {
+  #viewRoot: Promise<string> | undefined;
+
   constructor(private readonly options: LandlockOptions) {}
 
   async launch(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
+    const view = await WorkerView.create(await this.#openViewRoot(), context.mark);
+    try {
+      const process = await this.#launchConfined(withJavaFolders(command, context), context, view);
+      void process.exited.then(() => view.remove());
+      return Object.assign(process, { bind: view.bind.bind(view) });
+    } catch (error) {
+      await view.remove();
+      throw error;
+    }
+  }
+
+  #openViewRoot(): Promise<string> {
+    this.#viewRoot ??= createEmptyFolder(join(this.options.codeRoot, 'views'));
+    this.#viewRoot.catch(() => (this.#viewRoot = undefined));
+    return this.#viewRoot;
+  }
+
+  async #launchConfined(command: Command, context: LaunchContext, view: WorkerView): Promise<LaunchedProcess> {
     const { launcher, interpreter, shared } = this.options;
-    const readable = [...this.#listReadable(command, context), ...shared.readable];
+    const readable = [...this.#listReadable(command, context), view.folder, ...shared.readable];
     const confine = { readable, writable: shared.writable, network: context.network ?? false };
     if (command.forkable === true) {
       const process = await launcher.launch(command, context);
@@ -63,8 +66,23 @@ export class LandlockSandbox implements Launcher {
   }
 
   #listReadable({ mounts = [] }: Command, { network = false }: LaunchContext): string[] {
-    const { prefixes, codeRoot } = this.options;
-    const folders = listSystemFolders([...prefixes, ...mounts]).map(({ path }) => path);
-    return [...folders, codeRoot, ...settings, ...(network ? networkSettings : [])];
+    const folders = listSystemFolders([...this.options.prefixes, ...mounts]).map(({ path }) => path);
+    // A rule for a link would permit its target.
+    const settings = listSystemSettings(network).flatMap(({ path, link }) => (link === undefined ? [path] : []));
+    return [...folders, ...settings];
   }
 }
+
+/** Creates a folder that other users cannot list. Deletes the content that an earlier run has left. */
+async function createEmptyFolder(path: string): Promise<string> {
+  await rm(path, { recursive: true, force: true });
+  await mkdir(path, { recursive: true });
+  await chmod(path, 0o711);
+  return path;
+}
+
+/** Tells Java the folder of the worker. Java ignores HOME and TMPDIR, and Landlock denies /etc/passwd and /tmp. */
+const withJavaFolders = (command: Command, { folder }: LaunchContext): Command => ({
+  ...command,
+  env: { ...command.env, JAVA_TOOL_OPTIONS: `"-Djava.io.tmpdir=${folder}" "-Duser.home=${folder}"` },
+});

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
 import { SystemClock, createId } from '@das/platform';
@@ -115,9 +115,9 @@ describe('the sandbox of a node', () => {
 
   const readsCode =
     'import os, sys\ndef map(item, params):\n    sys.path.insert(0, params["code"])\n    import helper\n    return [helper.answer, params["code"]]\n';
-  it.each<[SandboxChoice, string | undefined]>([
+  it.each<[SandboxChoice, unknown]>([
     ['bwrap', '/code'],
-    ['landlock', undefined],
+    ['landlock', expect.stringMatching(/\/code$/)],
     ['none', undefined],
   ])('mounts a code folder for a worker: %s', async (choice, shown) => {
     const folder = join(codeRoot, 'one');
@@ -127,9 +127,9 @@ describe('the sandbox of a node', () => {
       await expect(ask(launcher, readsCode, { folder: root })).rejects.toThrow(/is not in the code folder/);
   });
 
-  it.each<[SandboxChoice, string | undefined]>([
+  it.each<[SandboxChoice, unknown]>([
     ['bwrap', '/packages'],
-    ['landlock', undefined],
+    ['landlock', expect.stringMatching(/\/packages$/)],
   ])('mounts packages in addition to the code, and nothing else of the cache: %s', async (choice, shown) => {
     const packages = join(codeRoot, 'packages', 'p-1');
     await mkdir(packages, { recursive: true });
@@ -140,11 +140,36 @@ describe('the sandbox of a node', () => {
       .replace('helper.answer,', 'helper.answer + other.answer, params["packages"],');
     const more = { folder: join(codeRoot, 'one'), packages };
     const seen = await ask(launcher, text, more);
-    expect(seen).toEqual([85, shown ?? packages, expect.any(String)]);
+    expect(seen).toEqual([85, shown, expect.any(String)]);
     if (choice === 'bwrap') {
       const listing = 'import os\ndef map(item): return [os.listdir("/code"), os.listdir("/packages")]';
       expect(await ask(launcher, listing, more)).toEqual([['helper.py'], ['other.py']]);
     }
+  });
+
+  it.each<SandboxChoice>(['bwrap', 'landlock'])('hides the code and files of other jobs: %s', async (choice) => {
+    const secret = join(codeRoot, 'objects', 'o-1', 'data');
+    await mkdir(dirname(secret), { recursive: true });
+    await writeFile(secret, 'input of another job');
+    const paths = [secret, join(codeRoot, 'one', 'helper.py')];
+    const text = `def read(path):
+    try: return open(path).read()
+    except OSError: return None
+def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
+`;
+    expect(await ask((await open(choice)).launcher, text)).toEqual([null, null]);
+  });
+
+  it.each<SandboxChoice>(['bwrap', 'landlock'])('shows input files that arrive later: %s', async (choice) => {
+    const folder = join(codeRoot, 'f-1');
+    await mkdir(folder);
+    const worker = await startWorker(start((await open(choice)).launcher));
+    const files = await worker.process.bind(folder, 'files');
+    await writeFile(join(folder, 'late'), 'text');
+    const text = 'def map(item, params): return open(params["files"] + "/late").read()\n';
+    expect(await runPython(worker.runtime, text, { files })).toBe('text');
+    worker.kill();
+    await worker.gone;
   });
 
   it.each<SandboxChoice>(['bwrap', 'landlock'])(

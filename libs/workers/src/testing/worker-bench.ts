@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { chmod, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
@@ -58,6 +58,7 @@ export interface BenchOptions {
 export async function workerBench(more: BenchOptions = {}): Promise<WorkerBench> {
   const clock = new SystemClock();
   const folder = await mkdtemp(join(tmpdir(), 'das-bench-'));
+  await chmod(folder, 0o711);
   const uid = process.getuid?.() === 0 ? getProbeUid(uidBase) : undefined;
   const python = await findPython({ chosen: undefined, path: '/usr/local/bin:/usr/bin', uid, clock });
   const faults: unknown[] = [];

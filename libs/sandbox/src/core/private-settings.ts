@@ -1,0 +1,32 @@
+/*
+ * Decides which settings in /etc a sandbox hides although every user of the machine may read them. Programs of the distribution need
+ * their settings, so a list of permitted names would always be incomplete.
+ */
+
+/** Entries of /etc that identify the users, the machine or its network. A backup such as `passwd-` counts as its original. */
+const identifying = `passwd group shadow gshadow subuid subgid aliases mail mailname sudoers security pam.d polkit-1 ssh krb5 ldap openldap
+  sssd nslcd.conf cron crontab anacrontab hostname machine-id machine-info hosts resolv.conf resolvconf network networks netplan
+  NetworkManager dhcp iptables nftables.conf ufw firewalld fstab mtab crypttab exports samba cloud`;
+/** Entries of /etc with the settings of services and package managers. They often contain credentials, and scripts do not need them. */
+const services = `das systemd init.d default sysconfig environment profile.d apt yum dnf pip.conf npmrc docker containers containerd
+  kubernetes rancher nats postgresql mysql redis nginx apache2 httpd letsencrypt openvpn wireguard ppp munge slurm ansible puppet salt
+  serf consul etcd vault opt skel`;
+const hiddenNames = `${identifying} ${services}`.split(/\s+/);
+
+const secretName = /secret|passw|token|credential|private|^\.(env|git|netrc)|\.(env|key|keytab|p12|pfx)$/i;
+const secretTexts = [
+  /-----BEGIN [A-Z ]*PRIVATE KEY-----/,
+  // The following patterns skip comments, because distributions describe these settings there.
+  /^[ \t]*["']?[\w./:-]*(password|passwd|secret|token|(api|access|secret)[_-]?key|authorization)["']?[ \t]*[=:][ \t]*\S/im,
+  /^[^#;\n]{0,300}(:\/\/[^/\s:@]+:[^/\s@]+@|authorization: )/im,
+];
+
+/** Returns whether an entry directly in /etc is hidden with all its content. `cron` also covers `cron.d`, and `nats` covers `nats-server.conf`. */
+export const isHiddenEntry = (name: string): boolean =>
+  hiddenNames.some((hidden) => name.startsWith(hidden) && /^([.-]|$)/.test(name.slice(hidden.length)));
+
+/** Returns whether the name of a file or folder suggests a secret. */
+export const isSecretName = (name: string): boolean => secretName.test(name);
+
+/** Returns whether the text of a file contains a private key, or sets a password or a token. */
+export const containsSecret = (text: string): boolean => secretTexts.some((pattern) => pattern.test(text));
