@@ -10,6 +10,7 @@ import process from 'node:process';
 import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
 import { chromium } from 'playwright-core';
+import { startSession } from '../e2e/src/page-pictures.mjs';
 import { findProgram } from '../tools/prepare.mjs';
 import { median, spin, withCluster } from './lib/cluster.mjs';
 import { addParts, copyJob } from './lib/fill-store.mjs';
@@ -169,7 +170,7 @@ await withCluster({ nodes: 3, slots: 1 }, async (das, cluster) => {
   const browser = await chromium.launch({ executablePath: findProgram('chromium') ?? 'chromium' });
   const open = async (baseURL = cluster.urls[0]) => {
     const context = await browser.newContext({ baseURL, viewport: { width: 1_440, height: 900 } });
-    await context.request.post('/v1/session', { data: { token: cluster.token } });
+    await startSession(context, cluster.token);
     return context.newPage();
   };
   try {

@@ -48,6 +48,24 @@ describePage('the web page', () => {
     await tab.close();
   });
 
+  it('uses a ticket once, downloads with its session, and signs out on all nodes', async () => {
+    const { ticket } = await running.node(1).json<SessionView>('/v1/session');
+    const context = await browser.newContext();
+    const [first, second] = [await context.newPage(), await context.newPage()];
+    await first.goto(`${running.node(1).url}/#ticket=${ticket}&to=/jobs/${job}/logs`);
+    const [download] = await Promise.all([first.waitForEvent('download'), activate(first, 'Download')]);
+    expect(await download.failure()).toBeNull();
+    // The browser sends the cookie of node-1 to the port of node-2 as well.
+    await second.goto(`${running.node(2).url}/#ticket=${ticket}`);
+    await second.getByText('The link to this page was already used').waitFor();
+    const read = `fetch('v1/session?das-session=' + localStorage['das-session /']).then((reply) => reply.json())`;
+    await second.goto(`${running.node(2).url}/#ticket=${(await first.evaluate<SessionView>(read)).ticket}`);
+    await second.getByText('Live from node-2').waitFor();
+    await activate(second, 'Sign out');
+    for (const tab of [second, first]) await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
+    await context.close();
+  });
+
   it('signs in with the token', async () => {
     await page.goto(running.node(1).url);
     await page.getByLabel('Token of the cluster').waitFor();

@@ -98,6 +98,9 @@ describe('the files that a script writes', () => {
     await expect(stat(join(folder, 'same'))).rejects.toThrow('ENOENT');
     expect((await das('files', 'last', '--output-dir', 'same/{n}')).code).toBe(0);
     expect(await list('same')).toEqual(['0/same.txt', '1/same.txt', '2/same.txt']);
+    // The name of a file does not determine its type, so that no browser runs it.
+    const { headers } = await running.node(1).raw('/v1/jobs/last/files/same.txt?item=0');
+    expect(headers.get('content-type')).toBe('application/octet-stream');
   });
 
   it('do not include anything that a script links to, and are kept if another item ends the worker', async () => {

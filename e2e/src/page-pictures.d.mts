@@ -1,4 +1,4 @@
-import type { Browser, Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
 
 export declare const jobs: readonly object[];
 
@@ -8,6 +8,7 @@ export interface Shown {
   readonly job: string;
   readonly names?: readonly string[];
 }
+export declare function startSession(context: BrowserContext, token: string): Promise<void>;
 export declare function showPages(
   browser: Browser,
   shown: Shown,

@@ -62,6 +62,12 @@ const listPages = (job) => [
   },
 ];
 
+/** Signs a browser context in without the form. The context must have a `baseURL`. */
+export async function startSession(context, token) {
+  const { secret } = await (await context.request.post('/v1/session', { data: { token } })).json();
+  await context.addInitScript(`localStorage.setItem('das-session /', '${secret}')`);
+}
+
 /**
  * Opens the pages `names`, or all pages, on each device. Calls `use` with the page and the name of its picture. `job`: the job whose page is
  * shown.
@@ -70,7 +76,7 @@ export async function showPages(browser, { url, token, job, names }, use) {
   for (const { name, path, text, act } of listPages(job).filter((page) => names?.includes(page.name) ?? true))
     for (const [device, options] of Object.entries(devices)) {
       const page = await browser.newPage({ ...options, baseURL: url });
-      await page.context().request.post('/v1/session', { data: { token } });
+      await startSession(page.context(), token);
       await page.goto(`/#${path}`);
       await page.getByText(text).first().waitFor();
       await act?.(page);

@@ -1,4 +1,4 @@
-import type { Problem, SessionView } from '@das/contracts';
+import type { Problem, SessionView, SignedIn } from '@das/contracts';
 import { QueryClient, useQuery } from '@tanstack/react-query';
 import { endSentence } from './format.js';
 
@@ -23,6 +23,16 @@ export function describeError(error: unknown): string {
   return [error.message, hint ?? ''].map(endSentence).join(' ').trim();
 }
 
+/** Name of the header and of the query parameter that contain the secret of the session. */
+const secretName = 'das-session';
+/** Pages on other ports share the cookie of the session, but not this storage. A proxy may serve several clusters below different paths. */
+const getSecretKey = (): string => `${secretName} ${window.location.pathname}`;
+const readSecret = (): string => window.localStorage.getItem(getSecretKey()) ?? '';
+
+/** Returns the address of a download or an event stream. They cannot send headers, so the address contains the secret of the session. */
+export const toSessionUrl = (path: string): string =>
+  `./${path}${path.includes('?') ? '&' : '?'}${secretName}=${readSecret()}`;
+
 /**
  * Sends a request to the node that serves the page. Uses relative addresses, because a proxy may serve the page below a path of its own.
  * @throws RequestError.
@@ -31,8 +41,7 @@ export async function send(
   path: string,
   options: Omit<RequestInit, 'headers'> & { readonly headers?: object } = {},
 ): Promise<Response> {
-  // This header shows that the request comes from this page. Pages of other sites cannot add it.
-  const headers = { ...options.headers, 'das-page': '1' };
+  const headers = { ...options.headers, [secretName]: readSecret() };
   const response = await fetch(`./${path}`, { credentials: 'same-origin', ...options, headers }).catch(() => undefined);
   if (response === undefined) throw new RequestError(0, 'The node does not respond.');
   if (response.ok) return response;
@@ -52,6 +61,20 @@ export const post = (path: string, body: unknown, headers: object = {}): Promise
     headers: { 'content-type': 'application/json', ...headers },
     body: JSON.stringify(body),
   });
+
+/** Signs in, and loads all data again. @throws RequestError. */
+export async function signIn(given: { token: string } | { ticket: string }): Promise<void> {
+  const { secret } = (await (await post('v1/session', given)).json()) as SignedIn;
+  window.localStorage.setItem(getSecretKey(), secret);
+  void queries.invalidateQueries();
+}
+
+/** Ends the session on all nodes. Then loads the page again, so that the tab keeps no data. @throws RequestError. */
+export async function signOut(): Promise<void> {
+  await send('v1/session', { method: 'DELETE' });
+  window.localStorage.removeItem(getSecretKey());
+  window.location.reload();
+}
 
 const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 

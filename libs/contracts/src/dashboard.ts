@@ -188,7 +188,7 @@ export type LogLines = z.infer<typeof logLinesSchema>;
 export const sessionViewSchema = z.object({
   node: nodeIdSchema,
   cluster: z.string().describe('8 digits that identify the cluster'),
-  ticket: z.string().describe('valid for ten minutes on every node'),
+  ticket: z.string().describe('signs a browser in once, on any node, within ten minutes'),
   requests: z
     .array(z.string())
     .describe(
@@ -200,6 +200,11 @@ export const sessionRequestSchema = z.union([
   z.strictObject({ token: z.string().min(1).max(1_000).describe('token of the cluster') }),
   z.strictObject({ ticket: z.string().min(1).max(200).describe('ticket of GET /v1/session') }),
 ]);
+/** The response to a sign-in. It also sets a cookie, which is valid only together with the secret. */
+export const signedInSchema = z.object({
+  secret: z.string().describe('send it in the header `das-session`, or with GET in the parameter `das-session`'),
+});
+export type SignedIn = z.infer<typeof signedInSchema>;
 
 /** Data of the events of `GET /v1/live`, by the name of the event. The first event of each name contains the complete state. */
 export const liveEventSchemas = {

@@ -13,7 +13,7 @@ export async function open(context: Context): Promise<void> {
   await context.print({ url }, url);
   const { DISPLAY, WAYLAND_DISPLAY } = context.world.env;
   if (DISPLAY || WAYLAND_DISPLAY) startBrowser(url);
-  context.note('this address signs in without a token for ten minutes; do not share it');
+  context.note('this address signs in once without a token, within ten minutes; do not share it');
 }
 
 function startBrowser(url: string): void {

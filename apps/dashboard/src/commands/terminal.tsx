@@ -1,5 +1,6 @@
 import type { JobView } from '@das/contracts';
 import { useEffect, useMemo, useRef } from 'react';
+import { toSessionUrl } from '../api.js';
 import { formatBytes } from '../format.js';
 import { Failed } from '../ui/panel.js';
 import { JobStateMark } from '../ui/state.js';
@@ -36,7 +37,7 @@ export function Terminal({ job, commands, now }: Props) {
         {omitted > 0 && <span>{formatBytes(omitted)} of older output is in the download</span>}
         <a
           className={ui.end}
-          href={`./v1/jobs/${job.id}/output`}
+          href={toSessionUrl(`v1/jobs/${job.id}/output`)}
           download={`${node}.txt`}
           aria-label={`Download the output on ${node}`}
         >

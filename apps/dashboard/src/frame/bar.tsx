@@ -1,6 +1,8 @@
+import { useMutation } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
-import { useSession } from '../api.js';
+import { describeError, signOut, useSession } from '../api.js';
 import { useLive } from '../live/connection.js';
+import { Dialog } from '../ui/dialog.js';
 import { Button } from '../ui/panel.js';
 import { switchTheme, useTheme } from '../ui/theme.js';
 import ui from '../ui/ui.module.css';
@@ -55,6 +57,7 @@ export function Bar({ page }: { readonly page: string }) {
       </button>
       <LiveMark />
       <ThemeButton />
+      <SignOutButton />
       {page !== 'submit' && (
         <a className={`${ui.button} ${ui.strong} ${styles.submit}`} href="#/submit">
           Submit<span>&nbsp;a job</span>
@@ -95,5 +98,32 @@ function ThemeButton() {
         <path d="M8 2a6 6 0 0 1 0 12z" fill="currentColor" />
       </svg>
     </Button>
+  );
+}
+
+function SignOutButton() {
+  const { mutate, reset, isPending, error } = useMutation({ mutationFn: signOut });
+  return (
+    <>
+      <Button
+        plain
+        className={styles.signOut}
+        aria-label="Sign out"
+        title="Sign out"
+        disabled={isPending}
+        onClick={() => mutate()}
+      >
+        <svg width="16" height="16" viewBox="0 0 16 16" aria-hidden="true" fill="none" stroke="currentColor">
+          <path d="M6 2.5h-3v11h3M7 8h7m-3-3 3 3-3 3" strokeWidth="1.5" strokeLinecap="round" strokeLinejoin="round" />
+        </svg>
+      </Button>
+      {error !== null && (
+        <Dialog label="The sign-out failed" onClose={reset}>
+          <p role="alert" className={styles.signOutError}>
+            The sign-out failed, so the session may continue. {describeError(error)}
+          </p>
+        </Dialog>
+      )}
+    </>
   );
 }

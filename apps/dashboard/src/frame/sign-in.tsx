@@ -1,5 +1,5 @@
 import { type SyntheticEvent, useState } from 'react';
-import { getErrorMessage, post, queries } from '../api.js';
+import { getErrorMessage, signIn } from '../api.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './frame.module.css';
@@ -14,8 +14,7 @@ export function SignIn({ problem }: { readonly problem: string | undefined }) {
     const given = new FormData(event.currentTarget).get('token');
     const token = typeof given === 'string' ? given.trim() : '';
     try {
-      await post('v1/session', { token });
-      await queries.invalidateQueries();
+      await signIn({ token });
     } catch (thrown) {
       setError(getErrorMessage(thrown));
     }

@@ -1,4 +1,4 @@
-import { describeError, post, queries } from '../api.js';
+import { describeError, signIn } from '../api.js';
 
 /**
  * Signs in with the ticket in the address (`#ticket=…&to=/jobs/j-1`), and removes the ticket from the address at once, so that the ticket
@@ -10,10 +10,7 @@ export async function takeTicket(): Promise<string | undefined> {
   if (ticket === null) return undefined;
   const to = values.get('to') ?? '/';
   window.history.replaceState(null, '', `#${to.startsWith('/') ? to : '/'}`);
-  return post('v1/session', { ticket }).then(
-    () => void queries.invalidateQueries(),
-    (error: unknown) => describeError(error),
-  );
+  return signIn({ ticket }).then(() => undefined, describeError);
 }
 
 /** Returns the address of the current page on another node. The address contains the ticket, so that the user is signed in there. */

@@ -1,6 +1,7 @@
 import type { JobView, LogLine } from '@das/contracts';
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'react';
+import { toSessionUrl } from '../api.js';
 import { formatCount, formatNumber } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
@@ -43,7 +44,7 @@ export function LogsPanel({ job, isShort = false }: { readonly job: JobView; rea
           ) : (
             <FilterFields what="logs" filters={filters} states={streams} nodes={nodes} />
           )}
-          <a className={button} href={`./v1/jobs/${job.id}/logs`} download={`${job.name}.log`}>
+          <a className={button} href={toSessionUrl(`v1/jobs/${job.id}/logs`)} download={`${job.name}.log`}>
             Download
           </a>
         </div>

@@ -1,7 +1,7 @@
 import type { JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { send } from '../api.js';
+import { send, toSessionUrl } from '../api.js';
 import { formatCount } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
@@ -60,7 +60,7 @@ export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; 
               Text
             </Button>
           )}
-          <a className={`${ui.button} ${ui.small}`} href={`./${path}`} download={`${job.name}.ndjson`}>
+          <a className={`${ui.button} ${ui.small}`} href={toSessionUrl(path)} download={`${job.name}.ndjson`}>
             Download
           </a>
         </div>

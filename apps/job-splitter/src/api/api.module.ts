@@ -46,6 +46,7 @@ import { Scripts } from '../submission/scripts.js';
 import { ScriptsController } from './page/scripts.controller.js';
 import { SessionController } from './page/session.controller.js';
 import { SessionKeys } from '../dashboard/session-keys.js';
+import { Sessions } from '../dashboard/sessions.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
 import { Submitter } from '../submission/submitter.js';
 import { REST_TOKEN, TokenCheck, loadRestToken } from './token-check.js';
@@ -79,6 +80,7 @@ import { Uploads } from '../submission/input/uploads.js';
     ApiSettings,
     { provide: REST_TOKEN, useFactory: loadRestToken, inject: [CommonSettings] },
     { provide: SessionKeys, useFactory: (token: string) => new SessionKeys(token), inject: [REST_TOKEN] },
+    Sessions,
     TokenCheck,
     { provide: APP_FILTER, useClass: ProblemFilter },
     { provide: READINESS, useFactory: createReadiness, inject: [Cluster] },

@@ -3,20 +3,27 @@ import { Fault } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import type { NextFunction, Request, Response } from 'express';
-import { SessionKeys } from '../dashboard/session-keys.js';
+import type { Credential } from '../dashboard/session-keys.js';
+import { Sessions } from '../dashboard/sessions.js';
 import { TokenCheck } from './token-check.js';
 
 /**
  * The requests that need no credentials: health checks, the files of the web page, and signing in. The middleware tests the original URL,
  * so that URL rewriting cannot bypass authentication.
  */
-const open = /^(GET|HEAD) \/(health\/(live|ready)|assets\/[\w.-]+)?(\?|$)|^(POST|DELETE) \/v1\/session(\?|$)/;
+const open = /^(?:GET|HEAD) \/(?:health\/(?:live|ready)|assets\/[\w.-]+)?(?:\?|$)|^POST \/v1\/session(?:\?|$)/;
 
-/** The web page adds this header to its requests. */
-const pageHeader = 'das-page';
+/** Name of the header and of the query parameter that contain the secret of a session. */
+const secretName = 'das-session';
 
-/** HTTP methods that change no data. */
-const safe = new Set(['GET', 'HEAD', 'OPTIONS']);
+/** Interval at which the session of a response that is still open is checked again (ms). */
+const recheckMs = 5_000;
+
+/** With these headers, pages of other origins cannot include a response, and browsers do not guess that it is a script. */
+const isolation = { 'Cross-Origin-Resource-Policy': 'same-origin', 'X-Content-Type-Options': 'nosniff' };
+
+/** A response with the session of its request. A request with the token has no session. */
+export type SessionResponse = Response<unknown, { session?: Credential }>;
 
 /**
  * Rejects requests that have neither the cluster's token nor a session. This happens before routing, so that the responses do not reveal
@@ -27,17 +34,18 @@ export class AuthMiddleware implements NestMiddleware {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     private readonly tokens: TokenCheck,
-    private readonly sessions: SessionKeys,
+    private readonly sessions: Sessions,
   ) {}
 
   /**
    * Passes on a request that has valid credentials or needs none.
-   * @throws Fault UNAUTHORIZED for any other request.
+   * @throws Fault UNAUTHORIZED for any other request; the faults of the store if a session cannot be checked.
    */
-  use(request: Request, _response: Response, next: NextFunction): void {
+  async use(request: Request, response: SessionResponse, next: NextFunction): Promise<void> {
     const { originalUrl, method, headers } = request;
-    if (!open.test(`${method} ${originalUrl}`) && !this.hasToken(headers.authorization) && !this.hasSession(request))
-      throw createUnauthorizedFault(headers.authorization);
+    response.set(isolation);
+    if (!open.test(`${method} ${originalUrl}`) && !this.hasToken(headers.authorization))
+      response.locals.session = await this.requireSession(request, response);
     next();
   }
 
@@ -47,27 +55,37 @@ export class AuthMiddleware implements NestMiddleware {
   }
 
   /**
-   * Returns whether the request has a valid session cookie. Browsers also send cookies with requests from other websites. So a request that
-   * can change data must come from a page of this node.
+   * Returns the session of a request. The cookie alone is not enough, because browsers send it to all ports of a host, and with requests of
+   * other pages. Only a page of this origin knows the secret.
    */
-  private hasSession(request: Request): boolean {
-    const isSigned = this.sessions.hasSession(request.headers.cookie, this.clock.now());
-    return isSigned && (safe.has(request.method) || isOwnPage(request));
+  private async requireSession(request: Request, response: Response): Promise<Credential> {
+    const access = request.method === 'GET' || request.method === 'HEAD' ? 'read' : 'write';
+    const secret = request.get(secretName) ?? (access === 'read' ? takeSecretFromQuery(request) : '');
+    const session = this.sessions.find(secret, request.headers.cookie ?? '');
+    if (session === undefined || !(await this.sessions.isActive(session, access)))
+      throw createUnauthorizedFault(request.headers.authorization);
+    if (!response.destroyed) this.closeWithSession(response, session);
+    return session;
+  }
+
+  /** Closes a response when its session ends. Otherwise an event stream would continue after the sign-out. */
+  private closeWithSession(response: Response, session: Credential): void {
+    const check = async (): Promise<void> => {
+      if (!(await this.sessions.isActive(session, 'read').catch(() => false))) response.destroy();
+    };
+    response.once(
+      'close',
+      this.clock.callEvery(recheckMs, () => void check()),
+    );
   }
 }
 
-/**
- * Returns whether a page of this node sent the request. The headers `Sec-Fetch-Site` and `Origin` show this, because scripts cannot change
- * them. But browsers send `Sec-Fetch-Site` only over HTTPS or to a node on the same machine, and `Origin` does not match `Host` if a proxy
- * changes `Host`.
- * So the page also adds the header `das-page`. A page of another website needs the permission of the node to add this header (CORS), and no
- * node gives this permission.
- */
-function isOwnPage({ headers }: Request): boolean {
-  if (headers['sec-fetch-site'] !== undefined) return headers['sec-fetch-site'] === 'same-origin';
-  if (headers[pageHeader] !== undefined) return true;
-  const { origin = '', host } = headers;
-  return URL.canParse(origin) && new URL(origin).host === host;
+/** Returns the secret in the query, and hides it from the routes. Event streams and links cannot send headers, so they use the query. */
+function takeSecretFromQuery(request: Request): string {
+  const { [secretName]: secret, ...query } = request.query;
+  // Express defines `query` as a getter, so an assignment would fail.
+  Object.defineProperty(request, 'query', { value: query });
+  return typeof secret === 'string' ? secret : '';
 }
 
 function createUnauthorizedFault(given: string | undefined): Fault {

@@ -20,20 +20,20 @@ export const dashboardRoutes: Routes = {
   'POST /v1/session': {
     id: 'signIn',
     summary:
-      'Sign in with the token of the cluster or a ticket. The response sets a cookie that is valid for 12 hours on every node.',
+      'Sign in with the token of the cluster or a ticket. The session consists of a cookie and a secret. It is valid on every node for at most 12 hours.',
     open: true,
     body: { 'application/json': { schema: schemaRef('SignIn') } },
-    responses: { 204: { description: 'signed in' } },
+    responses: { 200: json('signed in', 'SignedIn') },
   },
   'DELETE /v1/session': {
     id: 'signOut',
-    summary: 'Delete the cookie.',
-    open: true,
+    summary: 'End the session on all nodes.',
     responses: { 204: { description: 'signed out' } },
   },
   'GET /v1/session': {
     id: 'getSession',
-    summary: 'Get the name of this node, and a ticket to sign in on another node.',
+    summary:
+      'Get the name of this node, and a ticket. It continues the session of the request on another node. With the token, it opens a new session.',
     responses: { 200: json('the session', 'Session') },
   },
   'GET /v1/live': {

@@ -8,6 +8,7 @@ import {
   abandonJob,
   appendBlock,
   cancelJob,
+  checkCredential,
   createJob,
   currentTerm,
   getJob,
@@ -18,6 +19,7 @@ import {
   readBlob,
   readItems,
   readOutput,
+  revokeCredential,
   sealJob,
   summarizeJobs,
 } from '@das/contracts';
@@ -97,6 +99,8 @@ export class FakeStore {
     await bus.handle(readOutput, (body) => this.#read(body));
     await bus.handle(readBlob, (body) => store.readBlob(body));
     await bus.handle(readItems, (body) => store.readItems(body));
+    await bus.handle(revokeCredential, async (body) => (this.#checkFault(), store.revokeCredential(body)));
+    await bus.handle(checkCredential, async (body) => (this.#checkFault(), store.checkCredential(body)));
     await bus.handle(currentTerm, async () => (this.#checkFault(), { term: 1, renewedAgoMs: 0 }));
     return this;
   }

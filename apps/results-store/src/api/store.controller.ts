@@ -43,6 +43,8 @@ export const StoreController = createStoreController([
   'currentTerm',
   'acquireLock',
   'renewLock',
+  'revokeCredential',
+  'checkCredential',
 ]);
 
 /** A node without access to the object storage does not have this controller. Other nodes then handle these requests. */

@@ -189,6 +189,14 @@ class FenceFloorEntity {
   @Column('bigint') fence!: number;
 }
 
+/** A ticket that was used, or a session whose browser has signed out. */
+@Entity('revoked_credentials')
+class RevokedCredentialEntity {
+  @PrimaryColumn('text') id!: string;
+  @Column('text') request!: string;
+  @Column('bigint') until!: number;
+}
+
 @Entity('outbox')
 class OutboxEntity {
   @PrimaryColumn({ type: 'bigint', generated: 'identity', generatedIdentity: 'ALWAYS' }) seq!: number;
@@ -221,5 +229,6 @@ export const entities = [
   GoneObjectEntity,
   UserLockEntity,
   FenceFloorEntity,
+  RevokedCredentialEntity,
   SubmissionKeyEntity,
 ];

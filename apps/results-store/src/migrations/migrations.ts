@@ -13,6 +13,7 @@ import { CommandRuns } from './command-runs.js';
 import { JobNames } from './job-names.js';
 import { Timings } from './timings.js';
 import { AttemptTimes } from './attempt-times.js';
+import { RevokedCredentials } from './revoked-credentials.js';
 
 /** Current time of the database in milliseconds. All store instances share this clock. */
 const now = '(extract(epoch from clock_timestamp()) * 1000)::bigint';
@@ -137,4 +138,5 @@ export const migrations = [
   Timings,
   SampleIndex,
   AttemptTimes,
+  RevokedCredentials,
 ];

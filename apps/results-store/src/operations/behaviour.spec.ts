@@ -65,7 +65,8 @@ describe('the store in Postgres', () => {
       const readTimes = () => dataSource.query('select assigned_at, ran_ms from parts order by from_item');
       const times = await readTimes();
       expect(times).toMatchObject([{ ran_ms: expect.any(Number) }, { assigned_at: 0, ran_ms: -1 }]);
-      await dataSource.undoLastMigration();
+      const first = dataSource.migrations.findIndex(({ name }) => name?.startsWith('AttemptTimes'));
+      for (const _ of dataSource.migrations.slice(first)) await dataSource.undoLastMigration();
       const [old] = await dataSource.query<{ attempts: string }[]>('select attempts from parts order by from_item');
       expect(old!.attempts).toMatch(/^\[\[1,"node-1",1,\d{13},\d+\]\]$/);
       await dataSource.runMigrations();

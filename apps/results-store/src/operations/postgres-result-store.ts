@@ -9,6 +9,7 @@ import * as code from './code.js';
 import { createJob } from './create-job.js';
 import type { CommitReply, CommitTask } from './commit-task.js';
 import { commitBatch, commitTask } from './commits.js';
+import * as credentials from './credentials.js';
 import { GroupCommit } from './group-commit.js';
 import * as input from './input.js';
 import * as jobRows from './reads/job-rows.js';
@@ -78,6 +79,9 @@ export class PostgresResultStore implements ResultStore {
   readonly acquireLock: ResultStore['acquireLock'] = (request) => locks.acquireLock(this.db, request);
   readonly renewLock: ResultStore['renewLock'] = (request) => locks.renewLock(this.db, request);
   readonly releaseLock: ResultStore['releaseLock'] = (request) => locks.releaseLock(this.db, request);
+  readonly revokeCredential: ResultStore['revokeCredential'] = (request) =>
+    credentials.revokeCredential(this.db, request);
+  readonly checkCredential: ResultStore['checkCredential'] = (request) => credentials.checkCredential(this.db, request);
   readonly claimTerm: ResultStore['claimTerm'] = (request) => terms.claimTerm(this.db, request);
   readonly renewTerm: ResultStore['renewTerm'] = (request) => terms.renewTerm(this.db, request);
   readonly currentTerm: ResultStore['currentTerm'] = (request) => terms.currentTerm(this.db, request);

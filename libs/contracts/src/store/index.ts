@@ -12,6 +12,7 @@ export {
   rangeSchema,
 } from './attempt.js';
 export * from './command-output.js';
+export * from './credentials.js';
 export * from './input.js';
 export * from './leader.js';
 export * from './locks.js';

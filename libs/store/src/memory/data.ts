@@ -93,6 +93,8 @@ export interface MemoryData {
   readonly locks: Map<string, StoredLock>;
   /** The highest fencing token of all deleted locks. */
   fenceFloor: number;
+  /** Revoked tickets and sessions, by their ID. */
+  readonly revoked: Map<string, { readonly request: string; readonly until: number }>;
 }
 
 export const createEmptyData = (): MemoryData => ({
@@ -107,6 +109,7 @@ export const createEmptyData = (): MemoryData => ({
   renewedAt: 0,
   locks: new Map(),
   fenceFloor: 0,
+  revoked: new Map(),
 });
 
 /** The tables and the clock that each operation uses. */

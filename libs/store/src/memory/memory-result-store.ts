@@ -2,6 +2,7 @@ import type { Clock } from '@das/kernel';
 import { toStoreFault } from '../ports/request-checks.js';
 import type { OutboxRow, ResultStore } from '../ports/result-store.js';
 import { type MemoryData, type MemoryWorld, createEmptyData } from './data.js';
+import * as credentials from './credentials.js';
 import * as input from './input.js';
 import * as terms from './terms.js';
 import * as output from './command-output.js';
@@ -57,6 +58,8 @@ export class MemoryResultStore implements ResultStore {
   readonly readTimeline = this.#bind(readTimeline);
   readonly listParts = this.#bind(views.listParts);
   readonly cancelJob = this.#bind(work.cancelJob);
+  readonly revokeCredential = this.#bind(credentials.revokeCredential);
+  readonly checkCredential = this.#bind(credentials.checkCredential);
   readonly acquireLock = this.#bind(locks.acquireLock);
   readonly renewLock = this.#bind(locks.renewLock);
   readonly releaseLock = this.#bind(locks.releaseLock);

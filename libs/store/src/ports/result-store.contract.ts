@@ -3,6 +3,7 @@ import { actRules } from './contract/save-plan.contract.js';
 import { objectRules } from './contract/objects.contract.js';
 import { commandOutputRules } from './contract/command-output.contract.js';
 import { commitRules } from './contract/commits.contract.js';
+import { credentialRules } from './contract/credentials.contract.js';
 import { outcomeRules } from './contract/outcome.contract.js';
 import { inputRules } from './contract/input.contract.js';
 import { lastCommitRules } from './contract/last-commits.contract.js';
@@ -50,6 +51,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       userTextRules,
       termRules,
       lockRules,
+      credentialRules,
     ];
     for (const rules of all) rules(setup);
   });

@@ -59,6 +59,8 @@ export interface ResultStore {
   readonly acquireLock: Ask<typeof contracts.acquireLock>;
   readonly renewLock: Ask<typeof contracts.renewLock>;
   readonly releaseLock: Ask<typeof contracts.releaseLock>;
+  readonly revokeCredential: Ask<typeof contracts.revokeCredential>;
+  readonly checkCredential: Ask<typeof contracts.checkCredential>;
   readonly claimTerm: Ask<typeof contracts.claimTerm>;
   readonly renewTerm: Ask<typeof contracts.renewTerm>;
   readonly currentTerm: Ask<typeof contracts.currentTerm>;

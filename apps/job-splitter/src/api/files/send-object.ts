@@ -5,7 +5,7 @@ import { sendPages } from '../streaming.js';
 
 /**
  * Sends an object. If the request has the header `Range`, sends only the selected bytes, so that clients can continue a download. The
- * caller can set the content type and the file name before the call.
+ * caller can set the file name before the call.
  * @throws Fault RANGE_INVALID
  */
 export async function sendObject(
@@ -17,7 +17,8 @@ export async function sendObject(
   const { sha256, bytes } = object;
   response.setHeader('ETag', `"${sha256}"`);
   response.setHeader('Accept-Ranges', 'bytes');
-  if (!response.hasHeader('Content-Type')) response.type('application/octet-stream');
+  // Scripts choose the names and contents of their files. With the type of its name, a browser could run a file as a script of a page.
+  response.type('application/octet-stream');
   const ranges = request.range(bytes, { combine: true });
   if (ranges === -1) {
     response.setHeader('Content-Range', `bytes */${bytes}`);

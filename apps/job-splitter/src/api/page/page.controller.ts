@@ -30,7 +30,6 @@ export class PageController {
       'Cache-Control': 'no-store',
       'Content-Security-Policy': createPolicy(nonce),
       'Referrer-Policy': 'no-referrer',
-      'X-Content-Type-Options': 'nosniff',
     });
     response.type('html').send(text.replaceAll(noncePlaceholder, nonce));
   }
@@ -43,7 +42,6 @@ export class PageController {
     response.set({
       'Cache-Control': 'public, max-age=31536000, immutable',
       'Content-Type': file.type,
-      'X-Content-Type-Options': 'nosniff',
       ...(file.isCompressed ? { 'Content-Encoding': 'gzip' } : {}),
     });
     response.end(file.bytes);

@@ -8,17 +8,22 @@ const mapJob = { code: { text: 'def map(item):\n    return item\n' }, input: { r
 describe('the requests of the web page', () => {
   const nats = natsServer();
   const api = testApi(nats);
-  let cookie: string;
+  const signIn = (given: object) => request(api.url).post('/v1/session').send(given);
 
-  beforeAll(async () => {
-    const { status, headers } = await request(api.url).post('/v1/session').send({ token: restToken });
-    expect(status).toBe(204);
-    [cookie = ''] = headers['set-cookie'] as unknown as string[];
-  });
+  /** Signs in, and returns the headers that the page sends afterwards. */
+  async function startSession(given: object = { token: restToken }) {
+    const { headers, body } = await signIn(given);
+    return { cookie: headers['set-cookie']?.[0] ?? '', 'das-session': String(body.secret) };
+  }
+  let session: Awaited<ReturnType<typeof startSession>>;
+  beforeAll(async () => void (session = await startSession()));
 
-  const get = (path: string) => request(api.url).get(path).set('Cookie', cookie);
+  const get = (path: string, headers: Record<string, string> = session) => request(api.url).get(path).set(headers);
+  const submit = (headers: Record<string, string>, query = '') =>
+    request(api.url).post(`/v1/jobs${query}`).set(headers).send(mapJob);
 
-  const openStream = (path: string): Promise<Response> => fetch(api.url + path, { headers: { cookie } });
+  const openStream = (path: string, { cookie, 'das-session': secret } = session): Promise<Response> =>
+    fetch(`${api.url}${path}&das-session=${secret}`, { headers: { cookie } });
 
   /** Reads a stream until it contains all of these texts. */
   async function readUntil(path: string, ...texts: string[]): Promise<string> {
@@ -33,30 +38,47 @@ describe('the requests of the web page', () => {
     return read;
   }
 
-  it('sign in with the token or a ticket, with a cookie that scripts cannot read', async () => {
-    expect(cookie).toMatch(/^das_\w{8}=[^;]+; Max-Age=43200; Path=\/; Expires=.*; HttpOnly; SameSite=Strict$/);
+  it('sign in with the token, or once with a ticket, and get a cookie that scripts cannot read', async () => {
+    expect(session.cookie).toMatch(
+      /^das_[^=]+=[^;]+; Max-Age=43\d{3}; Path=\/; Expires=.*; HttpOnly; SameSite=Strict$/,
+    );
     const { body } = await get('/v1/session');
     expect(body).toMatchObject({ node: 'node-1', requests: expect.arrayContaining(['GET /v1/jobs/{id}']) });
-    const signIn = (given: object) => request(api.url).post('/v1/session').send(given);
-    expect((await signIn({ ticket: body.ticket })).status).toBe(204);
     expect((await signIn({ ticket: `${body.ticket}x` })).status).toBe(401);
+    const continued = await startSession({ ticket: body.ticket });
+    expect((await signIn({ ticket: body.ticket })).body.detail).toBe('the link to this page was already used');
+    expect(continued['das-session']).toBe(session['das-session']);
     expect((await signIn({ token: 'wrong' })).body).toMatchObject({ code: 'UNAUTHORIZED', field: 'token' });
     expect((await signIn({})).status).toBe(400);
-    const out = await request(api.url).delete('/v1/session');
-    expect([out.status, out.headers['set-cookie']?.[0]]).toEqual([204, expect.stringContaining('Max-Age=0')]);
   });
 
-  it('are rejected if they would change something and do not come from a page of this node', async () => {
-    const submit = (headers: Record<string, string>) =>
-      request(api.url).post('/v1/jobs').set('Cookie', cookie).set(headers).send(mapJob);
-    expect((await submit({ Origin: api.url })).status).toBe(202);
-    expect((await submit({ Origin: 'http://other.example' })).status).toBe(401);
-    expect((await submit({})).status).toBe(401);
-    expect((await submit({ Origin: api.url, 'Sec-Fetch-Site': 'same-site' })).status).toBe(401);
-    expect((await submit({ Origin: 'http://proxy.example', 'Sec-Fetch-Site': 'same-origin' })).status).toBe(202);
-    // Over plain HTTP behind a proxy that changes `Host`, only the header `das-page` shows that the page sent the request.
-    expect((await submit({ Origin: 'http://proxy.example', 'das-page': '1' })).status).toBe(202);
-    expect((await submit({ 'Sec-Fetch-Site': 'cross-site', 'das-page': '1' })).status).toBe(401);
+  it('need the cookie and the secret, which only a reading request may have in its address', async () => {
+    const { cookie, 'das-session': secret } = session;
+    for (const half of [{ cookie, 'Sec-Fetch-Site': 'same-origin' }, { 'das-session': secret }] as Record<
+      string,
+      string
+    >[])
+      expect([(await get('/v1/session', half)).status, (await submit(half)).status]).toEqual([401, 401]);
+    expect((await submit({ cookie }, `?das-session=${secret}`)).status).toBe(401);
+    expect((await get(`/v1/jobs?limit=1&das-session=${secret}`, { cookie })).status).toBe(200);
+    expect((await submit(session)).status).toBe(202);
+  });
+
+  it('are rejected after the sign-out, which also closes their streams', async () => {
+    const ended = await startSession();
+    const stream = await openStream('/v1/live?watch=cluster', ended);
+    const out = await request(api.url).delete('/v1/session').set(ended);
+    expect([out.status, out.headers['set-cookie']?.[0]]).toEqual([204, expect.stringContaining('Max-Age=0')]);
+    expect([(await get('/v1/session', ended)).status, (await get('/v1/session')).status]).toEqual([401, 200]);
+    await expect(stream.text()).rejects.toThrow('terminated');
+  });
+
+  it('get responses that pages of other origins cannot include', async () => {
+    for (const { headers } of [await get('/v1/jobs'), await get('/v1/jobs', {})])
+      expect(headers).toMatchObject({
+        'cross-origin-resource-policy': 'same-origin',
+        'x-content-type-options': 'nosniff',
+      });
   });
 
   it('get the page without a session, with a policy that permits only its own files', async () => {
