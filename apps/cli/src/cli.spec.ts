@@ -189,6 +189,11 @@ describe('das', () => {
     expect((await das(['jobs'], { DAS_URL: 'nonsense' })).code).toBe(2);
   });
 
+  it('refuses the URL of a node with a password, and does not print it', async () => {
+    const { code, err } = await das(['jobs'], { DAS_URL: 'http://anna:hush@127.0.0.1:1', DAS_TOKEN: 't' });
+    expect([code, err]).toEqual([2, expect.not.stringContaining('hush')]);
+  });
+
   it('names the home of a cluster that no longer responds', async () => {
     const home = join(cwd, 'home');
     mkdirSync(home);

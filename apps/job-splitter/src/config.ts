@@ -7,6 +7,7 @@ export const apiConfig = z.object({
   DAS_REST_URL: z
     .url()
     .max(300)
+    .refine((url) => !url.includes('@'), 'expected no user and password, because all nodes and clients see this URL')
     .optional()
     .describe('Base URL at which clients and other nodes reach this node. Default: the address that it listens on.'),
 });

@@ -1,7 +1,7 @@
 import { limits } from '@das/contracts';
 import { createSettings, integerSetting } from '@das/platform';
 import { z } from 'zod';
-import { parseHosts } from './database-hosts.js';
+import { databaseUrlForm, parseHosts } from './database-hosts.js';
 
 const isDatabaseUrl = (url: string): boolean => {
   try {
@@ -16,10 +16,7 @@ export const storeConfig = z.object({
   DAS_DATABASE_URL: z
     .string({ error: 'required: postgres://user:password@host:port/database' })
     .regex(/^postgres(ql)?:\/\/[^\s]+$/, 'expected postgres://user:password@host:port/database')
-    .refine(
-      isDatabaseUrl,
-      'expected postgres://user:password@host:port/database, with up to 16 host:port separated by commas, or one Unix socket: postgres://user:password@/database?host=/folder',
-    )
+    .refine(isDatabaseUrl, `expected ${databaseUrlForm}`)
     .describe(
       'URL of the Postgres database, the same for every results-store. With several host:port, separated by commas, the service probes each server on one more connection and uses the primary, so it follows a failover to a standby. URL of a Unix socket: postgres://user:password@/database?host=/folder.',
     ),

@@ -23,12 +23,19 @@ describe('a database URL', () => {
     'postgres://das:x@/das?host=one',
     'postgres://das:x@one,,two/das',
     'http://one/das',
+    'postgres://das:hu/sh@one/das',
+    'postgres://das:hu?sh@one/das',
+    'postgres://das:h@u#sh@one/das',
   ])('is rejected: %p', (url) => {
-    expect(() => parseHosts(url)).toThrow(/several host:port separated by commas/);
+    expect(() => parseHosts(url)).toThrow(/host:port separated by commas/);
   });
   it(`is rejected with more than ${hostsMax} servers`, () => {
     const many = Array.from({ length: hostsMax + 1 }, (_, index) => `h${index}`).join(',');
     expect(() => parseHosts(`postgres://${many}/das`)).toThrow(RangeError);
+  });
+  it('does not take a part of a password with @ for the server', () => {
+    expect(parseHosts('postgres://das:hu@sh@one/das')).toMatchObject([{ where: 'one:5432' }]);
+    expect(parseHosts('postgres://one?password=hu@sh')).toMatchObject([{ where: 'one:5432' }]);
   });
   it('names the database', () => expect(parseDatabaseName('postgres://a:b@one,two:3/das?x=/y')).toBe('das'));
 });

@@ -1,7 +1,12 @@
 /** Maximum number of database servers in DAS_DATABASE_URL. */
 export const hostsMax = 16;
 
-const shape = /^(postgres(?:ql)?:\/\/(?:[^@/]*@)?)([^/?#]*)((?:[/?#].*)?)$/;
+/** The valid forms of DAS_DATABASE_URL, for messages. */
+export const databaseUrlForm =
+  `postgres://user:password@host:port/database, with up to ${hostsMax} host:port separated by commas, or one Unix socket: ` +
+  'postgres://user:password@/database?host=/folder; write /, ? and # in the password as %2F, %3F and %23';
+
+const shape = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#]*)((?:[/?#].*)?)$/;
 
 /** One of the database servers in DAS_DATABASE_URL. */
 export interface DatabaseHost {
@@ -19,12 +24,12 @@ export interface DatabaseHost {
 export function parseHosts(text: string): DatabaseHost[] {
   const [, login = '', places = '', rest = ''] = shape.exec(text) ?? [];
   const socket = places === '' ? findSocketDirectory(rest) : undefined;
+  // A password with `/`, `?` or `#` ends the list of servers early. Messages would then show its parts as the server and the database.
+  if (rest.replace(/[?&]\w+=[^&]*/g, '').includes('@')) throw new RangeError(`expected ${databaseUrlForm}`);
   if (socket !== undefined) return [{ url: text, where: socket }];
   const hosts = places.split(',').map((place) => ({ url: `${login}${place}${rest}`, where: addDefaultPort(place) }));
   if (places === '' || hosts.length > hostsMax || hosts.some(({ where }) => where === ''))
-    throw new RangeError(
-      'expected postgres://user:password@host:port/database, or several host:port separated by commas',
-    );
+    throw new RangeError(`expected ${databaseUrlForm}`);
   return hosts;
 }
 

@@ -11,7 +11,7 @@ export const telemetryConfig = z.object({
     .url({ protocol: /^https?$/, error: 'expected http:// or https://' })
     .optional()
     .describe(
-      'URL that receives alerts as JSON (POST), for example of Slack or Alertmanager receivers. Set it on all nodes.',
+      'URL that receives alerts as JSON (POST), for example of Slack or Alertmanager receivers. A user and a password in it are sent as basic authentication. Set it on all nodes.',
     ),
   DAS_ALERT_WAIT_MINUTES: z.coerce
     .number()

@@ -8,6 +8,6 @@ export { deleteOldest } from './oldest.js';
 export { formatBytes } from './size.js';
 export { formatDuration } from './duration.js';
 export { isNestedDeeper } from './json-depth.js';
-export { trimTrailingSlashes } from './url.js';
+export { redactUrls, trimTrailingSlashes } from './url.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
 export { DasError, InvalidTransitionError, assertNever, getErrorMessage } from './errors.js';

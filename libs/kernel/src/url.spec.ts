@@ -1,4 +1,4 @@
-import { trimTrailingSlashes } from './url.js';
+import { redactUrls, trimTrailingSlashes } from './url.js';
 
 describe('trimTrailingSlashes', () => {
   it.each([
@@ -7,4 +7,13 @@ describe('trimTrailingSlashes', () => {
     ['http://a', 'http://a'],
     ['//', ''],
   ])('turns %s into "%s"', (url, expected) => expect(trimTrailingSlashes(url)).toBe(expected));
+});
+
+describe('redactUrls', () => {
+  it.each([
+    ['postgres://u:p@h:1/d?password=x@y&a=1&sslpassword=z', 'postgres://h:1/d?password=…&a=1&sslpassword=…'],
+    ['postgres://u:p@s/s,w#rd@h/d', 'postgres://h/d'],
+    ['nats://h1:4222,nats://token@h2:4222', 'nats://h1:4222,nats://h2:4222'],
+    ['http://h/simple failed; ask me@example.org', 'http://h/simple failed; ask me@example.org'],
+  ])('turns %s into %s', (text, expected) => expect(redactUrls(text)).toBe(expected));
 });

@@ -21,6 +21,8 @@ export const commonConfig = z.object({
   DAS_NATS_URL: z
     .string()
     .regex(natsUrls, 'expected nats://host:port or tls://host:port, or several separated by commas')
+    // The client library would ignore credentials in the URL, and messages would show them.
+    .refine((urls) => !urls.includes('@'), 'expected no user, password or token in the URL; set DAS_NATS_TOKEN instead')
     .default('nats://127.0.0.1:4222')
     .describe(
       'URL of the NATS server, or URLs of several servers of one cluster, separated by commas, the nearest first. Events and logs require JetStream; with three or more servers, they have three replicas. tls:// requires TLS.',

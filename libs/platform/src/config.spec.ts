@@ -39,6 +39,15 @@ describe('loadConfig', () => {
     expect(faults[0]?.message).toMatch(/1.*given: "0"/);
     expect(faults[2]?.message).not.toContain('hush');
   });
+
+  it.each([
+    ['DAS_ALERT_WEBHOOK', 'hooks.example/hush'],
+    ['OTEL_EXPORTER_OTLP_ENDPOINT', 'collector/hush'],
+    ['DAS_OBJECTS', 's3://key:hush@bucket'],
+  ])('does not report the invalid value of %s=%s', (name, value) => {
+    const faults = collectFaults(() => loadConfig(z.object({ [name]: z.enum(['a']) }), { [name]: value }));
+    expect(faults).toEqual([{ variable: name, message: expect.not.stringContaining('hush') }]);
+  });
 });
 
 describe('loadCommonConfig', () => {
@@ -59,6 +68,7 @@ describe('loadCommonConfig', () => {
   it.each([
     [{ DAS_NODE: 'a.b' }, 'DAS_NODE'],
     [{ DAS_NATS_URL: 'http://x' }, 'DAS_NATS_URL'],
+    [{ DAS_NATS_URL: 'nats://user:hush@x' }, 'DAS_NATS_URL'],
     [{ DAS_LOG_LEVEL: 'loud' }, 'DAS_LOG_LEVEL'],
     [{ DAS_HEALTH_PORT: '70000' }, 'DAS_HEALTH_PORT'],
     [{ DAS_TRANSPORT: 'pigeon' }, 'DAS_TRANSPORT'],

@@ -42,5 +42,6 @@ export function loadConfig<Schema extends z.ZodType>(schema: Schema, env: Env): 
 /** Formats the value for the message, unless the value could be a secret. */
 function formatValue(value: string | undefined, name: string): string {
   if (value === undefined) return '';
-  return /TOKEN$|PASSWORD|SECRET|URL$/.test(name) ? ' (as given)' : ` (given: ${JSON.stringify(value.slice(0, 80))})`;
+  const isSecret = /PASSWORD|SECRET|(?:TOKEN|URL|WEBHOOK|ENDPOINT)$/.test(name) || value.includes('@');
+  return isSecret ? '' : ` (given: ${JSON.stringify(value.slice(0, 80))})`;
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
-import { type Cluster, StartAbortedError, startCluster, redactOptions } from './cluster.js';
+import { type Cluster, StartAbortedError, startCluster } from './cluster.js';
 import type { ClusterOptions } from './cluster-options.js';
 import { HomeInUseError, readState, getStateFile } from './cluster-state.js';
 import { HomeAccessError } from './home/home-access.js';
@@ -305,11 +305,6 @@ describe('a cluster that other machines can join', () => {
       other.close();
     }
   }, 60_000);
-});
-
-it('redactOptions removes user, password and token from URLs', () => {
-  expect(redactOptions('postgres://u:p@h:1/d?password=x&a=1')).toBe('postgres://h:1/d?password=…&a=1');
-  expect(redactOptions('nats://tok@h:4222,nats://h2:4222')).toBe('nats://h:4222,nats://h2:4222');
 });
 
 /** A clock whose periodic timers fire only when the test calls `step`. */

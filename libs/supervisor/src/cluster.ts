@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { type Cancel, type Clock, type NodeId, getErrorMessage, parseNodeId } from '@das/kernel';
+import { type Cancel, type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
 import { SystemClock, unlessAborted } from '@das/platform/basics';
 import { type ClusterOptions, createNodeEnvironment, nodeProgram } from './cluster-options.js';
 import {
@@ -297,10 +297,5 @@ class LocalCluster implements Cluster {
 
 async function describeServer(givenUrl: string | undefined, own: Server | undefined): Promise<ClusterState['nats']> {
   const url = givenUrl ?? own?.url;
-  return url === undefined ? undefined : { url: redactOptions(url), process: own && (await identify(own.pid ?? 0)) };
-}
-
-/** Removes the user, the password and the token from a URL, so that it can be displayed. */
-export function redactOptions(url: string): string {
-  return url.replace(/\/\/[^/@]*@/g, '//').replace(/([?&](?:password|token)=)[^&]*/gi, '$1…');
+  return url === undefined ? undefined : { url: redactUrls(url), process: own && (await identify(own.pid ?? 0)) };
 }

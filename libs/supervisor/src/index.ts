@@ -3,7 +3,7 @@ export { type NatsServer, type NatsServerOptions, startNatsServer } from './nats
 export { getKeyringFile } from './gossip-keyring.js';
 export { findNatsServer } from './nats/binary.js';
 export { freePort } from './nats/probe.js';
-export { type Cluster, StartAbortedError, startCluster, redactOptions } from './cluster.js';
+export { type Cluster, StartAbortedError, startCluster } from './cluster.js';
 export { type ClusterOptions } from './cluster-options.js';
 export {
   type ClusterState,

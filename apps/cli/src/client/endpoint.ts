@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { trimTrailingSlashes } from '@das/kernel';
+import { redactUrls, trimTrailingSlashes } from '@das/kernel';
 import { HomeAccessError, checkHome, isOwnHome, readState } from '@das/supervisor';
 import { UsageError, createValueError } from '../core/parse.js';
 import type { Home } from '../errors.js';
@@ -69,12 +69,12 @@ function findHome(options: GlobalOptions, { env, cwd }: Pick<World, 'env' | 'cwd
 function parseUrls(text: string): string[] {
   const urls = text.split(',').map((url) => trimTrailingSlashes(url.trim()));
   for (const url of urls) {
-    if (!/^https?:\/\/[^\s/]+/.test(url))
+    if (!/^https?:\/\/[^\s/]+/.test(url) || url.includes('@'))
       throw createValueError(
-        url,
+        redactUrls(url),
         'the URL of a node',
         'DAS_URL',
-        'http://host:port, or several URLs separated by commas',
+        'http://host:port, or several URLs separated by commas, without user and password',
       );
   }
   return urls;

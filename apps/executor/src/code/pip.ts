@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import process from 'node:process';
-import type { Clock } from '@das/kernel';
+import { type Clock, redactUrls } from '@das/kernel';
 
 /** The package sources that the configuration of the node defines. */
 export interface PackageSources {
@@ -75,8 +75,4 @@ function killGroup(pid: number): void {
 }
 
 /** Removes passwords from the message, and keeps only its last part. */
-const cleanMessage = (output: string): string =>
-  output
-    .replace(/\/\/[^/\s@]+@/g, '//')
-    .trim()
-    .slice(-messageCharsMax);
+const cleanMessage = (output: string): string => redactUrls(output).trim().slice(-messageCharsMax);

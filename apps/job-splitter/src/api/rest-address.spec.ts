@@ -1,11 +1,15 @@
 import { EventEmitter } from 'node:events';
 import os from 'node:os';
 import type { HttpAdapterHost } from '@nestjs/core';
-import type { ApiSettings } from '../config.js';
+import { type ApiSettings, apiConfig } from '../config.js';
 import { RestAddress } from './rest-address.js';
 
 describe('the address of the API for other nodes', () => {
   afterEach(() => jest.restoreAllMocks());
+
+  it('cannot contain a password, because all members and clients receive it', () => {
+    expect(apiConfig.safeParse({ DAS_REST_URL: 'https://anna:hush@das.example' }).success).toBe(false);
+  });
 
   it.each([
     ['::', 'IPv6', 'http://[2001:db8::1]:80'],

@@ -27,6 +27,7 @@ interface Message {
 class Receiver {
   readonly messages: Message[] = [];
   status = 200;
+  authorization: string | undefined;
   #notify = (): void => undefined;
 
   /** Returns the URL of the webhook. */
@@ -34,6 +35,7 @@ class Receiver {
     const url = await startTestServer((request, response) => {
       void text(request).then((body) => {
         this.messages.push(JSON.parse(body) as Message);
+        this.authorization = request.headers.authorization;
         response.writeHead(this.status).end();
       });
       response.on('close', () => setImmediate(() => this.#notify()));
@@ -166,6 +168,13 @@ describe('alerts', () => {
     isStoreLost = false;
     await pass(10, [withoutTelemetry, a, b]);
     expect((await codes()).sort()).toEqual(alerts);
+  });
+
+  it('sends the user and the password in the URL of the webhook as basic authentication', async () => {
+    const alert: Alert = { id: '1', code: 'JOBS_FAIL', text: 'jobs fail', since: 1 };
+    const webhook = new Webhook(url.replace('//', '//anna:p%40ss%@'), clock, log);
+    expect([await webhook.send([alert]), logged]).toEqual([[alert], []]);
+    expect(receiver.authorization).toBe(`Basic ${btoa('anna:p@ss%')}`);
   });
 
   it('tries the webhook until it accepts the alerts, one by one, and does not log its address', async () => {

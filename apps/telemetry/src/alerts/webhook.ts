@@ -1,3 +1,4 @@
+import { unescape } from 'node:querystring';
 import type { Alert } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import type { Logger } from '@das/platform';
@@ -49,9 +50,10 @@ export class Webhook {
   /** Returns the reason if the receiver did not accept the alerts. The URL is secret, so no message contains it. */
   async #post(alerts: readonly Alert[]): Promise<string | undefined> {
     try {
-      const response = await fetch(this.url, {
+      const { url, headers } = separateLogin(this.url);
+      const response = await fetch(url, {
         method: 'POST',
-        headers: { 'content-type': 'application/json' },
+        headers: { 'content-type': 'application/json', ...headers },
         body: JSON.stringify(createWebhookMessage(alerts)),
         signal: AbortSignal.timeout(replyMs),
       });
@@ -62,4 +64,12 @@ export class Webhook {
       return getErrorMessage(cause);
     }
   }
+}
+
+/** Moves the user and the password of a URL to a header, because `fetch` rejects such a URL. */
+function separateLogin(text: string): { url: URL; headers: Record<string, string> } {
+  const url = new URL(text);
+  const login = unescape(`${url.username}:${url.password}`);
+  url.username = url.password = '';
+  return { url, headers: login === ':' ? {} : { authorization: `Basic ${Buffer.from(login).toString('base64')}` } };
 }

@@ -32,6 +32,14 @@ describe('S3ObjectStorage', () => {
     });
   }, 20_000);
 
+  it.each(['http://key:hu/sh@127.0.0.1:1', 'key:hu/sh@127.0.0.1:1', 'http://key:hush@127.0.0.1:1?a'])(
+    'does not report the password in the endpoint %s',
+    async (endpoint) => {
+      const away = new S3ObjectStorage({ bucket: 'das-test', prefix: '', endpoint });
+      await expect(away.get('o-1', 0)).rejects.toMatchObject({ message: expect.not.stringContaining('sh@') });
+    },
+  );
+
   it('stops waiting for a server that does not respond', async () => {
     const silent = createServer(() => undefined);
     await once(silent.listen(0, '127.0.0.1'), 'listening');

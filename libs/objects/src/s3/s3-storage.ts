@@ -1,6 +1,6 @@
 import type * as S3 from '@aws-sdk/client-s3';
 import { Fault } from '@das/contracts';
-import { Semaphore, getErrorMessage, trimTrailingSlashes } from '@das/kernel';
+import { Semaphore, getErrorMessage, redactUrls, trimTrailingSlashes } from '@das/kernel';
 import type { ObjectStorage } from '../ports/object-storage.js';
 
 type Sdk = typeof S3;
@@ -83,7 +83,7 @@ export class S3ObjectStorage implements ObjectStorage {
       const name = error instanceof Error && error.name !== 'Error' ? `${error.name}: ` : '';
       throw new Fault(
         'OBJECTS_UNAVAILABLE',
-        `the storage s3://${this.options.bucket}: ${name}${getErrorMessage(error)}`,
+        `the storage s3://${this.options.bucket}: ${name}${redactUrls(getErrorMessage(error))}`,
         {
           hint: 'check DAS_OBJECTS and the AWS_… variables of the node',
           cause: error,

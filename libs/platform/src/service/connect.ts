@@ -77,22 +77,22 @@ export async function openEventLog(bus: NatsMessageBus, url: string, clock: Cloc
     return await JetStreamEventLog.open(bus.connection, clock, streamReplicas(url));
   } catch (error) {
     const hint = error instanceof Fault ? error.hint : undefined;
-    throw new StartError(`NATS at ${redactUrl(url)}: ${getErrorMessage(error)}`, { hint });
+    throw new StartError(`NATS at ${url}: ${getErrorMessage(error)}`, { hint });
   }
 }
 
 const createUnreachableError = (url: string, reason: string, waitedMs: number): StartError =>
-  new StartError(`cannot reach NATS at ${redactUrl(url)} (${reason}; tried for ${waitedMs / 1000} s)`, {
+  new StartError(`cannot reach NATS at ${url} (${reason}; tried for ${waitedMs / 1000} s)`, {
     hint: 'start nats-server there, or set DAS_NATS_URL to its address',
   });
 
 const createRejectedTokenError = (url: string, reason: string): StartError =>
-  new StartError(`NATS at ${redactUrl(url)} rejected the token (${reason})`, {
+  new StartError(`NATS at ${url} rejected the token (${reason})`, {
     hint: "set DAS_TOKEN_FILE or DAS_NATS_TOKEN to the cluster's token",
   });
 
 const createUntrustedServerError = (url: string, reason: string): StartError =>
-  new StartError(`no TLS connection to NATS at ${redactUrl(url)} (${reason}); the token was not sent`, {
+  new StartError(`no TLS connection to NATS at ${url} (${reason}); the token was not sent`, {
     hint: 'set DAS_NATS_CA to the file with the CA certificates of the server, or use nats:// for a server without TLS',
   });
 
@@ -103,9 +103,6 @@ const createUntrustedServerError = (url: string, reason: string): StartError =>
 function warnIfPayloadTooSmall(bus: NatsMessageBus, url: string, log: Logger): void {
   const max = bus.connection.info?.max_payload ?? limits.payloadBytesMax;
   if (max >= limits.payloadBytesMax) return;
-  const message = `NATS at ${redactUrl(url)} accepts messages of at most ${max} bytes; set its max_payload to ${limits.payloadBytesMax}`;
+  const message = `NATS at ${url} accepts messages of at most ${max} bytes; set its max_payload to ${limits.payloadBytesMax}`;
   log.warn({ max_payload: max }, message);
 }
-
-/** Returns the URL without user, password and token, for messages. */
-const redactUrl = (url: string): string => url.replace(/\/\/[^@/,]*@/g, '//');

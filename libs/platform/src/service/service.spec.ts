@@ -215,7 +215,7 @@ describe('over NATS', () => {
 
   it('reports in one line why it does not start, and exits with the code for that reason', async () => {
     const bare = { DAS_NODE: 'n1', DAS_CONNECT_TIMEOUT_MS: '100' };
-    expect(await main({ ...bare, DAS_NATS_URL: 'nats://user:hush@127.0.0.1:1' })).toEqual({
+    expect(await main({ ...bare, DAS_NATS_URL: 'nats://127.0.0.1:1' })).toEqual({
       code: 1,
       lines: [
         expect.stringMatching(

@@ -24,6 +24,13 @@ describe('the target of OpenTelemetry data', () => {
     expect(findOtlpTarget({ ...endpoint, ...env }, 'traces')).toBeUndefined();
   });
 
+  it('is refused for an invalid URL, which the error does not contain', () => {
+    const env = { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://user:hu/sh@collector' };
+    expect(() => findOtlpTarget(env, 'logs')).toThrow(
+      /^OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: expected http:\/\/host:port$/,
+    );
+  });
+
   it('is refused for a protocol that is not supported', () => {
     const env = { OTEL_EXPORTER_OTLP_ENDPOINT, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' };
     expect(() => findOtlpTarget(env, 'metrics')).toThrow('expected http/json or http/protobuf (given: "grpc")');

@@ -14,7 +14,7 @@ export interface OtlpTarget {
  * variables do not enable the export. The exporters and the SDK read all other variables themselves: headers, certificates, compression,
  * timeouts, limits and samplers.
  * Source: "OpenTelemetry Environment Variable Specification" and "OpenTelemetry Protocol Exporter".
- * @throws ConfigError for a protocol that is not supported.
+ * @throws ConfigError for an invalid URL, or a protocol that is not supported.
  */
 export function findOtlpTarget(env: Env, signal: 'traces' | 'metrics' | 'logs'): OtlpTarget | undefined {
   const name = signal.toUpperCase();
@@ -22,8 +22,15 @@ export function findOtlpTarget(env: Env, signal: 'traces' | 'metrics' | 'logs'):
   // OTEL_EXPORTER_OTLP_ENDPOINT contains a base URL, so the path is added to it. The variables for only traces, metrics or logs contain a
   // complete URL.
   const base = env['OTEL_EXPORTER_OTLP_ENDPOINT'];
-  const url = env[`OTEL_EXPORTER_OTLP_${name}_ENDPOINT`] || (base && `${trimTrailingSlashes(base)}/v1/${signal}`);
-  return url ? { url, protocol: readProtocol(env, name) } : undefined;
+  const own = `OTEL_EXPORTER_OTLP_${name}_ENDPOINT`;
+  const url = env[own] || (base && `${trimTrailingSlashes(base)}/v1/${signal}`);
+  if (!url) return undefined;
+  // The error of an exporter would contain the URL, which may have a password.
+  if (!/^https?:/.test(url) || !URL.canParse(url))
+    throw new ConfigError([
+      { variable: env[own] ? own : 'OTEL_EXPORTER_OTLP_ENDPOINT', message: 'expected http://host:port' },
+    ]);
+  return { url, protocol: readProtocol(env, name) };
 }
 
 function readProtocol(env: Env, name: string): OtlpTarget['protocol'] {
