@@ -15,6 +15,8 @@ const feedBytes = 64 * 1024;
 
 /** Reads the files of a tar archive, with or without gzip compression. @throws InvalidBundleError. */
 export function readTar(archive: Uint8Array): Promise<InputFile[]> {
+  // The parser needs a Buffer. A thread receives every Buffer as a plain Uint8Array.
+  const bytes = Buffer.from(archive.buffer, archive.byteOffset, archive.length);
   const entries = new Entries();
   return new Promise((resolve, reject) => {
     const parser = new Parser({ strict: true, maxMetaEntrySize: metaBytesMax });
@@ -42,8 +44,8 @@ export function readTar(archive: Uint8Array): Promise<InputFile[]> {
         fail(error);
       }
     });
-    for (let at = 0; at < archive.length && failure === undefined; at += feedBytes)
-      parser.write(archive.subarray(at, at + feedBytes));
+    for (let at = 0; at < bytes.length && failure === undefined; at += feedBytes)
+      parser.write(bytes.subarray(at, at + feedBytes));
     if (failure === undefined) parser.end();
   });
 }
