@@ -1,6 +1,6 @@
 import type { JobView, Report, Timeline } from '@das/contracts';
 import type { Browser, Page } from 'playwright-core';
-import { activate, describePage, findViolations, signIn, startBrowser } from './browser.js';
+import { activate, checkState, describePage, findViolations, signIn, startBrowser } from './browser.js';
 import { startLine } from './command-line.js';
 import { clusterForTests, script } from './harness.js';
 import { findLongestTask } from './page-probe.mjs';
@@ -109,6 +109,26 @@ describePage('the page of a job', () => {
       .first()
       .waitFor();
     expect(page.url()).toMatch(/logs\?node=node-\d&part=\d+$/);
+  });
+
+  it('shows failed items apart from the others, lists them by group, and finds their job by their error', async () => {
+    const text =
+      'def map(n):\n    if n % 150 == 0: raise ValueError("bad")\n    return {}["rare"] if n % 150 == 1 else n\n';
+    const { id } = await running
+      .node(1)
+      .submit({ name: 'mixed', code: script(text), input: { range: [0, 600] }, retries: 0, tolerate: 8 });
+    await open(`${id}/failures`);
+    await page.getByRole('status').getByText('Succeeded').waitFor();
+    await page.getByRole('region', { name: 'Progress' }).getByText('98.6%').waitFor();
+    const group = page.getByRole('listitem').filter({ hasText: 'KeyError' });
+    await group.getByRole('button', { name: 'Show the items' }).click();
+    await group.getByRole('cell', { name: '451' }).first().waitFor();
+    expect(await group.locator('td:first-child').allInnerTexts()).toEqual(['1', '151', '301', '451']);
+    expect(await checkState(page, 'items of a group')).toEqual([]);
+    await page.goto(`${running.node(1).url}/#/jobs?search=KeyError`);
+    const segments = page.getByRole('row', { name: /mixed/ }).locator('i[style*=width]');
+    await segments.first().waitFor();
+    expect(await segments.last().getAttribute('style')).toMatch(/^width: 1\.3\d*%/);
   });
 
   it('has no violation of the accessibility rules in any tab', async () => {

@@ -94,7 +94,8 @@ export class TelemetryController {
 
   @HandlesRequest(clusterActivity)
   getActivity(): ReplyOf<typeof clusterActivity> {
-    return { changes: this.view.activity.listChanges(), alerts: this.alerts.read().slice(0, alertsMax) };
+    const { activity } = this.view;
+    return { changes: activity.listChanges(), alerts: activity.endReturned(this.alerts.read()).slice(0, alertsMax) };
   }
 
   @HandlesRequest(slotHistory)

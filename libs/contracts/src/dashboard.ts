@@ -25,6 +25,8 @@ export const rowLimits = {
   /** Maximum number of jobs that one search request reads. The next request continues the search. */
   searchedJobsMax: 100_000,
   searchMsMax: 1_000,
+  /** Maximum number of failed items of one job whose errors a search reads. So a single job cannot use up the time of the search. */
+  searchedFailuresMax: 1_000,
   searchCharsMax: 200,
   summaryChars: 200,
   hoursMax: 720,

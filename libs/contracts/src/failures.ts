@@ -4,8 +4,12 @@ import { defineOperation } from './operation.js';
 
 /* The failed items of a job in the API. */
 
+/** ID of a group of failures. Equal errors have the same ID in every request. */
+export const failureGroupIdSchema = z.string().regex(/^[0-9a-f]{12}$/, 'expected the id of a group of failures');
+
 /** Failed items whose error code, exception and line of code are the same. */
 const failureGroupSchema = z.object({
+  id: failureGroupIdSchema,
   code: z.string(),
   error: z.string().optional().describe('name of the exception, e.g. ValueError'),
   message: z.string().describe('message of the first failure'),
@@ -40,6 +44,7 @@ export const jobsFailures = defineOperation(
   z.object({
     job: jobIdSchema,
     items: z.boolean().default(false).describe('return every failed item with its input'),
+    group: failureGroupIdSchema.optional().describe('return only the failed items of this group; implies `items`'),
     cursor: z.string().max(100).optional().describe('`next` of the previous page'),
   }),
   z.union([failuresViewSchema, z.object({ next: z.string().optional() })]),

@@ -45,8 +45,8 @@ export function JobsPanel() {
 
 function Job({ job }: { readonly job: JobRow }) {
   const colour = useJobColour();
-  const { id, name, state, done, failed, items, slots, leftMs, summary } = job;
-  const share = items === undefined || items === 0 ? undefined : (done + failed) / items;
+  const { id, name, state, done, items, slots, leftMs, summary } = job;
+  const share = items === undefined || items === 0 ? undefined : done / items;
   const link = <a href={`#/jobs/${id}`}>{name}</a>;
   if (state === 'waiting')
     return (

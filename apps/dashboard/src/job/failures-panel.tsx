@@ -5,6 +5,7 @@ import { formatCount, formatNumber } from '../format.js';
 import { useLiveJob } from '../live/connection.js';
 import { Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
+import { FailedItems } from './failed-items.js';
 import styles from './job.module.css';
 import { hasEnded } from './use-job.js';
 
@@ -28,7 +29,7 @@ export function FailuresPanel({ job }: { readonly job: JobView }) {
       {data?.groups.length === 0 && <p className={ui.message}>No item has failed.</p>}
       <ul>
         {data?.groups.map((group) => (
-          <Group key={`${group.code} ${group.message} ${group.first.part}`} group={group} />
+          <Group key={group.id} job={job.id} group={group} />
         ))}
       </ul>
       {data !== undefined && data.more > 0 && (
@@ -48,7 +49,8 @@ function FixLink({ job }: { readonly job: JobView }) {
   );
 }
 
-function Group({ group: { error, code, message, items, first, traceback, hint } }: { readonly group: FailureGroup }) {
+function Group({ job, group }: { readonly job: string; readonly group: FailureGroup }) {
+  const { error, code, message, items, first, traceback, hint } = group;
   const text = error !== undefined && message.startsWith(`${error}: `) ? message.slice(error.length + 2) : message;
   return (
     <li className={styles.failure}>
@@ -67,6 +69,7 @@ function Group({ group: { error, code, message, items, first, traceback, hint } 
       </p>
       {traceback !== undefined && <Traceback text={traceback} />}
       {hint !== undefined && <p className={ui.quiet}>{hint}</p>}
+      {items > 0 && <FailedItems job={job} group={group} />}
     </li>
   );
 }

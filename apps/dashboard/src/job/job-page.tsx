@@ -39,7 +39,7 @@ const tabs: readonly Tab[] = [
 /** The page of one job. It shows the progress of the job, the remaining time, and the failures. */
 export function JobPage({ id, path = '' }: { readonly id: string; readonly path: string | undefined }) {
   const { job, row, error, refetch } = useJob(id);
-  const share = row?.items === undefined || row.items === 0 ? undefined : (row.done + row.failed) / row.items;
+  const share = row?.items === undefined || row.items === 0 ? undefined : row.done / row.items;
   const progress =
     row?.state === 'running' && share !== undefined ? formatPercent(share) : row && stateNames[row.state];
   useEffect(() => {

@@ -1,7 +1,7 @@
 import type { JobRow, JobView, LogLine, PartView, Report } from '@das/contracts';
 import { type Filters, matchesLine, matchesPartView } from './filters.js';
 import { describeJob } from './describe-job.js';
-import { toTable } from './result-table.js';
+import { toFailureCells, toTable } from './result-table.js';
 import { describeSpeedUp, roundParts, toShareRows } from './shares.js';
 
 const sum = (values: readonly string[]): number => values.reduce((total, text) => total + 10 * parseFloat(text), 0);
@@ -96,4 +96,17 @@ describe('results', () => {
     });
     expect([toTable(['{"n":1}', '2']), toTable([failed]), toTable([])]).toEqual([undefined, undefined, undefined]);
   });
+});
+
+describe('failed items', () => {
+  const error = '"error":{"code":"ITEM_RAISED","message":"no ,\\"error\\":{"}}';
+
+  it.each([
+    [
+      `{"item":7,"input":{"n":12345678901234567890,"error":{}},${error}`,
+      ['7', '{"n":12345678901234567890,"error":{}}', 'no ,"error":{'],
+    ],
+    [`{"part":"map:0-5",${error}`, ['map:0-5', '', 'no ,"error":{']],
+    [`{"item":7,"input":"${'x'.repeat(500)}`, ['7', `"${'x'.repeat(199)}…`, '']],
+  ])('have a number, an input and a message (%#)', (line, cells) => expect(toFailureCells(line)).toEqual(cells));
 });

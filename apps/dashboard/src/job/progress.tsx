@@ -15,7 +15,7 @@ export function Progress({ job, row }: { readonly job: JobView; readonly row: Jo
   // A job that consists of one step has no items.
   if (known === 0) return null;
   const share = (count: number): number => (known === undefined ? 0 : (100 * count) / known);
-  const percent = share(done + failed);
+  const percent = share(done);
   return (
     <section className={styles.progress} aria-label="Progress">
       <div className={styles.numbers}>
@@ -57,7 +57,7 @@ export function Progress({ job, row }: { readonly job: JobView; readonly row: Jo
         aria-valuenow={Math.floor(percent)}
       >
         <i style={{ width: `${share(done)}%`, background: 'var(--done-2)' }} />
-        <i style={{ width: `${share(failed)}%`, background: 'var(--failed)' }} />
+        {failed > 0 && <i className={ui.failedShare} style={{ width: `${share(failed)}%` }} />}
       </div>
     </section>
   );

@@ -45,3 +45,19 @@ function parseObject(line: string): Record<string, unknown> | undefined {
 
 const toCell = (value: unknown): string =>
   value === undefined ? '' : typeof value === 'string' ? value : JSON.stringify(value);
+
+/** Maximum number of characters that the table of failures shows of an input. */
+const inputCharactersMax = 200;
+
+/**
+ * Returns the number, the input and the error message in a line of `/failures?items`. The input is taken as text, so that its numbers keep
+ * all digits. If the line is cut because its input is long, the message is empty.
+ */
+export function toFailureCells(line: string): [item: string, input: string, message: string] {
+  const [head = '', item = ''] = /^\{"(?:item|part)":"?([^,"]+)"?(?:,"input":)?/.exec(line) ?? [];
+  const errorAt = line.lastIndexOf(',"error":{');
+  const error = errorAt < 0 ? undefined : parseObject(line.slice(errorAt + ',"error":'.length, -1));
+  const input = line.slice(head.length, error === undefined ? undefined : errorAt);
+  const shown = input.length > inputCharactersMax ? `${input.slice(0, inputCharactersMax)}…` : input;
+  return [item, shown, typeof error?.['message'] === 'string' ? error['message'] : ''];
+}

@@ -4,11 +4,12 @@ import { JobStateMark } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import styles from './jobs.module.css';
 
+/** The color of the items that are done, by the state of their job. Only failed items are red. */
 const colours: Readonly<Record<JobGroup, string>> = {
   running: 'var(--run)',
   waiting: 'var(--step)',
   succeeded: 'var(--done-2)',
-  failed: 'var(--failed)',
+  failed: 'var(--done-2)',
   cancelled: 'var(--lost)',
 };
 
@@ -41,7 +42,7 @@ export function JobListRow({ row, index, top, now, isPhone }: RowProps) {
         <code>{id}</code>
       </span>
       <span role="cell">
-        {state !== 'succeeded' && <Progress row={row} />}
+        {(state !== 'succeeded' || row.failed > 0) && <Progress row={row} />}
         <span>{items === undefined ? '' : formatNumber(items)}</span>
       </span>
       <span role="cell" title={summary}>
@@ -54,10 +55,11 @@ export function JobListRow({ row, index, top, now, isPhone }: RowProps) {
 }
 
 function Progress({ row: { state, done, failed, items } }: { readonly row: JobRow }) {
-  const share = items === undefined || items === 0 ? 0 : (done + failed) / items;
+  const toWidth = (count: number): string => `${items === undefined || items === 0 ? 0 : (100 * count) / items}%`;
   return (
     <span className={ui.track} aria-hidden="true">
-      <i style={{ width: `${100 * share}%`, background: colours[state] }} />
+      <i style={{ width: toWidth(done), background: colours[state] }} />
+      {failed > 0 && <i className={ui.failedShare} style={{ width: toWidth(failed) }} />}
     </span>
   );
 }

@@ -152,10 +152,11 @@ export class JobsBusController {
   async listFailures({
     job,
     items,
+    group,
     cursor,
   }: RequestOf<typeof jobsFailures>): Promise<ReplyOf<typeof jobsFailures> | TypedReply<ReplyOf<typeof jobsFailures>>> {
-    if (!items) return this.failures.readGroups(job);
-    const { bytes, next } = await this.failures.readPage((await this.store.readJob(job)).record, cursor);
+    if (!items && group === undefined) return this.failures.readGroups(job);
+    const { bytes, next } = await this.failures.readPage((await this.store.readJob(job)).record, cursor, group);
     return { body: next === undefined ? {} : { next }, raw: bytes };
   }
 }

@@ -188,8 +188,9 @@ export class JobsController {
 
   @Get(':id/failures')
   async listFailures(@Param('id') id: string, @Query() query: unknown, @Res() response: Response): Promise<void> {
-    if (!parseQuery(failuresQuery, query).items) return void response.json(await this.failures.readGroups(id));
-    await this.send(response, this.failures.readAll((await this.store.readJob(id)).record));
+    const { items, group } = parseQuery(failuresQuery, query);
+    if (!items && group === undefined) return void response.json(await this.failures.readGroups(id));
+    await this.send(response, this.failures.readAll((await this.store.readJob(id)).record, group));
   }
 
   /** Sends NDJSON. The headers are sent with the first page, so that an error before that page can still set another status. */

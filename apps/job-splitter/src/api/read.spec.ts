@@ -131,6 +131,23 @@ describe('reading a job', () => {
       },
     );
 
+    it('list the failed items of one group, also after pages without such items', async () => {
+      const job = await submitJob();
+      for (let item = 0; item < 8; item += 1) api.store.commit(job, 'map', item, [`${item}`]);
+      for (const [id, part] of job.parts) {
+        const message = part.from === 0 || part.from === 7 ? 'KeyError: 1' : 'ValueError: no';
+        job.parts.set(id, { ...part, state: 'failed', failure: { code: 'ITEM_RAISED', message } });
+      }
+      const path = `/v1/jobs/${getJobId(job)}/failures`;
+      const [, { id }] = (await api.rest.get(path)).body.groups;
+      const lines = (await text(`${path}?group=${id}`)).trim().split('\n');
+      expect(lines.map((line) => JSON.parse(line).item)).toEqual([0, 7]);
+      expect((await api.rest.get(`${path}?group=none`)).body).toMatchObject({
+        code: 'REQUEST_INVALID',
+        field: 'group',
+      });
+    });
+
     it('continue with follow after a temporary outage of the store', async () => {
       const job = await submitJob();
       api.store.commit(job, 'map', 0, ['0']);

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import type { Failure, FailureGroup, PartView } from '@das/contracts';
 
 /** Maximum number of groups in a response. */
@@ -11,6 +12,12 @@ export type FailedPart = PartView & { readonly failure: Failure };
 /** Returns the number of failed items in a part. A failed step has no items. */
 export const countFailed = ({ kind, from, to }: PartView): number => (kind === 'map' ? to - from : 0);
 
+/** Returns the ID of the group to which a failure belongs. */
+export function toGroupId({ kind, failure }: FailedPart): string {
+  const key = [kind, failure.code, findException(failure), findRaisingLine(failure.traceback)].join('\n');
+  return createHash('sha256').update(key).digest('hex').slice(0, 12);
+}
+
 /**
  * Groups failures with the same code, exception and raising line. So the memory depends on the number of different failures, not on the
  * number of failed items.
@@ -20,15 +27,14 @@ export class FailureGroups {
 
   add(part: FailedPart): void {
     const { code, message, traceback, hint } = part.failure;
-    const error = code === 'ITEM_RAISED' ? findException(message) : undefined;
-    const key = [part.kind, code, error, findRaisingLine(traceback)].join('\n');
-    const known = this.#groups.get(key);
+    const [id, error] = [toGroupId(part), findException(part.failure)];
+    const known = this.#groups.get(id);
     const items = (known?.items ?? 0) + countFailed(part);
     const numbers = known?.numbers ?? [];
     if (countFailed(part) === 1 && numbers.length < numbersMax) numbers.push(part.from);
-    if (known !== undefined) this.#groups.set(key, { ...known, items });
+    if (known !== undefined) this.#groups.set(id, { ...known, items });
     else if (this.#groups.size < keptGroupsMax)
-      this.#groups.set(key, { code, error, message, items, numbers, first: describeFirst(part), traceback, hint });
+      this.#groups.set(id, { id, code, error, message, items, numbers, first: describeFirst(part), traceback, hint });
   }
 
   /** Returns the groups with the most items. Failures of steps come first. */
@@ -48,7 +54,8 @@ function describeFirst({ part, failure, attempts }: FailedPart): FailureGroup['f
 }
 
 /** Returns the name of the exception from a message such as `ValueError: no`. */
-const findException = (message: string): string | undefined => /^([A-Za-z_][\w.]*)(?::|$)/.exec(message)?.[1];
+const findException = ({ code, message }: Failure): string | undefined =>
+  code === 'ITEM_RAISED' ? /^([A-Za-z_][\w.]*)(?::|$)/.exec(message)?.[1] : undefined;
 
 /**
  * Returns the position in the code that raised the exception. It is the last one in a Python traceback, and the first one in a JavaScript

@@ -11,7 +11,7 @@ import {
 import type { JobId, PartId } from '@das/kernel';
 import { apiLimits } from '../config.js';
 import { type BytesPage, JobStoreClient } from '../job-store-client.js';
-import { type FailedPart, FailureGroups, countFailed } from './failure-groups.js';
+import { type FailedPart, FailureGroups, countFailed, toGroupId } from './failure-groups.js';
 import { readItemTexts } from './item-texts.js';
 import { createRestartFault } from './results/restarts.js';
 
@@ -49,12 +49,13 @@ export class Failures {
   }
 
   /**
-   * Returns one page of all failures: `{"item":17,"input":…,"error":{…}}`. A failed step has `part` instead of `item`.
+   * Returns one page of all failures, or of those in one group: `{"item":17,"input":…,"error":{…}}`. A failed step has `part` instead of `item`.
    * @throws Fault REQUEST_INVALID if the cursor is not valid; JOB_RESTARTED if the cursor belongs to an earlier generation.
    */
-  async readPage(record: JobRecord, cursor: string | undefined): Promise<BytesPage<string>> {
+  async readPage(record: JobRecord, cursor: string | undefined, group?: string): Promise<BytesPage<string>> {
     const after = cursor === undefined ? undefined : parseCursor(cursor);
-    const { parts, generation, more } = await this.#read(record.spec.job, after, 100);
+    const { parts: read, generation, more } = await this.#read(record.spec.job, after, 100);
+    const parts = read.filter((part) => group === undefined || toGroupId(part) === group);
     const items = parts.filter((part) => countFailed(part) === 1).map(({ from }) => from);
     const texts = await readItemTexts(this.store, { ...record, generation }, items);
     const lines: Uint8Array[] = [];
@@ -65,14 +66,15 @@ export class Failures {
       bytes += line.length;
       lines.push(line);
     }
-    const last = parts[lines.length - 1];
-    const isComplete = last === undefined || (!more && lines.length === parts.length);
+    const isCut = lines.length < parts.length;
+    const last = isCut ? parts[lines.length - 1] : read.at(-1);
+    const isComplete = last === undefined || (!more && !isCut);
     return { bytes: Buffer.concat(lines), next: isComplete ? undefined : `${generation}.${last.part}` };
   }
 
-  /** Yields all failures. After the first page, retries while the store is unavailable. */
-  readAll(record: JobRecord): AsyncGenerator<Uint8Array, void> {
-    return this.store.readPages((cursor: string | undefined) => this.readPage(record, cursor));
+  /** Yields all failures, or those in one group. After the first page, retries while the store is unavailable. */
+  readAll(record: JobRecord, group?: string): AsyncGenerator<Uint8Array, void> {
+    return this.store.readPages((cursor: string | undefined) => this.readPage(record, cursor, group));
   }
 
   async #read(job: JobId, after: FailuresPosition | undefined, limit: number) {

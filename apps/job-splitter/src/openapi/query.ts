@@ -1,5 +1,6 @@
 import {
   Fault,
+  failureGroupIdSchema,
   outputStreams,
   type JobGroup,
   jobGroupSchema,
@@ -54,7 +55,9 @@ export const rowsQuery = z.strictObject({
     .string()
     .max(rowLimits.searchCharsMax)
     .optional()
-    .describe('text in the name, ID or error of a job; the search stops after 100,000 jobs or 1 s'),
+    .describe(
+      'text in the name or ID of a job, or in its first 1,000 errors; the search stops after 100,000 jobs or 1 s',
+    ),
   before: wholeNumber.optional().describe('only jobs that were submitted before this time (ms since 1970)'),
   limit: z.coerce.number().int().min(1).max(rowLimits.rowsMax).default(50),
   cursor: jobCursorSchema.optional(),
@@ -114,6 +117,7 @@ export const resultsQuery = followQuery
   .refine(({ follow, partial }) => !(follow && partial), { path: ['partial'], message: 'cannot be used with follow' });
 export const failuresQuery = z.strictObject({
   items: flag.default(false).describe('return every failed item with its input (NDJSON) instead of groups'),
+  group: failureGroupIdSchema.optional().describe('return only the failed items of this group; implies `items`'),
 });
 export const eventsQuery = z.strictObject({
   follow: flag.default(true).describe('continue until the job ends; with 0, return only the events so far'),

@@ -113,6 +113,17 @@ describe('alerts', () => {
     await bus.close();
   });
 
+  it('shows the alert of a node as ended as soon as the node is back, and as the same alert if it is lost again', async () => {
+    await start(a);
+    await pass(5, [a, b]);
+    await pass(15, [a]);
+    expect(await codes()).toEqual(['NODE_UNAVAILABLE']);
+    await pass(1, [a, b]);
+    expect(await codes()).toEqual(['NODE_UNAVAILABLE ended']);
+    await pass(5, [a]);
+    expect(await codes()).toEqual(['NODE_UNAVAILABLE']);
+  });
+
   it('sends the begin and the end of an alert once, although another node takes over and the first one restarts', async () => {
     const first = await start(a);
     await start(b);

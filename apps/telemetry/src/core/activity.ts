@@ -1,4 +1,4 @@
-import type { Change, ExecutorHeartbeat } from '@das/contracts';
+import type { Alert, Change, ExecutorHeartbeat } from '@das/contracts';
 import type { EpochMs, NodeId } from '@das/kernel';
 
 /** Time without heartbeats after which a node counts as unavailable (ms). The scheduler uses the same time. */
@@ -9,6 +9,8 @@ const nodeAgeMsMax = 86_400_000;
 
 interface KnownNode {
   seenAt: EpochMs;
+  /** Time at which the node last joined or returned (ms since 1970). */
+  readonly availableAt: number;
   readonly attempts: number;
   state: 'available' | 'unavailable' | 'left';
   /** If the node is unavailable, a text about its failure for users. */
@@ -34,11 +36,12 @@ export class Activity {
   recordHeartbeat(heartbeat: ExecutorHeartbeat, now: EpochMs): void {
     const { node, slots, attempts, machine } = heartbeat;
     const known = this.#nodes.get(node);
-    this.#nodes.set(node, { seenAt: now, attempts: attempts.length, state: 'available', loss: '' });
-    if (known === undefined || known.state === 'left')
-      this.#add({ at: now - (machine?.upMs ?? 0), kind: 'good', what: `${node} joined`, more: countSlots(slots) });
-    else if (known.state === 'unavailable')
-      this.#add({ at: now, kind: 'good', what: `${node} is back`, more: countSlots(slots) });
+    const isNew = known === undefined || known.state === 'left';
+    const isBack = known?.state === 'unavailable';
+    const at = isNew ? now - (machine?.upMs ?? 0) : isBack ? now : known.availableAt;
+    this.#nodes.set(node, { seenAt: now, availableAt: at, attempts: attempts.length, state: 'available', loss: '' });
+    if (isNew || isBack)
+      this.#add({ at, kind: 'good', what: `${node} ${isNew ? 'joined' : 'is back'}`, more: countSlots(slots) });
   }
 
   /** Records that a node leaves the cluster. It has announced this, so it does not count as unavailable. */
@@ -81,10 +84,23 @@ export class Activity {
     );
   }
 
+  /**
+   * Returns the alerts as people see them, the active ones first. The alert of a node that is back counts as ended, because it would
+   * contradict the list of changes. Internally it lasts longer, so that a node that comes and goes causes only one notification.
+   */
+  endReturned(alerts: readonly Alert[]): Alert[] {
+    const shown = alerts.map((alert) => {
+      const known = alert.code === 'NODE_UNAVAILABLE' && alert.node ? this.#nodes.get(alert.node) : undefined;
+      const isBack = known?.state === 'available' && known.availableAt > alert.since;
+      return isBack && alert.until === undefined ? { ...alert, until: known.availableAt } : alert;
+    });
+    return shown.sort((one, other) => Number(one.until !== undefined) - Number(other.until !== undefined));
+  }
+
   /** Adds a node that was lost before this service started, unless this service has already received a heartbeat of that node. */
   restoreUnavailable({ node, since, text }: UnavailableNode): void {
     if (this.#nodes.has(node)) return;
-    this.#nodes.set(node, { seenAt: since, attempts: 0, state: 'unavailable', loss: text });
+    this.#nodes.set(node, { seenAt: since, availableAt: 0, attempts: 0, state: 'unavailable', loss: text });
   }
 
   #addLoss(node: NodeId, known: KnownNode): void {

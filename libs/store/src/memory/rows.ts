@@ -1,4 +1,4 @@
-import { type StoredRow, formatJobCursor, isJobEnded, parseJobCursor, getResultKind } from '@das/contracts';
+import { type StoredRow, formatJobCursor, isJobEnded, parseJobCursor, getResultKind, rowLimits } from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import { toJobGroup } from '../core/job-groups.js';
 import { type MemoryOperation, type MemoryJob, type MemoryWorld, toJobCounts } from './data.js';
@@ -34,9 +34,11 @@ export const listJobRows: MemoryOperation<'listJobRows'> = (world, request) => {
   return { rows, ...next, now: world.clock.now() };
 };
 
-function hasText({ spec, failure }: MemoryJob, search = ''): boolean {
-  const text = `${spec.name}\n${spec.job}\n${failure === undefined ? '' : JSON.stringify(failure)}`;
-  return text.toLowerCase().includes(search.toLowerCase());
+function hasText({ spec, failure, parts }: MemoryJob, search = ''): boolean {
+  const failed = [...parts.values()].filter(({ state }) => state === 'failed').sort((a, b) => a.from - b.from);
+  const failures = [failure, ...failed.slice(0, rowLimits.searchedFailuresMax).map((part) => part.failure)];
+  const texts = [spec.name, spec.job, ...failures.flatMap((one) => Object.values(one ?? {}))];
+  return texts.some((text) => String(text).toLowerCase().includes(search.toLowerCase()));
 }
 
 function toRow(job: MemoryJob): StoredRow {

@@ -1,7 +1,7 @@
 import { type StoredRow, formatJobCursor, parseJobCursor, rowLimits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { Database } from '../../database/database.js';
-import { encodeOutputKind } from '../../tables/codes.js';
+import { encodeEndedState, encodeOutputKind } from '../../tables/codes.js';
 import { type SumsRow, nowMs, sumsColumns, sumsJoin, toColumnText, toJobSums } from '../../tables/job-rows.js';
 import type { StoreOperation, StoreRequest } from '../operation.js';
 
@@ -39,7 +39,7 @@ interface Position {
 /**
  * Returns the statement that finds the jobs for a list. $1 and $2: the position after which the list starts. $3: search text in lower case.
  * $4: wanted final states. $5 and $6: whether running and waiting jobs are wanted. $7: IDs of the running jobs. $8: maximum number of jobs.
- * The inner query limits how many jobs are searched.
+ * $9: the search text as it appears in JSON. The inner query limits how many jobs are searched.
  */
 const findSql = (scope: Scope): string => `
   select * from (
@@ -47,7 +47,11 @@ const findSql = (scope: Scope): string => `
     from jobs where (created_at, id) < ($1::bigint, $2::text) ${scopes[scope]} order by created_at desc, id desc limit ${chunkJobs}
   ) as c
   where (state = any($4::text[]) or finished_at is null and case when id = any($7::text[]) then $5::boolean else $6::boolean end)
-    and ($3 = '' or strpos(lower(name), $3) > 0 or strpos(lower(id), $3) > 0 or strpos(lower(failure), $3) > 0)
+    and ($3 = '' or strpos(lower(name), $3) > 0 or strpos(lower(id), $3) > 0 or strpos(lower(failure), $9) > 0 or exists (
+      select from (
+        select failure from parts where job_no = c.no and generation = c.generation and state <> 0 and state = ${encodeEndedState('failed')}
+        order by from_item limit ${rowLimits.searchedFailuresMax}
+      ) as p where strpos(lower(p.failure), $9) > 0))
   order by created_at desc, id desc limit $8`;
 
 /** Conditions that select the jobs to search. The few open jobs have an index of their own. */
@@ -92,6 +96,7 @@ export const listJobRows: StoreOperation<'listJobRows'> = async (db, request) =>
       waiting,
       request.running,
       limit + 1 - rows.length,
+      JSON.stringify(search.toLowerCase()).slice(1, -1),
     ];
     rows.push(...(await db.query<Row>(sql, [position.createdAt, position.job, ...wanted], `list-rows-${scope}`)));
     if (rows.length > limit) break;

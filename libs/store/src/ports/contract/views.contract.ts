@@ -142,6 +142,20 @@ export function viewRules(given: NewScenario): void {
       expect(first).toBeGreaterThanOrEqual(second);
     });
 
+    it('finds a job by the error of any failed item, also with quotes', async () => {
+      const job = await s.create(createJobSpec({ limits: { retries: 0 } }));
+      const [part] = await s.assign(job, [0, 10]);
+      const failures = ['first', 'no key "Second"'].map((message, n) => ({
+        item: 8 + n,
+        code: 'ITEM_RAISED',
+        message,
+      }));
+      await s.commit(job, part!, { done: [[0, 8]], more: { failures } });
+      const count = async (search: string) =>
+        (await s.store.listJobRows({ limit: 10, groups: [], running: [], search })).rows.length;
+      expect([await count('first'), await count('key "second"'), await count('third')]).toEqual([1, 1, 0]);
+    });
+
     it('lists rows without code, by state, text and time, in pages', async () => {
       const row = async (request: Partial<Parameters<typeof s.store.listJobRows>[0]>) =>
         s.store.listJobRows({ limit: 50, groups: [], running: [], ...request });
