@@ -29,7 +29,7 @@ export const projects = {
   'libs/election': { das: ['kernel', 'contracts'], npm: bus, node: true },
   'libs/execution': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
   'libs/sandbox': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
-  'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod'], node: true },
+  'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
   'libs/supervisor': {
     das: ['kernel', 'contracts', 'platform'],
     npm: ['pg', 'zod'],
@@ -125,7 +125,8 @@ export const folders = {
     core: [],
     ports: ['core'],
     protocol: ['core', 'ports'],
-    python: ['ports', 'protocol'],
+    command: ['ports'],
+    python: ['core', 'ports', 'protocol', 'command'],
     nodejs: ['ports', 'protocol'],
     pool: ['core', 'ports', 'python'],
     integration: [],

@@ -70,6 +70,10 @@ describe('das run', () => {
         });
       });
       const script = join(repository, 'examples/das-quality/das_quality.py');
+      const refused = await das(['run', script]);
+      expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('url')]);
+      const offline = await das(['run', script, '--retries', '0', '--param', `url=${url}`]);
+      expect(offline.stderr).toContain('das run --network');
       const { code, stdout } = await das(['run', script, '--network', '--param', `url=${url}`]);
       const ranked = parseLines<{ quality: number }>(stdout);
       expect(code).toBe(0);

@@ -17,11 +17,19 @@ PAUSE_S = 0.2
 TIMEOUT_S = 10
 BEST = 100
 
-SIMILARITIES = {
-    "atom_type": "link",
-    "type": "Similarity",
-    "targets": [{"atom_type": "variable", "name": "v1"}, {"atom_type": "variable", "name": "v2"}],
+PARAMS = {
+    "url": {"type": "string", "description": "URL of the server, without a path"},
+    "query": {
+        "description": "the query, as JSON",
+        "default": {
+            "atom_type": "link",
+            "type": "Similarity",
+            "targets": [{"atom_type": "variable", "name": "v1"}, {"atom_type": "variable", "name": "v2"}],
+        },
+    },
+    "cpu_ms": {"type": "number", "minimum": 0, "default": 0, "description": "CPU time for each answer, for benchmarks"},
 }
+SIMILARITIES = PARAMS["query"]["default"]
 
 
 def split(params):

@@ -19,7 +19,7 @@ export const commandSchema = z
       .enum(['shell', 'words', 'file'])
       .default('shell')
       .describe(
-        'shell: /bin/sh runs code.text; words: runs the program and arguments in `words`; file: code.text is the program',
+        'shell: bash (or /bin/sh on a node without bash) runs code.text; words: runs the program and arguments in `words`; file: code.text is the program',
       ),
     words: z
       .array(z.string().max(wordCharsMax))

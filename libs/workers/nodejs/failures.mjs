@@ -53,12 +53,13 @@ function framesOf(thrown) {
 }
 
 function tracebackOf(thrown, sources, depth = 0) {
-  const frames = framesOf(thrown)?.map((line) => sources.original(line));
-  if (frames === undefined) return undefined;
+  const frames = framesOf(thrown)?.map((line) => sources.original(line)) ?? [];
+  // A cause is listed even without frames of the script. For example, only the cause of "fetch failed" names the reason.
+  if (frames.length === 0 && depth === 0 && thrown?.cause === undefined) return undefined;
   const shown = depth === 0 ? sources.excerpt(frames) : undefined;
   const text = [...(shown ? [shown] : []), formatMessage(thrown), ...frames].join('\n');
   const cause =
-    thrown.cause !== undefined && depth < causesMax ? tracebackOf(thrown.cause, sources, depth + 1) : undefined;
+    thrown?.cause !== undefined && depth < causesMax ? tracebackOf(thrown.cause, sources, depth + 1) : undefined;
   return cause === undefined ? text : `${text}\nCaused by: ${cause}`;
 }
 

@@ -88,8 +88,10 @@ function readLiteral(node) {
 function collect(statements, names) {
   const objects = new Map();
   for (const node of statements) {
-    if (node.type === 'VariableDeclaration')
-      for (const { id, init } of node.declarations) if (id.type === 'Identifier' && init) objects.set(id.name, init);
+    const { kind, declarations = [] } = node.declaration ?? node;
+    // A variable that begins as null usually gets its value later.
+    for (const { id, init } of declarations)
+      if (id.type === 'Identifier' && init && (kind === 'const' || init.raw !== 'null')) objects.set(id.name, init);
   }
   const seen = { names, objects };
   for (const node of statements) statement(node, seen);
@@ -98,8 +100,9 @@ function collect(statements, names) {
 function statement(node, seen) {
   switch (node?.type) {
     case 'ExportNamedDeclaration':
-      for (const { exported } of node.specifiers) seen.names.add(exported.name ?? exported.value);
-      return declared(node.declaration, seen.names);
+      for (const { exported, local } of node.specifiers)
+        addExport(exported.name ?? exported.value, node.source ? undefined : local, seen);
+      return declared(node.declaration, seen);
     case 'ExportAllDeclaration':
       return void (node.exported && seen.names.add(node.exported.name ?? node.exported.value));
     case 'ExportDefaultDeclaration':
@@ -118,10 +121,28 @@ function statement(node, seen) {
   }
 }
 
-function declared(node, names) {
+const literalTypes = new Set([
+  'Literal',
+  'TemplateLiteral',
+  'UnaryExpression',
+  'BinaryExpression',
+  'ArrayExpression',
+  'ObjectExpression',
+]);
+
+/** Adds an exported name, unless its value is a literal or a calculation, which is no function. `value` is undefined if it is unknown. */
+function addExport(name, value, seen) {
+  const known = value?.type === 'Identifier' ? seen.objects.get(value.name) : value;
+  if (!literalTypes.has(known?.type)) seen.names.add(name);
+}
+
+function declared(node, seen) {
   if (!node) return;
-  if (node.type !== 'VariableDeclaration') return void names.add(node.id.name);
-  for (const { id } of node.declarations) bound(id, names);
+  if (node.type !== 'VariableDeclaration') return void seen.names.add(node.id.name);
+  for (const { id } of node.declarations) {
+    if (id.type === 'Identifier') addExport(id.name, id, seen);
+    else bound(id, seen.names);
+  }
 }
 
 function bound(pattern, names) {
@@ -143,7 +164,7 @@ function expression(node, seen) {
   else if (node.left.type === 'MemberExpression' && isExports(node.left.object)) {
     const name = nameOf(node.left.property, node.left.computed);
     if (name === 'default') members(node.right, seen);
-    else seen.names.add(name);
+    else addExport(name, node.right, seen);
   }
   expression(node.right, seen);
 }
@@ -171,6 +192,6 @@ function members(node, seen, depth = 0) {
   if (node?.type === 'ClassDeclaration' || node?.type === 'ClassExpression') return;
   for (const part of node?.properties ?? []) {
     if (part.type === 'SpreadElement') members(part.argument, seen, depth + 1);
-    else seen.names.add(nameOf(part.key, part.computed));
+    else addExport(nameOf(part.key, part.computed), part.value, seen);
   }
 }

@@ -147,7 +147,7 @@ const parsers: Readonly<Record<Language, string>> = {
   python: 'a script that Python 3 can parse',
   javascript: 'a script that Node.js can parse after its types are removed',
   wasm: 'a WASI command module (preview 1), encoded as base64',
-  command: 'shell text that /bin/sh can parse',
+  command: 'shell text that bash can parse',
 };
 
 function createSyntaxFault(

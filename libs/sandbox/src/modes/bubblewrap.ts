@@ -45,7 +45,8 @@ export class BubblewrapSandbox implements Launcher {
     const { network = false } = context;
     const process = await this.#getForkServer(network, command.mounts ?? []).launch(command, context);
     return Object.assign(process, {
-      start: { ...process.start, within: { network, lends: true, users: this.options.users } },
+      isOffline: !network,
+      start: { ...process.start, within: { lends: true, users: this.options.users } },
     });
   }
 

@@ -50,7 +50,7 @@ export class LandlockSandbox implements Launcher {
     const confine = { readable, writable: shared.writable, network: context.network ?? false };
     if (command.forkable === true) {
       const process = await launcher.launch(command, context);
-      return Object.assign(process, { start: { ...process.start, confine } });
+      return Object.assign(process, { isOffline: !confine.network, start: { ...process.start, confine } });
     }
     // Only the Python worker can confine itself. For any other program, a Python interpreter first confines its own process and then
     // executes the program.
@@ -61,8 +61,7 @@ export class LandlockSandbox implements Launcher {
     });
     const program = { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request] };
     const process = await launcher.launch(program, context);
-    const within = { network: confine.network, lends: false };
-    return Object.assign(process, { start: { ...process.start, within } });
+    return Object.assign(process, { isOffline: !confine.network });
   }
 
   #listReadable({ mounts = [] }: Command, { network = false }: LaunchContext): string[] {

@@ -36,7 +36,7 @@ class Command:
         self.spec = head['command']
         self.node = head['node']
         self.state = state
-        self.program = Program(head['text'], head['filename'], self.spec)
+        self.program = Program(head)
         self.as_json = self.spec['results'] == 'json'
         self.files = open_files(head)
         self._env = environment(head)
@@ -52,8 +52,8 @@ class Command:
     def start(self, source, on_output, item=None, number=None, path=None):
         """Starts the command and returns the started `Run`. Raises BadItem, or Hopeless if the command cannot be
         started."""
-        argv = self.program.argv(item or b'', number or 0, path)
-        env = self.env if number is None else {**self.env, 'DAS_ITEM_NUMBER': str(number)}
+        argv, variables = self.program.prepare(item or b'', number or 0, path)
+        env = self.env if number is None else {**self.env, **variables, 'DAS_ITEM_NUMBER': str(number)}
         try:
             return Run(self.program, argv, env, self.state, source, on_output, logger(number), self.cpu_left)
         except (OSError, ValueError) as fault:

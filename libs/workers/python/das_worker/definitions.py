@@ -5,6 +5,7 @@ import os
 FUNCTIONS = ('split', 'map', 'combine', 'reduce', 'gather', 'main', 'on_success', 'on_failure')
 # Another name for the function `map` of a script, so that the script can also call the built-in function `map`.
 MAP_ALIAS = 'map_item'
+LITERALS = (ast.Constant, ast.JoinedStr, ast.List, ast.Tuple, ast.Set, ast.Dict, ast.ListComp, ast.SetComp, ast.DictComp)
 
 
 def read_source(head):
@@ -32,16 +33,16 @@ class Definitions:
 
     def names_in(self, statements, path):
         """Returns the names that def, class, an assignment or an import from the bundle defines. Also searches the
-        blocks of statements such as if, try and with."""
+        blocks of statements such as if, try and with. Omits names that are bound only to literals."""
         names = set()
         for node in statements:
             if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)):
                 names.add(node.name)
             elif isinstance(node, ast.Assign):
                 for target in node.targets:
-                    bound(target, names)
+                    bound(target, node.value, names)
             elif isinstance(node, ast.AnnAssign) and node.value is not None:
-                bound(node.target, names)
+                bound(node.target, node.value, names)
             elif isinstance(node, ast.ImportFrom):
                 names |= self._imported(node, path)
             elif not is_main_guard(node):
@@ -86,12 +87,22 @@ class Definitions:
         return None
 
 
-def bound(target, names):
-    if isinstance(target, ast.Name):
+def bound(target, value, names):
+    """Adds the names to which an assignment possibly binds a function. `value` is None if it is unknown."""
+    if isinstance(target, ast.Name) and not is_literal(value):
         names.add(target.id)
     elif isinstance(target, (ast.Tuple, ast.List)):
-        for part in target.elts:
-            bound(part, names)
+        values = getattr(value, 'elts', ())
+        is_paired = len(values) == len(target.elts) and not any(isinstance(one, ast.Starred) for one in values)
+        for at, part in enumerate(target.elts):
+            bound(part, values[at] if is_paired else None, names)
+
+
+def is_literal(node):
+    """Returns whether an expression is a literal, or a calculation that begins with one. Its value is no function."""
+    while isinstance(node, (ast.BinOp, ast.UnaryOp)):
+        node = node.left if isinstance(node, ast.BinOp) else node.operand
+    return isinstance(node, LITERALS)
 
 
 def is_main_guard(node):

@@ -11,10 +11,6 @@ TRACEBACK_CHARS = 7_800
 ITEM_CHARS = 200
 # The file names of all modules of the worker start with this text. So their frames can be removed from a traceback.
 OURS = '<das>/'
-CAUSES_MAX = 8
-NO_NETWORK = (errno.EAFNOSUPPORT, errno.ENETUNREACH)
-# Set when the worker learns about its sandbox. Without a sandbox, the network is always allowed.
-network_allowed = True
 
 
 # The message for each limit of the job. The executor sends the messages together with the script.
@@ -112,27 +108,11 @@ def traceback_of(thrown):
 
 
 def hint_of(thrown):
-    if wanted_network(thrown):
-        return 'scripts have no network access unless the job requests it: das run --network'
     if isinstance(thrown, MemoryError):
         return 'the worker reached its memory limit; use less memory'
     if isinstance(thrown, RecursionError):
         return 'nested too deeply'
     return explain_map(thrown) or explain_file(thrown, starts_a_process(thrown))
-
-
-def wanted_network(thrown):
-    """Returns whether the script tried to use the network although the job must not use it. In this case, the exception
-    or one of its causes reports a missing socket type, a missing route or a failed name resolution."""
-    for _ in range(CAUSES_MAX):
-        if not isinstance(thrown, BaseException):
-            return False
-        if isinstance(thrown, OSError) and (type(thrown).__name__ == 'gaierror' or thrown.errno in NO_NETWORK):
-            return not network_allowed
-        # urllib stores the cause of an exception in `reason`, and requests stores it in an argument.
-        inner = getattr(thrown, 'reason', None) or next((part for part in thrown.args if isinstance(part, BaseException)), None)
-        thrown = inner if isinstance(inner, BaseException) else thrown.__cause__ or thrown.__context__
-    return False
 
 
 def describe(thrown, message=None, with_traceback=True):

@@ -20,7 +20,7 @@ BYTES_MAX = 2 << 20
 
 def inspect(head):
     if head['language'] == 'command':
-        return inspect_command(head['text'], head['filename'])
+        return inspect_command(head['text'])
     folder = head.get('folder')
     found = inspect_script(read_source(head), head['filename'], folder)
     if folder and 'fault' not in found:
@@ -98,17 +98,15 @@ def find_params(tree):
     return None
 
 
-def inspect_command(text, _):
-    """Checks the shell text of a command with `sh -n`."""
+def inspect_command(text):
+    """Checks the shell text of a command, without running it."""
     from .program import check
 
     fault = check(text)
     if fault is None:
         return {'functions': {name: name in ('map', 'main') for name in FUNCTIONS}}
     line, message = fault
-    lines = text.splitlines()
-    shown = lines[line - 1] if 0 < line <= len(lines) else ''
-    return {'fault': {'line': line, 'column': 1, 'text': shown[:TEXT_CHARS], 'message': message[:MESSAGE_CHARS]}}
+    return {'fault': {'line': line, 'column': 1, 'text': '', 'message': message[:MESSAGE_CHARS]}}
 
 
 def syntax_fault(fault, text):

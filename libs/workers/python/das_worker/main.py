@@ -136,22 +136,14 @@ def flush_prints():
             pass
 
 
-def apply_sandbox(within):
-    """Applies the properties of the sandbox in which the worker was started: {"network": the job may use the network,
-    "lends": the sandbox init opens files for the worker, "users": the sandbox has its own user namespace}."""
-    failures.network_allowed = within['network']
-    if within['lends']:
-        spool.borrow()
-
-
 def start(head):
     limits.die_with(head['parent'])
     limits.confine(head['limits'])
     if head.get('confine'):
         confine(head['confine'])
-        failures.network_allowed = head['confine']['network']
-    if head.get('within'):
-        apply_sandbox(head['within'])
+    # In bubblewrap, the sandbox init opens temporary files for the worker.
+    if head.get('within', {}).get('lends'):
+        spool.borrow()
     state = State()
     signal.signal(signal.SIGTERM, state.cancel)
     os.register_at_fork(after_in_child=state.leave_to_parent)

@@ -13,7 +13,7 @@ NOT_FOUND, NOT_EXECUTABLE = 127, 126
 
 def run_once(command, channel):
     """Runs the command and reports how it ended. Returns the content of the `X` frame."""
-    argv = command.program.argv()
+    argv, _ = command.program.prepare()
     stdin, feed = os.pipe() if command.has_input else (os.open('/dev/null', os.O_RDONLY), None)
     try:
         pid = command.program.start(argv, [stdin, 1, 2], command.env, command.cpu_left)

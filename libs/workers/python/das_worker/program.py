@@ -1,6 +1,6 @@
-"""Builds the program and the arguments with which a command runs. An item is never inserted into shell text, so the
-shell cannot execute parts of it."""
-import json
+"""Builds the program and the arguments with which a command runs. The executor has parsed the placeholders
+(src/command). An item is never inserted into shell text, so the shell cannot execute parts of it."""
+import errno
 import os
 import re
 import signal
@@ -8,14 +8,14 @@ import signal
 from .encode import encode
 from .limited_process import start_limited
 
-SHELL = '/bin/sh'
+BASH_PATHS = ('/bin/bash', '/usr/bin/bash', '/usr/local/bin/bash')
 FOLDER = '.das-program'
-PLACEHOLDER = re.compile(r'\{(n|\.|/|//|/\.|)\}')
-# The names of the placeholders. Their values are passed to a shell in this order, as $1, $2 and so on.
-NAMES = ('', 'n', '.', '/', '//', '/.')
-# Maximum length of an argument, without the final NUL (bytes). With the NUL, this is the kernel's constant
-# MAX_ARG_STRLEN.
-WORD_BYTES_MAX = 131_071
+# Maximum length of an item for a placeholder (bytes). The kernel limits an argument or a variable with its name to
+# 128 KiB (MAX_ARG_STRLEN).
+ITEM_BYTES_MAX = 127 * 1024
+# Shells read a number with a leading zero as octal, and calculate with 64 bits.
+INTEGER = re.compile(r'(0|-?[1-9][0-9]{0,18})\Z')
+INTEGER_MAX = 2**63 - 1
 VARIABLE = re.compile(r'[A-Za-z_][A-Za-z0-9_]{0,99}\Z')
 # Python ignores or handles these signals, but programs expect the default action.
 DEFAULT_SIGNALS = [getattr(signal, name) for name in ('SIGPIPE', 'SIGXFSZ', 'SIGTERM', 'SIGINT', 'SIGHUP', 'SIGCHLD')]
@@ -26,33 +26,35 @@ class BadItem(ValueError):
 
 
 class Program:
-    """The program of a command. `run`: `shell` (the text is for /bin/sh), `words` (the words are a program and its
+    """The program of a command. `run`: `shell` (the text is for a shell), `words` (the words are a program and its
     arguments) or `file` (the text is the program)."""
 
-    def __init__(self, text, filename, command):
-        self.run = command['run']
-        self.words = command['words']
-        # A command that runs once has no items, so {} has no special meaning in it.
-        once = command.get('once', False)
-        self.text, in_text = with_parameters(text) if self.run == 'shell' and not once else (text, False)
-        self.has_placeholder = in_text or (not once and any(PLACEHOLDER.search(word) for word in self.words))
-        self.per_item = command['perItem'] or self.has_placeholder
-        self.path = keep(text, filename) if self.run == 'file' else None
+    def __init__(self, head):
+        self.run = head['command']['run']
+        self.text, self.variables, self.words = head['text'], head['variables'], head['words']
+        self.has_placeholder = bool(self.variables) or any(len(word) > 1 for word in self.words)
+        self.per_item = head['command']['perItem'] or self.has_placeholder
+        self.path = keep(self.text, head['filename']) if self.run == 'file' else None
+        self.shell = find_shell()
 
-    def argv(self, item=b'', number=0, path=None):
-        """Returns the program and its arguments for an item, as a list of bytes or str. `path`: the path of the file, if
-        the item is the name of a file. Raises BadItem."""
+    def prepare(self, item=b'', number=0, path=None):
+        """Returns the program with its arguments, and the environment variables for an item. `path`: the path of the
+        file, if the item is the name of a file. Raises BadItem."""
         values = values_of(item, number) if self.has_placeholder else {}
-        if values and path is not None:
+        if path is not None:
             values[''] = path
-        words = [PLACEHOLDER.sub(lambda found: values[found[1]], word) if values else word for word in self.words]
+
+        def fill(piece):
+            return piece if isinstance(piece, str) else format_value(values[piece['name']], piece, path is not None)
+
         if self.run == 'shell':
-            return [SHELL, '-c', self.text, 'das', *(values[name] for name in NAMES if values)]
+            return [self.shell, '-c', self.text, 'das'], {name: fill(piece) for name, piece in self.variables.items()}
+        words = [''.join(map(fill, word)) for word in self.words]
         if self.run == 'words':
-            return words
-        # A file without `#!` is started with /bin/sh, as a shell does.
-        first = [] if self.text.startswith('#!') else [SHELL]
-        return [*first, self.path, *words]
+            return words, {}
+        # A file without `#!` is shell text, as it is for a shell.
+        first = [] if self.text.startswith('#!') else [self.shell]
+        return [*first, self.path, *words], {}
 
     def start(self, argv, files, env, cpu_s=None):
         """Starts the program in its own process group and returns the process ID. `files`: the handles that become its
@@ -66,44 +68,26 @@ class Program:
         return os.posix_spawnp(argv[0], argv, env, **options)
 
 
-def with_parameters(text):
-    """Replaces each placeholder in shell text by a shell parameter such as "$1". Returns the new text, and whether a
-    placeholder was replaced. Text in single quotes and comments stays unchanged."""
-    out, at, quoted, found = [], 0, False, False
-    while at < len(text):
-        char = text[at]
-        end = at + 1
-        placeholder = PLACEHOLDER.match(text, at)
-        if char == '\\':
-            end = at + 2
-        elif char == "'" and not quoted:
-            end = past(text, "'", at + 1)
-        elif char == '#' and not quoted and (at == 0 or text[at - 1] in ' \t\n;&|('):
-            end = past(text, '\n', at)
-        elif char == '"':
-            quoted = not quoted
-        elif placeholder and (at == 0 or text[at - 1] != '$'):
-            parameter = '${%d}' % (NAMES.index(placeholder[1]) + 1)
-            out.append(parameter if quoted else '"%s"' % parameter)
-            at, found = placeholder.end(), True
-            continue
-        out.append(text[at:end])
-        at = end
-    return ''.join(out), found
+def find_shell():
+    """Returns the path of the shell. Prefers bash, because /bin/sh often lacks `set -o pipefail`."""
+    return next((path for path in BASH_PATHS if os.access(path, os.X_OK)), '/bin/sh')
 
 
-def past(text, what, start):
-    at = text.find(what, start)
-    return len(text) if at < 0 else at + 1
+def format_value(value, placeholder, is_file):
+    """Returns the text for one occurrence of a placeholder. Raises BadItem if the shell would evaluate the value."""
+    if placeholder['use'] == 'integer' and not (INTEGER.match(value) and abs(int(value)) <= INTEGER_MAX):
+        reason = 'the shell uses {%s} as a number, so it must be an integer of at most 64 bits without leading zeros, but it is %r'
+        raise BadItem(reason % (placeholder['name'], value[:100]))
+    return './' + value if is_file and placeholder['use'] == 'argument' and value.startswith('-') else value
 
 
 def values_of(item, number):
     """Returns the value of each placeholder for an item. Raises BadItem if an argument cannot contain the item."""
     if b'\0' in item:
         raise BadItem('the item contains a NUL character, which is not possible in an argument; let the command read the item from standard input')
-    if len(item) > WORD_BYTES_MAX:
+    if len(item) > ITEM_BYTES_MAX:
         reason = 'the item has %d bytes, but an argument can have at most %d; without {} the command reads the item from standard input'
-        raise BadItem(reason % (len(item), WORD_BYTES_MAX))
+        raise BadItem(reason % (len(item), ITEM_BYTES_MAX))
     text = item.decode()
     folder, _, name = text.rpartition('/')
     stem, dot, _ = name.rpartition('.')
@@ -141,11 +125,16 @@ def part_environment(head):
     return {'DAS_PART': head['part'], 'DAS_ATTEMPT': str(head['attempt']), **traceparent}
 
 
-def check(text, shell=SHELL):
-    """Checks shell text with `sh -n`, without running it. Returns (line, message), or None if it is valid."""
+def check(text):
+    """Checks shell text with the option -n, without running it. Returns (line, message), or None if it is valid."""
     import subprocess
 
-    checked = subprocess.run([shell, '-n', '-c', text], capture_output=True, text=True, errors='replace', timeout=10)
+    try:
+        checked = subprocess.run([find_shell(), '-n', '-c', text], capture_output=True, text=True, errors='replace', timeout=10)
+    except OSError as fault:
+        if fault.errno != errno.E2BIG:
+            raise
+        return 1, 'the command is too long after its placeholders are replaced; send it as a file'
     if checked.returncode == 0:
         return None
     words = checked.stderr.strip().splitlines()

@@ -105,7 +105,7 @@ def defined_functions(module, text, head):
         names = find_names(ast.parse(text), head['filename'], head.get('folder'))
         found = {name: value if name in names else None for name, value in found.items()}
     alias = found.pop(MAP_ALIAS)
-    return {**found, 'map': alias if found['map'] is None else found['map']}
+    return {**found, 'map': found['map'] if callable(found['map']) else alias}
 
 
 def place(head, module):

@@ -185,6 +185,8 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
         expect(await ask(launcher, text)).toEqual([
           expect.objectContaining({ hint: expect.stringContaining('--network') }),
         ]);
+        const wrapped = `${text.replace('def map', 'def ask')}def map(item):\n    try: return ask(item)\n    except OSError as error: reason = str(error)\n    raise RuntimeError(reason)\n`;
+        expect(await ask(launcher, wrapped)).toMatchObject([{ hint: expect.stringContaining('--network') }]);
       } finally {
         server.close();
       }

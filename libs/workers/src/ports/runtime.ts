@@ -82,6 +82,8 @@ export interface Inspection {
   readonly fault?: ScriptSyntaxError | undefined;
   /** The value of the script's constant `PARAMS`, and the line that defines it. */
   readonly params?: InspectedParams | undefined;
+  /** Messages for the user about valid code that possibly does not do what the user expects. */
+  readonly notes?: readonly string[] | undefined;
 }
 
 /**

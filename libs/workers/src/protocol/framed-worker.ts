@@ -4,6 +4,7 @@ import { getErrorMessage } from '@das/kernel';
 import type { z } from 'zod';
 import type { Exit, LaunchedProcess } from '@das/sandbox';
 import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
+import { addNetworkHint } from '../core/network-hint.js';
 import { WorkerExitedError } from '../ports/errors.js';
 import type {
   WorkerStateFile,
@@ -86,7 +87,11 @@ export class FramedWorker implements RuntimeWorker {
   async load(script: ScriptJob): Promise<ScriptFailure | undefined> {
     this.#send(createJsonFrame('L', script));
     const { failure } = await this.#receiveReply('L', loadedSchema);
-    return failure ?? undefined;
+    return failure ? this.#explain(failure) : undefined;
+  }
+
+  #explain(failure: ScriptFailure): ScriptFailure {
+    return this.process.isOffline === true ? addNetworkHint(failure) : failure;
   }
 
   async run(work: Work, sink: WorkSink): Promise<RunResult> {
@@ -95,6 +100,7 @@ export class FramedWorker implements RuntimeWorker {
       confirmBlock: () => this.#send(createFrame('A')),
       onAsked: () => void (this.#pendingReplies += 1),
       onAnswered: (reply) => this.#sendReply(reply),
+      explain: (failure) => this.#explain(failure),
       pause: () => this.#pause(),
       resume: () => this.#resume(),
     });

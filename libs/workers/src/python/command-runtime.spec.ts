@@ -95,6 +95,31 @@ describe('a command', () => {
     expect(words.lines.map((line) => JSON.parse(line) as string)).toEqual(items.map((item, n) => `${item}|${n}|`));
   });
 
+  it.each([
+    ['echo "$(basename {})"', 'dir/my photo.jpg', 'my photo.jpg'],
+    ['echo $(( {} * 2 ))', -21, '-42'],
+    ['f() { echo {}; }; f x', 'a  b', 'a  b'],
+    ["cat <<END\nit's {}\nEND", 'a  b', "it's a  b"],
+    ['set -- x y; shift; echo {n} {} $#', 'a', '0 a 1'],
+  ])('replaces the placeholder in %j', async (text, item, result) => {
+    expect((await ran(text, toJsonItems(item))).lines).toEqual([JSON.stringify(result)]);
+  });
+
+  it('fails the items that arithmetic would run, or read as another number', async () => {
+    const items = ['a[$(echo ran >&2)]', '1+1', '010', '', '5\n', '٥', '9223372036854775808', '9223372036854775807'];
+    const output = await ran('echo $(( {} ))', toJsonItems(...items));
+    expect(output.lines).toEqual(['"9223372036854775807"']);
+    expect(messages(output)).toEqual(items.slice(0, -1).map((_, n) => [n, expect.stringContaining('an integer')]));
+  });
+
+  it('runs in bash, so that a pipeline can fail with its first program', async () => {
+    const pipeline = 'set -o pipefail; (exit 3) | wc -l';
+    for (const run of ['shell', 'file'] as const)
+      expect(messages(await ran(pipeline, mapRange(0, 1), { run }))).toEqual([
+        [0, 'the command ended with exit code 3'],
+      ]);
+  });
+
   it('can use the parts of a path', async () => {
     const { lines } = await ran(`echo {.} {/} {//} {/.}`, toJsonItems('/a/b.c/d.tar.gz', 'x', 'y/.z'));
     expect(lines).toEqual(['"/a/b.c/d.tar d.tar.gz /a/b.c d.tar"', '"x x . x"', '"y/.z .z y .z"']);
@@ -105,7 +130,7 @@ describe('a command', () => {
     expect(output.lines).toEqual(['"ok"']);
     expect(messages(output)).toEqual([
       [0, expect.stringContaining('NUL')],
-      [1, expect.stringContaining('200000 bytes, but an argument can have at most 131071')],
+      [1, expect.stringContaining('200000 bytes, but an argument can have at most 130048')],
     ]);
   });
 
@@ -132,7 +157,7 @@ describe('a command', () => {
     });
     const shell = await ran('no-such-tool', mapRange(0, 1));
     expect(shell.failures[0]).toMatchObject({
-      message: expect.stringMatching(/exit code 127: .*no-such-tool: not found/),
+      message: expect.stringMatching(/exit code 127: .*no-such-tool: command not found/),
       hint: expect.stringContaining('on every node'),
     });
   });
@@ -164,6 +189,30 @@ describe('a command', () => {
       message: expect.stringMatching(/syntax error/i),
     });
     expect((await worker.inspect({ ...code, text: 'exit 3' })).functions?.map).toBe(true);
+  });
+
+  it('is checked with its placeholders replaced, and gets a note for those that stay', async () => {
+    const { worker } = await workers.fresh();
+    expect(await worker.inspect({ ...code, text: "cat <(echo {})\necho '{/}'" })).toMatchObject({
+      functions: { map: true },
+      notes: [expect.stringContaining('{/} in line 2 is not replaced')],
+    });
+    expect((await worker.inspect({ ...code, text: 'echo `if {}`' })).fault).toBeDefined();
+    const long = `: ${'{} '.repeat(1_000)}${'x'.repeat(120_000)}`;
+    expect((await worker.inspect({ ...code, text: long })).fault?.message).toContain('too long');
+  });
+});
+
+describe('a command for files', () => {
+  const workers = useWorkers(() => benchHarness({ how: 'bwrap' }));
+
+  it.each<[string, Partial<CommandSpec>, string]>([
+    ['cp {} {/} && cp {/} copy{/} && cat copy{/} && echo {/.}', {}, 'a-rf'],
+    ['dirname', { run: 'words', words: ['dirname', '{/}/x{/}'] }, './-rf.txt'],
+  ])('does not let a program mistake the name of a file for an option: %s', async (text, how, result) => {
+    const { worker } = await workers.load({ ...code, text, command: { ...plain, ...how }, files: '/usr' });
+    const { lines, failures } = await runPart(worker, toJsonItems({ name: '-rf.txt', bytes: 1, text: 'a' }));
+    expect([lines, failures]).toEqual([[JSON.stringify(result)], []]);
   });
 });
 

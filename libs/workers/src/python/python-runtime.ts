@@ -8,7 +8,7 @@ import {
 } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
 import { readBootstrapSource, getWorkerModules } from './worker-files.js';
-import { FramedWorker } from '../protocol/framed-worker.js';
+import { PythonWorker } from './python-worker.js';
 import { openStateFile } from '../protocol/state-file.js';
 
 /** Runs scripts with Python 3.9 or newer. */
@@ -35,6 +35,6 @@ export class PythonRuntime implements Runtime {
   attach(process: LaunchedProcess, place: LaunchContext, stateFile: WorkerStateFile): RuntimeWorker {
     const modules = process.preloaded === true ? [] : this.#modules;
     const { limits, account } = place;
-    return new FramedWorker(process, stateFile, { modules, limits, ownAccount: account !== undefined });
+    return new PythonWorker(process, stateFile, { modules, limits, ownAccount: account !== undefined });
   }
 }

@@ -48,6 +48,10 @@ describe('the functions of a Python script', () => {
     expect((await map(text)).lines).toEqual(['1', '2']);
   });
 
+  it('include map_item if the name map is bound to data', async () => {
+    expect((await map('map = {0: 5, 1: 6}\ndef map_item(item): return map[item]\n')).lines).toEqual(['5', '6']);
+  });
+
   it('have a hint if they hide the built-in map', async () => {
     for (const parameters of ['item', 'item, params']) {
       const { failures } = await map(`def map(${parameters}): return sum(map(int, str(item.real + 10)))\n`);

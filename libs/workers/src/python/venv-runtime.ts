@@ -6,7 +6,7 @@ import {
   type LaunchContext,
 } from '@das/sandbox';
 import type { WorkerStateFile, Runtime, RuntimeWorker } from '../ports/runtime.js';
-import { FramedWorker } from '../protocol/framed-worker.js';
+import { PythonWorker } from './python-worker.js';
 import { openStateFile } from '../protocol/state-file.js';
 import type { Venv } from './find-venv.js';
 import { getUncheckedBootstrap, readWorkerSources } from './worker-files.js';
@@ -36,6 +36,6 @@ export class VenvRuntime implements Runtime {
 
   attach(process: LaunchedProcess, { limits, account }: LaunchContext, stateFile: WorkerStateFile): RuntimeWorker {
     const start = { modules: this.#modules, texts: true, limits, ownAccount: account !== undefined };
-    return new FramedWorker(process, stateFile, start);
+    return new PythonWorker(process, stateFile, start);
   }
 }

@@ -257,6 +257,10 @@ const onFailure = console.log;
 export const PARAMS = { rate: { default: -0.5 }, 'names': ['a'] };
 export { onFailure };
 function main() {}
+export const split = 'train';
+const combine = [map];
+export { combine };
+export default { reduce: null, onSuccess: -1, combine };
 `,
 };
 

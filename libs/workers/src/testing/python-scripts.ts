@@ -240,6 +240,9 @@ from functools import reduce
 def map(item): return item
 async def gather(results): return []
 on_failure = print
+split = "train"
+combine: list = [len]
+reduce, on_success, other = None, f"{-1}" + "x", print
 PARAMS = {"rate": {"default": -0.5}, "names": ["a"]}
 if __name__ == "__main__":
     def main(): pass

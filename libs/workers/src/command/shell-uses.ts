@@ -1,0 +1,76 @@
+/** Finds out how a shell uses the variables in a text. All knowledge about the grammar of the shell is in this file and in `unbash`. */
+import { type Command, type SyntaxNode, forEachChild, parse } from 'unbash';
+import { type Placeholder, printsArguments } from './placeholders.js';
+
+export interface ShellUses {
+  /** The variables that the shell expands in the form `${NAME}`, each with the use of its last expansion. */
+  readonly expanded: ReadonlyMap<string, Placeholder['use']>;
+  /** The texts that the shell takes literally, for example in single quotes. Comments are omitted. */
+  readonly literals: readonly string[];
+  /** The first syntax error. If there is one, the other fields are not reliable. */
+  readonly error: string | undefined;
+}
+
+/** Operators of `[[ … ]]` that evaluate their operands. `-v` evaluates the subscript in a name such as `a[…]`. */
+const evaluatingTests: ReadonlySet<string> = new Set(['-eq', '-ne', '-lt', '-le', '-gt', '-ge', '-v']);
+/** Variables of bash that evaluate the values that are assigned to them. */
+const integerVariables: ReadonlySet<string> = new Set(['RANDOM', 'SRANDOM', 'SECONDS', 'OPTIND', 'HISTCMD']);
+const declarations: ReadonlySet<string> = new Set(['declare', 'local', 'typeset']);
+
+/** Parses shell text without running it. */
+export function findShellUses(text: string): ShellUses {
+  const expanded = new Map<string, Placeholder['use']>();
+  const literals: string[] = [];
+  const marked = new Map<SyntaxNode, Placeholder['use']>();
+  let error: string | undefined;
+  // The loop also visits the entries that it appends. Recursion would overflow the stack for a long expression.
+  const queue: Array<readonly [SyntaxNode, isEvaluated: boolean]> = [[parse(text), false]];
+  for (const [node, inherited] of queue) {
+    // A command inside arithmetic has ordinary words again: $(( $(wc -l < {}) + 1 )).
+    const isEvaluated = node.type !== 'Script' && (inherited || marked.get(node) === 'integer');
+    if (node.type === 'Script') error ??= node.errors?.[0]?.message;
+    if (node.type === 'Command') for (const start of listArgumentStarts(node)) marked.set(start, 'argument');
+    for (const evaluated of listEvaluated(node)) if (evaluated) marked.set(evaluated, 'integer');
+    const { length } = queue;
+    forEachChild(node, (child) => queue.push([child, isEvaluated]));
+    if (node.type === 'ParameterExpansion')
+      expanded.set(node.parameter, isEvaluated ? 'integer' : (marked.get(node) ?? 'text'));
+    else if (queue.length === length && 'text' in node) literals.push(node.text);
+  }
+  return { expanded, literals, error };
+}
+
+/** Returns the nodes directly below `node` whose values the shell evaluates after it has expanded them. */
+function listEvaluated(node: SyntaxNode): ReadonlyArray<SyntaxNode | undefined> {
+  if (node.type === 'ArithmeticExpansion' || node.type === 'ArithmeticCommand') return [node.expression];
+  if (node.type === 'ArithmeticFor') return [node.initialize, node.test, node.update];
+  if (node.type === 'Slice') return [node.offset, node.length];
+  if (node.type === 'ParameterExpansion') return [node.index];
+  if (node.type === 'Assignment') return integerVariables.has(node.name) ? [node.index, node.value] : [node.index];
+  if (node.type === 'ArrayValue') return node.elements.flatMap(({ parts = [] }) => listSubscriptParts(parts));
+  if (node.type === 'TestBinary' && evaluatingTests.has(node.operator)) return [node.left, node.right];
+  if (node.type === 'TestUnary' && evaluatingTests.has(node.operator)) return [node.operand];
+  // If the word after `>&` is not a number, bash expands it a second time.
+  if (node.type === 'Redirect' && node.operator === '>&') return [node.target];
+  return node.type === 'Command' && evaluatesArguments(node) ? node.args : [];
+}
+
+/** Returns the parts of the subscript in an element of an array, such as `[1]=x`. */
+function listSubscriptParts(parts: ReadonlyArray<SyntaxNode & { readonly text: string }>): readonly SyntaxNode[] {
+  if (parts[0]?.text.startsWith('[') !== true) return [];
+  return parts.slice(0, parts.findLastIndex(({ type, text }) => type === 'Literal' && /\]\+?=/.test(text)) + 1);
+}
+
+function evaluatesArguments({ name, args }: Command): boolean {
+  const isIntegerOption = ({ text }: Command['args'][number]): boolean => text.startsWith('-') && text.includes('i');
+  return name?.value === 'let' || (declarations.has(name?.value ?? '') && args.some(isIntegerOption));
+}
+
+/** Returns the first part of each argument of a command. Looks into double quotes. */
+function listArgumentStarts({ name, args }: Command): SyntaxNode[] {
+  if (printsArguments(name?.value)) return [];
+  return args.flatMap((argument) => {
+    const first = argument.type === 'Word' ? argument.parts?.[0] : undefined;
+    return (first?.type === 'DoubleQuoted' ? first.parts[0] : first) ?? [];
+  });
+}
