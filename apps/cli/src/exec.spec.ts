@@ -34,6 +34,23 @@ describe('das exec', () => {
     expect([code, err]).toEqual([125, expect.stringContaining(`no available node matches ${named}\n`)]);
   });
 
+  it.each<[string[], number, string]>([
+    [['--node', 'node-1,node-9'], 125, 'no node has name=node-9; the nodes are node-1, node-2 and node-3'],
+    [['--node', 'node-1,node-2'], 125, 'node-2 is not available (dead)'],
+    [['--node', 'node-1,node-3', '--label', 'gpu'], 125, 'node-3 lacks the label gpu'],
+    [['--label', 'gpu=a100,h100'], 0, 'no node has gpu=h100'],
+    [[], 0, 'node-2 is not available (dead)'],
+  ])('has a note for what --each %j skips, and the exit code %d', async (options, code, note) => {
+    const nodes = [
+      { name: 'node-1', state: 'alive', labels: { gpu: 'a100' } },
+      { name: 'node-2', state: 'dead', labels: {} },
+      { name: 'node-3', state: 'alive', labels: {} },
+    ];
+    stub.routes['GET /v1/nodes'] = (_, response) => void response.end(JSON.stringify({ nodes }));
+    const ended = await endWith('succeeded', { exitCode: 0 }, undefined, ['--each', ...options]);
+    expect(ended).toEqual([code, expect.stringContaining(note)]);
+  });
+
   it('explains why the command was killed', async () => {
     const time = { code: 'LIMIT_TIME', message: 'ran for more than 1 s' };
     expect(await endWith('failed', { signal: 'SIGKILL' }, time)).toEqual([

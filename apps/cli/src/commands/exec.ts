@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
-import { type JobView, type NodeView, type Placement, isPermitted, toLabelledNode } from '@das/contracts';
+import { type JobView, type NodeView, type Placement, isPermitted, listSkipped, toLabelledNode } from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import type { Client } from '../client/client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
@@ -113,15 +113,17 @@ async function submitCommand(client: Client, { files, ...spec }: ExecSpec, inter
   return submitJob(client, parts, key, interrupt);
 }
 
-/** Runs the command on each available node that fits the placement. Returns the highest exit code. */
+/** Runs the command on each available node that fits the placement. Returns the highest exit code; a named node that is skipped counts as 125. */
 async function execOnEach(context: Context<ExecOptions>, client: Client, spec: ExecSpec): Promise<number> {
   const { nodes } = await client.get<{ nodes: NodeView[] }>('/v1/nodes');
   const names = nodes
     .filter(({ state }) => state === 'alive')
     .filter(({ name, id, labels }) => isPermitted(spec.placement, toLabelledNode(name, id, labels)))
     .map(({ name }) => name);
+  const skipped = listSkipped(spec.placement, nodes);
+  for (const { message } of skipped) context.note(`skipped: ${message}`);
   if (names.length === 0) throw createNoNodeError(context.options);
-  const codes: number[] = [];
+  const codes: number[] = skipped.some(({ isNamed }) => isNamed) ? [exitCodes.notRun] : [];
   await forEachAtOnce(names, atOnceMax, async (name) => {
     codes.push(await execOnNode(context, client, spec, name));
   });
@@ -151,7 +153,7 @@ async function execOnNode(
   try {
     const code = await execOn({ ...context, world, print }, client, {
       ...spec,
-      placement: { ...spec.placement, name: [node] },
+      placement: { name: [node] },
     });
     // The exit code of `das exec` does not show on which nodes the command failed. So this note names the node.
     if (code !== 0) context.note(`${node}: exit code ${code}`);

@@ -13,7 +13,11 @@ describe('the placement on the command line', () => {
     ],
   ])('%j means %j', (options, placement) => expect(parsePlacement(options)).toEqual(placement));
 
-  it.each([{ node: ',' }, { label: ['=x'] }, { label: ['gpu=a', 'gpu=b'] }])('is rejected: %j', (options) =>
-    expect(() => parsePlacement(options)).toThrow(),
-  );
+  it.each([
+    { node: ',' },
+    { node: 'node-1,0a1b2c3d-0000-4000-8000-000000000000' },
+    { label: ['=x'] },
+    { label: ['gpu='] },
+    { label: ['gpu=a', 'gpu=b'] },
+  ])('is rejected: %j', (options) => expect(() => parsePlacement(options)).toThrow());
 });

@@ -22,7 +22,8 @@ export function parsePlacement({ node, label = [] }: PlacementOptions): Placemen
   if (node !== undefined) Object.assign(placement, parseNodes(node));
   for (const text of label) {
     const [name = '', values] = text.split(/=(.*)/s);
-    if (name === '' || Object.hasOwn(placement, name))
+    // An empty list would permit every value.
+    if (name === '' || Object.hasOwn(placement, name) || (values !== undefined && splitList(values).length === 0))
       throw createValueError(text, 'valid', '--label', 'K=V, K=V1,V2 or K, each label once');
     placement[name] = values === undefined ? [] : splitList(values);
   }
@@ -36,5 +37,8 @@ function parseNodes(text: string): Placement {
       field: '--node',
       expected: 'names or IDs of nodes, as in das nodes',
     });
-  return nodes.every((node) => uuid.test(node)) ? { id: nodes } : { name: nodes };
+  const ids = nodes.filter((node) => uuid.test(node));
+  if (ids.length === 0) return { name: nodes };
+  if (ids.length < nodes.length) throw createValueError(text, 'valid', '--node', 'only names, or only IDs');
+  return { id: ids };
 }

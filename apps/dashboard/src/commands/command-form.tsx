@@ -19,7 +19,8 @@ export function CommandForm({ history }: { readonly history: readonly string[] }
   const [network, setNetwork] = useState(false);
   const recall = useRecall(history, setText);
   const isLost = useLive('connection')?.state === 'lost';
-  const nodes = (useLive('cluster')?.nodes ?? []).filter(({ state }) => state === 'alive').map(({ name }) => name);
+  const known = useLive('cluster')?.nodes ?? [];
+  const nodes = known.filter(({ state }) => state === 'alive').map(({ name }) => name);
   const { mutate, isPending, error, data } = useMutation({
     mutationFn: startCommand,
     onSuccess: ({ id }) => {
@@ -31,7 +32,8 @@ export function CommandForm({ history }: { readonly history: readonly string[] }
     event.preventDefault();
     recall.reset();
     const chosen = place === eachNode ? nodes : [place === anyNode ? undefined : place];
-    if (text.trim() !== '') mutate({ text: text.trim(), nodes: chosen, network });
+    const skipped = place === eachNode ? known.filter(({ state }) => state !== 'alive').map(({ name }) => name) : [];
+    if (text.trim() !== '') mutate({ text: text.trim(), nodes: chosen, skipped, network });
   };
   return (
     <form className={styles.form} onSubmit={run}>

@@ -43,6 +43,8 @@ export interface Command {
   readonly text: string;
   /** The command runs once for each entry: on the named node, or on any node if the entry is undefined. */
   readonly nodes: readonly (string | undefined)[];
+  /** The nodes that the user has chosen, but that are not available. */
+  readonly skipped?: readonly string[];
   readonly network: boolean;
 }
 
@@ -57,7 +59,7 @@ export interface Started {
 }
 
 /** Starts a command on its nodes. @throws RequestError if it starts on no node. */
-export async function startCommand({ text, nodes, network }: Command): Promise<Started> {
+export async function startCommand({ text, nodes, skipped = [], network }: Command): Promise<Started> {
   const outcomes = await Promise.allSettled(nodes.map((node) => startOn(node, text, network)));
   const ids = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value.id] : []));
   const [id] = ids;
@@ -66,7 +68,7 @@ export async function startCommand({ text, nodes, network }: Command): Promise<S
     outcome.status === 'rejected' ? [`${nodes[i]}: ${getErrorMessage(outcome.reason)}`] : [],
   );
   await queries.invalidateQueries({ queryKey: ['commands'] });
-  return { id, rejected };
+  return { id, rejected: [...rejected, ...skipped.map((node) => `${node}: the node is not available`)] };
 }
 
 function startOn(node: string | undefined, text: string, network: boolean): Promise<JobView> {

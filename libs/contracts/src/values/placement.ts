@@ -107,6 +107,34 @@ export function explainNoneFits(placement: Placement, nodes: readonly LabelledNo
   return `no node has ${formatList(conditions.map(formatCondition))}: ${shorten(reasons).join(', ')}`;
 }
 
+/** A node, or a value of a label, that a placement asks for and that gets no work. */
+export interface Skipped {
+  readonly message: string;
+  /** True if the placement has the name or the ID of the node. */
+  readonly isNamed: boolean;
+}
+
+/** Lists the values of a placement that select no node, and the selected nodes that are not alive. */
+export function listSkipped(
+  placement: Placement | undefined,
+  nodes: ReadonlyArray<{ name: string; state: string; id?: string | undefined; labels?: Labels | undefined }>,
+): Skipped[] {
+  const known = nodes.map(({ name, id, labels, state }) => ({ ...toLabelledNode(name, id, labels), state }));
+  const permitted = known.filter((node) => isPermitted(placement, node));
+  const unused = Object.entries(placement ?? {}).flatMap(([label, values]) =>
+    values
+      .filter((value) => !permitted.some((node) => isMet([label, [value]], node)))
+      .map((value) => ({
+        message: explainNoneFits({ ...placement, [label]: [value] }, known),
+        isNamed: reserved.has(label),
+      })),
+  );
+  const absent = permitted
+    .filter(({ state }) => state !== 'alive')
+    .map(({ name, state }) => ({ message: `${name} is not available (${state})`, isNamed: namesNodes(placement) }));
+  return [...unused, ...absent];
+}
+
 function explainUnmet([label, values]: Condition, nodes: readonly LabelledNode[]): string {
   const wanted = formatCondition([label, values]);
   if (reserved.has(label)) {

@@ -102,7 +102,8 @@ describe('a command', () => {
     ["cat <<END\nit's {}\nEND", 'a  b', "it's a  b"],
     ['set -- x y; shift; echo {n} {} $#', 'a', '0 a 1'],
   ])('replaces the placeholder in %j', async (text, item, result) => {
-    expect((await ran(text, toJsonItems(item))).lines).toEqual([JSON.stringify(result)]);
+    const output = await ran(text, toJsonItems(item));
+    expect(output).toMatchObject({ lines: [JSON.stringify(result)], failures: [], end: { kind: 'ended' } });
   });
 
   it('fails the items that arithmetic would run, or read as another number', async () => {
