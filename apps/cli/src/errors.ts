@@ -59,11 +59,12 @@ export function createClusterSilentError(urls: readonly string[], reason: string
   );
 }
 
+/** The hint of an error after which the cluster may have created the job. */
+export const mayBeRunningHint = 'the job may be running; check with `das jobs`';
+
 /** A complete submission was sent, but its outcome is unknown. */
 export const createUnansweredError = (url: string, reason: string): NoClusterError =>
-  new NoClusterError(`${url} did not respond to the submission (${reason})`, {
-    hint: 'the job may be running; check with `das jobs`',
-  });
+  new NoClusterError(`${url} did not respond to the submission (${reason})`, { hint: mayBeRunningHint });
 
 /** Nodes responded earlier during this command, but no node responds now. */
 export const createClusterLostError = (urls: readonly string[], reason: string, triedS: number): NoClusterError =>

@@ -54,7 +54,8 @@ export const apiLimits = {
   /** Time to wait for the last log lines of a job, which may arrive after its last commit. */
   logsGraceMs: 300,
   eventsPollMs: 2_000,
-  keepAliveMs: 15_000,
+  /** Interval of the keep-alives in an event stream. After 3 s of silence, the command line checks whether the node still responds. */
+  keepAliveMs: 2_000,
   /**
    * Maximum size of the unsent events of one client. If a slow client exceeds it, it is disconnected. It can resume with `Last-Event-ID`.
    */

@@ -7,12 +7,11 @@ import {
   createClusterUnknownError,
 } from '../errors.js';
 import type { Endpoint } from './endpoint.js';
+import { responseTimeoutMs, watchNode } from './node-watch.js';
 
 /** Maximum time for retries while no node responds (ms). It is long enough for a node to restart. */
 const failoverMs = 30_000;
 const roundPauseMs = 500;
-/** If a node does not start to respond within this time (ms), the client considers it unavailable. */
-const responseTimeoutMs = 20_000;
 /** Maximum number of nodes that a client remembers. */
 const urlsMax = 64;
 
@@ -33,7 +32,8 @@ export class Client {
   constructor(
     private readonly endpoint: Endpoint,
     readonly clock: Clock,
-    private readonly note: (message: string) => void = () => undefined,
+    /** Prints a note for the user. */
+    readonly note: (message: string) => void = () => undefined,
   ) {
     this.#urls = [...endpoint.urls];
   }
@@ -77,28 +77,34 @@ export class Client {
     const began = this.clock.monotonic();
     const first = this.current;
     for (let tries = 1; ; tries++) {
+      const url = this.current;
+      const allTried = tries % this.#urls.length === 0;
       try {
-        const response = await this.#send(path, query, init);
+        const response = await this.#send(`${url}${path}${formatQuery(query)}`, init, allTried ? undefined : url);
         this.#reportNode(first);
         return response;
       } catch (thrown) {
         init.signal?.throwIfAborted();
         if (thrown instanceof ProblemError && thrown.problem.status !== 503) throw thrown;
-        const allTried = tries % this.#urls.length === 0;
         if (allTried) this.#checkRetry(thrown, began);
-        this.#selectNext();
+        this.leaveNode(url);
         if (allTried) await this.pause(roundPauseMs);
       }
     }
   }
 
+  /** Selects the node after `url` for later requests, unless a concurrent request has already left `url`. */
+  leaveNode(url: string): void {
+    if (url === this.current) this.#at = (this.#at + 1) % this.#urls.length;
+  }
+
   /**
-   * Selects the next node for later requests. If this is a different node, prints a note, for example
-   * `http://a does not respond; switching to http://b`. In this note, `reason` is the text `does not respond`.
+   * Like {@link leaveNode}, but prints a note if it selects a different node, for example `http://a does not respond; switching to
+   * http://b`. In this note, `reason` is the text `does not respond`.
    */
-  switchNode(reason: string): void {
-    const from = this.current;
-    this.#selectNext();
+  switchNode(reason: string, from = this.current): void {
+    if (from !== this.current) return;
+    this.leaveNode(from);
     if (this.current !== from) this.note(`${from} ${reason}; switching to ${this.current}`);
   }
 
@@ -111,23 +117,6 @@ export class Client {
     const hint = 'set DAS_TOKEN, DAS_TOKEN_FILE or --home; `das up` printed the path of the token file';
     const { field: _field, expected: _expected, ...rest } = problem;
     return new ProblemError({ ...rest, detail, hint });
-  }
-
-  /**
-   * Checks whether the node that sent `response` still responds. An open connection does not prove this, because a suspended process keeps
-   * its connections.
-   */
-  async isResponding({ url }: Response): Promise<boolean> {
-    const late = new AbortController();
-    const cancel = this.clock.callAfter(responseTimeoutMs, () => late.abort());
-    try {
-      await (await fetch(new URL('/health/live', url), { signal: late.signal })).text();
-      return true;
-    } catch {
-      return false;
-    } finally {
-      cancel();
-    }
   }
 
   pause(ms: number): Promise<void> {
@@ -146,10 +135,6 @@ export class Client {
 
   #hasResponded = false;
   #searching = false;
-
-  #selectNext(): void {
-    this.#at = (this.#at + 1) % this.#urls.length;
-  }
 
   /**
    * Called after a request has failed on every known node. Prints a note before the first retry.
@@ -172,18 +157,16 @@ export class Client {
     this.#searching = false;
   }
 
-  async #send(path: string, query: Query, init: Init): Promise<Response> {
-    const given = Object.entries(query).flatMap(([name, value]) =>
-      value === undefined ? [] : [[name, String(value)] as [string, string]],
-    );
-    const search = given.length === 0 ? '' : `?${new URLSearchParams(given).toString()}`;
+  /** `watched` is the node of the request, if the request may leave it early for a node that responds. */
+  async #send(url: string, init: Init, watched: string | undefined): Promise<Response> {
     const late = new AbortController();
     const cancel = this.clock.callAfter(responseTimeoutMs, () =>
       late.abort(new Error(`no response within ${responseTimeoutMs / 1000} s`)),
     );
+    const unwatch = watched === undefined ? undefined : watchNode(this, watched, () => late.abort());
     try {
       const headers = { ...this.headers, ...init.headers };
-      const response = await fetch(`${this.current}${path}${search}`, {
+      const response = await fetch(url, {
         ...init,
         headers,
         signal: AbortSignal.any([late.signal, ...(init.signal ? [init.signal] : [])]),
@@ -193,8 +176,16 @@ export class Client {
       return response;
     } finally {
       cancel();
+      unwatch?.();
     }
   }
+}
+
+function formatQuery(query: Query): string {
+  const given = Object.entries(query).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, String(value)] as [string, string]],
+  );
+  return given.length === 0 ? '' : `?${new URLSearchParams(given).toString()}`;
 }
 
 /** Parses the problem document of an error response. If the text is not a problem document, creates one from the status and the text. */

@@ -1,7 +1,7 @@
 import { type JobEvent, type JobView, isJobEnded, jobEventSchema } from '@das/contracts';
 import { NoClusterError, ProblemError } from '../errors.js';
 import type { Client } from './client.js';
-import { withIdleCheck } from './idle-check.js';
+import { responseTimeoutMs, watchNode, withWatch } from './node-watch.js';
 import { type ServerEvent, readServerEvents } from './sse.js';
 
 /** Pause before a stream is opened again (ms). */
@@ -39,16 +39,16 @@ async function readEvents(
   signal?: AbortSignal,
 ): Promise<string | undefined> {
   let last = after;
-  const frozen = new AbortController();
-  const checkNode = (): void => {
-    client.switchNode('does not respond');
-    frozen.abort();
-  };
+  const broken = new AbortController();
   try {
     const headers: Record<string, string> = after === undefined ? {} : { 'last-event-id': after };
-    const init = { headers, signal: withSignal(frozen, signal) };
-    const body = readBody(await client.open(`/v1/jobs/${id}/events`, {}, init));
-    for await (const event of readServerEvents(withIdleCheck(body, client.clock, checkNode))) {
+    const { body } = await openWatched(client, `/v1/jobs/${id}/events`, {
+      headers,
+      signal: withSignal(broken, signal),
+    });
+    // Without keep-alives, the connection is broken even if the node responds, for example because its machine has restarted.
+    const watch = () => client.clock.callAfter(responseTimeoutMs, () => broken.abort());
+    for await (const event of readServerEvents(withWatch(body, watch))) {
       last = event.id ?? last;
       reportEvent(event, onEvent);
     }
@@ -91,19 +91,17 @@ interface ReadOptions {
 
 /**
  * Sends a request and returns the data of the response as a stream. A running job may produce no result for hours, so missing data alone is
- * no error. If no data arrives for a while, the function checks whether the node still responds to other requests. If it does not respond,
- * the stream fails.
+ * no error. But if the node stops responding, the client selects the next node, `lost` aborts, and the stream fails.
  */
-async function openWithIdleCheck(
-  client: Client,
-  path: string,
-  { query = {}, headers = {}, signal }: ReadOptions,
-): Promise<AsyncGenerator<Uint8Array, void>> {
-  const frozen = new AbortController();
-  const response = await client.open(path, query, { headers, signal: withSignal(frozen, signal) });
-  const checkNode = (): void =>
-    void client.isResponding(response).then((isResponding) => isResponding || frozen.abort());
-  return withIdleCheck(readBody(response), client.clock, checkNode);
+async function openWatched(client: Client, path: string, { query = {}, headers = {}, signal }: ReadOptions) {
+  const lost = new AbortController();
+  const response = await client.open(path, query, { headers, signal: withSignal(lost, signal) });
+  const node = client.urls.find((url) => response.url.startsWith(`${url}/`)) ?? client.current;
+  const leave = (): void => {
+    client.switchNode('does not respond', node);
+    lost.abort();
+  };
+  return { node, lost: lost.signal, body: withWatch(readBody(response), () => watchNode(client, node, leave)) };
 }
 
 /**
@@ -116,8 +114,8 @@ export async function* readWithFailover(
   options: ReadOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
   let returned = 0;
-  for (let stalls = 0; stalls < stallsMax; stalls++) {
-    const body = await openWithIdleCheck(client, path, options);
+  for (let stalls = 0; stalls < stallsMax;) {
+    const { body, node, lost } = await openWatched(client, path, options);
     try {
       for (let position = 0; ;) {
         const next = await body.next().catch(() => 'broken' as const);
@@ -134,7 +132,10 @@ export async function* readWithFailover(
       await body.return();
     }
     options.signal?.throwIfAborted();
-    client.switchNode('closed the connection');
+    // A lost node says nothing about the response, so it does not count.
+    if (lost.aborted) continue;
+    stalls += 1;
+    client.switchNode('closed the connection', node);
     await client.pause(retryPauseMs);
   }
   throw new NoClusterError(`the response to ${path} was interrupted ${stallsMax} times at byte ${returned}`);

@@ -1,11 +1,13 @@
 import type { RequestListener } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { startTestServer } from '@das/testing/http';
 import { Client } from './client.js';
 import { view } from '../testing/stub-cluster.js';
 import type { SubmissionParts } from './multipart.js';
+import { keptBytesMax } from './repeatable-parts.js';
 import { submitJob } from './submit.js';
 
 /** A clock on which timers with the duration `expiringMs` expire immediately. All other timers never expire. */
@@ -13,8 +15,14 @@ class ExpiringClock extends SystemClock {
   constructor(private readonly expiringMs: number | undefined) {
     super();
   }
+  #elapsedMs = 0;
+  override monotonic() {
+    return toDurationMs(this.#elapsedMs);
+  }
   override callAfter(after: number, fire: () => void) {
-    return after === this.expiringMs ? super.callAfter(0, fire) : () => undefined;
+    if (after !== this.expiringMs) return () => undefined;
+    this.#elapsedMs += after;
+    return super.callAfter(0, fire);
   }
 }
 
@@ -77,11 +85,12 @@ describe('a submission', () => {
     },
   );
 
-  describe('with a lost connection is sent again under the same key', () => {
+  describe('with an unknown outcome is sent again under the same key', () => {
     const keys: (string | undefined)[] = [];
     const bodies: string[] = [];
     const problem = { type: 't', title: 't', status: 409, detail: 'in use', code: 'IDEMPOTENCY_KEY_IN_USE' };
-    const answers = (...steps: ('break' | 'busy' | 'take')[]): RequestListener => {
+    const away = { ...problem, status: 503, detail: 'the database is unavailable', code: 'STORE_UNAVAILABLE' };
+    const answers = (...steps: ('break' | 'busy' | 'away' | 'take')[]): RequestListener => {
       keys.length = bodies.length = 0;
       return (request, response) => {
         keys.push(request.headers['idempotency-key'] as string);
@@ -90,6 +99,7 @@ describe('a submission', () => {
           const step = steps.shift() ?? 'take';
           if (step === 'break') response.destroy();
           else if (step === 'busy') response.writeHead(409).end(JSON.stringify(problem));
+          else if (step === 'away') response.writeHead(503).end(JSON.stringify(away));
           else response.writeHead(202).end(JSON.stringify(view('running')));
         });
       };
@@ -112,13 +122,31 @@ describe('a submission', () => {
       expect(bodies[0]).toContain('1\n2\n');
     });
 
-    it('unless its input can only be read once', async () => {
-      answer = answers('break');
-      await expect(
-        send({ input: [{ name: 'x', open: () => from('1\n') }], close: () => undefined }),
-      ).rejects.toMatchObject({
-        details: { hint: 'the job may be running; check with `das jobs`' },
-      });
+    const pipe = (text: string) => {
+      const stream = from(text);
+      return { input: [{ name: 'x', open: () => stream }], close: () => void stream.destroy() };
+    };
+    const mayBeRunning = { hint: 'the job may be running; check with `das jobs`' };
+
+    it('while the cluster is unavailable, also if its input is piped', async () => {
+      answer = answers('away', 'busy', 'away', 'take');
+      expect(await send(pipe('1\n2\n'))).toMatchObject({ id: 'j-1' });
+      expect([keys, new Set(bodies).size]).toEqual([['das-1', 'das-1', 'das-1', 'das-1'], 1]);
+      expect(bodies[0]).toContain('1\n2\n');
+    });
+
+    it('for a minute, and then warns that the job may be running', async () => {
+      answer = answers(...Array.from({ length: 100 }, () => 'away' as const));
+      await expect(send({})).rejects.toMatchObject({ problem: { code: 'STORE_UNAVAILABLE', ...mayBeRunning } });
+      expect(keys).toHaveLength(61);
+    });
+
+    it.each([
+      ['break', { details: mayBeRunning }],
+      ['away', { problem: mayBeRunning }],
+    ] as const)('unless its piped input is too large to be kept (%s)', async (step, error) => {
+      answer = answers(step);
+      await expect(send(pipe('1'.repeat(keptBytesMax + 1)))).rejects.toMatchObject(error);
       expect(keys).toHaveLength(1);
     });
 

@@ -1,30 +1,26 @@
-import type { IncomingMessage } from 'node:http';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
-import { type JobView, jobViewSchema } from '@das/contracts';
-import { NoClusterError, ProblemError, createClusterSilentError, createUnansweredError } from '../errors.js';
+import type { JobView } from '@das/contracts';
+import type { Cancel } from '@das/kernel';
+import {
+  NoClusterError,
+  ProblemError,
+  createClusterSilentError,
+  createUnansweredError,
+  mayBeRunningHint,
+} from '../errors.js';
 import { type Client, describeError } from './client.js';
-import { type SubmissionParts, createMultipartBody, createMultipartEnd } from './multipart.js';
-import { startRequest } from './start-request.js';
+import type { SubmissionParts } from './multipart.js';
+import { watchNode } from './node-watch.js';
+import { RepeatableParts } from './repeatable-parts.js';
+import { type Submission, sendSubmission } from './send-submission.js';
 
 /** Maximum time until a node responds to a submission (ms). A node waits up to 75 s for an unavailable store. */
 const responseTimeoutMs = 120_000;
 
-/** The caller of {@link submitJob} provides this object. Its `signal` aborts the submission. */
-export interface Submission {
-  readonly signal: AbortSignal;
-  /** Called before the last bytes of the body are sent. After this call, the cluster may create the job. */
-  onSent(): void;
-}
-
-/** Maximum number of times that a submission is sent. If it fails on several nodes, the submission itself is probably the cause. */
+/** Maximum number of tries without a response. If the submission fails on several nodes, it is probably the cause itself. */
 const triesMax = 3;
-/**
- * Maximum time to wait until a submission key can be used again (ms). After an interrupted request, the key stays in use until the node
- * detects the interruption.
- */
-const keyFreeMs = 30_000;
-const keyPauseMs = 1_000;
+/** Maximum time for which a submission is repeated after a temporary refusal (ms). A failover of the database takes up to 35 s. */
+const repeatMs = 60_000;
+const repeatPauseMs = 1_000;
 
 /** The node did not respond to a submission, so the outcome is unknown. */
 class Unanswered extends Error {
@@ -38,8 +34,9 @@ class Unanswered extends Error {
 }
 
 /**
- * Submits a job under a new submission key, so that a retry does not create a second job. Repeats the submission after a lost connection.
- * After a timeout, repeats the submission only if there is another node. Never repeats a submission whose input can be read only once.
+ * Submits a job under a new submission key, so that a retry does not create a second job. Repeats the submission after a lost connection,
+ * and while the cluster is unavailable. After a timeout, repeats it only if there is another node. Piped input is sent again only if it was
+ * read completely and is small enough to be kept.
  * @param id the submission key. It is also the multipart boundary, so it must be random and must not occur in the submission.
  * @throws ProblemError; NoClusterError. If the complete submission was sent, the hint of this error says that the job may be running.
  */
@@ -49,118 +46,106 @@ export async function submitJob(
   id: string,
   submission: Submission,
 ): Promise<JobView> {
-  let lost: NoClusterError | undefined;
-  for (let tries = 1; ; tries++) {
-    try {
-      const submit = lost === undefined ? submitOnce : submitWhenKeyIsFree;
-      return await submit(client, parts, id, submission);
-    } catch (thrown) {
-      submission.signal.throwIfAborted();
-      // An earlier request without a response may have created the job. Its error `lost` warns the user about this. A later NoClusterError
-      // does not, so `lost` is thrown instead.
-      if (!(thrown instanceof Unanswered)) throw thrown instanceof NoClusterError ? (lost ?? thrown) : thrown;
-      lost = thrown.reason;
-      const canRepeat = parts.close === undefined;
-      const hasOtherNode = !thrown.silent || client.urls.length > 1;
-      if (!canRepeat || !hasOtherNode || tries >= triesMax) throw lost;
-      client.switchNode('did not respond to the submission');
-    }
-  }
-}
-
-/**
- * Repeats a submission. While the submission key is in use, waits and tries again, because the node may not have detected yet that the
- * earlier request was interrupted.
- */
-async function submitWhenKeyIsFree(
-  client: Client,
-  parts: SubmissionParts,
-  id: string,
-  submission: Submission,
-): Promise<JobView> {
-  const until = client.clock.monotonic() + keyFreeMs;
+  const sender = new Sender(client, new RepeatableParts(parts), id, submission);
   for (;;) {
     try {
-      return await submitOnce(client, parts, id, submission);
+      return await sender.send();
     } catch (thrown) {
-      const inUse = thrown instanceof ProblemError && thrown.problem.code === 'IDEMPOTENCY_KEY_IN_USE';
-      if (!inUse || client.clock.monotonic() >= until) throw thrown;
-      await client.pause(keyPauseMs);
+      submission.signal.throwIfAborted();
+      await sender.prepareRetry(thrown);
     }
   }
 }
 
-/** Sends a submission once. Unlike `fetch`, this function can read an error response that arrives while the input is still being sent. */
-async function submitOnce(
-  client: Client,
-  parts: SubmissionParts,
-  id: string,
-  submission: Submission,
-): Promise<JobView> {
-  // This request selects a node that responds. The submission then goes to that node.
-  await client.open('/health/live', {}, { signal: submission.signal });
-  const late = new AbortController();
-  const signal = AbortSignal.any([submission.signal, late.signal]);
-  let cancelTimeout: (() => void) | undefined;
-  const onSent = (): void => {
-    submission.onSent();
-    cancelTimeout = client.clock.callAfter(responseTimeoutMs, () => late.abort());
-  };
-  try {
-    const response = await send(client, parts, id, { signal, onSent });
-    const body = await text(response);
-    const status = response.statusCode ?? 0;
-    if (status >= 300) throw client.createError(status, body);
-    return jobViewSchema.parse(JSON.parse(body));
-  } catch (thrown) {
-    const { current } = client;
-    if (late.signal.aborted)
-      throw new Unanswered(createUnansweredError(current, `no response for ${responseTimeoutMs / 1000} s`), true);
-    if (!isNetwork(thrown)) throw thrown;
-    const responseLost = cancelTimeout !== undefined && !isRefusal(thrown);
-    const reason = describeError(thrown);
-    throw new Unanswered(
-      responseLost ? createUnansweredError(current, reason) : createClusterSilentError([current], reason),
-      false,
-    );
-  } finally {
-    cancelTimeout?.();
-  }
-}
+/** The tries of one submission. */
+class Sender {
+  /** The node of the last try. */
+  #node = '';
+  #isSent = false;
+  #unanswered = 0;
+  /** The error of the last try without a response. */
+  #lost: NoClusterError | undefined;
+  /** Time of the first temporary refusal. */
+  #refusedAt: number | undefined;
 
-async function send(
-  client: Client,
-  parts: SubmissionParts,
-  id: string,
-  submission: Submission,
-): Promise<IncomingMessage> {
-  const url = new URL(parts.path ?? '/v1/jobs', client.current);
-  const headers = { ...client.headers, 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
-  const { request, responded } = startRequest(url, { method: 'POST', headers, signal: submission.signal });
-  let done = false;
-  const onDone = (): void => {
-    done = true;
-    // Closes the input. An idle terminal or pipe would otherwise keep this process running.
-    parts.close?.();
-  };
-  responded.then(onDone, onDone);
-  try {
-    for await (const chunk of createMultipartBody(parts, id)) {
-      if (done) break;
-      if (!request.write(chunk)) await Promise.race([once(request, 'drain'), responded]);
-    }
-    if (!done) {
+  constructor(
+    private readonly client: Client,
+    private readonly input: RepeatableParts,
+    private readonly id: string,
+    private readonly submission: Submission,
+  ) {}
+
+  /** Sends the submission once. @throws Unanswered, ProblemError, NoClusterError. */
+  async send(): Promise<JobView> {
+    const { client, submission } = this;
+    // This request selects a node that responds. The submission then goes to that node.
+    await client.open('/health/live', {}, { signal: submission.signal });
+    this.#node = client.current;
+    const late = new AbortController();
+    const signal = AbortSignal.any([submission.signal, late.signal]);
+    let cancelTimeout: Cancel | undefined;
+    const onSent = (): void => {
       submission.onSent();
-      request.end(createMultipartEnd(id));
-    }
-  } catch (thrown) {
-    // If the node has already responded, `onDone` has closed the input while it was being read. This causes an error, which is ignored.
-    if (!done) {
-      request.destroy();
-      throw thrown;
+      this.#isSent = true;
+      const reason = `no response for ${responseTimeoutMs / 1000} s`;
+      cancelTimeout = client.clock.callAfter(responseTimeoutMs, () => late.abort(reason));
+    };
+    // The node may only be busy. So it is left early only if another try can follow.
+    const unwatch = watchNode(client, this.#node, (hasOther) => {
+      if (hasOther && this.input.canRepeat && this.#unanswered + 1 < triesMax) late.abort('another node responds');
+    });
+    try {
+      return await sendSubmission(client, this.input.parts, this.id, { signal, onSent });
+    } catch (thrown) {
+      if (late.signal.aborted)
+        throw new Unanswered(createUnansweredError(this.#node, String(late.signal.reason)), true);
+      throw isNetwork(thrown) ? toUnanswered(this.#node, thrown, cancelTimeout !== undefined) : thrown;
+    } finally {
+      cancelTimeout?.();
+      unwatch();
     }
   }
-  return await responded;
+
+  /** Selects the node for the next try, and waits if necessary. @throws the error for the user if no further try may follow. */
+  async prepareRetry(thrown: unknown): Promise<void> {
+    if (thrown instanceof ProblemError) return this.#waitAfterRefusal(thrown);
+    // An earlier try may have created the job. A NoClusterError does not warn the user about this.
+    if (thrown instanceof NoClusterError && this.#isSent)
+      throw this.#lost ?? createUnansweredError(this.#node, thrown.message);
+    if (!(thrown instanceof Unanswered)) throw thrown;
+    this.#lost = thrown.reason;
+    const hasOtherNode = !thrown.silent || this.client.urls.length > 1;
+    if (!this.input.canRepeat || !hasOtherNode || ++this.#unanswered >= triesMax) throw thrown.reason;
+    this.client.switchNode('did not respond to the submission', this.#node);
+  }
+
+  async #waitAfterRefusal(error: ProblemError): Promise<void> {
+    const { client } = this;
+    const { problem } = error;
+    const isUnavailable = problem.status === 503;
+    // After an interrupted try, the key stays in use until the node detects the interruption.
+    const isOwnKey = problem.code === 'IDEMPOTENCY_KEY_IN_USE' && (this.#lost ?? this.#refusedAt) !== undefined;
+    if (!isUnavailable && !isOwnKey) throw error;
+    const isFirst = this.#refusedAt === undefined;
+    this.#refusedAt ??= client.clock.monotonic();
+    if (!this.input.canRepeat || client.clock.monotonic() - this.#refusedAt >= repeatMs) {
+      const hint = [problem.hint, mayBeRunningHint].filter(Boolean).join('; ');
+      throw this.#isSent ? new ProblemError({ ...problem, hint }) : error;
+    }
+    if (isFirst && isUnavailable)
+      client.note(`${problem.detail}; repeating the submission for up to ${repeatMs / 1000} s`);
+    if (isUnavailable) client.leaveNode(this.#node);
+    await client.pause(repeatPauseMs);
+  }
+}
+
+function toUnanswered(node: string, thrown: unknown, isSent: boolean): Unanswered {
+  const reason = describeError(thrown);
+  const isResponseLost = isSent && !isRefusal(thrown);
+  return new Unanswered(
+    isResponseLost ? createUnansweredError(node, reason) : createClusterSilentError([node], reason),
+    false,
+  );
 }
 
 const isNetwork = (thrown: unknown): boolean =>

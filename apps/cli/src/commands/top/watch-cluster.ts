@@ -1,7 +1,7 @@
 import type { ClusterEvent, JobRow, JobsEvent, NodeView } from '@das/contracts';
 import type { Client } from '../../client/client.js';
-import { withIdleCheck } from '../../client/idle-check.js';
 import { readBody } from '../../client/job-follower.js';
+import { withWatch } from '../../client/node-watch.js';
 import { readServerEvents } from '../../client/sse.js';
 import { NoClusterError, ProblemError } from '../../errors.js';
 import type { TopView } from './layout.js';
@@ -22,7 +22,8 @@ export async function* watchCluster(client: Client, signal: AbortSignal): AsyncG
     try {
       const init = { signal: AbortSignal.any([signal, frozen.signal]) };
       const body = readBody(await client.open('/v1/live', { watch: 'cluster,jobs' }, init));
-      yield* readViews(readServerEvents(withIdleCheck(body, client.clock, () => frozen.abort(), silentMsMax)));
+      const watch = () => client.clock.callAfter(silentMsMax, () => frozen.abort());
+      yield* readViews(readServerEvents(withWatch(body, watch)));
     } catch (thrown) {
       if (signal.aborted) return;
       if (thrown instanceof NoClusterError || thrown instanceof ProblemError) throw thrown;

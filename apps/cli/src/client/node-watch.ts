@@ -1,0 +1,72 @@
+import type { Cancel, Clock } from '@das/kernel';
+
+/** If a node sends nothing for this time (ms), the client checks whether it still responds. Event streams send a keep-alive every 2 s. */
+export const quietMs = 3_000;
+/** If the node does not respond to the check within this time (ms), the other nodes are checked too. */
+export const compareAfterMs = 3_000;
+/** If a node does not start to respond within this time (ms), the client considers it unavailable, even if it knows no better one. */
+export const responseTimeoutMs = 20_000;
+
+interface Nodes {
+  readonly clock: Clock;
+  readonly urls: readonly string[];
+}
+
+/**
+ * Watches the node at `url` while the caller waits for it. An open connection proves nothing, because a machine without power closes no
+ * connection. Calls `onLost` at most once: with true if another node responds and this one does not, and with false if no node responds.
+ * The nodes are compared because a short timeout alone would also expire if this machine is busy, or this process was suspended.
+ * @returns a function that ends the watch.
+ */
+export function watchNode(nodes: Nodes, url: string, onLost: (hasOther: boolean) => void): Cancel {
+  let cancel: Cancel;
+  const check = async (): Promise<void> => {
+    const stop = new AbortController();
+    cancel = () => stop.abort();
+    const responding = await findResponding(nodes, url, stop.signal);
+    if (stop.signal.aborted) return;
+    if (responding === url) wait();
+    else onLost(responding !== undefined);
+  };
+  const wait = (): void => void (cancel = nodes.clock.callAfter(quietMs, () => void check()));
+  wait();
+  return () => cancel();
+}
+
+/** Returns the node that responds first. The node at `url` is asked before the others. Returns undefined if no node responds. */
+async function findResponding({ clock, urls }: Nodes, url: string, stop: AbortSignal): Promise<string | undefined> {
+  const over = new AbortController();
+  const signal = AbortSignal.any([stop, over.signal]);
+  const timers = [clock.callAfter(responseTimeoutMs, () => over.abort())];
+  const probe = async (node: string): Promise<string> => {
+    await (await fetch(`${node}/health/live`, { signal })).text();
+    return node;
+  };
+  const own = probe(url);
+  const isLate = new Promise<void>((resolve) => {
+    own.catch(() => resolve());
+    timers.push(clock.callAfter(compareAfterMs, resolve));
+  });
+  const others = urls.filter((node) => node !== url).map((node) => isLate.then(() => probe(node)));
+  const first = await Promise.any([own, ...others]).catch(() => undefined);
+  for (const cancel of timers) cancel();
+  over.abort();
+  return first;
+}
+
+/** Yields the data of a stream. Starts a watch whenever it waits for data, so the time in which the caller processes data does not count. */
+export async function* withWatch(
+  body: AsyncIterable<Uint8Array>,
+  startWatch: () => Cancel,
+): AsyncGenerator<Uint8Array, void> {
+  let stop = startWatch();
+  try {
+    for await (const bytes of body) {
+      stop();
+      yield bytes;
+      stop = startWatch();
+    }
+  } finally {
+    stop();
+  }
+}

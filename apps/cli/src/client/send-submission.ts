@@ -1,0 +1,67 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { type JobView, jobViewSchema } from '@das/contracts';
+import type { Client } from './client.js';
+import { type SubmissionParts, createMultipartBody, createMultipartEnd } from './multipart.js';
+import { startRequest } from './start-request.js';
+
+/** The caller of a submission provides this object. Its `signal` aborts the submission. */
+export interface Submission {
+  readonly signal: AbortSignal;
+  /** Called before the last bytes of the body are sent. After this call, the cluster may create the job. */
+  onSent(): void;
+}
+
+/**
+ * Sends a submission to the current node, once. Unlike `fetch`, this function can read an error response that arrives while the input is
+ * still being sent.
+ * @throws ProblemError if the node refuses the submission; errors of the connection and of the input.
+ */
+export async function sendSubmission(
+  client: Client,
+  parts: SubmissionParts,
+  id: string,
+  submission: Submission,
+): Promise<JobView> {
+  const response = await send(client, parts, id, submission);
+  const body = await text(response);
+  const status = response.statusCode ?? 0;
+  if (status >= 300) throw client.createError(status, body);
+  return jobViewSchema.parse(JSON.parse(body));
+}
+
+async function send(
+  client: Client,
+  parts: SubmissionParts,
+  id: string,
+  submission: Submission,
+): Promise<IncomingMessage> {
+  const url = new URL(parts.path ?? '/v1/jobs', client.current);
+  const headers = { ...client.headers, 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
+  const { request, responded } = startRequest(url, { method: 'POST', headers, signal: submission.signal });
+  let done = false;
+  const onDone = (): void => {
+    done = true;
+    // Closes the input. An idle terminal or pipe would otherwise keep this process running.
+    parts.close?.();
+  };
+  responded.then(onDone, onDone);
+  try {
+    for await (const chunk of createMultipartBody(parts, id)) {
+      if (done) break;
+      if (!request.write(chunk)) await Promise.race([once(request, 'drain'), responded]);
+    }
+    if (!done) {
+      submission.onSent();
+      request.end(createMultipartEnd(id));
+    }
+  } catch (thrown) {
+    // If the node has already responded, `onDone` has closed the input while it was being read. This causes an error, which is ignored.
+    if (!done) {
+      request.destroy();
+      throw thrown;
+    }
+  }
+  return await responded;
+}
