@@ -9,7 +9,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { service as store } from '../apps/results-store/dist/index.js';
 import { Scheduler } from '../apps/job-splitter/dist/leader/scheduler.js';
-import { cancelJob, claimTerm, createJob, jobLimitsSchema, loadParts, savePlan } from '../libs/contracts/dist/index.js';
+import { cancelJob, claimTerm, createJob, jobDefaults, loadParts, savePlan } from '../libs/contracts/dist/index.js';
 import { defaultAssignerConfig } from '../libs/scheduler/dist/index.js';
 import { formatPartId } from '../libs/contracts/dist/index.js';
 import { parseJobId, parseNodeId } from '../libs/kernel/dist/index.js';
@@ -82,10 +82,9 @@ function specOf(job, items) {
     code,
     functions,
     contact: node,
-    network: false,
     input: { kind: 'range', from: 0, to: items },
     params: {},
-    limits: jobLimitsSchema.parse({}),
+    options: jobDefaults,
   };
 }
 

@@ -17,7 +17,7 @@ describe('das run with a command', () => {
 
   it('submits a shell command', async () => {
     expect(await submitCommand('--command', './tool.sh --fast')).toEqual([
-      spec({ run: 'shell', words: [] }),
+      spec({ run: 'shell' }),
       'command',
       './tool.sh --fast',
     ]);
@@ -61,11 +61,7 @@ describe('das run with a command', () => {
       const problem = { type: 't', title: 't', status: 400, detail: 'neither', code: 'SCRIPT_NO_FUNCTION' };
       request.resume().once('end', () => response.writeHead(400).end(JSON.stringify(problem)));
     };
-    expect(await submitCommand('filter.py')).toEqual([
-      spec({ run: 'file', words: [] }),
-      'filter.py',
-      expect.any(String),
-    ]);
+    expect(await submitCommand('filter.py')).toEqual([spec({ run: 'file' }), 'filter.py', expect.any(String)]);
   });
 
   it('prints results as lines, or as JSON with --json', async () => {

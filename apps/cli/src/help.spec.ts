@@ -1,33 +1,34 @@
-import { jobLimitsSchema } from '@das/contracts';
-import { z } from 'zod';
+import { optionFields } from '@das/contracts';
 import { StubCluster } from './testing/stub-cluster.js';
-
-const options = {
-  '--retries': 'retries',
-  '--items-per-part': 'itemsPerPart',
-  '--priority': 'priority',
-  '--concurrency': 'concurrency',
-  '--buckets': 'buckets',
-} as const;
 
 describe('das run --help', () => {
   const stub = StubCluster.forTests();
-  let help: string;
-  beforeEach(async () => (help = (await stub.das(['run', '--help'])).out.replace(/\s+/g, ' ')));
+  const readHelp = async (command: string): Promise<string> => (await stub.das([command, '--help'])).out;
+  const listFlags = (text: string): string[] => text.match(/(?<=^ {2})--[\w-]+/gm) ?? [];
 
-  it.each(Object.entries(options))(
-    'documents the limits and the default of %s as the API defines them',
-    (option, field) => {
-      const { properties = {} } = z.toJSONSchema(jobLimitsSchema, { io: 'input' });
-      const { minimum, maximum, default: fallback } = properties[field] as z.core.JSONSchema.JSONSchema;
-      const line = help.slice(help.indexOf(`${option} `));
-      expect(line).toMatch(new RegExp(`^${option} <n> [^(]*, ${minimum} to ${maximum} \\(default: `));
-      // The default of --buckets is not a fixed number. The API calculates it from the number of slots.
-      if (fallback !== undefined && field !== 'buckets')
-        expect(line).toContain(`(default: ${JSON.stringify(fallback)})`);
-    },
+  it('shows ten common options first, and the others in groups', async () => {
+    const [common = '', ...others] = (await readHelp('run')).split('\n\n').filter((part) => listFlags(part).length > 0);
+    expect(common).toMatch(/^Common options:/);
+    expect(listFlags(common)).toHaveLength(10);
+    expect(others.map((part) => part.split(':')[0])).toEqual([
+      'Input',
+      'Code',
+      'Results',
+      'Failures',
+      'Scheduling',
+      'Resource limits',
+    ]);
+  });
+
+  it.each(['run', 'retry', 'sync'])('has every option of the schema, like das %s', async (command) =>
+    expect(listFlags(await readHelp(command))).toEqual(expect.arrayContaining(optionFields.map(({ flag }) => flag))),
   );
 
-  it('documents that jobs have no network access by default', () =>
-    expect(help).toContain('allow the job to use the network of the nodes (default: no network access)'));
+  it.each([
+    '--retries <n> number of retries of a failed item, 0 to 100 (default: 2)',
+    'if it has not ended, 1s to 30d (default: none)',
+    '--network allow the job to use the network of the nodes (default: no network access)',
+  ])('states the range and the default: %s', async (text) =>
+    expect((await readHelp('run')).replace(/\s+/g, ' ')).toContain(text),
+  );
 });

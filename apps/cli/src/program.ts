@@ -3,7 +3,7 @@ import type { GlobalOptions } from './client/endpoint.js';
 import { printLeader, printStatus } from './commands/cluster.js';
 import { runDoctor } from './commands/doctor/doctor.js';
 import { stopCluster } from './commands/down.js';
-import { exec } from './commands/exec.js';
+import { exec, execFields } from './commands/exec.js';
 import { printFailures } from './commands/failures.js';
 import { fetchFiles } from './commands/files.js';
 import { changeKeys, generateKey, listKeys } from './commands/gossip-keys.js';
@@ -18,8 +18,7 @@ import { sync } from './commands/sync.js';
 import { showTop } from './commands/top/top.js';
 import { joinCluster, runCluster } from './commands/up.js';
 import { type Context, createContext } from './context.js';
-import { collect, addLimitOptions, addPlacementOptions, addSettingOptions } from './job-options.js';
-import { addRunOptions } from './run-options.js';
+import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
 import type { World } from './world.js';
 
 type Action<Options extends GlobalOptions> = (
@@ -162,30 +161,23 @@ const execCodesHelp = `
 Exit codes: the exit code of the command; 128 + n if signal n ended the command; 125 if the command could not run or was lost.
 Ctrl-C stops the command.`;
 
+const detachFlags = { results: { '--detach': 'submit the job, print its ID and exit' } };
+
 function runCommands(program: Command, bound: Bind): void {
-  addRunOptions(program.command('run [script] [arguments...]'))
+  const common = {
+    '--command [text]':
+      'shell command to run instead of a script, or a program with its arguments: --command -- PROGRAM ARGUMENT…',
+  };
+  addJobOptions(program.command('run [script] [arguments...]'), [inputFlags, { common }, scriptFlags, detachFlags])
     .summary('run a script, a program or a command')
     .description(
       'Run a script, a folder or an archive (.zip, .tar, .tgz). The script defines map(item), which is called for every item, or main(params), which is called once. ' +
         'Or run any program with its arguments: it reads items as lines and writes results as lines.',
     )
-    .option(
-      '--command [text]',
-      'shell command to run instead of a script, or a program with its arguments: --command -- PROGRAM ARGUMENT…',
-    )
-    .option(
-      '--per-item',
-      'start a separate process for each item; automatic if the arguments contain {} (the item) or {n} (its number)',
-    )
-    .option(
-      '--item-format <format>',
-      'format of the items that a command reads: text, or json to encode text items as JSON too (default: text)',
-    )
-    .option('--output-format <format>', 'format of the lines that a command writes: text or json (default: text)')
-    .option('--detach', 'submit the job, print its ID and exit')
     .addHelpText('after', exitCodesHelp)
     .action(bound(run));
-  addLimitOptions(addPlacementOptions(program.command('exec <program...>')))
+  const execCommand = program
+    .command('exec <program...>')
     .summary('run a command once, on one node or on each')
     .description(
       'Run a command once. Its output appears while it runs. It is never started twice, even if its node is lost: das exec --node node-2 -- df -h',
@@ -205,13 +197,12 @@ function runCommands(program: Command, bound: Bind): void {
     )
     .option('--grace <time>', 'time between SIGTERM and SIGKILL when the command is stopped, up to 10m (default: 10s)')
     .option('--output-size <size>', 'size limit for the output; later output is dropped (default: 1G)')
-    .option('--network', 'allow the command to use the network of the node (default: no network access)')
-    .option('--name <name>', 'name of the job in lists (default: the name of the program)')
     .option('--detach', 'print the ID of the job and exit; `das logs -f ID` shows the output')
     .showHelpAfterError('(put -- before the program: das exec -- ls -l)')
     .addHelpText('after', execCodesHelp)
     .action(bound(exec));
-  addRunOptions(program.command('sync <folder>'))
+  addJobOptions(execCommand, [], execFields);
+  addJobOptions(program.command('sync <folder>'), [inputFlags, scriptFlags])
     .summary('run a folder or script again whenever its files change')
     .description(
       'Run a folder or script, and run it again whenever its files change, until Ctrl-C. A change cancels the current run.',
@@ -221,16 +212,17 @@ function runCommands(program: Command, bound: Bind): void {
 
 /** Defines `das retry`. */
 function addRetryCommand(program: Command, bound: Bind): void {
-  addSettingOptions(program.command('retry <id>'))
+  const common = {
+    '--script <file>': 'corrected script, folder or archive (default: the code of the old job)',
+    '--command <text>': 'corrected shell command',
+    '--all': 'run all items again, also those that succeeded',
+  };
+  addJobOptions(program.command('retry <id>'), [{ common }, scriptFlags, detachFlags])
     .summary('run the failed items of a job again')
     .description(
       'Run the items that failed or never ran in an ended job, and print the complete result. ' +
         'Also continues a cancelled job. The items come from the old job, and so do all options that you do not specify.',
     )
-    .option('--script <file>', 'corrected script, folder or archive (default: the code of the old job)')
-    .option('--command <text>', 'corrected shell command')
-    .option('--all', 'run all items again, also those that succeeded')
-    .option('--detach', 'submit the job, print its ID and exit')
     .addHelpText('after', exitCodesHelp)
     .action(bound(retry));
 }

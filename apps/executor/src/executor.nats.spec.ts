@@ -16,7 +16,7 @@ import {
   executorHeartbeat,
   inspectScript,
   jobEnded,
-  jobLimitsSchema,
+  jobDefaults,
   nodeAttributes,
 } from '@das/contracts';
 import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
@@ -81,7 +81,7 @@ describe('the executor over NATS', () => {
     readonly from?: number;
     readonly to?: number;
     readonly functions?: readonly string[];
-    readonly limits?: Partial<JobSpec['limits']>;
+    readonly options?: Partial<JobSpec['options']>;
     readonly params?: Record<string, unknown>;
     readonly input?: JobSpec['input'];
     readonly term?: number;
@@ -98,7 +98,6 @@ describe('the executor over NATS', () => {
       filename: 'job.py',
       code: store.code(text),
       contact: node,
-      network: false,
       functions: {
         split: has('split'),
         map: has('map'),
@@ -109,7 +108,7 @@ describe('the executor over NATS', () => {
       },
       input: asked.input ?? { kind: 'range', from: 0, to: 1_000_000 },
       params: asked.params ?? {},
-      limits: { ...jobLimitsSchema.parse({}), ...asked.limits },
+      options: { ...jobDefaults, ...asked.options },
       traceparent: '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01',
     };
   }
@@ -197,7 +196,7 @@ describe('the executor over NATS', () => {
 
     it('commits pairs by bucket if the script has a reduce function', async () => {
       const text = 'def map(item):\n    for i in range(item): yield str(i), 1\ndef reduce(k, v): return sum(v)\n';
-      const commit = await run(text, { functions: ['map', 'reduce'], to: 4, limits: { buckets: 3 } });
+      const commit = await run(text, { functions: ['map', 'reduce'], to: 4, options: { buckets: 3 } });
       expect(
         commit.output.every(({ kind, bucket, from, to }) => kind === 'shuffle' && bucket < 3 && from === 0 && to === 4),
       ).toBe(true);
@@ -224,7 +223,7 @@ describe('the executor over NATS', () => {
       // timeout of the item.
       store.lock = () =>
         countRequests() - before < 6 ? { outcome: 'held', by, expiresAt: 1, leftMs: 60_000 } : lock();
-      const commit = await run(locking, { limits: { timeoutMs: 500 } });
+      const commit = await run(locking, { options: { timeoutMs: 500 } });
       expect([getOutput(commit), commit.failures]).toEqual(['7\n', []]);
       const { job } = commit.attempt;
       expect(await store.released.first(({ holder: by }) => by.kind === 'attempt' && by.job === job)).toMatchObject({
@@ -276,7 +275,7 @@ describe('the executor over NATS', () => {
     it('stops an item without progress', async () => {
       const text =
         'import time\ndef map(item):\n    if item == 1: time.sleep(1000)\n    time.sleep(0.06)\n    return item\n';
-      const commit = await run(text, { to: 3, limits: { timeoutMs: 500 } });
+      const commit = await run(text, { to: 3, options: { timeoutMs: 500 } });
       expect(commit.failures).toMatchObject([
         { code: 'ITEM_TIMEOUT', item: 1, message: 'item 1: no progress for 0.5 s; raise --timeout' },
       ]);
@@ -286,7 +285,7 @@ describe('the executor over NATS', () => {
     it('does not stop an item that reports progress', async () => {
       const text =
         'import time, das\ndef map(item):\n    for _ in range(8):\n        das.progress()\n        time.sleep(0.1)\n    return item\n';
-      expect((await run(text, { limits: { timeoutMs: 400 } })).failures).toEqual([]);
+      expect((await run(text, { options: { timeoutMs: 400 } })).failures).toEqual([]);
     });
 
     it('fails the part permanently if the script cannot be imported', async () => {

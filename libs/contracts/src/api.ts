@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { commandSchema } from './command.js';
+import { commandOptionsSchema, commandSchema } from './command.js';
 import { runningItemSchema } from './running-item.js';
 import {
   bundlePathSchema,
@@ -15,11 +15,12 @@ import {
   decisionSchema,
   failureSchema,
   functionsSchema,
-  jobLimitsSchema,
   jobStateSchema,
-  sampleSchema,
-  venvSchema,
+  mixedResultsSchema,
+  retrySchema,
 } from './job.js';
+import { jobOptionsSchema, venvSchema } from './job-options.js';
+import { listOptionFields } from './values/option.js';
 import { languages } from './values/language.js';
 import { nodeIdentity } from './execution.js';
 import { fileItemSchema } from './objects.js';
@@ -36,11 +37,6 @@ import { cgroupLimitsSchema, sandboxSchema, weakSandboxesSchema } from './values
  * The public API: the bodies of REST requests and replies. NATS clients use the same bodies as plain JSON on `das.v1.jobs.*`.
  */
 
-const tolerateText = z.union([
-  z.int().min(0),
-  z.string().regex(/^\d+(\.\d+)?%$/, 'expected a number of items or a share like "5%"'),
-]);
-
 const codeSchema = z.strictObject({
   language: z
     .string()
@@ -54,7 +50,7 @@ const codeSchema = z.strictObject({
     .max(limits.codeBytesMax)
     .optional()
     .describe(
-      'the script or the command, or a WebAssembly module as base64; omitted if the request has a part `code` or a `bundle`',
+      'the script or the command, or a WebAssembly module as base64; omitted if the request has a part `code` or a `bundle`, unless these contain the files for a command',
     ),
   bundle: digestSchema.optional().describe('digest of a stored code bundle (GET /v1/code/{digest})'),
   entry: bundlePathSchema
@@ -65,7 +61,6 @@ const codeSchema = z.strictObject({
 });
 export const submissionSchema = z
   .strictObject({
-    name: z.string().min(1).max(200).optional().describe("name of the job in lists (default: the script's file name)"),
     code: codeSchema.optional(),
     command: commandSchema
       .optional()
@@ -76,6 +71,9 @@ export const submissionSchema = z
           .strictObject({ items: z.array(z.unknown()).max(limits.blockItemsMax) })
           .describe('a few items in the request itself'),
         z.strictObject({ range: z.tuple([z.int(), z.int()]) }).describe('integers from..to-1'),
+        z
+          .strictObject({ job: jobIdSchema, retry: retrySchema.shape.items })
+          .describe('the stored items of an ended job. With `failed`, the new job keeps the existing results'),
         z
           .strictObject({ files: z.array(fileItemSchema).max(limits.blockItemsMax) })
           .describe('files as items. Their objects must be stored first (PUT /v1/objects/{sha256})'),
@@ -88,44 +86,23 @@ export const submissionSchema = z
       .optional()
       .describe('omitted if the script defines split(params) or only main(params)'),
     params: z.record(z.string(), z.unknown()).default({}),
-    ...jobLimitsSchema.pick({ timeoutMs: true, deadlineMs: true, retryDelayMs: true, halt: true }).shape,
-    retries: jobLimitsSchema.shape.retries.optional(),
-    tolerate: tolerateText
-      .optional()
-      .describe('failed items that the job tolerates: a number, or a share like "5%" (default: 0)'),
-    itemsPerPart: jobLimitsSchema.shape.itemsPerPart,
-    priority: jobLimitsSchema.shape.priority.optional(),
-    concurrency: jobLimitsSchema.shape.concurrency,
-    buckets: jobLimitsSchema.shape.buckets
-      .unwrap()
-      .optional()
-      .describe('number of reduce parts (default: two per slot, at most 64)'),
-    network: z.boolean().optional(),
-    sample: sampleSchema,
-    strictJson: z
-      .boolean()
-      .optional()
-      .describe(
-        'whether results of Python scripts with NaN or infinite numbers are errors (default: such numbers become null)',
-      ),
-    objects: z
-      .array(digestSchema)
-      .max(limits.objectsPerSubmissionMax)
-      .optional()
-      .describe('objects that the script opens with `das.object`; they are kept as long as the job'),
-    outputFiles: z.boolean().optional().describe('whether to keep the files that the script writes'),
-    venv: venvSchema.optional(),
-    placement: placementSchema.optional(),
-    limits: resourceLimitsSchema.optional(),
+    ...jobOptionsSchema.shape,
   })
   .describe('a job to submit');
 export type Submission = z.infer<typeof submissionSchema>;
+
+/** All options that have a flag, with their paths in a submission. */
+export const optionFields = [
+  ...listOptionFields(jobOptionsSchema),
+  ...listOptionFields(commandOptionsSchema, 'command.'),
+];
 
 /** A job in the API. */
 export const jobViewSchema = z.object({
   id: jobIdSchema,
   name: z.string(),
   retryOf: jobIdSchema.optional().describe('ended job that this job continues'),
+  mixedResults: mixedResultsSchema.optional().describe('kept results that come from other code or other parameters'),
   outputFiles: z.boolean().optional().describe('whether the files that the script writes are kept'),
   state: jobStateSchema,
   generation: z.int(),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { digestSchema } from './values/ids.js';
+import { defineOption } from './values/option.js';
 
 /**
  * Maximum length of one argument of a command (characters). Linux accepts 128 KiB. The difference is reserved for the values that replace
@@ -11,6 +12,39 @@ const wordsMax = 512;
 const graceMsMax = 600_000;
 /** Default time between SIGTERM and SIGKILL, if the command does not stop (ms). */
 export const graceMsDefault = 10_000;
+
+const lineFormatSchema = z.enum(['text', 'json']);
+
+/** The options of a command with items. A retry keeps them, even if it replaces the command. */
+export const commandOptionsSchema = z.strictObject({
+  perItem: defineOption(z.boolean(), {
+    flag: '--per-item',
+    unit: 'switch',
+    group: 'code',
+    help: 'start a separate process for each item instead of writing the items as lines',
+    fallback: 'only if the command contains a placeholder such as {} (the item) or {n} (its number)',
+    needs: 'command',
+  }),
+  items: defineOption(lineFormatSchema, {
+    flag: '--item-format',
+    unit: 'text',
+    placeholder: 'format',
+    group: 'input',
+    help: 'format of the items that a command reads: text, or json to encode text items as JSON too',
+    fallback: 'text',
+    needs: 'lines',
+  }),
+  results: defineOption(lineFormatSchema, {
+    flag: '--output-format',
+    unit: 'text',
+    placeholder: 'format',
+    group: 'results',
+    help: 'format of the lines that a command writes: text or json',
+    fallback: 'text',
+    needs: 'command',
+  }),
+});
+const { perItem, items, results } = commandOptionsSchema.shape;
 
 /** Options for a job whose language is `command`. The command itself is in `code.text`. */
 export const commandSchema = z
@@ -27,12 +61,7 @@ export const commandSchema = z
       .readonly()
       .default([])
       .describe('for `words`: the program and its arguments; for `file`: the arguments'),
-    perItem: z
-      .boolean()
-      .default(false)
-      .describe(
-        'start one process per item instead of writing items as lines; always the case if the command contains a placeholder like {}',
-      ),
+    perItem: perItem.default(false),
     once: z
       .boolean()
       .optional()
@@ -50,11 +79,8 @@ export const commandSchema = z
       .describe(
         `for \`once\`: time between SIGTERM and SIGKILL when the command is stopped (ms; default: ${graceMsDefault})`,
       ),
-    items: z
-      .enum(['text', 'json'])
-      .default('text')
-      .describe('text: strings are written without quotes, other items as JSON; json: all items are written as JSON'),
-    results: z.enum(['text', 'json']).default('text').describe('format of the output of the command: text or JSON'),
+    items: items.default('text'),
+    results: results.default('text'),
   })
   .describe('how a command runs');
 export type CommandSpec = z.infer<typeof commandSchema>;

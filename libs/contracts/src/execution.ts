@@ -9,8 +9,8 @@ import {
   jobSpecSchema,
   openPartSchema,
   partKindSchema,
-  venvSchema,
 } from './job.js';
+import { venvSchema } from './job-options.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';

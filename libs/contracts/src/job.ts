@@ -1,11 +1,10 @@
 import { type TransitionTable, isTerminal } from '@das/kernel';
 import { z } from 'zod';
 import { commandSchema } from './command.js';
+import { storedOptionsSchema } from './job-options.js';
 import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
-import { placementSchema } from './values/placement.js';
-import { resourceLimitsSchema } from './values/resources.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
 
 /** States of a job. Diagram: docs/architecture.md#jobs. */
@@ -64,13 +63,6 @@ export const functionsSchema = z
   .describe('known functions that the script defines');
 export type Functions = z.infer<typeof functionsSchema>;
 
-/** Maximum number of failed items that a job tolerates: an absolute number, or a share of all items. */
-export const toleranceSchema = z.union([
-  z.object({ items: count('maximum number of failed items') }),
-  z.object({ share: z.number().min(0).max(1).describe('maximum share of failed items (0 to 1)') }),
-]);
-export type Tolerance = z.infer<typeof toleranceSchema>;
-
 /** Source of a job's items. */
 export const inputKindSchema = z.union([
   z
@@ -87,53 +79,6 @@ export const inputKindSchema = z.union([
 ]);
 export type InputKind = z.infer<typeof inputKindSchema>;
 
-export const jobLimitsSchema = z.object({
-  timeoutMs: z
-    .int()
-    .min(100)
-    .max(limits.timeoutMsMax)
-    .optional()
-    .describe('time without progress after which an attempt is stopped (ms; default: none)'),
-  deadlineMs: z
-    .int()
-    .min(1_000)
-    .max(limits.deadlineMsMax)
-    .optional()
-    .describe('time after its creation at which the job fails if it has not ended (ms; default: none)'),
-  retries: z.int().min(0).max(100).default(2).describe('number of retries of a failed item'),
-  retryDelayMs: z
-    .int()
-    .min(0)
-    .max(limits.retryDelayMsMax)
-    .optional()
-    .describe(
-      'pause before the first retry (ms); it doubles with each retry, up to 10 min (default: none for the first retry, then 1 s, 2 s, up to 60 s)',
-    ),
-  tolerate: toleranceSchema.default({ items: 0 }),
-  halt: z
-    .enum(['soon', 'now'])
-    .optional()
-    .describe(
-      'when more items failed than tolerated: soon starts no new part, now also ends the running parts (default: all items run)',
-    ),
-  itemsPerPart: z
-    .int()
-    .min(1)
-    .max(limits.itemsPerPartMax)
-    .optional()
-    .describe('items per part (default: chosen from measured durations)'),
-  priority: z.int().min(1).max(1000).default(100).describe('weight of the job when jobs share the slots'),
-  concurrency: z
-    .int()
-    .min(1)
-    .max(100_000)
-    .optional()
-    .describe('maximum number of slots that the job uses at the same time'),
-  buckets: z.int().min(1).max(1024).default(8).describe('number of reduce parts'),
-  resources: resourceLimitsSchema.optional(),
-});
-export type JobLimits = z.infer<typeof jobLimitsSchema>;
-
 /**
  * Size of a code bundle. If a job has a bundle, `code` is the digest of the bundle's manifest, and `filename` is the path of the file that
  * defines the functions.
@@ -143,15 +88,11 @@ export const bundleSchema = z.object({
   bytes: count('total size of the files (bytes)'),
 });
 
-/**
- * Path of the virtual environment that a job uses on every node. It is absolute and without `..`, so that it does not depend on the working
- * directory.
- */
-export const venvSchema = z
-  .string()
-  .max(limits.venvPathChars)
-  .regex(/^(\/(?!\.{1,2}(\/|$))[^/\p{Cc}]+)+$/u, 'expected an absolute path, like /srv/venvs/job')
-  .describe('directory of a Python virtual environment; the same path on every node that runs the job');
+/** Results that a retry has kept, although other code or other parameters produced them. */
+export const mixedResultsSchema = z.object({
+  items: count('number of items with such results'),
+  causes: z.array(z.enum(['code', 'parameters'])).describe('what was different'),
+});
 
 /**
  * The ended job that a new job continues. The new job has the same items, with the same numbers, and reads them from the stored input.
@@ -160,27 +101,18 @@ export const venvSchema = z
 export const retrySchema = z.object({
   of: jobIdSchema.describe('the ended job'),
   items: z.enum(['failed', 'all']).describe('failed: items that failed or never ran; all: every item'),
+  mixed: mixedResultsSchema.optional(),
 });
-
-/**
- * If set, the job is a trial, which runs only this number of items from the start of the input. Job lists omit trials by default. A trial
- * is deleted an hour after its end.
- */
-export const sampleSchema = z
-  .int()
-  .min(1)
-  .max(limits.sampleMax)
-  .optional()
-  .describe('run only this number of items, to try the script; lists omit such a job, and it is deleted after an hour');
 
 /** The properties of a job that never change after its creation. */
 export const jobSpecSchema = z.object({
   job: jobIdSchema,
-  name: z.string().max(200),
+  name: z.string().max(200).describe('the option `name`, or a name that is derived from the code'),
   language: languageSchema,
   filename: z.string().max(200).describe('file name for tracebacks'),
   code: digestSchema,
   command: commandSchema.optional().describe('how the command runs; only for the language `command`'),
+  commandText: z.string().optional().describe('text of a command whose `code` is the bundle of its included files'),
   bundle: bundleSchema.optional(),
   functions: functionsSchema,
   input: inputKindSchema,
@@ -189,15 +121,9 @@ export const jobSpecSchema = z.object({
     .string()
     .optional()
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
-  limits: jobLimitsSchema,
+  options: storedOptionsSchema,
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
   retry: retrySchema.optional(),
-  network: z.boolean().default(false),
-  sample: sampleSchema,
-  strictJson: z.boolean().optional(),
-  outputFiles: z.boolean().optional().describe('the files that the script writes are kept'),
-  venv: venvSchema.optional(),
-  placement: placementSchema.optional(),
   traceparent: z.string().max(100).optional(),
 });
 export type JobSpec = z.infer<typeof jobSpecSchema>;
@@ -279,7 +205,7 @@ export const openPartSchema = z.object({
 });
 export type OpenPart = z.infer<typeof openPartSchema>;
 
-/** Counts of a job's items and parts. The leader compares `failed` with the limit `tolerate` of the job. */
+/** Counts of a job's items and parts. The leader compares `failed` with the option `tolerate` of the job. */
 export const jobCountsSchema = z.object({
   committed: count('committed items'),
   failed: count('failed items without retries left'),

@@ -4,7 +4,7 @@ import { idempotencyKeySchema, jobIdSchema } from './values/ids.js';
 import { retrySchema } from './job.js';
 import { defineOperation } from './operation.js';
 
-/** A retry of an ended job. Omitted fields are copied from the ended job. */
+/** A retry of an ended job. Omitted fields are copied from the ended job, also within `params`, `limits` and `command`. */
 export const retryRequestSchema = submissionSchema
   .omit({ input: true, sample: true })
   .partial()

@@ -17,7 +17,7 @@ import {
 export function runSequentially(plan: JobPlan, texts: readonly string[]): string | undefined {
   const { spec, raises } = plan;
   if (spec.functions.main) return joinLines(createMainLines(spec));
-  const hasFailed = (item: number): boolean => (raises.get(item) ?? 0) > spec.limits.retries;
+  const hasFailed = (item: number): boolean => (raises.get(item) ?? 0) > spec.options.retries;
   const failed = texts.filter((_, item) => hasFailed(item)).length;
   if (failed > countTolerated(spec, texts.length)) return undefined;
   if (spec.functions.reduce)
@@ -32,13 +32,13 @@ export function runSequentially(plan: JobPlan, texts: readonly string[]): string
   return joinLines(texts.filter((_, item) => !hasFailed(item)).map((text) => gatherLine(mapLine(text))));
 }
 
-function countTolerated({ limits }: JobSpec, items: number): number {
-  return 'items' in limits.tolerate ? limits.tolerate.items : Math.floor(limits.tolerate.share * items);
+function countTolerated({ options: { tolerate } }: JobSpec, items: number): number {
+  return typeof tolerate === 'number' ? tolerate : Math.floor((Number.parseFloat(tolerate) * items) / 100);
 }
 
-function reduceAll({ functions, limits }: JobSpec, texts: readonly string[]): string[] {
-  const buckets = Array.from({ length: limits.buckets }, (_, bucket) =>
-    reduceLines(texts.filter((text) => chooseBucket(parseKey(text), limits.buckets) === bucket).map(toPairLine)),
+function reduceAll({ functions, options }: JobSpec, texts: readonly string[]): string[] {
+  const buckets = Array.from({ length: options.buckets }, (_, bucket) =>
+    reduceLines(texts.filter((text) => chooseBucket(parseKey(text), options.buckets) === bucket).map(toPairLine)),
   );
   if (!functions.gather) return mergeLines(buckets.flat());
   return buckets.flat().map(gatherLine);

@@ -27,7 +27,7 @@ export interface JobPlan {
 type Shape = Partial<Omit<JobPlan, 'spec'>> & {
   readonly functions: Partial<Functions>;
   readonly input: InputKind['kind'];
-  readonly limits?: Partial<JobSpec['limits']>;
+  readonly options?: Partial<JobSpec['options']>;
   /** The job is a command that runs once. */
   readonly once?: boolean;
 };
@@ -47,7 +47,7 @@ const pickItems = (rng: Rng, items: number, count: number, tries: () => number):
 /** All kinds of jobs, with random sizes. */
 const shapes: readonly ((rng: Rng, items: number) => Shape)[] = [
   () => ({ functions: { map: true }, input: 'range' }),
-  (rng) => ({ functions: { map: true }, input: 'range', limits: { itemsPerPart: drawBetween(rng, 1, 9) } }),
+  (rng) => ({ functions: { map: true }, input: 'range', options: { itemsPerPart: drawBetween(rng, 1, 9) } }),
   () => ({ functions: { map: true }, input: 'blocks' }),
   () => ({ functions: { map: true, split: true }, input: 'split' }),
   (rng) => ({
@@ -56,11 +56,11 @@ const shapes: readonly ((rng: Rng, items: number) => Shape)[] = [
     fickleTries: drawBetween(rng, 1, 2),
     msPerItem: drawBetween(rng, 40, 250),
   }),
-  (rng) => ({ functions: { map: true, reduce: true }, input: 'range', limits: { buckets: drawBetween(rng, 1, 3) } }),
+  (rng) => ({ functions: { map: true, reduce: true }, input: 'range', options: { buckets: drawBetween(rng, 1, 3) } }),
   (rng) => ({
     functions: { map: true, reduce: true, gather: true },
     input: 'blocks',
-    limits: { buckets: drawBetween(rng, 2, 4) },
+    options: { buckets: drawBetween(rng, 2, 4) },
   }),
   () => ({ functions: { map: true, gather: true }, input: 'range' }),
   () => ({ functions: { map: true, split: true, gather: true }, input: 'split', staged: true }),
@@ -69,39 +69,39 @@ const shapes: readonly ((rng: Rng, items: number) => Shape)[] = [
     functions: { map: true },
     input: 'range',
     raises: pickItems(rng, items, 3, () => drawBetween(rng, 1, 2)),
-    limits: { retryDelayMs: 1_500 },
+    options: { retryDelayMs: 1_500 },
   }),
   (rng, items) => ({
     functions: { map: true },
     input: 'range',
     raises: pickItems(rng, items, 2, () => Infinity),
-    limits: { retries: 1, tolerate: { items } },
+    options: { retries: 1, tolerate: items },
   }),
   (rng, items) => ({
     functions: { map: true, gather: true },
     input: 'blocks',
     raises: pickItems(rng, items, 1, () => Infinity),
-    limits: { retries: 0, tolerate: { share: 1 } },
+    options: { retries: 0, tolerate: '100%' },
   }),
   (rng, items) => ({
     functions: { map: true },
     input: 'range',
     raises: pickItems(rng, items, 1, () => Infinity),
-    limits: { retries: 1 },
+    options: { retries: 1 },
   }),
   /** More items fail than `tolerate` allows. With `halt`, the job ends early. Without `halt`, it ends after all items have run. */
   (rng, items) => ({
     functions: { map: true, gather: rng() < 0.5 },
     input: 'blocks',
     raises: pickItems(rng, items, 9, () => Infinity),
-    limits: { retries: 0, ...(rng() < 0.3 ? {} : { halt: rng() < 0.5 ? 'soon' : 'now' }) },
+    options: { retries: 0, ...(rng() < 0.3 ? {} : { halt: rng() < 0.5 ? 'soon' : 'now' }) },
   }),
   /** Most items fail. The job may end early only while no item has succeeded. */
   (rng, items) => ({
     functions: { map: true },
     input: 'range',
     raises: new Map(Array.from({ length: items }, (_, item) => [item, item % 25 === 24 ? 0 : Infinity])),
-    limits: { retries: drawBetween(rng, 0, 1), tolerate: { share: 0.99 } },
+    options: { retries: drawBetween(rng, 0, 1), tolerate: '99%' },
   }),
   (rng, items) => ({ functions: { map: true }, input: 'blocks', crashes: pickItems(rng, items, 2, () => 1) }),
   (rng) => ({ functions: { map: true }, input: 'range', cancelAfterMs: drawBetween(rng, 0, 6_000) }),
@@ -110,7 +110,7 @@ const shapes: readonly ((rng: Rng, items: number) => Shape)[] = [
     functions: { main: true },
     input: 'none',
     items: 0,
-    limits: { retries: 0 },
+    options: { retries: 0 },
     once: true,
     // The command runs for several seconds, so that faults occur in this time.
     msPerItem: drawBetween(rng, 200, 2_000),
@@ -125,7 +125,7 @@ export const isOnce = ({ command }: JobSpec): boolean => command?.once === true;
 export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {
   const draw = shapes[Math.floor(rng() * shapes.length)] as (typeof shapes)[number];
   const drawn = rng() < 0.05 ? 0 : drawBetween(rng, 1, rng() < 0.3 ? 160 : 50);
-  const { functions, input, limits = {}, once = false, ...more } = draw(rng, drawn);
+  const { functions, input, options = {}, once = false, ...more } = draw(rng, drawn);
   const items = more.items ?? drawn;
   const base = drawBetween(rng, 0, 1_000);
   const spec: JobSpec = {
@@ -137,9 +137,8 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
     functions: { ...noFunctions, ...functions },
     input: input === 'range' ? { kind: input, from: base, to: base + items } : { kind: input },
     params: {},
-    limits: { retries: manyRetries, tolerate: { items: 0 }, priority: 100, buckets: 4, ...limits },
+    options: { retries: manyRetries, tolerate: 0, priority: 100, buckets: 4, ...options },
     contact,
-    network: false,
     ...(once && { language: 'command', command: onceSpec }),
   };
   const noFaults = { raises: new Map(), crashes: new Map(), fickleTries: 0, staged: false, cancelAfterMs: undefined };
@@ -151,4 +150,4 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
  * Returns whether random faults are allowed to crash workers of this job. Each crash uses up a retry of an item, so the job needs many
  * retries.
  */
-export const canCrashWorkers = ({ spec }: JobPlan): boolean => spec.limits.retries === manyRetries;
+export const canCrashWorkers = ({ spec }: JobPlan): boolean => spec.options.retries === manyRetries;

@@ -46,6 +46,7 @@ export {
   createBundleNotFoundFault,
   checkBlock,
   checkDigest,
+  checkSpec,
   checkPage,
   sliceRows,
 } from './ports/request-checks.js';

@@ -1,6 +1,15 @@
 import { constants } from 'node:os';
+import { basename } from 'node:path';
 import type { Readable } from 'node:stream';
-import { type JobView, type NodeView, type Placement, isPermitted, listSkipped, toLabelledNode } from '@das/contracts';
+import {
+  type JobView,
+  type NodeView,
+  type Placement,
+  isPermitted,
+  listSkipped,
+  optionFields,
+  toLabelledNode,
+} from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import type { Client } from '../client/client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
@@ -8,26 +17,33 @@ import { submitJob } from '../client/submit.js';
 import { sendStream } from '../client/upload-object.js';
 import type { Context } from '../context.js';
 import { forEachAtOnce } from '../core/for-each.js';
-import { type LimitOptions, parseBytes, parseLimits } from '../core/limits.js';
-import { UsageError, parseDurationMs } from '../core/parse.js';
-import { type PlacementOptions, parsePlacement } from '../core/placement.js';
+import { parseJobOptions } from '../core/options.js';
+import { UsageError } from '../core/parse.js';
+import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, formatError, exitCodes } from '../errors.js';
-import { type Code, createCodeParts, openCommandFiles } from '../input/code.js';
+import { type Code, createCodeParts, withIncludedFiles } from '../input/code.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
 import { OutputClosedError } from '../world.js';
 import { RunInterrupt } from './run-interrupt.js';
 
-export interface ExecOptions extends GlobalOptions, LimitOptions, PlacementOptions {
+export interface ExecOptions extends GlobalOptions, PlacementOptions {
   readonly each?: boolean;
-  readonly grace?: string;
   readonly detach?: boolean;
-  readonly name?: string;
-  readonly network?: boolean;
-  readonly outputSize?: string;
   readonly include?: readonly string[];
   readonly stdin?: boolean;
 }
+
+/** Flags that `das exec` does not offer: it returns no files, and `--output-size` and `--max-time` replace the other two. */
+const omitted = ['--output-dir', '--part-output', '--timeout'];
+/** The options of a job that apply to a command that runs once. */
+export const execFields = optionFields.filter(
+  ({ flag, needs }) => (needs === undefined || needs === 'native') && !omitted.includes(flag),
+);
+const ownFields = [
+  { path: 'command.graceMs', flag: '--grace', unit: 'duration' },
+  { path: 'limits.partOutputBytes', flag: '--output-size', unit: 'size' },
+] as const;
 
 /** Maximum number of commands that `--each` runs at the same time. */
 const atOnceMax = 64;
@@ -63,25 +79,17 @@ interface ExecSpec {
 function createSpec(options: ExecOptions, words: readonly string[]): ExecSpec {
   if (words.length === 0)
     throw new UsageError('no command specified', { field: 'PROGRAM', expected: 'das exec -- PROGRAM ARGUMENT…' });
-  const { grace, name, network, outputSize, ...rest } = options;
-  const limits = {
-    ...parseLimits(rest),
-    ...(outputSize !== undefined && { partOutputBytes: parseBytes(outputSize, '--output-size') }),
-  };
-  return {
-    command: { words, once: true, ...(grace !== undefined && { graceMs: parseDurationMs(grace, '--grace') }) },
-    placement: parsePlacement(options),
-    ...(name !== undefined && { name }),
-    ...(network === true && { network }),
-    ...(Object.keys(limits).length > 0 && { limits }),
-  };
+  const given = parseJobOptions(options, [...execFields, ...ownFields]);
+  return { ...given, command: { words, once: true, ...(given['command'] as object | undefined) } };
 }
 
 async function openFiles(
   { options, world }: Context<ExecOptions>,
   [program = '']: readonly string[],
 ): Promise<Code | undefined> {
-  return options.include === undefined ? undefined : openCommandFiles(program, options.include, world);
+  return options.include === undefined
+    ? undefined
+    : withIncludedFiles({ filename: basename(program) }, world.cwd, options);
 }
 
 /**

@@ -4,15 +4,15 @@ import type { Client } from '../client/client.js';
 import { followJob, withJobHint } from '../client/job-follower.js';
 import type { Context } from '../context.js';
 import { formatCount } from '../core/format.js';
-import { type JobOptions, type LimitOptions, jobOptions, parseLimits, parseOptions } from '../core/limits.js';
-import { type PlacementOptions, parsePlacement } from '../core/placement.js';
-import { UsageError, parseParams, parseParamsFile, parseRange, parseTolerate } from '../core/parse.js';
+import { parseJobOptions } from '../core/options.js';
+import type { PlacementOptions } from '../core/placement.js';
+import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { type CommandOptions, resolveProgram } from '../input/program.js';
 import { separateScript } from '../input/separate-script.js';
 import { readFileText } from '../input/text.js';
 import { resolveVenv } from '../input/venv.js';
-import { formatOutcome } from '../output/job.js';
+import { formatMixedResults, formatOutcome } from '../output/job.js';
 import { createProgressView } from '../output/progress.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { checkOutput } from '../output/destination.js';
@@ -22,18 +22,10 @@ import { copyResults } from './results.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { type InputOptions, openRunInput, submitRun } from './submit-run.js';
 
-export interface RunOptions extends InputOptions, CommandOptions, JobOptions, LimitOptions, PlacementOptions {
-  readonly include?: readonly string[];
-  readonly entry?: string;
+export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions {
   readonly param?: readonly string[];
   readonly paramJson?: string;
-  readonly tolerate?: string;
-  readonly halt?: string;
-  readonly network?: boolean;
-  readonly strictJson?: boolean;
   readonly venv?: string;
-  readonly name?: string;
-  readonly language?: string;
   readonly detach?: boolean;
   readonly output?: string;
   readonly outputDir?: string;
@@ -65,6 +57,8 @@ export async function runJob(
   try {
     const job = await submit(client, interrupt);
     interrupt.onAccepted(job.id);
+    const mixed = formatMixedResults(job);
+    if (mixed !== undefined) context.note(`${mixed}; \`das retry ${job.id} --all\` runs all items again`);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
     if (options.json !== true) world.err(`job ${job.id}`);
     if (job.input !== undefined) world.err(formatInput(job, options.json === true));
@@ -130,8 +124,9 @@ function listNextCommands(job: JobView): string[] {
 
 const downloadCommand = ({ id }: JobView): string => `das files ${id} --output-dir DIR`;
 
+/** Returns the fields of the submission that the options specify. @throws UsageError. */
 export async function createSpec({ options, world }: Context<RunOptions>): Promise<Record<string, unknown>> {
-  const { input, files, range, tolerate, halt, network, strictJson, name, venv } = options;
+  const { input, files, range, venv } = options;
   const sources = Object.entries({ '--input': input, '--files': files, '--range': range }).filter(([, value]) => value);
   if (sources.length > 1) {
     const names = sources.map(([name]) => name);
@@ -150,26 +145,12 @@ export async function createSpec({ options, world }: Context<RunOptions>): Promi
       expected: '--input FILE…, or - for standard input',
     });
   }
-  if (venv !== undefined && options.command !== undefined)
-    throw new UsageError('--venv can only be used with Python scripts', {
-      field: '--venv',
-      hint: 'in a command, specify the interpreter of the environment',
-    });
-  const spec = {
-    name,
+  return {
+    ...parseJobOptions(options),
     input: range === undefined ? undefined : { range: parseRange(range) },
     params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, world.cwd)),
-    ...parseOptions(jobOptions, options),
-    tolerate: tolerate === undefined ? undefined : parseTolerate(tolerate),
-    halt,
-    network: network === true ? true : undefined,
-    strictJson,
-    outputFiles: options.outputDir === undefined ? undefined : true,
     venv: venv === undefined ? undefined : await resolveVenv(venv, world.cwd),
-    placement: parsePlacement(options),
-    limits: parseLimits(options),
   };
-  return Object.fromEntries(Object.entries(spec).filter(([, value]) => value !== undefined));
 }
 
 async function readParamsFile(file: string | undefined, cwd: string): Promise<Record<string, unknown>> {

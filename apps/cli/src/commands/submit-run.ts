@@ -10,7 +10,7 @@ import { formatCount } from '../core/format.js';
 import { ProblemError } from '../errors.js';
 import { createCodeParts } from '../input/code.js';
 import { type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
-import type { Program } from '../input/program.js';
+import { type Program, isCommand } from '../input/program.js';
 import type { RunInterrupt } from './run-interrupt.js';
 
 export interface InputOptions extends GlobalOptions {
@@ -65,10 +65,9 @@ export async function submitRun(run: Run, program: Program, upload: Upload | und
       const piped = await interrupt.waitFor(openStandardInput(context));
       if (piped !== undefined) return submitRun(run, program, piped);
     }
-    if (code !== 'SCRIPT_NO_FUNCTION' || program.commandSpec === undefined || upload?.close !== undefined) throw thrown;
+    if (code !== 'SCRIPT_NO_FUNCTION' || program.fallback === undefined || upload?.close !== undefined) throw thrown;
     context.note(`${program.code.filename} defines no map or main, so it runs as a program that reads lines`);
-    const command: Program = { code: program.code, spec: program.commandSpec };
-    return submitRun(run, command, await interrupt.waitFor(openRunInput(context, command)));
+    return submitRun(run, program.fallback, await interrupt.waitFor(openRunInput(context, program.fallback)));
   }
 }
 
@@ -87,5 +86,3 @@ async function submit({ context, client, interrupt, spec }: Run, program: Progra
   };
   return interrupt.waitFor(submitJob(client, parts, `das-${createId()}`, interrupt));
 }
-
-const isCommand = ({ spec }: Program): boolean => spec['command'] !== undefined;

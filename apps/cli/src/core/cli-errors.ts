@@ -1,23 +1,19 @@
-import type { Problem } from '@das/contracts';
-import { jobOptions, limitOptions } from './limits.js';
+import { type Problem, optionFields } from '@das/contracts';
 
 /** Fields of the REST API, and the options that set them. */
 const options: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(jobOptions.map(([, option, field]) => [field, option])),
-  ...Object.fromEntries(limitOptions.map(([, option, limit]) => [`limits.${limit}`, option])),
+  ...Object.fromEntries(optionFields.map(({ path, flag }) => [path, flag])),
   code: 'SCRIPT',
   'code.language': 'SCRIPT',
   'code.text': 'SCRIPT',
   command: '--command',
+  'command.graceMs': '--grace',
   'command.words': '--command',
-  halt: '--halt',
   input: '--input',
   'input.range': '--range',
   limit: '--limit',
-  name: '--name',
   params: '--param',
   state: '--state',
-  tolerate: '--tolerate',
 };
 
 /** For some error codes, a hint that replaces the hint of the API, which does not apply to the command line. */
@@ -46,4 +42,4 @@ export function toCliError(error: ErrorText): ErrorText {
 
 /** Matches the beginning of an error message about a field, for example `the submission: retries: `. */
 const createFieldPattern = (field: string): RegExp =>
-  new RegExp(`^(?:the (?:submission|query): )?${field.replaceAll('.', '\\.')}: `);
+  new RegExp(`^(?:the (?:submission|retry|query): )?${field.replaceAll('.', '\\.')}: `);

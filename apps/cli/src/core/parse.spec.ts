@@ -1,28 +1,6 @@
 import { formatExactJson } from '@das/input';
 import fc from 'fast-check';
-import {
-  UsageError,
-  parseDurationMs,
-  parseParams,
-  parseParamsFile,
-  parseRange,
-  parseTolerate,
-  parseInteger,
-} from './parse.js';
-
-describe('durations', () => {
-  it.each([
-    ['10s', 10_000],
-    ['500ms', 500],
-    ['2m', 120_000],
-    ['1.5h', 5_400_000],
-    ['30d', 2_592_000_000],
-    ['7', 7_000],
-  ])('%s', (text, ms) => expect(parseDurationMs(text, '--timeout')).toBe(ms));
-  it.each(['', 's', '-1s', '10 s', '10w', '1e3'])('cannot be %p', (text) =>
-    expect(() => parseDurationMs(text, '--timeout')).toThrow(UsageError),
-  );
-});
+import { UsageError, parseParams, parseParamsFile, parseRange, parseInteger } from './parse.js';
 
 describe('ranges', () => {
   it('are parsed as two integers', () =>
@@ -44,14 +22,6 @@ describe('whole numbers', () => {
       expect.objectContaining({ details: { field: '--retries', expected: 'a whole number of at least 0' } }),
     );
   });
-});
-
-describe('tolerance', () => {
-  it('is a percentage or a number', () =>
-    expect(['5%', '0.5%', '100%', '12'].map(parseTolerate)).toEqual(['5%', '0.5%', '100%', 12]));
-  it.each(['101%', '-1', '5 %', 'some'])('cannot be %p', (text) =>
-    expect(() => parseTolerate(text)).toThrow(UsageError),
-  );
 });
 
 describe('parameters', () => {

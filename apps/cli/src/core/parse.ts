@@ -21,18 +21,6 @@ export const createValueError = (
 ): UsageError =>
   new UsageError(`${JSON.stringify(value)} is not ${what}`, { field, expected, ...(hint !== undefined && { hint }) });
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-
-/** Parses a duration such as `10s`, `500ms`, `2m`, `1.5h` or `10` (seconds), and returns it in ms. @throws UsageError. */
-export function parseDurationMs(text: string, field: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(text.trim());
-  const unit = unitsMs[match?.[2] ?? 's'];
-  if (!match || unit === undefined) {
-    throw createValueError(text, 'a duration', field, 'a number with the unit ms, s, m, h or d, e.g. 10s');
-  }
-  return Math.round(Number(match[1]) * unit);
-}
-
 /** Parses a range `A:B`, which contains the integers A to B-1. @throws UsageError. */
 export function parseRange(text: string): [number, number] {
   const match = /^(-?\d{1,15}):(-?\d{1,15})$/.exec(text.trim());
@@ -48,13 +36,6 @@ export function parseInteger(text: string, field: string, min: number): number {
   const value = /^-?\d{1,15}$/.test(text.trim()) ? Number(text) : NaN;
   if (!(value >= min)) throw createValueError(text, 'valid', field, `a whole number of at least ${min}`);
   return value;
-}
-
-/** Parses how many items of a job may fail: a share such as `5%`, or a number. @throws UsageError. */
-export function parseTolerate(text: string): string | number {
-  if (/^\d{1,3}(\.\d+)?%$/.test(text) && Number.parseFloat(text) <= 100) return text;
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  throw createValueError(text, 'valid', '--tolerate', 'a share like 5%, or a number of items');
 }
 
 /** Parses `k=v` pairs. A value that is not valid JSON becomes a text. Numbers keep all their digits. @throws UsageError. */

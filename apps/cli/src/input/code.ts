@@ -29,6 +29,7 @@ export interface CodeOptions {
 export interface Code {
   /** The name of the script, folder or archive. It is also the default name of the job. */
   readonly filename: string;
+  /** The script or the command. If there is also a bundle, it contains the files that the command uses. */
   readonly bytes?: Uint8Array;
   /** The language of the bundle. Undefined if the entry file determines it. */
   readonly language?: Language;
@@ -38,26 +39,17 @@ export interface Code {
   readonly remarks?: readonly string[];
 }
 
-const archive = /\.(zip|tar|tgz|tar\.gz)$/i;
+/** Returns whether the name of a file is the name of an archive. */
+export const isArchive = (path: string): boolean => /\.(zip|tar|tgz|tar\.gz)$/i.test(path);
 
-/**
- * Creates the bundle for the argument of `das run`: a folder, an archive, or a script with `--include`. If the argument is a single script,
- * returns undefined without reading it. @throws UsageError.
- */
-export async function openBundle(
-  given: string,
-  options: CodeOptions,
-  { cwd }: Pick<World, 'cwd'>,
-): Promise<Code | undefined> {
+/** Creates the bundle for the argument of `das run`: a folder, an archive, or a script with `--include`. @throws UsageError. */
+export async function openBundle(given: string, options: CodeOptions, { cwd }: Pick<World, 'cwd'>): Promise<Code> {
   const path = resolve(cwd, given);
   const whole = await isFolder(path);
-  const isArchive = !whole && archive.test(path);
   const include = options.include ?? [];
-  checkOptions(options, whole || isArchive);
-  if (!whole && !isArchive && include.length === 0) return undefined;
-  const entry = whole || isArchive ? options.entry : basename(path);
+  const entry = whole || isArchive(path) ? options.entry : basename(path);
   const bundle = await withUsageError(given, async () => {
-    if (isArchive) return readArchive(await readArchiveBytes(path, given));
+    if (!whole && isArchive(path)) return readArchive(await readArchiveBytes(path, given));
     return createBundle(await readFiles(whole ? await listFolder(path) : await withScript(path, given, include)));
   });
   const remarks = findCaseConflicts(bundle.files.map((file) => file.path)).map(
@@ -66,23 +58,19 @@ export async function openBundle(
   return { filename: basename(path), bundle, remarks, ...(entry !== undefined && { entry }) };
 }
 
-/** Creates a bundle of the files that are sent with a command. All files must be below the current folder. @throws UsageError. */
-export async function openCommandFiles(
-  program: string,
-  include: readonly string[],
-  { cwd }: Pick<World, 'cwd'>,
-): Promise<Code> {
-  const bundle = await withUsageError('--include', async () =>
-    createBundle(await readFiles(await findIncludedFiles(cwd, include))),
-  );
-  return { filename: basename(program), bundle, language: 'command' };
+/** Adds the files of `--include` to a command or a program. All files must be below `folder`. @throws UsageError. */
+export async function withIncludedFiles(code: Code, folder: string, { include }: CodeOptions): Promise<Code> {
+  if (include === undefined) return code;
+  const read = async (): Promise<Bundle> => createBundle(await readFiles(await findIncludedFiles(folder, include)));
+  return { ...code, bundle: await withUsageError('--include', read, '--include'), language: 'command' };
 }
 
 /** Returns whether `path` is an existing folder. */
 export const isFolder = async (path: string): Promise<boolean> =>
   (await stat(path).catch(() => undefined))?.isDirectory() === true;
 
-function checkOptions({ include = [], entry }: CodeOptions, whole: boolean): void {
+/** `whole`: the code is a folder or an archive. @throws UsageError if `--include` or `--entry` does not fit the code. */
+export function checkCodeOptions({ include = [], entry }: CodeOptions, whole: boolean): void {
   if (whole && include.length > 0) {
     throw new UsageError('--include cannot be used with a folder or archive, which already contains all files', {
       field: '--include',
@@ -125,13 +113,13 @@ async function withScript(path: string, shown: string, include: readonly string[
 }
 
 /** Calls `action`. If the bundle is invalid, throws a UsageError. */
-async function withUsageError<T>(shown: string, action: () => Promise<T>): Promise<T> {
+async function withUsageError<T>(shown: string, action: () => Promise<T>, field = 'SCRIPT'): Promise<T> {
   try {
     return await action();
   } catch (thrown) {
     if (!(thrown instanceof InvalidBundleError)) throw thrown;
     const { message, expected } = thrown;
-    throw new UsageError(`${shown}: ${message}`, { field: 'SCRIPT', ...(expected !== undefined && { expected }) });
+    throw new UsageError(`${shown}: ${message}`, { field, ...(expected !== undefined && { expected }) });
   }
 }
 
@@ -144,7 +132,7 @@ export async function createCodeParts(
   { filename, bytes, bundle, entry, language }: Code,
 ): Promise<{ readonly spec: object; readonly code: CodeUpload | undefined }> {
   if (bundle === undefined) return { spec: {}, code: { filename, bytes: bytes ?? Buffer.of() } };
-  const named = { filename, ...(entry !== undefined && { entry }), ...(language !== undefined && { language }) };
+  const named = { filename, entry, language, text: bytes && Buffer.from(bytes).toString() };
   if (await isStored(client, bundle.digest))
     return { spec: { code: { ...named, bundle: bundle.digest } }, code: undefined };
   return { spec: { code: named }, code: { filename, pack: () => packChunks(bundle) } };

@@ -1,9 +1,19 @@
 import { stat } from 'node:fs/promises';
-import { basename, extname, resolve } from 'node:path';
-import { detectLanguage, limits, wasmBytesMax } from '@das/contracts';
+import { basename, dirname, extname, resolve } from 'node:path';
+import { detectLanguage, limits, optionFields, wasmBytesMax } from '@das/contracts';
 import { resolveLanguage } from '../core/language.js';
-import { UsageError, createValueError } from '../core/parse.js';
-import { type Code, type CodeOptions, openBundle } from './code.js';
+import { getFlagValue, parseJobOptions } from '../core/options.js';
+import { UsageError } from '../core/parse.js';
+import type { PlacementOptions } from '../core/placement.js';
+import {
+  type Code,
+  type CodeOptions,
+  checkCodeOptions,
+  isArchive,
+  isFolder,
+  openBundle,
+  withIncludedFiles,
+} from './code.js';
 import { readFileBytes } from './text.js';
 import type { World } from '../world.js';
 
@@ -12,19 +22,13 @@ export interface Program {
   readonly code: Code;
   /** Fields of the submission that describe the language or the command. */
   readonly spec: Readonly<Record<string, unknown>>;
-  /**
-   * Replaces `spec` if the cluster finds no functions in the script. The script then runs as a program. Undefined if the script does not
-   * begin with `#!`.
-   */
-  readonly commandSpec?: Readonly<Record<string, unknown>>;
+  /** The same script as a program. It runs if the cluster finds no functions in the script. Undefined if the script does not begin with `#!`. */
+  readonly fallback?: Program | undefined;
 }
 
-export interface CommandOptions extends CodeOptions {
+export interface CommandOptions extends CodeOptions, PlacementOptions {
   /** The value of `--command`: a shell command, or true if the other arguments are a program and its arguments. */
   readonly command?: string | true;
-  readonly perItem?: boolean;
-  readonly itemFormat?: string;
-  readonly outputFormat?: string;
   readonly language?: string;
 }
 
@@ -37,16 +41,42 @@ export async function resolveProgram(
   options: CommandOptions,
   world: World,
 ): Promise<Program> {
-  if (options.command !== undefined) return resolveCommand(options.command, words, options);
+  if (options.command !== undefined) {
+    checkCodeOptions(options, false);
+    if (options.language !== undefined)
+      throw new UsageError('--language cannot be used with --command', { field: '--language', expected: 'a script' });
+    const command = resolveCommand(options.command, words, options);
+    return { ...command, code: await withIncludedFiles(command.code, world.cwd, options) };
+  }
   const [script, ...more] = words;
   if (script === undefined)
     throw new UsageError('no script or command specified', { field: 'SCRIPT', expected: 'a script, or --command' });
-  const bundled = await openBundle(script, options, world);
-  if (bundled !== undefined) {
-    checkScriptArguments(script, more, options);
-    const given = options.language;
-    return { code: given === undefined ? bundled : { ...bundled, language: resolveLanguage(script, given) }, spec: {} };
-  }
+  const path = resolve(world.cwd, script);
+  const isWhole = isArchive(path) || (await isFolder(path));
+  checkCodeOptions(options, isWhole);
+  if (isWhole) checkScriptArguments(script, more, options);
+  const single = isWhole ? undefined : await resolveFile(script, more, options, world);
+  if (single !== undefined && options.include === undefined) return single;
+  const asCommand = async (program: Program): Promise<Program> => ({
+    spec: program.spec,
+    code: await withIncludedFiles(program.code, dirname(path), options),
+  });
+  if (single !== undefined && isCommand(single)) return asCommand(single);
+  const language = options.language === undefined ? {} : { language: resolveLanguage(script, options.language) };
+  const code = { ...(await openBundle(script, options, world)), ...language };
+  return { code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
+}
+
+/** Returns whether the job runs a command or a program instead of a script with functions. */
+export const isCommand = ({ spec }: Program): boolean => spec['command'] !== undefined;
+
+/** Returns a single file as a script or as a program, without the files of `--include`. */
+async function resolveFile(
+  script: string,
+  more: readonly string[],
+  options: CommandOptions,
+  world: World,
+): Promise<Program> {
   const path = resolve(world.cwd, script);
   const bytes = await readFileBytes(path, script, 'SCRIPT');
   const code = { filename: basename(script), bytes };
@@ -63,9 +93,9 @@ export async function resolveProgram(
     checkScriptArguments(script, more, options);
     return { code, spec: { code: { language } } };
   }
-  const commandSpec = toCommandSpec('file', more, options);
-  const isCommand = more.length > 0 || findCommandOption(options) !== undefined;
-  return isCommand ? { code, spec: commandSpec } : { code, spec: { code: { language } }, commandSpec };
+  const program = { code, spec: toCommandSpec('file', more, options) };
+  const isCertain = more.length > 0 || findCommandOption(options) !== undefined;
+  return isCertain ? program : { code, spec: { code: { language } }, fallback: program };
 }
 
 function resolveCommand(command: string | true, words: readonly string[], options: CommandOptions): Program {
@@ -90,27 +120,16 @@ function resolveCommand(command: string | true, words: readonly string[], option
   return { code: { filename: 'command', bytes: Buffer.from(command) }, spec: toCommandSpec('shell', [], options) };
 }
 
+const commandFields = optionFields.filter(({ path }) => path.startsWith('command.'));
+
 function toCommandSpec(
   run: 'shell' | 'words' | 'file',
   words: readonly string[],
-  { perItem, itemFormat, outputFormat }: CommandOptions,
+  options: CommandOptions,
 ): Program['spec'] {
-  const given = {
-    perItem,
-    items: parseTextOrJson(itemFormat, '--item-format'),
-    results: parseTextOrJson(outputFormat, '--output-format'),
-  };
-  const command = {
-    run,
-    words,
-    ...Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined)),
-  };
-  return { code: { language: 'command' }, command };
-}
-
-function parseTextOrJson(given: string | undefined, field: string): string | undefined {
-  if (given === undefined || given === 'text' || given === 'json') return given;
-  throw createValueError(given, 'valid', field, 'text or json');
+  const given = parseJobOptions(options, commandFields)['command'] as object | undefined;
+  // Empty arguments are omitted, so that a retry with a corrected program keeps the arguments of the old job.
+  return { code: { language: 'command' }, command: { run, ...(words.length > 0 && { words }), ...given } };
 }
 
 function checkScriptArguments(script: string, more: readonly string[], options: CommandOptions): void {
@@ -128,10 +147,8 @@ function checkScriptArguments(script: string, more: readonly string[], options: 
 }
 
 /** Returns the name of the first given option that is valid only for commands. */
-function findCommandOption({ perItem, itemFormat, outputFormat }: CommandOptions): string | undefined {
-  const options = { '--per-item': perItem, '--item-format': itemFormat, '--output-format': outputFormat };
-  return Object.entries(options).find(([, value]) => value !== undefined)?.[0];
-}
+const findCommandOption = (options: CommandOptions): string | undefined =>
+  commandFields.find(({ flag }) => getFlagValue(options, flag) !== undefined)?.flag;
 
 const hasShebang = (bytes: Buffer): boolean => bytes.toString('latin1', 0, 2) === '#!';
 

@@ -1,7 +1,6 @@
-import type { Failure, JobView } from '@das/contracts';
+import { type Failure, type JobView, getOption, optionFields, optionUnits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatCount, formatDuration, formatNumber, getHookName } from '../core/format.js';
-import { limitOptions } from '../core/limits.js';
 import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. */
@@ -80,6 +79,7 @@ export function formatJob(job: JobView): string {
     ['job', job.id],
     ['name', job.name],
     ['retry of', job.retryOf],
+    ['kept', formatMixedResults(job)],
     ['state', job.state],
     ['items', hasItems(job) ? formatItems(job.items) : undefined],
     [
@@ -92,7 +92,7 @@ export function formatJob(job: JobView): string {
     ['code', job.code && formatCode(job.code)],
     ['command', job.command && formatCommandRun(job.command)],
     ['venv', job.venv],
-    ['placement', job.placement && formatPlacement(job.placement)],
+    ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['functions', defined.map(([name]) => name).join(', ')],
     ['limits', formatLimits(job.limits)],
     ['sandbox', describeSandboxes(job.sandboxes)],
@@ -109,14 +109,14 @@ export function formatJob(job: JobView): string {
   return [...lines, ...failed, ...hook].join('\n');
 }
 
+/** Describes the kept results of a retry that come from other code or parameters. Returns undefined if there are none. */
+export function formatMixedResults({ mixedResults: mixed }: JobView): string | undefined {
+  const causes = mixed?.causes.map((cause) => `other ${cause}`).join(' or ');
+  return mixed && `the results of ${formatCount(mixed.items, 'item')} come from ${causes}`;
+}
+
 /** Returns the beginning of a digest, which is enough to distinguish versions. */
 export const shortenDigest = (digest: string): string => digest.slice(0, 10);
-
-/** Formats a placement, for example `name=node-1,node-2 gpu`. */
-const formatPlacement = (placement: NonNullable<JobView['placement']>): string =>
-  Object.entries(placement)
-    .map(([label, values]) => (values.length === 0 ? label : `${label}=${values.join(',')}`))
-    .join(' ');
 
 /** Describes how a command ran: `exit code 3 on node-2, 0.2 s of CPU time, 12 MiB`. */
 function formatCommandRun(run: NonNullable<JobView['command']>): string {
@@ -143,9 +143,9 @@ function describeHook(job: JobView, { id, outcome }: NonNullable<JobView['decisi
 
 /** Returns the limits that the user set, with the names of the options. */
 function formatLimits(limits: JobView['limits'] = {}): string | undefined {
-  const given = limitOptions.flatMap(([, option, limit]) => {
-    const value = limits[limit];
-    return value === undefined ? [] : [`${option.slice(2)} ${formatLimit(limit, value)}`];
+  const given = optionFields.flatMap(({ path, flag }) => {
+    const value = getOption({ limits }, path) as number | undefined;
+    return value === undefined ? [] : [`${flag.slice(2)} ${formatLimit(path, value)}`];
   });
   return given.length === 0 ? undefined : given.join(', ');
 }

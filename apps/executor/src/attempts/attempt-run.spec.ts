@@ -1,5 +1,5 @@
 import { StoppedError } from '@das/store-client';
-import { type Assignment, type JobSpec, type PartKind, commitPart, jobLimitsSchema } from '@das/contracts';
+import { type Assignment, type JobSpec, type PartKind, commitPart, jobDefaults } from '@das/contracts';
 import type { LogListener, PooledWorker, RunResult } from '@das/workers';
 import { defaultNodeLimits } from '@das/sandbox';
 import { parseJobId } from '@das/kernel';
@@ -82,7 +82,7 @@ const createSpec = (timeoutMs?: number): JobSpec =>
     params: {},
     input: { kind: 'none' },
     functions: {},
-    limits: jobLimitsSchema.parse({ timeoutMs }),
+    options: { ...jobDefaults, timeoutMs },
   }) as unknown as JobSpec;
 
 const toAssignment = (kind: PartKind, to = 1): Assignment =>
@@ -182,7 +182,7 @@ describe('the timing of an attempt', () => {
 describe('an attempt with limits', () => {
   async function runWithLimits(worker: PooledWorker, resources: object, clock: FakeClock): Promise<unknown> {
     const spec = { ...createSpec(3_600_000), input: { kind: 'range', from: 0, to: 4 } } as JobSpec;
-    const limited = { ...spec, limits: jobLimitsSchema.parse({ ...spec.limits, resources }) };
+    const limited = { ...spec, options: { ...spec.options, limits: resources } };
     const run = new AttemptRun(toolsWith(clock, worker), limited, toAssignment('map', 4));
     const ran = run.run();
     await flushPromises();

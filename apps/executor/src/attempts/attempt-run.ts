@@ -60,13 +60,12 @@ export class AttemptRun {
     const { node, store, ledger, createId, sandbox } = context;
     this.#command =
       spec.command?.once === true && assignment.kind === 'main'
-        ? new CommandRun(context, assignment, spec.limits.resources?.partOutputBytes)
+        ? new CommandRun(context, assignment, spec.options.limits?.partOutputBytes)
         : undefined;
     this.#progress = new ProgressMeter(assignment);
     this.#phases = new PhaseTimer(context.clock.monotonic());
-    const { resources = {} } = spec.limits;
-    this.#bounds = combineLimits(resources, context.limits);
-    this.#stopper = new WorkerStopper(context.clock, spec.limits.timeoutMs, this.#bounds.wallMs);
+    this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
+    this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs);
     const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
@@ -173,7 +172,8 @@ export class AttemptRun {
     );
     this.#check();
     const { job, generation } = this.assignment;
-    const { language, network, venv } = this.spec;
+    const { language } = this.spec;
+    const { network = false, venv } = this.spec.options;
     this.#enter('start');
     const worker = await this.context.pools.acquire({ language, job, generation, network, venv });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds);
@@ -213,12 +213,12 @@ export class AttemptRun {
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
     const isCut = this.#files?.isCut === true;
     const commit = await this.#part.toCommit(end, { busyMs, item, reason: this.#stopper.reason, memory, isCut });
-    return this.spec.outputFiles === true && commit.keepsOutput ? this.#storeFiles(commit, worker) : commit;
+    return this.spec.options.outputFiles === true && commit.keepsOutput ? this.#storeFiles(commit, worker) : commit;
   }
 
   /** Stores the files that the part has written, and adds a list of them to the output of the part. */
   async #storeFiles(commit: Commit, { place }: PooledWorker): Promise<Commit> {
-    const { outputFileBytes: bytesMax = limits.filesPerItemBytes } = this.spec.limits.resources ?? {};
+    const { outputFileBytes: bytesMax = limits.filesPerItemBytes } = this.spec.options.limits ?? {};
     const source = { folder: place.folder, owner: place.account?.uid, done: commit.request.done, bytesMax };
     try {
       const collecting = this.context.fileSpool.collect(this.assignment, source, this.#stop.signal);

@@ -90,7 +90,7 @@ export class CommitSender {
       const { rows, raw } = keepsOutput ? await output.finish() : { rows: [], raw: new Uint8Array() };
       await this.logged;
       const { store, fileSpool } = this.context;
-      if (spec.outputFiles === true) await fileSpool.send(assignment, signal, onFailed);
+      if (spec.options.outputFiles === true) await fileSpool.send(assignment, signal, onFailed);
       const { body } = await store.ask(commitPart, { ...request, rows }, signal, raw, onFailed);
       output.drop();
       return body;

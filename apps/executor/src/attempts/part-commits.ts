@@ -164,13 +164,14 @@ export abstract class PartCommits {
     const because = {
       ended: reason === 'importing' ? undefined : reason,
       memory,
-      timeoutMs: this.spec.limits.timeoutMs,
+      timeoutMs: this.spec.options.timeoutMs,
     };
     const cause = createExitFailure(toPartLabel(this.part), at, exit, because, this.context.bounds.words);
     if (kind !== 'map') return this.#commit(this.#toFailedOutcome(cause), busyMs);
     const failure = this.withOrigin(cause);
     // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
-    if (this.spec.outputFiles === true) return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
+    if (this.spec.options.outputFiles === true)
+      return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
     return this.#commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
   }
 

@@ -2,7 +2,11 @@ import type { Assignment, JobSpec } from '@das/contracts';
 import { toWork } from './work.js';
 
 it('passes the number of the try to a script, and counts retries of an item as well as lost attempts', () => {
-  const spec = { functions: { map: true }, input: { kind: 'range', from: 0, to: 9 }, limits: {} } as unknown as JobSpec;
+  const spec = {
+    functions: { map: true },
+    input: { kind: 'range', from: 0, to: 9 },
+    options: {},
+  } as unknown as JobSpec;
   const getTryNumber = (part: string, tries: number, attempt: number): number => {
     const assignment = { part, kind: 'map', from: 3, to: 4, tries, attempt } as unknown as Assignment;
     return toWork(spec, assignment, { signal: new AbortController().signal } as Parameters<typeof toWork>[2]).attempt;

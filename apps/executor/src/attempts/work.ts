@@ -37,12 +37,17 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
       return {
         ...base,
         kind: 'map',
-        buckets: reduce ? spec.limits.buckets : 0,
+        buckets: reduce ? spec.options.buckets : 0,
         items: toItems(spec, inputs.pages),
         runMs: part.timeSlice?.runMs,
       };
     case 'split':
-      return { ...base, kind: 'split', readStored: createBlockReader(store, part, signal), itemsMax: spec.sample };
+      return {
+        ...base,
+        kind: 'split',
+        readStored: createBlockReader(store, part, signal),
+        itemsMax: spec.options.sample,
+      };
     case 'reduce':
       return {
         ...base,

@@ -17,7 +17,7 @@ export async function bindScript(
   code: LoadedCode,
   files: InputFiles | undefined,
 ): Promise<Omit<ScriptJob, 'node' | 'limits'>> {
-  const { job, language, filename, params, exactParams, command, strictJson } = spec;
+  const { job, language, filename, params, exactParams, command } = spec;
   return {
     job,
     language,
@@ -26,8 +26,8 @@ export async function bindScript(
     params,
     exactParams,
     command,
-    strictJson,
-    ...(spec.outputFiles === true && { output: await bindOutput(worker) }),
+    strictJson: spec.options.strictJson,
+    ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
     ...(await bindFolders(worker, code)),
     ...(files !== undefined && { files: await files.open(worker) }),
   };

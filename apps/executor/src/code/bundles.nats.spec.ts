@@ -2,14 +2,7 @@ import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type Bundle, createBundle, packChunks } from '@das/bundles';
-import {
-  type JobSpec,
-  type Language,
-  assignParts,
-  functionsSchema,
-  inspectScript,
-  jobLimitsSchema,
-} from '@das/contracts';
+import { type JobSpec, type Language, assignParts, functionsSchema, inspectScript, jobDefaults } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
 import type { RunningService } from '@das/platform';
@@ -82,8 +75,7 @@ describe('the executor and code bundles', () => {
     functions: functionsSchema.parse({ ...none, map: true }),
     params: {},
     input: { kind: 'range', from: 0, to: 100 },
-    limits: jobLimitsSchema.parse({}),
-    network: false,
+    options: jobDefaults,
   });
   async function run(spec: JobSpec, parts = 1) {
     const assignments = Array.from({ length: parts }, (_, from) => createAssignment({ job: spec.job, from }));

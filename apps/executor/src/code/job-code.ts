@@ -75,14 +75,14 @@ export class JobCode {
    * @throws Fault if no node can get the code: CODE_NOT_FOUND, CODE_CORRUPT, CODE_INVALID or REQUIREMENTS_UNAVAILABLE; StoppedError if the
    * service stops.
    */
-  async take({ code, bundle, filename, language, venv }: JobSpec): Promise<LoadedCode> {
+  async take({ code, bundle, filename, language, commandText = '', options }: JobSpec): Promise<LoadedCode> {
     if (bundle === undefined) return { text: await this.context.texts.get(code), release: () => undefined };
     const lease = await this.#reportIfDamaged(code, this.context.bundles.lease(code));
-    // A bundle of a command has no entry, because the command names its program.
-    if (language === 'command') return { ...lease, text: '' };
+    // A bundle of a command has no entry. It contains only the files that the command uses.
+    if (language === 'command') return { ...lease, text: commandText };
     return withRelease(lease, async () => {
       const text = await readEntryText(lease, filename, language);
-      const layer = await this.context.layers.lease(await readRequirements(lease, language, venv));
+      const layer = await this.context.layers.lease(await readRequirements(lease, language, options.venv));
       if (layer === undefined) return { ...lease, text };
       return { text, folder: lease.folder, packages: layer.folder, release: callOnce(lease.release, layer.release) };
     });

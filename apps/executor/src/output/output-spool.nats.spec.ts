@@ -12,7 +12,7 @@ import {
   stopAttempts,
   executorHeartbeat,
   jobEnded,
-  jobLimitsSchema,
+  jobDefaults,
 } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
@@ -80,10 +80,9 @@ describe('an executor whose store is unavailable', () => {
       functions,
       code: store.code(counted),
       contact: node,
-      network: false,
       input: { kind: 'range', from: 0, to: 100 },
       params: { runs, size },
-      limits: jobLimitsSchema.parse({}),
+      options: jobDefaults,
       traceparent: '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01',
     };
   }
@@ -182,7 +181,7 @@ describe('an executor whose store is unavailable', () => {
 
   it('keeps output files with their commit while the object storage is unavailable, also after a restart', async () => {
     await start({ DAS_SLOTS: '1' });
-    const spec = { ...createSpec(), code: store.code(writing), outputFiles: true };
+    const spec = { ...createSpec(), code: store.code(writing), options: { ...jobDefaults, outputFiles: true } };
     store.away = 'objects';
     // There is one slot, so the second part can run only if the first one releases the slot while its files wait.
     await send(spec, 0, 1);

@@ -37,7 +37,6 @@ import { PageController } from './page/page.controller.js';
 import { PageFiles } from '../dashboard/page-files.js';
 import { PartialResults } from '../jobs/results/partial-results.js';
 import { ProblemFilter } from './problem.filter.js';
-import { LocalStart } from '../submission/local-start.js';
 import { Retrier } from '../submission/retrier.js';
 import { RestAddress } from './rest-address.js';
 import { Results } from '../jobs/results/results.js';
@@ -91,7 +90,6 @@ import { Uploads } from '../submission/input/uploads.js';
     Scripts,
     CodeBundles,
     RunningUploads,
-    LocalStart,
     JobCreator,
     Uploads,
     Submitter,

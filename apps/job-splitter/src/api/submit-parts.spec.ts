@@ -31,7 +31,7 @@ describe('submitting a job in parts', () => {
     expect(api.store.job(body.id).spec).toMatchObject({
       filename: 'square.py',
       name: 'square.py',
-      limits: { retries: 0 },
+      options: { retries: 0 },
     });
   });
 
@@ -43,7 +43,7 @@ describe('submitting a job in parts', () => {
     };
     expect(readInput(await trial({}, manyLines))).toBe(manyLines.slice(0, 2 * manyLines.indexOf('\n') + 2));
     expect(readInput(await trial({ input: { items: ['a', 'b', 'c'] } }))).toBe('"a"\n"b"\n');
-    expect(await trial({ input: { range: [5, 100] } })).toMatchObject({ items: 2, spec: { sample: 2 } });
+    expect(await trial({ input: { range: [5, 100] } })).toMatchObject({ items: 2, spec: { options: { sample: 2 } } });
   });
 
   it('decodes a script with the encoding that it declares', async () => {

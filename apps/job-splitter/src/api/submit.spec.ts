@@ -41,7 +41,7 @@ describe('submitting a job', () => {
     expect(api.store.readCode(stored)).toBe(text);
     expect(stored.spec).toMatchObject({
       params: { a: 1 },
-      limits: { tolerate: { share: 0.05 } },
+      options: { tolerate: '5%' },
       filename: 'job.py',
     });
     expect(body.id).toMatch(/^j-[a-z0-9]{10}$/);

@@ -258,7 +258,8 @@ function createParser(request: Request): BusboyInstance {
 
 function mergeCode(code: unknown, part: SmallPart): object {
   const given = typeof code === 'object' && code !== null ? code : {};
-  if ('text' in given || 'bundle' in given)
+  // A command has both: its text, and an archive or a bundle with the files that it uses.
+  if ((part.source === undefined ? 'bundle' : 'text') in given)
     throw createInvalidFault('the script was sent twice: in spec.code and as the part `code`', 'only one of them');
   const named = { ...(part.filename !== undefined && { filename: part.filename }), ...given };
   if (part.source === undefined) return named;

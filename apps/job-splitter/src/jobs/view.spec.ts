@@ -15,9 +15,8 @@ const record: JobRecord = {
     functions,
     input: { kind: 'blocks' },
     params: {},
-    limits: { timeoutMs: 1, retries: 1, tolerate: { items: 0 }, priority: 1, buckets: 1 },
+    options: { timeoutMs: 1, retries: 1, tolerate: 0, priority: 1, buckets: 1 },
     contact: parseNodeId('node-1'),
-    network: false,
   },
   state: 'running',
   generation: 1,
@@ -46,7 +45,7 @@ describe('the view of a job', () => {
   });
 
   it('has the nodes that ran the job, and the sandbox modes if some were weaker than bwrap', () => {
-    const spec = { ...record.spec, venv: '/srv/green' };
+    const spec = { ...record.spec, options: { ...record.spec.options, venv: '/srv/green' } };
     const view = toJobView({ ...record, spec, sandboxes: ['landlock', 'none'] }, undefined);
     expect(jobViewSchema.parse(view)).toMatchObject({ venv: '/srv/green', sandboxes: ['landlock', 'none'] });
     const plain = toJobView(record, undefined);

@@ -55,6 +55,11 @@ export const dashboardRoutes: Routes = {
     body: { 'application/json': { schema: schemaRef('InspectionRequest') } },
     responses: { 200: json('the functions or the error', 'ScriptInspection') },
   },
+  'GET /v1/job-options': {
+    id: 'listJobOptions',
+    summary: 'List the options of a job, each with its path in a submission, its flag, unit, group and help text.',
+    responses: { 200: text('an object with the list `options`', 'application/json') },
+  },
   'GET /v1/jobs/{id}/submission': {
     id: 'getSubmission',
     summary: 'Get the submission of a job, to change it and submit it again. Uploaded items are omitted.',

@@ -5,7 +5,7 @@ export interface CheckedCode {
   /** Undefined for a bundle whose language is detected later from its entry. */
   readonly language: Language | undefined;
   readonly filename: string;
-  /** Text of the script. Empty for a bundle. */
+  /** Text of the script or command. Empty if a bundle contains the script. */
   readonly text: string;
   readonly bundle?: string | undefined;
   readonly entry?: string | undefined;

@@ -19,7 +19,7 @@ describe('a submission of a command', () => {
     expect(once).toMatchObject({
       functions: { map: false, main: true },
       input: { kind: 'none' },
-      limits: { retries: 0 },
+      options: { retries: 0 },
     });
   });
 

@@ -18,7 +18,7 @@ export function withCommand(submission: CheckedSubmission): CheckedSubmission {
   }
   const spec = commandSchema.parse(command ?? {});
   // A command that returns files needs one process for each item. Otherwise the node could not know which item has written a file.
-  const perItem = spec.perItem || (submission.outputFiles === true && submission.input !== undefined);
+  const perItem = spec.perItem || (submission.outputFiles === true && spec.once !== true);
   const whole = { ...spec, perItem };
   const given = withUnixLines(code.text);
   const text = whole.run === 'words' && given.trim() === '' ? whole.words.join(' ') : given;
@@ -29,6 +29,12 @@ export function withCommand(submission: CheckedSubmission): CheckedSubmission {
       'command.stdin',
       'a command with items reads them from standard input',
       'once, or no stdin',
+    );
+  else if (whole.graceMs !== undefined)
+    throw createInvalidFault(
+      'command.graceMs',
+      'only a command that runs once has a grace period',
+      'once, or no graceMs',
     );
   else if (submission.input === undefined)
     throw new Fault('INPUT_MISSING', 'the command has no items; to run it once, use das exec -- PROGRAM ARGUMENT…', {
@@ -59,7 +65,7 @@ function check({ run, words }: CommandSpec, text: string): void {
 /** Checks that a command that runs once has no items. */
 function checkOnce({ perItem }: CommandSpec, { input }: CheckedSubmission): void {
   if (perItem) throw createInvalidFault('command.perItem', 'a command that runs once has no items', 'once or perItem');
-  if (input !== undefined)
+  if (input !== undefined && !('job' in input))
     throw new Fault('INPUT_UNEXPECTED', 'a command that runs once takes no items', {
       field: 'input',
       expected: 'no input, or a command without `once`',
@@ -71,11 +77,11 @@ export const toFilename = (program = ''): string => program.split('/').at(-1)?.s
 
 const nothing = { split: false, combine: false, reduce: false, gather: false };
 
-/** Returns the functions of a command: `map` if the job has items, otherwise `main`. */
-export const listCommandFunctions = ({ input }: Submission): Functions => ({
+/** Returns the functions of a command: `main` if it runs once, otherwise `map`. */
+export const listCommandFunctions = ({ command }: Submission): Functions => ({
   ...nothing,
-  map: input !== undefined,
-  main: input === undefined,
+  map: command?.once !== true,
+  main: command?.once === true,
 });
 
 /** Returns true if the command gets each line unchanged, which is the default. With `items: "json"` it gets JSON. */

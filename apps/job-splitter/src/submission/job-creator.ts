@@ -1,9 +1,22 @@
+import { isUtf8 } from 'node:buffer';
 import { Inject, Injectable } from '@nestjs/common';
-import { type JobRecord, type JobSpec, type ReplyOf, type RequestOf, abandonJob, type createJob } from '@das/contracts';
-import { getErrorMessage } from '@das/kernel';
-import { LOGGER, type Logger } from '@das/platform';
+import {
+  type JobRecord,
+  type JobSpec,
+  type ReplyOf,
+  type RequestOf,
+  abandonJob,
+  assignParts,
+  countFreeSlots,
+  createJob,
+  limits,
+} from '@das/contracts';
+import { type NodeId, getErrorMessage } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
+import { toFirstAssignment } from '@das/scheduler';
+import { apiLimits } from '../config.js';
 import { JobStoreClient } from '../job-store-client.js';
-import { LocalStart } from './local-start.js';
 import { RunningUploads } from './input/running-uploads.js';
 import { type KeyedBody, createKeyInUseFault, createKeyReusedFault } from './submission-key.js';
 
@@ -25,36 +38,53 @@ type Created = ReplyOf<typeof createJob>;
  * are submitting with the same key, and this submission is rejected.
  */
 const takeoversMax = 2;
+/** Timeout for the request for the free slots of this node (ms). If there is no reply, the node counts as busy. */
+const slotsTimeoutMs = 250;
 
 /**
  * Creates jobs in the store. Only the store decides which job owns a submission key, so concurrent submissions on several nodes are safe.
- * After a temporary fault, the caller must repeat the request. It must not read the job instead: a job that can be read may still be missing
+ * After a temporary fault, the request is repeated. Reading the job is not enough: a job that can be read may still be missing
  * on the standby of the database, and a failover would then lose it.
  */
 @Injectable()
 export class JobCreator {
+  /** Number of jobs that are being created and that this node may run itself. Each of these jobs needs its own free slot. */
+  #startingHere = 0;
+
   constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) private readonly log: Logger,
     private readonly store: JobStoreClient,
     private readonly running: RunningUploads,
-    private readonly localStart: LocalStart,
   ) {}
 
   /**
-   * Creates a job, or returns the earlier job that has the same submission key. If this key belongs to an unfinished upload whose node has
-   * stopped, abandons that upload, which frees the key.
+   * Creates a job in one transaction, or returns the earlier job that has the same submission key. `input.items` is undefined if `split`
+   * will produce the items. `lines` contains the items of `input.block`.
    * @throws Fault IDEMPOTENCY_KEY_REUSED or IDEMPOTENCY_KEY_IN_USE, without creating a job; the store's faults.
    */
   async create(
     job: NewJob,
-    more: Pick<Create, 'items' | 'block' | 'key' | 'objects'>,
-    raw?: Uint8Array,
-  ): Promise<Created> {
+    input: Pick<Create, 'items' | 'block' | 'objects'>,
+    lines?: Uint8Array,
+  ): Promise<JobRecord> {
+    const more = { ...input, key: job.keyed?.getKey() };
+    return (await this.store.retry(apiLimits.storeTimeoutMs, () => this.#claim(job, more, lines))).job;
+  }
+
+  /** Stores a job whose items are still being uploaded. It starts when it is sealed. @throws the faults of {@link create}. */
+  beginUpload(job: NewJob): Promise<Created> {
+    return this.store.retry(apiLimits.storeAwayMaxMs, () => this.#claim(job, { key: job.keyed?.getPartialKey() }));
+  }
+
+  /** Stores the job. If its submission key belongs to an unfinished upload whose node has stopped, abandons that upload to free the key. */
+  async #claim(job: NewJob, more: Omit<Create, 'spec' | 'codeText'>, lines?: Uint8Array): Promise<Created> {
     const { spec, codeText } = job;
     const all = [...(job.objects ?? []), ...(more.objects ?? [])];
     const objects = all.length === 0 ? {} : { objects: all };
     for (let takeovers = 0; ; takeovers++) {
-      const body = await this.localStart.create({ spec, codeText, ...more, ...objects }, raw);
+      const body = await this.#storeAndStart({ spec, codeText, ...more, ...objects }, lines);
       const held = body.job.spec;
       if (body.key?.verdict === 'different') throw createKeyReusedFault(held.job);
       if (body.key?.verdict !== 'uploading') return body;
@@ -74,4 +104,65 @@ export class JobCreator {
       ),
     );
   }
+
+  /**
+   * If a job has only one part and this node has a free slot, the transaction that stores the job also assigns the part to this node. This
+   * saves a transaction and two messages. The leader learns of the attempt when the store announces the job, and watches it like any other.
+   */
+  async #storeAndStart(request: Create, items?: Uint8Array): Promise<Created> {
+    if (!canStartHere(request)) return (await this.store.ask(createJob, request, items)).body;
+    const place = (this.#startingHere += 1);
+    try {
+      const startOn = place <= (await this.#countFreeSlots()) ? this.node : undefined;
+      const { body } = await this.store.ask(createJob, { ...request, startOn }, items);
+      if (body.started !== undefined && body.started.term > 0) void this.#assign(body.job, body.started, items);
+      return body;
+    } finally {
+      this.#startingHere -= 1;
+    }
+  }
+
+  async #countFreeSlots(): Promise<number> {
+    const asked = this.bus.request(countFreeSlots, {}, { node: this.node, timeoutMs: slotsTimeoutMs });
+    return asked.then(
+      ({ body }) => body.free,
+      () => 0,
+    );
+  }
+
+  /**
+   * Sends the assignment. If the message is lost, the next heartbeats of the node do not list the attempt, and the leader sends the
+   * assignment again.
+   */
+  async #assign(
+    job: Created['job'],
+    { term, part }: NonNullable<Created['started']>,
+    items?: Uint8Array,
+  ): Promise<void> {
+    const leaderRef = { term, leader: this.node, writeSeq: 0 };
+    const request = { leaderRef, spec: job.spec, assignments: [toFirstAssignment(job, part, toShortText(items))] };
+    try {
+      await this.bus.request(assignParts, request, { node: this.node });
+    } catch (error) {
+      this.log.warn(
+        { job: job.spec.job, error: getErrorMessage(error) },
+        'the leader starts this job, because its node did not reply',
+      );
+    }
+  }
 }
+
+/**
+ * Returns whether the job has only one part, which any node may run. A command that runs once is always assigned by the leader, because the
+ * leader decides how the job ends if the node is lost.
+ */
+function canStartHere({ spec, items }: Create): boolean {
+  const { input, options, retry, command } = spec;
+  if (options.placement !== undefined || retry !== undefined || command?.once === true) return false;
+  return input.kind === 'none' || (items === 1 && input.kind !== 'split');
+}
+
+const toShortText = (lines: Uint8Array | undefined): string | undefined =>
+  lines !== undefined && lines.length > 0 && lines.length <= limits.inlineCharsMax && isUtf8(lines)
+    ? Buffer.from(lines).toString()
+    : undefined;

@@ -103,7 +103,7 @@ describe('a script that requires a virtual environment', () => {
   it('must be a Python script', () => {
     expect(planJob(submission(), functions, 1).functions).toEqual(functions);
     expect(() => planJob(submission('javascript'), functions, 1)).toThrow(
-      /only available for Python scripts, but the language is javascript/,
+      /applies only to Python scripts/,
     );
   });
 });

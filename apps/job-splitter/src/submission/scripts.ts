@@ -49,7 +49,9 @@ export class Scripts {
    */
   async inspect(submission: CheckedSubmission): Promise<Inspected> {
     const { code, command, venv } = submission;
-    const { language, filename, text, bundle, entry } = code;
+    const { language, filename, text, entry } = code;
+    // The bundle of a command contains only files that the command uses.
+    const bundle = command === undefined ? code.bundle : undefined;
     // Only the text of a shell command can be checked before it runs. Other programs cannot be checked.
     if (command !== undefined && command.run !== 'shell')
       return { functions: listCommandFunctions(submission), entry: filename, language: 'command' };

@@ -1,7 +1,7 @@
 import type { Fault } from '@das/contracts';
 import { type Functions } from '@das/contracts';
 import type { CheckedSubmission } from './checked-submission.js';
-import { getDefaultBuckets, paramsBytesMax, parseSubmission, planJob, parseTolerance } from './submission.js';
+import { getDefaultBuckets, paramsBytesMax, parseSubmission, planJob } from './submission.js';
 import { catchFault } from '../testing/catch-fault.js';
 
 const script = { code: { text: 'def map(item): return item' } };
@@ -24,6 +24,7 @@ describe('a submission', () => {
     ['an unknown field', { ...script, retires: 2 }, { code: 'REQUEST_INVALID', details: { field: 'retires' } }],
     ['an unknown field inside', { code: { text: 'x', txet: 1 } }, { details: { field: 'code.txet' } }],
     ['negative retries', { ...script, retries: -1 }, { details: { field: 'retries', expected: 'at least 0' } }],
+    ['a share above 100%', { ...script, tolerate: '101%' }, { details: { field: 'tolerate' } }],
     ['a strange tolerance', { ...script, tolerate: 'some' }, { details: { field: 'tolerate' } }],
     [
       'another language',
@@ -61,22 +62,22 @@ describe('a submission', () => {
   });
 
   it('gets the defaults of the schema', () => {
-    expect(planJob(parseScript({ input: { items: [] } }), defines('map'), 8).limits).toEqual({
+    expect(planJob(parseScript({ input: { items: [] } }), defines('map'), 8).options).toEqual({
       retries: 2,
       priority: 100,
       buckets: 1,
-      tolerate: { items: 0 },
+      tolerate: 0,
     });
   });
 
-  it('keeps the given limits', () => {
+  it('keeps the given options', () => {
     const given = { timeoutMs: 500, retries: 0, itemsPerPart: 7, priority: 5, concurrency: 3, buckets: 9 };
     const plan = planJob(
       parseScript({ ...given, tolerate: '5%', input: { range: [0, 9] } }),
       defines('map', 'reduce'),
       8,
     );
-    expect(plan.limits).toEqual({ ...given, tolerate: { share: 0.05 } });
+    expect(plan.options).toEqual({ ...given, tolerate: '5%' });
   });
 });
 
@@ -111,21 +112,12 @@ describe('script and input', () => {
   });
 
   it('use buckets only for reduce, and prefer the given number', () => {
-    expect(planJob(parseScript(input), defines('map', 'reduce'), 12).limits.buckets).toBe(12);
-    expect(planJob(parseScript({ ...input, buckets: 3 }), defines('map', 'reduce'), 12).limits.buckets).toBe(3);
+    expect(planJob(parseScript(input), defines('map', 'reduce'), 12).options.buckets).toBe(12);
+    expect(planJob(parseScript({ ...input, buckets: 3 }), defines('map', 'reduce'), 12).options.buckets).toBe(3);
   });
 });
 
 describe('numbers', () => {
-  it('set the tolerated failures as a percentage or a count', () => {
-    expect([parseTolerance('5%'), parseTolerance('0.5%'), parseTolerance(3)]).toEqual([
-      { share: 0.05 },
-      { share: 0.005 },
-      { items: 3 },
-    ]);
-    expect(catchFault(() => parseTolerance('101%')).details.field).toBe('tolerate');
-  });
-
   it('create two buckets per slot, from 1 to 64', () => {
     expect([0, 1, 6, 100].map(getDefaultBuckets)).toEqual([1, 2, 12, 64]);
   });

@@ -2,23 +2,25 @@ import {
   Fault,
   type Functions,
   type InputKind,
-  type JobLimits,
+  type JobOptions,
+  type JobSpec,
   type Language,
+  type StoredOptions,
   type Submission,
-  type Tolerance,
   bundleLanguages,
-  jobLimitsSchema,
+  jobDefaults,
   detectLanguage,
   languageSchema,
   languages,
   limits,
   submissionSchema,
-  parseValid,
   createValidationFault,
 } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import { itemsMax } from './input/blocks.js';
 import { toFilename, listCommandFunctions, withCommand } from './command.js';
+import { checkOptions } from './check-options.js';
+import { checkFunctions } from './retry-rules.js';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 
 /** Maximum size of the parameters as JSON. Each assignment contains them, so large data must be sent as items. */
@@ -33,7 +35,8 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
   if (!parsed.success)
     throw createValidationFault(parsed.error, 'the submission', findHint(parsed.error.issues[0]?.path));
   const submission = withCommand(withCode(parsed.data, archive));
-  if (!archive && submission.code.bundle === undefined) checkText(submission.code);
+  if (submission.command !== undefined || (!archive && submission.code.bundle === undefined))
+    checkText(submission.code);
   checkParams(submission.params);
   if (submission.input !== undefined && 'range' in submission.input) checkRange(submission.input.range);
   return submission;
@@ -49,7 +52,7 @@ function findHint(path: readonly PropertyKey[] | undefined): string | undefined 
 /** Checks the code. The code may be omitted if a command is given as a list of words: a program and its arguments. */
 function withCode(submission: Submission, archive: boolean): CheckedSubmission {
   const { code, command } = submission;
-  if (code !== undefined) return { ...submission, code: checkCode(code, archive, command) };
+  if (code !== undefined) return { ...submission, code: checkCode(code, archive) };
   if ((command?.words.length ?? 0) === 0)
     throw new Fault('REQUEST_INVALID', 'the submission has no code', {
       field: 'code',
@@ -62,18 +65,14 @@ function withCode(submission: Submission, archive: boolean): CheckedSubmission {
 
 type GivenCode = NonNullable<Submission['code']>;
 
-function checkCode(
-  { text, bundle, ...code }: GivenCode,
-  archive: boolean,
-  command: Submission['command'],
-): CheckedCode {
+function checkCode({ text, bundle, ...code }: GivenCode, archive: boolean): CheckedCode {
   const bundled = archive || bundle !== undefined;
   const language = checkLanguage(code, bundled);
+  if (language === 'command' && bundled && code.entry === undefined)
+    return { language, filename: code.filename, text: text ?? '', bundle };
   checkForm({ ...code, text, bundle }, bundled);
   if (!bundled) return { language, filename: code.filename, text: text ?? '' };
-  // A command that is given as a list of words names its own program. So its bundle needs no entry.
-  const isCommandWithFiles = language === 'command' && command?.once === true && command.run === 'words';
-  if (language === undefined || isCommandWithFiles || bundleLanguages.some((known) => known === language))
+  if (language === undefined || bundleLanguages.some((known) => known === language))
     return { language, filename: code.filename, text: '', bundle, entry: code.entry };
   throw new Fault('REQUEST_INVALID', `the language ${language} does not support bundles`, {
     field: 'code.language',
@@ -152,47 +151,46 @@ export interface JobPlan {
   /** The functions that the job runs. If the script defines both `map` and `main`, the job does not run `main`. */
   readonly functions: Functions;
   readonly input: InputKind;
-  /** True if items are stored as blocks, either inline or uploaded. */
-  readonly blocks: boolean;
-  readonly limits: JobLimits;
+  readonly options: StoredOptions;
 }
 
 /**
- * Decides where the items of a job come from, and checks that the submission is compatible with the script.
+ * Decides where the items of a job come from, and checks that the submission is compatible with the script. `earlier` is the job whose
+ * items the submission uses.
  * @throws Fault SCRIPT_NO_FUNCTION | INPUT_MISSING | INPUT_UNEXPECTED | REQUEST_INVALID.
  */
-export function planJob(submission: CheckedSubmission, defined: Functions, buckets: number): JobPlan {
-  const { code, venv } = submission;
-  if (venv !== undefined) checkVenv(code);
-  const functions = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);
-  const input = toInputKind(submission, functions);
+export function planJob(
+  submission: CheckedSubmission,
+  defined: Functions,
+  buckets: number,
+  earlier?: JobSpec,
+): JobPlan {
+  const { code, command, input: _, params: __, ...given } = submission;
+  const selected = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);
+  if (earlier !== undefined) checkFunctions(earlier.functions, selected, code.filename);
+  const functions = earlier === undefined ? selected : { ...selected, split: false };
+  const input = earlier === undefined ? toInputKind(submission, functions) : toStoredInput(earlier.input);
   if (input.kind === 'blocks' && input.files === true && code.language === 'wasm')
     throw new Fault('INPUT_UNEXPECTED', 'WebAssembly modules cannot open input files', {
       field: 'input',
       hint: 'send the content as items',
     });
-  return {
-    functions,
-    input,
-    blocks: input.kind === 'blocks',
-    limits: {
-      ...toJobLimits(submission, functions.reduce ? (submission.buckets ?? buckets) : 1),
-      ...(submission.command?.once === true && { retries: 0 }),
-    },
+  checkOptions(submission, { language: code.language, functions, input });
+  const defaults = {
+    ...jobDefaults,
+    ...(functions.reduce && { buckets }),
+    ...(command?.once === true && { retries: 0 }),
   };
+  return { functions, input, options: completeOptions(given, defaults) };
 }
 
-function checkVenv({ language }: CheckedCode): void {
-  if (language === 'python') return;
-  throw new Fault(
-    'REQUEST_INVALID',
-    `virtual environments are only available for Python scripts, but the language is ${language ?? 'none'}`,
-    {
-      field: 'venv',
-      expected: 'a job with the language python',
-    },
-  );
+function completeOptions(given: JobOptions, defaults: StoredOptions): StoredOptions {
+  const defined = Object.entries(given).filter(([, value]) => value !== undefined);
+  return { ...defaults, ...Object.fromEntries(defined) };
 }
+
+/** The items that `split` has returned are stored as blocks. */
+const toStoredInput = (input: InputKind): InputKind => (input.kind === 'split' ? { kind: 'blocks' } : input);
 
 const mainOnly: Functions = { split: false, map: false, combine: false, reduce: false, gather: false, main: true };
 
@@ -203,7 +201,7 @@ const examples: Readonly<Record<Language, string>> = {
   command: 'send items with the job, or use a command that runs once',
 };
 
-export function selectFunctions(defined: Functions, { language, filename }: CheckedCode): Functions {
+function selectFunctions(defined: Functions, { language, filename }: CheckedCode): Functions {
   const { on_success, on_failure } = defined;
   if (!defined.map && defined.main) return { ...mainOnly, on_success, on_failure };
   if (!defined.map) {
@@ -248,42 +246,6 @@ function toInputKind({ input, sample = Infinity }: Submission, functions: Functi
 
 function createInputFault(reason: string): Fault {
   return new Fault('INPUT_UNEXPECTED', reason, { field: 'input', expected: 'no input' });
-}
-
-const toJobLimits = (submission: Submission, buckets: number): JobLimits => mergeLimits({}, { ...submission, buckets });
-
-/** Returns the limits of a job. For limits that the submission does not set, uses those in `base`. @throws Fault REQUEST_INVALID. */
-export function mergeLimits(base: Partial<JobLimits>, submission: Partial<Submission>): JobLimits {
-  const { timeoutMs, deadlineMs, retries, retryDelayMs, itemsPerPart } = submission;
-  const { priority, concurrency, buckets, tolerate, halt, limits } = submission;
-  const given = {
-    timeoutMs,
-    deadlineMs,
-    retries,
-    retryDelayMs,
-    itemsPerPart,
-    priority,
-    concurrency,
-    buckets,
-    resources: limits && { ...base.resources, ...limits },
-    tolerate: tolerate === undefined ? undefined : parseTolerance(tolerate),
-    halt,
-  };
-  const defined = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
-  return parseValid(jobLimitsSchema, { ...base, ...defined }, 'the submission');
-}
-
-/** Parses the number of failed items that a job tolerates. `"5%"` means 5 % of all items, and `5` means five items. */
-export function parseTolerance(text: number | string): Tolerance {
-  if (typeof text === 'number') return { items: text };
-  const percent = Number(text.slice(0, -1));
-  if (percent > 100) {
-    throw new Fault('REQUEST_INVALID', `tolerate: ${text} is more than 100% of the items`, {
-      field: 'tolerate',
-      expected: 'at most 100%',
-    });
-  }
-  return { share: percent / 100 };
 }
 
 /** Returns the default number of buckets: two per slot of the cluster, so that buckets of different sizes are distributed evenly. */

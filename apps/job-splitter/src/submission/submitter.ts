@@ -19,6 +19,9 @@ import { createJobName, readsLines } from './command.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
+import { JobCreator } from './job-creator.js';
+import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
+import { JobStoreClient } from '../job-store-client.js';
 import { Nodes } from '../cluster/nodes.js';
 import { Metrics } from '../metrics.js';
 import { Scripts, sha256Hex } from './scripts.js';
@@ -45,7 +48,7 @@ export interface SubmitOptions {
 }
 
 /** The code of a job, as stored in its specification. */
-export type JobCode = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle'>;
+type JobCode = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'commandText'>;
 
 /** A submission whose code is checked. */
 interface InspectedCode {
@@ -62,7 +65,7 @@ interface InspectedCode {
 /** W3C trace context. Invalid values are ignored, as the standard requires. */
 const traceparentPattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
 
-/** Accepts jobs from REST and NATS. Validates a submission before it creates the job. The store then notifies the leader. */
+/** Accepts jobs and retries from REST and NATS. Validates a submission before it creates the job. The store then notifies the leader. */
 @Injectable()
 export class Submitter {
   constructor(
@@ -72,6 +75,8 @@ export class Submitter {
     @Inject(NEW_ID) private readonly createId: () => string,
     private readonly scripts: Scripts,
     private readonly bundles: CodeBundles,
+    private readonly store: JobStoreClient,
+    private readonly creator: JobCreator,
     private readonly uploads: Uploads,
     private readonly nodes: Nodes,
     private readonly objects: ObjectClient,
@@ -100,42 +105,61 @@ export class Submitter {
       const submission = parseSubmission(value, options.archive !== undefined);
       await this.nodes.checkPlacement(submission.placement);
       await this.checkObjects(listObjects(submission));
-      const record = await this.create(submission, { ...options, traceparent: getTraceparent() ?? traceparent });
+      const record = await this.accept(submission, { ...options, traceparent: getTraceparent() ?? traceparent });
       if (record.spec.job === options.job) this.metrics.count('das_jobs_submitted_total');
       return record;
     });
   }
 
   /** Returns the functions that the code of a submission defines. If the code is an archive, stores it first. */
-  async inspect(given: CheckedSubmission, archive: Uint8Array | undefined): Promise<InspectedCode> {
+  private async inspect(given: CheckedSubmission, archive: Uint8Array | undefined): Promise<InspectedCode> {
     const bundle = await this.resolveBundle(given.code, archive);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
     const { functions: defined, entry, language, params: schema } = await this.scripts.inspect(submission);
     const known = { ...submission, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle
-      ? { language, filename: entry, code: bundle.digest, bundle: { files: bundle.files, bytes: bundle.bytes } }
+      ? {
+          language,
+          filename: entry,
+          code: bundle.digest,
+          bundle: { files: bundle.files, bytes: bundle.bytes },
+          commandText: submission.command && submission.code.text,
+        }
       : { language, filename: entry, code: sha256Hex(submission.code.text) };
     return { submission, known, defined, code, schema };
   }
 
-  private async create(given: CheckedSubmission, options: SubmitOptions): Promise<JobRecord> {
+  private async accept(given: CheckedSubmission, options: SubmitOptions): Promise<JobRecord> {
+    const earlier = await this.readEarlierJob(given);
     const { submission, known, defined, code, schema } = await this.inspect(given, options.archive);
     const params = completeParams(schema, submission.params);
-    const plan = planJob(known, defined, defined.reduce ? await this.countBuckets() : 1);
+    const old = earlier?.record.spec;
+    const buckets = old?.options.buckets ?? (defined.reduce ? await this.countBuckets() : 1);
+    const plan = planJob(known, defined, buckets, old);
     const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission);
-    const spec = this.toSpec({ ...submission, params }, code, plan, options);
-    const job = { spec, codeText: submission.code.text, objects: listObjects(submission), keyed };
-    if (plan.blocks) {
+    const own = this.toSpec({ ...submission, params }, code, plan, options);
+    const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
+    const codeText = code.bundle === undefined ? submission.code.text : '';
+    const job = { spec, codeText, objects: listObjects(submission), keyed };
+    if (plan.input.kind === 'blocks' && earlier === undefined) {
       const blocks = this.cutBlocks(submission, options);
       const { sample } = submission;
-      return this.uploads.createWithBlocks(job, sample === undefined ? blocks : takeItems(blocks, sample));
+      return this.uploads.upload(job, sample === undefined ? blocks : takeItems(blocks, sample));
     }
     if (options.upload !== undefined)
       throw new Fault('INPUT_UNEXPECTED', 'the part `input` was sent, but the job does not take uploaded items', {
         field: 'input',
       });
-    return this.uploads.createPlain(job, countItems(plan));
+    return this.creator.create(job, { items: earlier?.record.items ?? countItems(plan) });
+  }
+
+  /** Returns the ended job whose items the submission uses. @throws Fault JOB_NOT_FOUND; the faults of {@link checkEarlierJob}. */
+  private async readEarlierJob({ input }: CheckedSubmission): Promise<EarlierJob | undefined> {
+    if (input === undefined || !('job' in input)) return undefined;
+    const earlier = { ...(await this.store.readJob(input.job)), items: input.retry };
+    checkEarlierJob(earlier);
+    return earlier;
   }
 
   /** @throws Fault OBJECT_NOT_FOUND if one of the objects is not stored. */
@@ -189,25 +213,17 @@ export class Submitter {
     plan: JobPlan,
     { job, traceparent }: SubmitOptions,
   ): JobSpec {
-    const { code, command, name, params, network, sample, strictJson, outputFiles, venv, placement } = submission;
+    const { code, command, name, params } = submission;
     return {
       job,
       name: name ?? createJobName(code),
       ...stored,
-      ...(command === undefined ? {} : { command }),
-      functions: plan.functions,
-      input: plan.input,
+      command,
+      ...plan,
       params: toPlainJson(params),
-      ...(hasExactNumber(params) ? { exactParams: formatExactJson(params) } : {}),
-      limits: plan.limits,
+      exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,
       contact: this.node,
-      network: network ?? false,
-      ...(sample === undefined ? {} : { sample }),
-      ...(strictJson === undefined ? {} : { strictJson }),
-      ...(outputFiles === true ? { outputFiles } : {}),
-      ...(venv === undefined ? {} : { venv }),
-      ...(placement === undefined ? {} : { placement }),
-      ...(traceparent === undefined ? {} : { traceparent }),
+      traceparent,
     };
   }
 

@@ -4,6 +4,7 @@ import {
   createBundleNotFoundFault,
   checkBlock,
   checkDigest,
+  checkSpec,
   findOnlyPart,
   getFirstState,
   getDefinedHooks,
@@ -71,6 +72,7 @@ const statements = {
 
 export const createJob: StoreOperation<'createJob'> = async (db, request, raw) => {
   const { spec, codeText, block, key } = request;
+  checkSpec(spec);
   if (spec.bundle === undefined) checkDigest('spec.code', spec.code, codeText);
   if (block) checkBlock(block, raw);
   const first = decideFirstState(request);
@@ -124,7 +126,7 @@ async function prepareInsert(
     first.state,
     first.sealed,
     first.items,
-    spec.limits.retries,
+    spec.options.retries,
     spec.functions.reduce,
     spec.code,
     JSON.stringify(spec),
@@ -140,7 +142,7 @@ async function prepareInsert(
     objects ?? null,
     spec.command?.once === true ? '{}' : null,
     toColumnText(spec.name),
-    spec.sample !== undefined,
+    spec.options.sample !== undefined,
     only === undefined ? null : encodePartKind(only),
     startOn ?? null,
     ...(key ? [key.owner, key.key, key.digest ?? null] : []),

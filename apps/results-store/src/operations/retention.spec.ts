@@ -102,7 +102,7 @@ describe('the retention of the store', () => {
   it('deletes a trial an hour after its end', async () => {
     const ended: JobId[] = [];
     for (const sample of [undefined, 10]) {
-      ended.push(await s.create(createJobSpec({ sample })));
+      ended.push(await s.create(createJobSpec({ options: { sample } })));
       await store.cancelJob({ job: ended.at(-1)!, reason: 'enough' });
     }
     expect(await store.deleteOld(24 * hourMs)).toEqual([]);

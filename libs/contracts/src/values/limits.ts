@@ -59,6 +59,10 @@ export const limits = {
   jsonDepthMax: 500,
   /** Maximum size of a submission's JSON without its input (bytes). */
   specBytesMax: 1024 * 1024,
+  /** Maximum size of a stored job's specification as JSON (bytes). Every assignment and every list of jobs contains it. */
+  storedSpecBytesMax: 512 * 1024,
+  /** Maximum number of local paths that a job remembers for `das retry`. */
+  originSourcesMax: 32,
   /** If an upload sends no data for this time, it counts as failed, and its job is deleted (ms). */
   uploadIdleMs: 600_000,
   /** Interval at which the API reports an active upload to the store, even if its current block is not full yet (ms). */

@@ -1,27 +1,89 @@
 import { z } from 'zod';
+import type { OptionMeta } from './option-text.js';
+import { defineOption } from './option.js';
 
 const kib = 1024;
 const mib = 1024 * kib;
 const gib = 1024 * mib;
 const hourMs = 3_600_000;
 
-const whole = (min: number, max: number, what: string): z.ZodOptional<z.ZodNumber> =>
-  z.int().min(min).max(max).optional().describe(what);
+const defineLimit = (min: number, max: number, meta: Omit<OptionMeta, 'group'> & Partial<OptionMeta>) =>
+  defineOption(z.int().min(min).max(max), { group: 'limits', ...meta });
 
 /** Resource limits that a user sets for a job. If omitted, the limit of the node or the default applies. */
 export const resourceLimitsSchema = z
   .strictObject({
-    memoryBytes: whole(32 * mib, 1024 * gib, 'memory of a worker and its child processes (bytes)'),
-    cpuMs: whole(1_000, 24 * hourMs, 'CPU time of a process in one part (ms, rounded to seconds)'),
-    wallMs: whole(100, 24 * hourMs, 'duration of one attempt of a part (ms)'),
-    processes: whole(1, 32_768, 'processes and threads of a worker at the same time'),
-    fileBytes: whole(kib, 1024 * gib, 'size of one file that a worker writes (bytes)'),
-    scratchBytes: whole(mib, 1024 * gib, 'total size of the files of a worker (bytes)'),
-    itemOutputBytes: whole(1, 16 * mib, 'result of one item, or one line of a step, as JSON (bytes)'),
-    partOutputBytes: whole(1, 1024 * gib, 'total size of the results of one part (bytes)'),
-    outputFileBytes: whole(1, 1024 * gib, 'total size of the files that one item returns (bytes)'),
-    logBytes: whole(0, 64 * mib, 'log output of one attempt (characters)'),
-    logLinesPerSecond: whole(1, 100_000, 'log lines of one attempt per second'),
+    memoryBytes: defineLimit(32 * mib, 1024 * gib, {
+      flag: '--memory',
+      unit: 'size',
+      group: 'common',
+      help: 'memory limit for a worker and its child processes',
+      fallback: "the node's limit",
+    }),
+    cpuMs: defineLimit(1_000, 24 * hourMs, {
+      flag: '--cpu-time',
+      unit: 'duration',
+      help: 'CPU time limit for each process of a part, rounded to seconds',
+      fallback: 'none',
+    }),
+    wallMs: defineLimit(100, 24 * hourMs, {
+      flag: '--max-time',
+      unit: 'duration',
+      help: 'time limit for one attempt of a part',
+      fallback: 'none',
+    }),
+    processes: defineLimit(1, 32_768, {
+      flag: '--processes',
+      unit: 'count',
+      help: 'maximum number of processes and threads of a worker at the same time',
+      fallback: "the node's limit",
+    }),
+    fileBytes: defineLimit(kib, 1024 * gib, {
+      flag: '--file-size',
+      unit: 'size',
+      help: 'size limit for each written file',
+      fallback: "the node's limit",
+    }),
+    scratchBytes: defineLimit(mib, 1024 * gib, {
+      flag: '--scratch',
+      unit: 'size',
+      help: 'size limit for all files of a worker, if the sandbox can enforce it',
+      fallback: "the node's limit",
+    }),
+    itemOutputBytes: defineLimit(1, 16 * mib, {
+      flag: '--item-output',
+      unit: 'size',
+      help: 'size limit for the result of one item, or one line of a step, as JSON',
+      fallback: '16M',
+      needs: 'repeatable',
+    }),
+    partOutputBytes: defineLimit(1, 1024 * gib, {
+      flag: '--part-output',
+      unit: 'size',
+      help: 'size limit for the results of one part',
+      fallback: 'none',
+    }),
+    outputFileBytes: defineLimit(1, 1024 * gib, {
+      flag: '--output-size',
+      unit: 'size',
+      help: 'size limit for the files that one item returns',
+      fallback: '10G',
+      needs: 'outputFiles',
+    }),
+    logBytes: defineLimit(0, 64 * mib, {
+      flag: '--log-size',
+      unit: 'size',
+      help: 'size limit for the printed output of one attempt',
+      fallback: '1000000',
+      needs: 'repeatable',
+    }),
+    logLinesPerSecond: defineLimit(1, 100_000, {
+      flag: '--log-rate',
+      unit: 'count',
+      help: 'maximum number of lines that one attempt prints per second',
+      fallback: '4000',
+      needs: 'repeatable',
+    }),
   })
   .describe('resource limits of the code');
 export type ResourceLimits = z.infer<typeof resourceLimitsSchema>;

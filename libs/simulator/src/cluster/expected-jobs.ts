@@ -107,7 +107,7 @@ export class ExpectedJobs {
   #recordItems({ attempt, done, failures }: Act<'commitPart'>['request'], { spec }: MemoryJob): void {
     const tries = Number(/~(\d+)$/.exec(attempt.part)?.[1] ?? 0);
     for (const { from, to } of done) for (let item = from; item < to; item += 1) this.#set(item, Item.committed);
-    if (tries < spec.limits.retries) return;
+    if (tries < spec.options.retries) return;
     for (const { item } of failures) this.#set(item, Item.failed);
   }
 
@@ -179,7 +179,7 @@ export class ExpectedJobs {
    * `halt`, if a part failed permanently, or if many items failed and none succeeded.
    */
   #checkAllRan({ spec, sealed, items, parts }: MemoryJob): void {
-    if (spec.limits.halt !== undefined || [...parts.values()].some(({ fatal }) => fatal === true)) return;
+    if (spec.options.halt !== undefined || [...parts.values()].some(({ fatal }) => fatal === true)) return;
     const ran = this.#items.filter((item) => item !== Item.open);
     this.isHopeless = !ran.includes(Item.committed) && ran.length >= hopelessFailures;
     if (this.isHopeless) return;
@@ -195,7 +195,7 @@ export class ExpectedJobs {
     for (let item = 0; item < items; item += 1)
       if ((this.#items[item] ?? Item.open) === Item.open) failIncomplete(`item ${item} has no result`);
     const { reduce, gather, main } = spec.functions;
-    const steps = reduce ? Array.from({ length: spec.limits.buckets }, (_, b) => `reduce:${b}-${b + 1}`) : [];
+    const steps = reduce ? Array.from({ length: spec.options.buckets }, (_, b) => `reduce:${b}-${b + 1}`) : [];
     if (gather || reduce) steps.push('gather:0-1');
     if (main) steps.push('main:0-1');
     for (const step of steps) if (!this.#steps.has(step)) failIncomplete(`${step} has no result`);

@@ -107,7 +107,7 @@ export class MapWork implements Work {
         rows.skip();
       } else if (rows instanceof MapRows) rows.add(1, encodeText(`${mapLine(text)}\n`));
       else {
-        const bucket = chooseBucket(parseKey(text), spec.limits.buckets);
+        const bucket = chooseBucket(parseKey(text), spec.options.buckets);
         rows.add(1, [{ bucket, lines: encodeText(`${toPairLine(text)}\n`) }]);
       }
     }

@@ -29,8 +29,8 @@ const node = parseNodeId('n1');
 export function createSpec(change: Partial<JobSpec> = {}): JobSpec {
   const { spec } = drawJob(createRng(1), 'j1', node, 0);
   const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
-  const limits = { retries: 2, tolerate: { items: 0 }, priority: 100, buckets: 4, itemsPerPart: 5 };
-  return { ...spec, functions, limits, input: { kind: 'range', from: 0, to: 10 }, ...change };
+  const options = { retries: 2, tolerate: 0, priority: 100, buckets: 4, itemsPerPart: 5 };
+  return { ...spec, functions, options, input: { kind: 'range', from: 0, to: 10 }, ...change };
 }
 const record = (change: Partial<JobRecord> = {}): JobRecord => ({
   spec: createSpec(),

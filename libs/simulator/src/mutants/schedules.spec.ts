@@ -22,10 +22,10 @@ function startCluster(weaken: Mutation = {}): Cluster {
 
 /** Submits a job of 12 parts with one item each. They are assigned within 500 ms. */
 function submit(cluster: Cluster, msPerItem: number, hook: 'on_success' | 'none' = 'none'): void {
-  const { limits, functions } = createSpec();
+  const { options, functions } = createSpec();
   const input = { kind: 'range' as const, from: 0, to: 12 };
   const hooks = { ...functions, on_success: hook === 'on_success' };
-  const spec = createSpec({ input, functions: hooks, limits: { ...limits, itemsPerPart: 1 } });
+  const spec = createSpec({ input, functions: hooks, options: { ...options, itemsPerPart: 1 } });
   const noFaults = { raises: new Map(), crashes: new Map(), fickleTries: 0, staged: false, cancelAfterMs: undefined };
   const plan: JobPlan = { spec, items: 12, blockItems: 4, msPerItem, submitAtMs: cluster.time.now, ...noFaults };
   cluster.users.submit(plan);

@@ -29,8 +29,8 @@ export interface FirstState {
  * Returns the age of a job if it has a deadline, so that the leader knows the time that is left. Both times come from the clock of the
  * store.
  */
-export const getAge = ({ limits }: JobSpec, createdAt: number, now: number): Pick<JobRecord, 'ageMs'> =>
-  limits.deadlineMs === undefined ? {} : { ageMs: Math.max(0, now - createdAt) };
+export const getAge = ({ options }: JobSpec, createdAt: number, now: number): Pick<JobRecord, 'ageMs'> =>
+  options.deadlineMs === undefined ? {} : { ageMs: Math.max(0, now - createdAt) };
 
 /**
  * Returns the initial state of a job: `running` if its items are known, `splitting` if `split` returns them, otherwise `submitted` until

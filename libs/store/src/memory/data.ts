@@ -133,7 +133,7 @@ export function requireJob({ data }: MemoryWorld, id: JobId): MemoryJob {
 
 export function toJobFacts(job: MemoryJob): JobFacts {
   const { state, generation, sealed, items, cut, spec, decision } = job;
-  const { retries } = spec.limits;
+  const { retries } = spec.options;
   const facts = { state, generation, sealed, items, cut, retries, reduces: spec.functions.reduce };
   return { ...facts, ...getDefinedHooks(spec), decision };
 }

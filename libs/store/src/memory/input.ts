@@ -4,7 +4,7 @@ import { findOnlyPart, startOnlyPart } from '../core/first-part.js';
 import { decideAppend, decideRestart, decideSeal, getFirstState } from '../core/input.js';
 import { takeItemsPage } from '../core/pages.js';
 import { type StoredPart, createPart, toOpenPart } from '../core/parts.js';
-import { createBundleNotFoundFault, checkBlock, checkDigest } from '../ports/request-checks.js';
+import { createBundleNotFoundFault, checkBlock, checkDigest, checkSpec } from '../ports/request-checks.js';
 import { findCopies } from './objects.js';
 import { pages, formatRestartNote } from '../ports/reply-pages.js';
 import { releaseKey, findJobByKey, sealKey, claimKey, compareStoredKey } from './submission-keys.js';
@@ -26,6 +26,7 @@ export const createJob: MemoryOperation<'createJob'> = (world, request, raw) => 
   const { spec, codeText, block } = request;
   const existing = world.data.jobs.get(spec.job) ?? findJobByKey(world, request);
   if (existing) return { job: toJobRecord(existing, world), existed: true, ...compareStoredKey(world, request) };
+  checkSpec(spec);
   if (spec.bundle === undefined) checkDigest('spec.code', spec.code, codeText);
   else if (findCopies(world, [spec.code]).length === 0) throw createBundleNotFoundFault(spec.code);
   if (block) checkBlock(block, raw);

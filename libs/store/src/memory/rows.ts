@@ -7,7 +7,7 @@ const hourMs = 3_600_000;
 
 /** Returns all jobs except trials. */
 const listJobs = ({ data }: MemoryWorld): MemoryJob[] =>
-  [...data.jobs.values()].filter(({ spec }) => spec.sample === undefined);
+  [...data.jobs.values()].filter(({ spec }) => spec.options.sample === undefined);
 
 /** Lists jobs, newest first, without their code and parameters. */
 export const listJobRows: MemoryOperation<'listJobRows'> = (world, request) => {

@@ -91,7 +91,7 @@ export const listJobs: MemoryOperation<'listJobs'> = (world, request) => {
     .filter(isAfter)
     .filter(({ state }) => request.state === undefined || state === request.state)
     .filter(({ spec }) => request.once !== true || spec.command?.once === true)
-    .filter(({ spec }) => (spec.sample !== undefined) === (request.sample ?? false));
+    .filter(({ spec }) => (spec.options.sample !== undefined) === (request.sample ?? false));
   const views = rest
     .slice(0, request.limit)
     .map((job) => ({ record: toJobRecord(job, world), counts: toListedCounts(job) }));

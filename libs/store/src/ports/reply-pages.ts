@@ -12,7 +12,7 @@ export const pages = {
 
 /** Returns as many values from the start of the list as fit into `bytesMax` as JSON. Returns at least one value, even if it is larger. */
 export function takeFittingJson<T>(values: readonly T[], bytesMax: number): T[] {
-  return takeFitting(values, (value) => JSON.stringify(value).length, bytesMax);
+  return takeFitting(values, (value) => Buffer.byteLength(JSON.stringify(value)), bytesMax);
 }
 
 /** Returns as many values from the start of the list as fit into `bytesMax`. Returns at least one value, even if it is larger. */

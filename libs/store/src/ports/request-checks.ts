@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type BlockHead, Fault, type OutputRow, limits } from '@das/contracts';
+import { type BlockHead, Fault, type JobSpec, type OutputRow, limits } from '@das/contracts';
 import { InvalidRequestError } from '../core/invalid-request.js';
 import { countLines } from '../core/pages.js';
 
@@ -32,6 +32,16 @@ export function checkPage(raw: Uint8Array): void {
 export function checkDigest(field: string, digest: string, bytes: Uint8Array | string): void {
   if (createHash('sha256').update(bytes).digest('hex') !== digest)
     throw createRequestFault(field, 'the SHA-256 of the bytes');
+}
+
+/** @throws Fault PAYLOAD_TOO_LARGE if a specification is too large for the messages that contain it. */
+export function checkSpec(spec: JobSpec): void {
+  const bytes = Buffer.byteLength(JSON.stringify(spec));
+  if (bytes <= limits.storedSpecBytesMax) return;
+  throw new Fault('PAYLOAD_TOO_LARGE', `the options, parameters and arguments of the job have ${bytes} bytes as JSON`, {
+    expected: `at most ${limits.storedSpecBytesMax} bytes`,
+    hint: 'send large data as items or as files',
+  });
 }
 
 /** Returns the fault for a new job whose code bundle is not stored. */

@@ -16,7 +16,7 @@ from .hints import explain_denial
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full, slice_end
 from .piping import Run, how_it_ended
-from .program import BadItem, Program, environment, part_environment
+from .program import FOLDER, BadItem, Program, environment, part_environment
 
 NOT_FOUND = (126, 127)
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file'}
@@ -41,7 +41,10 @@ class Command:
         self.files = open_files(head)
         self._env = environment(head)
         self.env = self._env
-        link_files(head.get('folder'))
+        link_files(head.get('folder'), '.')
+        if self.program.path is not None:
+            # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
+            link_files(head.get('folder'), FOLDER)
 
     def begin(self, head):
         self.has_input = head.get('hasInput', False)
@@ -109,11 +112,12 @@ class Command:
         return {}
 
 
-def link_files(folder):
-    """Creates links in the working directory to the files and folders that were sent with the command."""
+def link_files(folder, into):
+    """Creates links in the folder `into` to the files and folders that were sent with the command."""
     for name in os.listdir(folder) if folder else ():
-        if not os.path.lexists(name):
-            os.symlink(os.path.join(folder, name), name)
+        link = os.path.join(into, name)
+        if not os.path.lexists(link):
+            os.symlink(os.path.join(folder, name), link)
 
 
 class CommandMapper:

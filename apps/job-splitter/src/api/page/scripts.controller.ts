@@ -1,5 +1,11 @@
 import { Controller, Get, HttpCode, Inject, Param, Post, Query, Req, Res } from '@nestjs/common';
-import { type ScriptInspection, inspectionRequestSchema, parseValid } from '@das/contracts';
+import {
+  type OptionField,
+  type ScriptInspection,
+  inspectionRequestSchema,
+  optionFields,
+  parseValid,
+} from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { CLOCK } from '@das/platform';
@@ -37,6 +43,13 @@ export class ScriptsController {
       const message = getErrorMessage(thrown);
       return { fault: { line: params.line, column: 1, text: '', message } };
     }
+  }
+
+  /** The page builds its form from this list, because it contains no schemas. */
+  @Get('job-options')
+  listOptions(@Query() query: unknown): { options: readonly OptionField[] } {
+    parseQuery(noQuery, query);
+    return { options: optionFields };
   }
 
   @Get('jobs/:id/submission')

@@ -8,7 +8,6 @@ import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
 import { apiLimits } from '../../config.js';
-import { LocalStart } from '../local-start.js';
 import { JobCreator, type NewJob } from '../job-creator.js';
 import { JobStoreClient } from '../../job-store-client.js';
 import { RunningUploads } from './running-uploads.js';
@@ -61,12 +60,7 @@ describe('submissions with the same key', () => {
     const [front, running] = [new JobStoreClient(clock, bus), new RunningUploads(node, bus)];
     await bus.handle(jobsUploading, async ({ job }) => ({ uploading: running.has(job) }));
     return {
-      uploads: new Uploads(
-        clock,
-        front,
-        new JobCreator(log, front, running, new LocalStart(node, bus, log, front)),
-        running,
-      ),
+      uploads: new Uploads(clock, front, new JobCreator(node, bus, log, front, running), running),
       die: () => bus.close(),
     };
   }
@@ -103,8 +97,8 @@ describe('submissions with the same key', () => {
     ['the same items in other blocks', four, [block(0, '0\n1\n'), block(1, '2\n3\n')]],
   ])('create one job on two nodes: %s', async (_, first, again) => {
     const job = createKeyedJob(node1);
-    expect(await outcome(apis.a.uploads.createWithBlocks(job, [first]))).toEqual({ job: job.spec.job });
-    expect(await outcome(apis.b.uploads.createWithBlocks(createKeyedJob(node2), [again]))).toEqual({
+    expect(await outcome(apis.a.uploads.upload(job, [first]))).toEqual({ job: job.spec.job });
+    expect(await outcome(apis.b.uploads.upload(createKeyedJob(node2), [again]))).toEqual({
       job: job.spec.job,
     });
     expect(store.jobs.size).toBe(1);
@@ -117,18 +111,18 @@ describe('submissions with the same key', () => {
     ['has another spec', { retries: 7 }, four],
     ['has another script', { code: { text: `${codeText}#` } }, four],
   ])('are rejected if the second %s', async (_, more, blocks) => {
-    await outcome(apis.a.uploads.createWithBlocks(createKeyedJob(node1), [four]));
-    const refused = outcome(apis.b.uploads.createWithBlocks(createKeyedJob(node2, more), [blocks]));
+    await outcome(apis.a.uploads.upload(createKeyedJob(node1), [four]));
+    const refused = outcome(apis.b.uploads.upload(createKeyedJob(node2, more), [blocks]));
     expect(await refused).toEqual({ code: 'IDEMPOTENCY_KEY_REUSED' });
     expect(store.jobs.size).toBe(1);
   });
 
   it('are rejected while the first one is still being uploaded, even if its upload is slow', async () => {
     const job = createKeyedJob(node1);
-    const first = apis.a.uploads.createWithBlocks(job, slowly(four.slice(0, 1), 60 * second));
+    const first = apis.a.uploads.upload(job, slowly(four.slice(0, 1), 60 * second));
     await clock.advanceAsync(apiLimits.keyReserveMs);
     for (const blocks of [[four], four.map((one) => [one])])
-      expect(await outcome(apis.b.uploads.createWithBlocks(createKeyedJob(node2), blocks))).toEqual({
+      expect(await outcome(apis.b.uploads.upload(createKeyedJob(node2), blocks))).toEqual({
         code: 'IDEMPOTENCY_KEY_IN_USE',
       });
     expect(await outcome(first)).toEqual({ job: job.spec.job });
@@ -155,7 +149,7 @@ describe('submissions with the same key', () => {
     }
     const job = createKeyedJob(node1);
     let ended: unknown;
-    apis.a.uploads.createWithBlocks(job, cutFile(producer())).then(
+    apis.a.uploads.upload(job, cutFile(producer())).then(
       ({ state }) => (ended = state),
       (error: unknown) => (ended = error),
     );
@@ -164,10 +158,10 @@ describe('submissions with the same key', () => {
   });
 
   it('are rejected before the second upload is complete', async () => {
-    const first = apis.a.uploads.createWithBlocks(createKeyedJob(node1), slowly(four, 60 * second));
+    const first = apis.a.uploads.upload(createKeyedJob(node1), slowly(four, 60 * second));
     await clock.advanceAsync(2 * apiLimits.keyReserveMs);
     const from = clock.monotonic();
-    const later = apis.b.uploads.createWithBlocks(createKeyedJob(node2), slowly(four, second));
+    const later = apis.b.uploads.upload(createKeyedJob(node2), slowly(four, second));
     expect(await outcome(later)).toEqual({ code: 'IDEMPOTENCY_KEY_IN_USE' });
     expect(clock.monotonic() - from).toBeLessThan(3 * second);
     await outcome(first);
@@ -179,22 +173,22 @@ describe('submissions with the same key', () => {
       await wait(second);
       throw new Fault('REQUEST_INVALID', 'the connection was closed');
     }
-    expect(await outcome(apis.a.uploads.createWithBlocks(createKeyedJob(node1), breaks()))).toEqual({
+    expect(await outcome(apis.a.uploads.upload(createKeyedJob(node1), breaks()))).toEqual({
       code: 'REQUEST_INVALID',
     });
     const job = createKeyedJob(node2);
-    expect(await outcome(apis.b.uploads.createWithBlocks(job, [four]))).toEqual({ job: job.spec.job });
+    expect(await outcome(apis.b.uploads.upload(job, [four]))).toEqual({ job: job.spec.job });
     expect([...store.jobs.keys()]).toEqual([job.spec.job]);
   });
 
   it('are accepted again after the node of the first upload failed', async () => {
     const lost = createKeyedJob(node1);
-    const first = apis.a.uploads.createWithBlocks(lost, slowly(four, 60 * second));
+    const first = apis.a.uploads.upload(lost, slowly(four, 60 * second));
     first.catch(() => undefined);
     await clock.advanceAsync(2 * apiLimits.keyReserveMs);
     await apis.a.die();
     const job = createKeyedJob(node2);
-    expect(await outcome(apis.b.uploads.createWithBlocks(job, [four]))).toEqual({ job: job.spec.job });
+    expect(await outcome(apis.b.uploads.upload(job, [four]))).toEqual({ job: job.spec.job });
     expect([[...store.jobs.keys()], store.abandoned[0]]).toEqual([[job.spec.job], lost.spec.job]);
   });
 
@@ -205,11 +199,11 @@ describe('submissions with the same key', () => {
       store.answersLost = true;
       void apis.a.die();
     };
-    const first = apis.a.uploads.createWithBlocks(job, [four]);
+    const first = apis.a.uploads.upload(job, [four]);
     first.catch(() => undefined);
     await clock.advanceAsync(second);
     store.answersLost = false;
-    expect(await outcome(apis.b.uploads.createWithBlocks(createKeyedJob(node2), [four]))).toEqual({
+    expect(await outcome(apis.b.uploads.upload(createKeyedJob(node2), [four]))).toEqual({
       job: job.spec.job,
     });
     expect(store.jobs.size).toBe(1);

@@ -90,7 +90,7 @@ export class Upload {
 
   async finish(): Promise<JobRecord> {
     this.#unschedule();
-    if (this.#creating === undefined) return this.store.retry(apiLimits.storeTimeoutMs, () => this.#createWhole());
+    if (this.#creating === undefined) return this.#createWhole();
     await this.#creating;
     await this.#sendFirst();
     await this.#sent;
@@ -113,25 +113,20 @@ export class Upload {
     return job;
   }
 
-  async #createWhole(): Promise<JobRecord> {
+  #createWhole(): Promise<JobRecord> {
     const block = this.#first;
-    const key = this.job.keyed && { key: this.job.keyed.getKey() };
-    if (block === undefined) return (await this.creation.create(this.job, { ...key, items: 0 })).job;
-    return (
-      await this.creation.create(
-        this.job,
-        { ...key, items: block.to, block: toBlockHead(block), ...toObjects(block) },
-        block.bytes,
-      )
-    ).job;
+    if (block === undefined) return this.creation.create(this.job, { items: 0 });
+    return this.creation.create(
+      this.job,
+      { items: block.to, block: toBlockHead(block), ...toObjects(block) },
+      block.bytes,
+    );
   }
 
   #create(): Promise<void> {
     if (this.#creating !== undefined) return this.#creating;
-    const key = this.job.keyed && { key: this.job.keyed.getPartialKey() };
     this.#createdMs = this.clock.monotonic();
-    this.#creating = this.store.retry(uploadTimeoutMs, async () => {
-      const { job, key: held } = await this.creation.create(this.job, { ...key });
+    this.#creating = this.creation.beginUpload(this.job).then(({ job, key: held }) => {
       if (held !== undefined) this.#earlier = { job, digest: held.digest };
     });
     // `add` and `finish` await this promise and throw its error. `#refused` makes `keepAlive` throw the error earlier, when more data arrives.

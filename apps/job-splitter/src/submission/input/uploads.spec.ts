@@ -9,7 +9,6 @@ import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
 import { apiLimits } from '../../config.js';
-import { LocalStart } from '../local-start.js';
 import { JobCreator } from '../job-creator.js';
 import { JobStoreClient } from '../../job-store-client.js';
 import { RunningUploads } from './running-uploads.js';
@@ -25,6 +24,7 @@ const block = (no: number): Block => ({ no, from: no, to: no + 1, bytes: new Tex
 describe('storing new jobs', () => {
   let clock: FakeClock;
   let store: FakeStore;
+  let creator: JobCreator;
   let uploads: Uploads;
   let close: () => Promise<unknown>;
   let closeStore: () => Promise<unknown>;
@@ -39,12 +39,8 @@ describe('storing new jobs', () => {
     store = await new FakeStore(theirs).start();
     const log = { warn: () => undefined } as unknown as Logger;
     const [front, running] = [new JobStoreClient(clock, bus), new RunningUploads(bus.node, bus)];
-    uploads = new Uploads(
-      clock,
-      front,
-      new JobCreator(log, front, running, new LocalStart(bus.node, bus, log, front)),
-      running,
-    );
+    creator = new JobCreator(bus.node, bus, log, front, running);
+    uploads = new Uploads(clock, front, creator, running);
     closeStore = () => theirs.close();
     close = () => Promise.all([bus.close(), theirs.close()]);
   });
@@ -90,9 +86,9 @@ describe('storing new jobs', () => {
   const readJobInput = (record: { spec: { job: string } }): string => readInput(store.job(record.spec.job));
 
   it.each([
-    ['a range', rangeJob, (job: ReturnType<typeof rangeJob>) => uploads.createPlain(job, 10)],
-    ['one block', uploadJob, (job: ReturnType<typeof uploadJob>) => uploads.createWithBlocks(job, [[block(0)]])],
-    ['an upload', uploadJob, (job: ReturnType<typeof uploadJob>) => uploads.createWithBlocks(job, blocks())],
+    ['a range', rangeJob, (job: ReturnType<typeof rangeJob>) => creator.create(job, { items: 10 })],
+    ['one block', uploadJob, (job: ReturnType<typeof uploadJob>) => uploads.upload(job, [[block(0)]])],
+    ['an upload', uploadJob, (job: ReturnType<typeof uploadJob>) => uploads.upload(job, blocks())],
   ])('accepts %s although the reply was lost and the store was unavailable afterwards', async (_, of, send) => {
     store.onSealed = () => {
       store.onSealed = () => undefined;
@@ -107,7 +103,7 @@ describe('storing new jobs', () => {
 
   it('does not accept a job that can be read, but whose creation the store never confirms', async () => {
     store.answersLost = true;
-    expect(await outcome(uploads.createPlain(rangeJob(), 10))).toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    expect(await outcome(creator.create(rangeJob(), { items: 10 }))).toMatchObject({ code: 'STORE_UNAVAILABLE' });
     expect(store.jobs.size).toBe(1);
   });
 
@@ -122,7 +118,7 @@ describe('storing new jobs', () => {
           store.end(job, ended, { silently: true });
         });
       };
-      return outcome(uploads.createWithBlocks(uploadJob(), blocks()));
+      return outcome(uploads.upload(uploadJob(), blocks()));
     };
 
     it.each(['succeeded', 'failed'] as const)('was accepted if the job %s', async (state) => {
@@ -143,13 +139,13 @@ describe('storing new jobs', () => {
       if (appended === 2) interruptStore(30_000);
     };
     const job = uploadJob();
-    expect(await outcome(uploads.createWithBlocks(job, blocks()))).toMatchObject({ state: 'running' });
+    expect(await outcome(uploads.upload(job, blocks()))).toMatchObject({ state: 'running' });
     expect(readJobInput(job)).toBe('0\n1\n2\n3\n');
   });
 
   it('abandons a submission if the store is unavailable for longer than a restart takes', async () => {
     store.fault = unavailable();
-    const { code, ms } = await outcome(uploads.createPlain(rangeJob(), 10));
+    const { code, ms } = await outcome(creator.create(rangeJob(), { items: 10 }));
     expect(code).toBe('STORE_UNAVAILABLE');
     expect(ms).toBeGreaterThanOrEqual(apiLimits.storeTimeoutMs);
     expect(ms).toBeLessThan(apiLimits.storeTimeoutMs + 1_000);
@@ -157,14 +153,14 @@ describe('storing new jobs', () => {
 
   it('abandons a submission if no store replies for longer than a restart takes', async () => {
     await closeStore();
-    const { code, ms } = await outcome(uploads.createPlain(rangeJob(), 10));
+    const { code, ms } = await outcome(creator.create(rangeJob(), { items: 10 }));
     expect(['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT']).toContain(code);
     expect(ms).toBeLessThan(apiLimits.storeTimeoutMs + 1_000);
   });
 
   it('abandons an upload and its job only if the store is unavailable for a minute', async () => {
     store.onAppended = () => (store.fault = unavailable());
-    const { code, ms } = await outcome(uploads.createWithBlocks(uploadJob(), blocks()));
+    const { code, ms } = await outcome(uploads.upload(uploadJob(), blocks()));
     expect(code).toBe('STORE_UNAVAILABLE');
     expect(ms).toBeGreaterThanOrEqual(apiLimits.storeAwayMaxMs);
     expect(ms).toBeLessThan(apiLimits.storeAwayMaxMs + 1_000);
@@ -173,7 +169,7 @@ describe('storing new jobs', () => {
 
   it('does not retry after a permanent error', async () => {
     store.fault = unavailable('REQUEST_INVALID');
-    expect(await outcome(uploads.createPlain(rangeJob(), 10))).toMatchObject({ code: 'REQUEST_INVALID', ms: 0 });
+    expect(await outcome(creator.create(rangeJob(), { items: 10 }))).toMatchObject({ code: 'REQUEST_INVALID', ms: 0 });
     expect(store.gets).toBe(0);
   });
 
@@ -189,7 +185,7 @@ describe('storing new jobs', () => {
 
     it('continues if it paused for less than ten minutes', async () => {
       const job = uploadJob();
-      const { state, ms } = await outcome(uploads.createWithBlocks(job, blocks(9 * minuteMs)));
+      const { state, ms } = await outcome(uploads.upload(job, blocks(9 * minuteMs)));
       expect([state, readJobInput(job)]).toEqual(['running', '0\n1\n2\n3\n']);
       expect(ms).toBeGreaterThanOrEqual(9 * minuteMs);
     });
@@ -202,14 +198,14 @@ describe('storing new jobs', () => {
         onAppended();
       };
       const job = uploadJob();
-      const submitted = uploads.createWithBlocks(job, cutFile(drip(60, minuteMs / 2)));
+      const submitted = uploads.upload(job, cutFile(drip(60, minuteMs / 2)));
       expect(await outcome(submitted)).toMatchObject({ state: 'running', ms: 30 * minuteMs });
       expect(readJobInput(job)).toBe(`${fullLine}\n${fullLine}\n"${'x'.repeat(58)}"\n`);
       expect(appended).toBe(3 + 30);
     });
 
     it('fails after a longer pause, because its job was deleted', async () => {
-      expect(await outcome(uploads.createWithBlocks(uploadJob(), blocks(12 * minuteMs)))).toMatchObject({
+      expect(await outcome(uploads.upload(uploadJob(), blocks(12 * minuteMs)))).toMatchObject({
         code: 'JOB_ENDED',
         message: 'the upload paused for more than 10 minutes, so its job was deleted',
       });

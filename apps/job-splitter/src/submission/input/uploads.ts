@@ -3,7 +3,6 @@ import type { JobRecord } from '@das/contracts';
 import { getErrorMessage, type Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import type { Block } from './block-builder.js';
-import { apiLimits } from '../../config.js';
 import { JobCreator, type NewJob } from '../job-creator.js';
 import { JobStoreClient } from '../../job-store-client.js';
 import { RunningUploads } from './running-uploads.js';
@@ -13,7 +12,7 @@ import { Upload } from './upload.js';
 export type InputBlocks = AsyncIterable<readonly Block[]> | Iterable<readonly Block[]>;
 
 /**
- * Stores new jobs and their input. Each upload needs memory for three blocks: one that is being sent, one that waits, and one that is being
+ * Stores the input of new jobs. Each upload needs memory for three blocks: one that is being sent, one that waits, and one that is being
  * filled.
  */
 @Injectable()
@@ -26,23 +25,13 @@ export class Uploads {
   ) {}
 
   /**
-   * Creates a job whose items are not uploaded. `items` is the number of items, or undefined if `split` will produce them. If the
-   * submission has an Idempotency-Key, the result can be an earlier job with the same key.
-   */
-  async createPlain(job: NewJob, items: number | undefined): Promise<JobRecord> {
-    const known = { ...(items !== undefined && { items }), ...(job.keyed && { key: job.keyed.getKey() }) };
-    const create = async (): Promise<JobRecord> => (await this.creation.create(job, known)).job;
-    return this.store.retry(apiLimits.storeTimeoutMs, create);
-  }
-
-  /**
    * Creates a job with its items. If the items fit into one block, a single transaction creates the job. Otherwise the blocks are stored
    * one after the other, and then the job is sealed. If the submission has an Idempotency-Key, the result can be an earlier job with the
    * same key and the same body.
    * `blocks` must yield an empty list when data arrives that completes no block. Otherwise the store would delete a slow upload.
    * @throws any error of `blocks`, and the store's faults. The job is then abandoned, before the leader has seen it.
    */
-  createWithBlocks(job: NewJob, blocks: InputBlocks): Promise<JobRecord> {
+  upload(job: NewJob, blocks: InputBlocks): Promise<JobRecord> {
     return this.running.runUpload(job.spec.job, async () => {
       const upload = new Upload(this.store, this.clock, this.creation, job);
       try {

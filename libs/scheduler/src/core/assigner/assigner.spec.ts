@@ -32,11 +32,13 @@ describe('assigning', () => {
   it('queues a short part behind a running part, but not a long one', () => {
     const short = Scenario.withNode(1);
     const [first] = short.load(
-      createJobRecord('j', 30, { spec: { limits: limitsWith({ itemsPerPart: 1 }) } }),
+      createJobRecord('j', 30, { spec: { options: optionsWith({ itemsPerPart: 1 }) } }),
     ).attempts;
     expect(short.finish(first!, { busyMs: 5 }).attempts).toHaveLength(9);
     const long = Scenario.withNode(1);
-    const [slow] = long.load(createJobRecord('j', 30, { spec: { limits: limitsWith({ itemsPerPart: 1 }) } })).attempts;
+    const [slow] = long.load(
+      createJobRecord('j', 30, { spec: { options: optionsWith({ itemsPerPart: 1 }) } }),
+    ).attempts;
     expect(long.finish(slow!, { busyMs: 500 }).attempts).toHaveLength(1);
   });
 
@@ -65,22 +67,22 @@ describe('assigning', () => {
     expect(later.sends[0]?.assignments[0]?.timeSlice).toEqual({ runMs: 1_500, partMs: 1_000 });
     const fixed = Scenario.withNode(1);
     const [send] = fixed.load(
-      createJobRecord('j', 1_000, { spec: { limits: limitsWith({ itemsPerPart: 10 }) } }),
+      createJobRecord('j', 1_000, { spec: { options: optionsWith({ itemsPerPart: 10 }) } }),
     ).sends;
     expect(send?.assignments[0]?.timeSlice).toBeUndefined();
   });
 
   it('assigns slots to jobs by priority', () => {
     const cluster = new Scenario();
-    cluster.load(createJobRecord('low', 1_000, { spec: { limits: limitsWith({ priority: 100 }) } }));
-    cluster.load(createJobRecord('high', 1_000, { spec: { limits: limitsWith({ priority: 300 }) } }));
+    cluster.load(createJobRecord('low', 1_000, { spec: { options: optionsWith({ priority: 100 }) } }));
+    cluster.load(createJobRecord('high', 1_000, { spec: { options: optionsWith({ priority: 300 }) } }));
     const jobs = cluster.sendHeartbeat('node-1', 4).attempts.map(({ job }) => job);
     expect(jobs.filter((job) => job === 'high')).toHaveLength(3);
   });
 
   it('limits a job to its concurrency', () => {
     const cluster = Scenario.withNode(8);
-    const planned = cluster.load(createJobRecord('j', 1_000, { spec: { limits: limitsWith({ concurrency: 3 }) } }));
+    const planned = cluster.load(createJobRecord('j', 1_000, { spec: { options: optionsWith({ concurrency: 3 }) } }));
     expect(planned.attempts).toHaveLength(3);
   });
 
@@ -129,7 +131,7 @@ describe('lost nodes and messages', () => {
   it('terminates the attempts of a node without heartbeats and assigns their parts to another node', () => {
     const cluster = Scenario.withNode(1);
     const [attempt] = cluster.load(
-      createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } }),
+      createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } }),
     ).attempts;
     for (let half = 0; half < 6; half += 1) {
       cluster.wait(500).do({ kind: 'tick' });
@@ -144,7 +146,7 @@ describe('lost nodes and messages', () => {
 
   it('records the slot of each attempt that ran on a lost node: the last reported one, or a free one', () => {
     const cluster = Scenario.withNode(2, { queuedMs: 10_000 });
-    cluster.load(createJobRecord('j', 4, { spec: { limits: limitsWith({ itemsPerPart: 1 }) } }));
+    cluster.load(createJobRecord('j', 4, { spec: { options: optionsWith({ itemsPerPart: 1 }) } }));
     const [first] = cluster.listAttempts(parseNodeId('node-1'));
     cluster.sendHeartbeat('node-1', 2, [{ ...first!, slot: 1 }]);
     const { ended } = cluster.do({ kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead' });
@@ -194,7 +196,7 @@ describe('lost nodes and messages', () => {
     const cluster = Scenario.withNode(1);
     cluster.do({ kind: 'nodeLost', node: node2, reason: 'dead' });
     const held = openPart('map', 0, 16, { lastAttempt: 3, live: [{ attempt: 3, node: node2 }] });
-    const record = createJobRecord('j', 32, { cut: 16, spec: { limits: limitsWith({ itemsPerPart: 16 }) } });
+    const record = createJobRecord('j', 32, { cut: 16, spec: { options: optionsWith({ itemsPerPart: 16 }) } });
     const planned = cluster.load(record, {}, [held]);
     expect(planned.ended).toMatchObject([{ part: 'map:0-16', attempt: 3, reason: 'dead' }]);
     expect(planned.attempts).toMatchObject([{ part: 'map:0-16', attempt: 4, node: 'node-1' }]);
@@ -214,7 +216,7 @@ describe('lost nodes and messages', () => {
 
   it('sends a missing attempt again with the same number, and terminates it if it is still missing', () => {
     const cluster = Scenario.withNode(1);
-    cluster.load(createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } }));
+    cluster.load(createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } }));
     expect(cluster.wait(1_000).sendHeartbeat('node-1', 1, []).sends).toEqual([]);
     const resent = cluster.wait(1_000).sendHeartbeat('node-1', 1, []);
     expect(resent.sends[0]?.assignments).toMatchObject([{ part: 'map:0-16', attempt: 1 }]);
@@ -227,7 +229,7 @@ describe('lost nodes and messages', () => {
 
   it('keeps an attempt that waits for its commit on a live node', () => {
     const cluster = Scenario.withNode(1);
-    cluster.load(createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } }));
+    cluster.load(createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } }));
     const held = cluster
       .listAttempts(parseNodeId('node-1'))
       .map((attempt) => ({ ...attempt, phase: 'committing' as const }));
@@ -238,7 +240,7 @@ describe('lost nodes and messages', () => {
 
   it('gives the slot of an attempt that waits for its commit to another part, up to a limit', () => {
     const cluster = Scenario.withNode(1);
-    cluster.load(createJobRecord('j', 1_000, { spec: { limits: limitsWith({ itemsPerPart: 1 }) } }));
+    cluster.load(createJobRecord('j', 1_000, { spec: { options: optionsWith({ itemsPerPart: 1 }) } }));
     const nextPart = (): number => {
       const held = cluster
         .listAttempts(parseNodeId('node-1'))
@@ -265,7 +267,7 @@ describe('lost nodes and messages', () => {
   it('starts another attempt immediately after one was abandoned', () => {
     const cluster = Scenario.withNode(1);
     const [attempt] = cluster.load(
-      createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } }),
+      createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } }),
     ).attempts;
     const planned = cluster.finish(attempt!, { outcome: 'abandoned', reason: 'stopping' });
     expect(planned.ended).toMatchObject([{ attempt: 1, reason: 'stopping' }]);
@@ -274,7 +276,7 @@ describe('lost nodes and messages', () => {
 
   it('assigns a returned part to another node, and fails the job after too many returns', () => {
     const cluster = Scenario.withNode(4, { returnsMax: 3 });
-    const record = createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } });
+    const record = createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } });
     let [attempt] = cluster.load(record).attempts;
     cluster.sendHeartbeat('node-2', 1);
     const reason = 'no space left on device '.repeat(20);
@@ -304,7 +306,7 @@ describe('lost nodes and messages', () => {
 describe('reloading a job', () => {
   it('happens after a stale save, and keeps the results that arrive during the read', () => {
     const cluster = Scenario.withNode(2);
-    const record = createJobRecord('j', 32, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } });
+    const record = createJobRecord('j', 32, { spec: { options: optionsWith({ itemsPerPart: 16 }) } });
     const [first, second] = cluster.load(record).attempts;
     expect(cluster.do({ kind: 'jobsStale', jobs: [record.spec.job] }).loads).toEqual(['j']);
     const child = openPart('map', 16, 17, { tries: 1 });
@@ -352,7 +354,7 @@ describe('reloading a job', () => {
 
   it('is not complete after a reply without parts', () => {
     const cluster = Scenario.withNode(1);
-    const record = createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } });
+    const record = createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } });
     cluster.load(record);
     cluster.do({ kind: 'jobsStale', jobs: [record.spec.job] });
     const counts = { committed: 0, failed: 0, open: 1 };
@@ -378,7 +380,7 @@ describe('reloading a job', () => {
   });
 
   it('keeps the number of failures that the store has counted, and sends it with the advance', () => {
-    const record = createJobRecord('j', 4, { cut: 4, spec: { limits: limitsWith({ tolerate: { items: 3 } }) } });
+    const record = createJobRecord('j', 4, { cut: 4, spec: { options: optionsWith({ tolerate: 3 }) } });
     expect(new Scenario().load(record, { failed: 2 }).advances).toMatchObject([{ to: 'succeeded', failed: 2 }]);
   });
 
@@ -411,7 +413,7 @@ describe('reloading a job', () => {
 describe('late, repeated and unknown events', () => {
   const oneAttempt = () => {
     const cluster = Scenario.withNode(1);
-    const record = createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } });
+    const record = createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } });
     const [attempt] = cluster.load(record).attempts;
     return { cluster, record, attempt: attempt! };
   };
@@ -502,7 +504,7 @@ describe('the steps of a job', () => {
 
   it('end with success when all items are committed', () => {
     const cluster = Scenario.withNode(1);
-    cluster.load(createJobRecord('j', 10, { spec: { limits: limitsWith({ itemsPerPart: 10 }) } }));
+    cluster.load(createJobRecord('j', 10, { spec: { options: optionsWith({ itemsPerPart: 10 }) } }));
     expect(finishAll(cluster).advances).toMatchObject([{ job: 'j', to: 'succeeded' }]);
   });
 
@@ -564,6 +566,6 @@ describe('the steps of a job', () => {
   });
 });
 
-function limitsWith(overrides: object) {
-  return { ...createJobRecord('x', 1).spec.limits, ...overrides };
+function optionsWith(overrides: object) {
+  return { ...createJobRecord('x', 1).spec.options, ...overrides };
 }

@@ -10,8 +10,8 @@ const lastPartMarks = (cluster: Scenario): (boolean | undefined)[] =>
     sends.flatMap(({ assignments }) => assignments.map(({ mayEndJob }) => mayEndJob)),
   );
 describe('items in the announcement of a job', () => {
-  const limits = { ...createJobRecord('j', 2).spec.limits, itemsPerPart: 1 };
-  const record = createJobRecord('j', 2, { spec: { limits, input: { kind: 'blocks' } } });
+  const options = { ...createJobRecord('j', 2).spec.options, itemsPerPart: 1 };
+  const record = createJobRecord('j', 2, { spec: { options, input: { kind: 'blocks' } } });
   const linesSent = (lines: string) => {
     const cluster = Scenario.withNode(2);
     cluster.do({ kind: 'jobCreated', record, lines });
@@ -62,8 +62,8 @@ describe('the last part of a job', () => {
 
   it('is not marked while other parts are open or items remain', () => {
     const cluster = Scenario.withNode(1);
-    const limits = { ...createJobRecord('j', 2).spec.limits, itemsPerPart: 1 };
-    const record = createJobRecord('j', 2, { spec: { limits } });
+    const options = { ...createJobRecord('j', 2).spec.options, itemsPerPart: 1 };
+    const record = createJobRecord('j', 2, { spec: { options } });
     const [first] = cluster.load(record).attempts;
     expect(lastPartMarks(cluster)).toEqual([undefined]);
     cluster.finish(first!);

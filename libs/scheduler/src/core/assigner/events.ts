@@ -159,7 +159,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   job.storeErrors = undefined;
   state.changed.add(finished.attempt.job);
   if (finished.ended === true) return removeJob(state, finished.attempt.job, now, false);
-  const children = finished.children.map((child) => withRetryDelay(job.record.spec.limits, child));
+  const children = finished.children.map((child) => withRetryDelay(job.record.spec.options, child));
   job.reload?.finished.add(finished.attempt.part);
   job.reload?.children.push(...children);
   const part = job.parts.get(finished.attempt.part);

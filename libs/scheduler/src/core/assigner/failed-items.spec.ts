@@ -3,20 +3,20 @@ import { Scenario, createJobRecord, openPart } from './assigner.scenario.js';
 
 const failure = (item: number) => ({ code: 'ITEM_RAISED', message: 'ValueError: no', item });
 const failures = (count: number) => Array.from({ length: count }, (_, i) => failure(i));
-const limitsWith = (overrides: Partial<JobSpec['limits']>) => ({
-  limits: { ...createJobRecord('x', 1).spec.limits, ...overrides },
+const optionsWith = (overrides: Partial<JobSpec['options']>) => ({
+  options: { ...createJobRecord('x', 1).spec.options, ...overrides },
 });
 /** Returns a job of two parts with 50 items each. */
-const twoParts = (overrides: Partial<JobSpec['limits']>) =>
-  createJobRecord('j', 100, { spec: limitsWith({ itemsPerPart: 50, ...overrides }) });
+const twoParts = (overrides: Partial<JobSpec['options']>) =>
+  createJobRecord('j', 100, { spec: optionsWith({ itemsPerPart: 50, ...overrides }) });
 
 describe('a job with failed items', () => {
   it.each([
-    ['fails if nothing is tolerated', { items: 0 }, 1, 'failed'],
-    ['succeeds while the number of failed items is tolerated', { items: 2 }, 2, 'succeeded'],
-    ['fails above the tolerated number', { items: 2 }, 3, 'failed'],
-    ['succeeds within the tolerated share', { share: 0.05 }, 5, 'succeeded'],
-    ['fails above the tolerated share', { share: 0.05 }, 6, 'failed'],
+    ['fails if nothing is tolerated', 0, 1, 'failed'],
+    ['succeeds while the number of failed items is tolerated', 2, 2, 'succeeded'],
+    ['fails above the tolerated number', 2, 3, 'failed'],
+    ['succeeds within the tolerated share', '5%', 5, 'succeeded'],
+    ['fails above the tolerated share', '5%', 6, 'failed'],
   ])('runs all of its items and then %s', (_rule, tolerate, failed, outcome) => {
     const cluster = Scenario.withNode(1);
     const [first] = cluster.load(twoParts({ tolerate })).attempts;
@@ -35,7 +35,7 @@ describe('a job with failed items', () => {
 
   it('starts no new part with halt `soon`, and fails when the running parts have ended', () => {
     const cluster = Scenario.withNode(2);
-    const record = createJobRecord('j', 200, { spec: limitsWith({ itemsPerPart: 50, halt: 'soon' }) });
+    const record = createJobRecord('j', 200, { spec: optionsWith({ itemsPerPart: 50, halt: 'soon' }) });
     const [first, second] = cluster.load(record).attempts;
     const planned = cluster.finish(first!, { items: 49, failed: failures(1) });
     expect([planned.advances, planned.attempts]).toEqual([[], []]);
@@ -44,7 +44,7 @@ describe('a job with failed items', () => {
 
   it('ignores `halt` while the failed items are tolerated', () => {
     const cluster = Scenario.withNode(1);
-    const [first] = cluster.load(twoParts({ halt: 'soon', tolerate: { items: 1 } })).attempts;
+    const [first] = cluster.load(twoParts({ halt: 'soon', tolerate: 1 })).attempts;
     expect(cluster.finish(first!, { items: 49, failed: failures(1) }).attempts).toHaveLength(1);
   });
 
@@ -52,19 +52,22 @@ describe('a job with failed items', () => {
     ['ends early after 20 failures without a success', {}, 0, 20, true],
     ['continues after 19 failures', {}, 0, 19, false],
     ['continues if an item has succeeded', {}, 1, 20, false],
-    ['continues if all items may fail', { tolerate: { share: 1 } }, 0, 20, false],
-    ['continues if the tolerated number includes all items', { tolerate: { items: 100 } }, 0, 20, false],
-    ['ends early if only some items may fail', { tolerate: { share: 0.9 } }, 0, 20, true],
-  ])('%s', (_rule, limits, committed, failed, ends) => {
+    ['continues if all items may fail', { tolerate: '100%' }, 0, 20, false],
+    ['continues if the tolerated number includes all items', { tolerate: 100 }, 0, 20, false],
+    ['ends early if only some items may fail', { tolerate: '90%' }, 0, 20, true],
+  ])('%s', (_rule, options, committed, failed, ends) => {
     const counts = { committed, failed, firstFailure: failure(0) };
-    const { advances } = new Scenario().load(createJobRecord('j', 100, { cut: 50, spec: limitsWith(limits) }), counts);
+    const { advances } = new Scenario().load(
+      createJobRecord('j', 100, { cut: 50, spec: optionsWith(options) }),
+      counts,
+    );
     expect(advances).toMatchObject(ends ? [{ to: 'failed', unlessDone: true }] : []);
     if (ends) expect(advances[0]?.failure?.hint).toMatch(/none succeeded/);
   });
 
   it('starts only retries after 20 failures without a success', () => {
     const cluster = Scenario.withNode(1);
-    const [first] = cluster.load(createJobRecord('j', 1_000, { spec: limitsWith({ itemsPerPart: 30 }) })).attempts;
+    const [first] = cluster.load(createJobRecord('j', 1_000, { spec: optionsWith({ itemsPerPart: 30 }) })).attempts;
     const retry = (item: number) => openPart('map', item, item + 1, { tries: 1 });
     const retries = Array.from({ length: 20 }, (_, item) => retry(item));
     let [next] = cluster.finish(first!, { items: 0, children: [openPart('map', 20, 30), ...retries] }).attempts;
@@ -78,7 +81,7 @@ describe('a job with failed items', () => {
 
   it('counts an item once if both the store and its node report it', () => {
     const cluster = Scenario.withNode(1);
-    const record = twoParts({ tolerate: { items: 1 }, halt: 'now' });
+    const record = twoParts({ tolerate: 1, halt: 'now' });
     const [attempt] = cluster.load(record).attempts;
     const counts = { failed: 1, firstFailure: failure(0) };
     expect(cluster.load(record, counts).advances).toEqual([]);
@@ -90,8 +93,8 @@ describe('a job with failed items', () => {
     const cluster = Scenario.withNode(2);
     const { functions } = createJobRecord('x', 1).spec;
     const spec = { functions: { ...functions, split: true }, input: { kind: 'split' as const } };
-    const limits = limitsWith({ tolerate: { share: 0.5 }, halt: 'now' });
-    const record = createJobRecord('j', 2, { state: 'splitting', sealed: false, spec: { ...spec, ...limits } });
+    const options = optionsWith({ tolerate: '50%', halt: 'now' });
+    const record = createJobRecord('j', 2, { state: 'splitting', sealed: false, spec: { ...spec, ...options } });
     const map = cluster.load(record).attempts.find(({ part }) => part.startsWith('map'));
     expect(cluster.finish(map!, { items: 0, failed: [failure(0)] }).advances).toEqual([]);
   });
@@ -99,7 +102,7 @@ describe('a job with failed items', () => {
   it('fails immediately if a whole part or a step failed', () => {
     for (const report of [{ fatal: failure(0) }, { kind: 'gather' as const, failed: [failure(0)] }]) {
       const cluster = Scenario.withNode(1);
-      const [attempt] = cluster.load(twoParts({ tolerate: { items: 50 } })).attempts;
+      const [attempt] = cluster.load(twoParts({ tolerate: 50 })).attempts;
       expect(cluster.finish(attempt!, report).advances).toMatchObject([{ to: 'failed' }]);
     }
   });
@@ -114,7 +117,7 @@ describe('a job with failed items', () => {
     const fail = (spec: Partial<JobSpec>, known: object = counts) =>
       new Scenario().load(createJobRecord('j', 10, { cut: 10, spec }), known).advances[0]?.failure;
     expect(fail({})).toMatchObject({ item: 1, hint: '3 items failed; this is the first; look.' });
-    expect(fail(limitsWith({ tolerate: { items: 2 } }))?.hint).toBe(
+    expect(fail(optionsWith({ tolerate: 2 }))?.hint).toBe(
       '3 items failed, but --tolerate permits only 2; this is the first; look.',
     );
     expect(fail({}, { failed: 3 })?.message).toContain('3 items');

@@ -2,7 +2,7 @@ import type { Failure } from '@das/contracts';
 import { type TrackedJob, countFailedItems } from './state.js';
 
 /*
- * Decides what happens to a job whose items failed. Normally, all items run. After that, the limit `tolerate` decides whether the job
+ * Decides what happens to a job whose items failed. Normally, all items run. After that, the option `tolerate` decides whether the job
  * succeeds.
  */
 
@@ -31,14 +31,14 @@ export function findItemFailure(job: TrackedJob): ItemFailure | undefined {
 
 /** Returns whether no further part of the job may start, because too many items failed. */
 export const isHalted = (job: TrackedJob): boolean =>
-  job.record.spec.limits.halt !== undefined && job.record.decision === undefined && exceedsTolerance(job);
+  job.record.spec.options.halt !== undefined && job.record.decision === undefined && exceedsTolerance(job);
 
 /**
  * Returns whether a job with too many failed items can end now. With `halt: now`, it ends immediately. With `halt: soon`, it ends when no
  * `map` part runs. Without `halt`, all items run first.
  */
 function hasStopped({ record, parts }: TrackedJob): boolean {
-  const { halt } = record.spec.limits;
+  const { halt } = record.spec.options;
   if (halt === 'now') return true;
   if (halt === 'soon') return ![...parts.values()].some(({ kind, live }) => kind === 'map' && live.size > 0);
   return record.sealed && record.cut >= record.items && parts.size === 0;
@@ -48,9 +48,9 @@ const exceedsTolerance = (job: TrackedJob): boolean => countFailedItems(job) > c
 
 /** Returns how many items may fail. If `tolerate` is a share of the items, failures are unlimited until the number of items is final. */
 function countAllowed({ record }: TrackedJob): number {
-  const { tolerate } = record.spec.limits;
-  if ('items' in tolerate) return tolerate.items;
-  return record.sealed ? Math.floor(tolerate.share * record.items) : Number.POSITIVE_INFINITY;
+  const { tolerate } = record.spec.options;
+  if (typeof tolerate === 'number') return tolerate;
+  return record.sealed ? Math.floor((Number.parseFloat(tolerate) * record.items) / 100) : Number.POSITIVE_INFINITY;
 }
 
 /**
@@ -62,8 +62,8 @@ export const mustRetryFirst = (job: TrackedJob): boolean =>
 
 function isHopeless({ counts, record }: TrackedJob, failed: number): boolean {
   if (failed < hopelessFailures || counts.committed > (record.kept ?? 0)) return false;
-  const { tolerate } = record.spec.limits;
-  return 'items' in tolerate ? !record.sealed || tolerate.items < record.items : tolerate.share < 1;
+  const { tolerate } = record.spec.options;
+  return typeof tolerate === 'number' ? !record.sealed || tolerate < record.items : Number.parseFloat(tolerate) < 100;
 }
 
 /** Maximum length of a hint according to the contracts (characters). */

@@ -59,7 +59,7 @@ function decideAfterMaps(job: TrackedJob): NextStep {
   const { sealed, cut, items, spec } = job.record;
   if (!sealed || cut < items || job.parts.size > 0) return noStep;
   if (spec.functions.reduce) {
-    const parts = Array.from({ length: spec.limits.buckets }, (_, bucket) => createPart(job, 'reduce', bucket));
+    const parts = Array.from({ length: spec.options.buckets }, (_, bucket) => createPart(job, 'reduce', bucket));
     return { kind: 'advance', to: 'gathering', parts };
   }
   return spec.functions.gather

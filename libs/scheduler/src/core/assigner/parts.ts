@@ -222,7 +222,7 @@ function createTimeSlice(
   job: TrackedJob,
   part: TrackedPart,
 ): Assignment['timeSlice'] {
-  if (part.kind !== 'map' || job.record.spec.limits.itemsPerPart !== undefined) return undefined;
+  if (part.kind !== 'map' || job.record.spec.options.itemsPerPart !== undefined) return undefined;
   if (job.msPerItem === undefined) return { runMs: Math.min(firstMs, targetMs), partMs: targetMs };
   const expectedMs = Math.min(targetMs, Math.max(leastMs, (part.to - part.from) * job.msPerItem));
   return { runMs: sliceFactor * expectedMs, partMs: targetMs };

@@ -204,7 +204,7 @@ function assignPart(
 ): void {
   const { spec } = job.record;
   job.pending.delete(part);
-  node.level = state.ready.serve(spec.job, spec.limits.priority, node.level);
+  node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
   const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
   recordTrial(job, live, now);
   planned.attempts.push({ ...live.ref, node: node.node });
@@ -246,7 +246,7 @@ function countNextItems(state: AssignerState, job: TrackedJob): number {
     measuredItems: job.measuredItems,
     bytesPerItem: job.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
-    fixed: record.spec.limits.itemsPerPart,
+    fixed: record.spec.options.itemsPerPart,
   };
   return calculatePartItems(input, state.config);
 }

@@ -78,7 +78,7 @@ export function commitRules(given: NewScenario): void {
     });
 
     it('fails an item permanently after its last retry, and stores its error at its position', async () => {
-      const [job, part] = await s.start(createJobSpec({ limits: { retries: 1 } }));
+      const [job, part] = await s.start(createJobSpec({ options: { retries: 1 } }));
       await s.commit(job, part, {
         done: [
           [0, 5],
@@ -109,7 +109,7 @@ export function commitRules(given: NewScenario): void {
     });
 
     it('returns the failures of a commit again if the reply was lost', async () => {
-      const job = await s.create(createJobSpec({ limits: { retries: 0 }, input: { kind: 'range', from: 0, to: 30 } }));
+      const job = await s.create(createJobSpec({ options: { retries: 0 }, input: { kind: 'range', from: 0, to: 30 } }));
       const [split, whole, fatal] = await s.assign(job, [0, 10, 11, 30]);
       const again = async (part: typeof split, outcome: Parameters<typeof s.commit>[2]) => {
         const first = await s.commit(job, part!, outcome);
@@ -128,7 +128,7 @@ export function commitRules(given: NewScenario): void {
     });
 
     it('returns only stored failures, even if another run of the attempt sends different ones', async () => {
-      const [job, part] = await s.start(createJobSpec({ limits: { retries: 0 } }));
+      const [job, part] = await s.start(createJobSpec({ options: { retries: 0 } }));
       await s.commit(job, part);
       const more = { fatal: { code: 'SCRIPT_IMPORT', message: 'no module x' } };
       for (const outcome of [

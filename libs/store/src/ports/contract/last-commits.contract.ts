@@ -96,8 +96,8 @@ export function lastCommitRules(given: NewScenario): void {
       ['an item to retry', { done: [[0, 9]], failed: [9] }, {}],
       ['an item that failed permanently', { done: [[0, 9]], failed: [9] }, { retries: 0 }],
       ['unfinished items', { done: [[0, 9]], unfinished: [[9, 10]] }, {}],
-    ] as const)('does not complete a job that has %s', async (_, outcome, limits) => {
-      const [job, part] = await whole(s, { limits });
+    ] as const)('does not complete a job that has %s', async (_, outcome, options) => {
+      const [job, part] = await whole(s, { options });
       const reply = await s.commit(job, part, { ...outcome, ...mayEndJob });
       expect([reply.outcome, reply.ended, await getState(s, job)]).toEqual(['committed', undefined, 'running']);
     });

@@ -96,7 +96,7 @@ export function outcomeRules(given: NewScenario): void {
     });
 
     it('stays if the hook fails permanently, and the job contains the reason', async () => {
-      const job = await allCommitted(s, { ...both, limits: { retries: 1 } });
+      const job = await allCommitted(s, { ...both, options: { retries: 1 } });
       await s.advance(job, 'succeeded');
       await s.save(job, { attempts: [[hook, 1]] });
       await s.commit(job, hook, { done: [], failed: [0] });

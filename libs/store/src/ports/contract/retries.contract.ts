@@ -30,7 +30,7 @@ export function retryRules(given: NewScenario): void {
       const job = await s.createWithItems(
         createLines(0, 10, (i) => `"item ${i}"`),
         10,
-        { limits: { retries: 0 } },
+        { options: { retries: 0 } },
       );
       const [first] = await s.assign(job, [0, 6, 8]);
       await s.commit(job, first!, {
@@ -76,7 +76,7 @@ export function retryRules(given: NewScenario): void {
         row: { kind: 'files' as const, bucket, from, to: from + 1, seq: 0 },
         text: `"file ${from}"\n`,
       });
-      const old = await s.create(createJobSpec({ outputFiles: true, limits: { retries: 0 } }));
+      const old = await s.create(createJobSpec({ options: { outputFiles: true, retries: 0 } }));
       const [part] = await s.assign(old, [0, 10]);
       await s.commit(old, part!, { done: [[1, 10]], failed: [0], rows: [row(1), row(4)] });
       await s.advance(old, 'failed');

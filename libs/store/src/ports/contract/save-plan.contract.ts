@@ -93,14 +93,14 @@ export function actRules(given: NewScenario): void {
     });
 
     it('cannot advance a job if its leader counted more or fewer failures than the store', async () => {
-      const [job, part] = await s.start(createJobSpec({ limits: { retries: 0 } }));
+      const [job, part] = await s.start(createJobSpec({ options: { retries: 0 } }));
       await s.commit(job, part, { done: [[0, 8]], failed: [8, 9] });
       const advance = async (to: 'succeeded' | 'failed', failed?: number) =>
         (await s.advance(job, to, [], 1, s.store, failed)).outcome;
       for (const known of [0, 1, 3]) expect(await advance('succeeded', known)).toBe('partsOpen');
       expect((await s.store.getJob({ job })).job?.state).toBe('running');
       expect([await advance('succeeded', 2), await advance('succeeded', 0)]).toEqual(['advanced', 'advanced']);
-      const other = await s.create(createJobSpec({ limits: { retries: 0 } }));
+      const other = await s.create(createJobSpec({ options: { retries: 0 } }));
       await s.commit(other, (await s.assign(other, [0, 10]))[0]!, { done: [[0, 9]], failed: [9] });
       expect((await s.advance(other, 'failed', [], 1, s.store, 0)).outcome).toBe('advanced');
     });
@@ -111,7 +111,7 @@ export function actRules(given: NewScenario): void {
       for (const to of ['succeeded', 'gathering'] as const)
         expect((await s.advance(job, to, [], 1, s.store, 10)).outcome).toBe('partsOpen');
       expect((await s.advance(job, 'failed')).outcome).toBe('advanced');
-      const step = await s.create(createJobSpec({ functions: { gather: true }, limits: { retries: 0 } }));
+      const step = await s.create(createJobSpec({ functions: { gather: true }, options: { retries: 0 } }));
       const [map] = await s.assign(step, [0, 10]);
       await s.commit(step, map!);
       const gather = formatPartId('gather', 0, 1, 0);

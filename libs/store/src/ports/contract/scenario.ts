@@ -9,7 +9,7 @@ import {
   type RequestOf,
   type commitPart,
   type readOutput,
-  jobLimitsSchema,
+  jobDefaults,
   jobSpecSchema,
   parsePartId,
   formatPartId,
@@ -35,8 +35,8 @@ export const sha256 = (data: string | Uint8Array): string => createHash('sha256'
 export const createLines = (from: number, to: number, line = (i: number) => `${i}`): string =>
   Array.from({ length: to - from }, (_, i) => `${line(from + i)}\n`).join('');
 
-type Change = Partial<Omit<JobSpec, 'limits' | 'functions'>> & {
-  limits?: Partial<JobSpec['limits']>;
+type Change = Partial<Omit<JobSpec, 'options' | 'functions'>> & {
+  options?: Partial<JobSpec['options']>;
   functions?: Partial<JobSpec['functions']>;
 };
 export const code = 'def map(item): return item\n';
@@ -57,7 +57,7 @@ export function createJobSpec(change: Change = {}): JobSpec {
     contact: node1,
     ...change,
     functions: { ...functions, ...change.functions },
-    limits: { ...jobLimitsSchema.parse({}), ...change.limits },
+    options: { ...jobDefaults, ...change.options },
   });
 }
 

@@ -26,7 +26,7 @@ export function userTextRules(given: NewScenario): void {
 
     it('does not prevent a failed item, a decision or a failure from being stored', async () => {
       const [job, part] = await s.start(
-        createJobSpec({ ...change, limits: { retries: 0 }, functions: { on_failure: true } }),
+        createJobSpec({ ...change, options: { retries: 0 }, functions: { on_failure: true } }),
       );
       await s.commit(job, part, { done: [[1, 10]], more: { failures: [{ ...failure, item: 0 }] } });
       const [loaded] = (await s.store.loadJobs({ job })).jobs;

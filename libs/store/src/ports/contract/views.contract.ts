@@ -57,7 +57,7 @@ export function viewRules(given: NewScenario): void {
     });
 
     it('returns the buckets of a shuffle separately', async () => {
-      const [job, part] = await s.start(createJobSpec({ functions: { reduce: true }, limits: { retries: 0 } }));
+      const [job, part] = await s.start(createJobSpec({ functions: { reduce: true }, options: { retries: 0 } }));
       const row = (bucket: number, from: number, to: number) => ({
         row: { kind: 'shuffle' as const, bucket, from, to, seq: 0 },
         text: `["k",${bucket}${from}]\n`,
@@ -106,7 +106,7 @@ export function viewRules(given: NewScenario): void {
     });
 
     it('lists trials only on request', async () => {
-      const [job, trial] = [await s.create(), await s.create(createJobSpec({ sample: 10 }))];
+      const [job, trial] = [await s.create(), await s.create(createJobSpec({ options: { sample: 10 } }))];
       const list = async (filter: object): Promise<JobId[]> =>
         (await s.store.listJobs({ limit: 10, ...filter })).jobs.map(({ spec }) => spec.job);
       expect([await list({}), await list({ sample: true })]).toEqual([[job], [trial]]);
@@ -122,7 +122,7 @@ export function viewRules(given: NewScenario): void {
         running: () => Promise.resolve(),
       };
       for (const [state, end] of Object.entries(ends)) {
-        const job = await s.create(createJobSpec({ limits: { retries: 0 } }));
+        const job = await s.create(createJobSpec({ options: { retries: 0 } }));
         const [part] = await s.assign(job, [0, 5, 10]);
         await s.commit(job, part!, { done: [[0, 4]], failed: [4] });
         await end(job);
@@ -133,7 +133,7 @@ export function viewRules(given: NewScenario): void {
     });
 
     it('lists the jobs that ended last, also if newer jobs ended before them', async () => {
-      const create = () => s.create(createJobSpec({ limits: { retries: 0 } }));
+      const create = () => s.create(createJobSpec({ options: { retries: 0 } }));
       const [long, short, open] = [await create(), await create(), await create()];
       for (const job of [short, long]) await s.advance(job, 'failed');
       const { rows } = await s.store.listJobRows({ limit: 10, groups: [], running: [open], lastEnded: true });
@@ -143,7 +143,7 @@ export function viewRules(given: NewScenario): void {
     });
 
     it('finds a job by the error of any failed item, also with quotes', async () => {
-      const job = await s.create(createJobSpec({ limits: { retries: 0 } }));
+      const job = await s.create(createJobSpec({ options: { retries: 0 } }));
       const [part] = await s.assign(job, [0, 10]);
       const failures = ['first', 'no key "Second"'].map((message, n) => ({
         item: 8 + n,
@@ -161,7 +161,7 @@ export function viewRules(given: NewScenario): void {
         s.store.listJobRows({ limit: 50, groups: [], running: [], ...request });
       const names = ['Alpha', 'beta', 'gamma 1', 'gamma 2'];
       const jobs: JobId[] = [];
-      for (const name of names) jobs.push(await s.create(createJobSpec({ name, limits: { retries: 0 } })));
+      for (const name of names) jobs.push(await s.create(createJobSpec({ name, options: { retries: 0 } })));
       const [done, failed, open, other] = jobs as [JobId, JobId, JobId, JobId];
       const [part] = await s.assign(done, [0, 10]);
       await s.commit(done, part!);
@@ -226,7 +226,7 @@ export function viewRules(given: NewScenario): void {
     });
 
     it('tells the leader how old a job with a deadline is', async () => {
-      const [late, other] = [await s.create(createJobSpec({ limits: { deadlineMs: 60_000 } })), await s.create()];
+      const [late, other] = [await s.create(createJobSpec({ options: { deadlineMs: 60_000 } })), await s.create()];
       const { jobs } = await s.store.loadJobs({});
       const ages = new Map(jobs.map(({ record }) => [record.spec.job, record.ageMs]));
       expect(ages.get(late)).toBeGreaterThanOrEqual(0);

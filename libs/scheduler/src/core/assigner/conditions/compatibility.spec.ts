@@ -5,7 +5,7 @@ import { Scenario, createJobRecord, createHeartbeat, openPart } from '../assigne
 
 type Attempt = Plan['attempts'][number];
 
-const limits = { priority: 1_000, retries: 2, tolerate: { items: 0 }, buckets: 4, itemsPerPart: 1 };
+const options = { priority: 1_000, retries: 2, tolerate: 0, buckets: 4, itemsPerPart: 1 };
 const missingVenv = (node: string) => ({ code: 'VENV_UNAVAILABLE', message: `no /v on ${node}`, hint: 'make it' });
 const rejection = (node: string) => ({
   outcome: 'abandoned' as const,
@@ -22,8 +22,8 @@ describe('a job that some nodes cannot run', () => {
     cluster = new Scenario();
     cluster.wait(5_000);
   });
-  const load = (items = 100, id = 'j', priority = limits.priority) =>
-    cluster.load(createJobRecord(id, items, { spec: { limits: { ...limits, priority } } }));
+  const load = (items = 100, id = 'j', priority = options.priority) =>
+    cluster.load(createJobRecord(id, items, { spec: { options: { ...options, priority } } }));
 
   it('runs on the other nodes, and is not assigned to the incompatible nodes again', () => {
     cluster.sendHeartbeat('node-1', 2);
@@ -117,7 +117,7 @@ describe('a job that no available node can run', () => {
     cluster.wait(5_000);
   });
   const record = (overrides: Parameters<typeof createJobRecord>[2] = {}) =>
-    createJobRecord('j', 100, { ...overrides, spec: { limits, ...overrides.spec } });
+    createJobRecord('j', 100, { ...overrides, spec: { options, ...overrides.spec } });
   const lose = (node: string) => cluster.do({ kind: 'nodeLost', node: parseNodeId(node), reason: 'dead' });
   const failed = [{ to: 'failed', failure: { code: 'VENV_UNAVAILABLE' } }];
   /** Assigns the job to `node`, which then rejects the job. If `other` is given, the node `other` runs another part of the job. */
@@ -221,7 +221,7 @@ describe('a node that rejected a job and has older parts of it', () => {
   it('receives one trial attempt, even if it rejects the older parts during the trial', () => {
     const cluster = new Scenario();
     cluster.wait(5_000).sendHeartbeat('node-1', 2);
-    const [first, older] = cluster.load(createJobRecord('j', 100, { spec: { limits } })).attempts;
+    const [first, older] = cluster.load(createJobRecord('j', 100, { spec: { options } })).attempts;
     cluster.sendHeartbeat('node-2', 1);
     cluster.finish(first!, rejection('node-1'));
     expect(cluster.wait(recheckAfterMs).sendHeartbeat('node-1', 2).attempts).toHaveLength(1);
@@ -238,7 +238,7 @@ describe('a node that rejected a job', () => {
     cluster = new Scenario();
     cluster.wait(5_000);
     cluster.sendHeartbeat('node-1', 4);
-    const [first, ...others] = cluster.load(createJobRecord('j', 100, { spec: { limits } })).attempts;
+    const [first, ...others] = cluster.load(createJobRecord('j', 100, { spec: { options } })).attempts;
     [running] = cluster.sendHeartbeat('node-2', 1).attempts as [Attempt];
     for (const each of [first!, ...others]) cluster.finish(each, rejection('node-1'));
     expect(cluster.wait(recheckAfterMs - 1).sendHeartbeat('node-1', 4).attempts).toEqual([]);
@@ -289,7 +289,7 @@ describe('a node that rejected a job', () => {
   it('is not preferred as the contact node while another node can run the step', () => {
     cluster.do({ kind: 'jobsStale', jobs: [running.job] });
     cluster.sendHeartbeat('node-2', 1);
-    const gathering = createJobRecord('j', 100, { state: 'gathering', cut: 100, spec: { limits } });
+    const gathering = createJobRecord('j', 100, { state: 'gathering', cut: 100, spec: { options } });
     expect(cluster.load(gathering, {}, [openPart('gather', 0, 1)]).attempts).toMatchObject([{ node: 'node-2' }]);
   });
 

@@ -114,18 +114,19 @@ export function copyCompatibility(before: TrackedJob, after: TrackedJob): void {
  * the node. Operators need such commands for maintenance.
  */
 export function isPlacedOn({ record: { spec } }: TrackedJob, { labelled, drained }: TrackedNode): boolean {
-  if (drained && !(spec.command?.once === true && namesNodes(spec.placement))) return false;
-  return isPermitted(spec.placement, labelled);
+  if (drained && !(spec.command?.once === true && namesNodes(spec.options.placement))) return false;
+  return isPermitted(spec.options.placement, labelled);
 }
 
 /** Returns whether the job requires certain nodes, or a node has rejected it. */
 const isRestricted = ({ incompatible, record }: TrackedJob): boolean =>
-  incompatible.size > 0 || record.spec.placement !== undefined;
+  incompatible.size > 0 || record.spec.options.placement !== undefined;
 
 /** Returns a key for the set of nodes that can run the job now. Jobs with the same key can run on the same nodes. */
 export function toPlacementKey(state: AssignerState, job: TrackedJob, now: number): string {
   if (!isRestricted(job)) return '';
-  const { placement, command } = job.record.spec;
+  const { command } = job.record.spec;
+  const { placement } = job.record.spec.options;
   const rejecting = [...job.incompatible.keys()].filter((name) => {
     const node = state.nodes.get(name);
     return node !== undefined && !acceptsPart(job, node, now);
@@ -188,7 +189,7 @@ export function failUnrunnableJob(state: AssignerState, job: TrackedJob, now: nu
   if (!isRestricted(job) || now < state.graceUntil || failUnplacedJob(state, job, now)) return;
   const rejections: Array<readonly [NodeId, Failure]> = [];
   for (const node of state.nodes.values()) {
-    if (!isPermitted(job.record.spec.placement, node.labelled)) continue;
+    if (!isPermitted(job.record.spec.options.placement, node.labelled)) continue;
     const rejection = job.incompatible.get(node.node);
     if (rejection === undefined) job.reportedIncompatible = false;
     if (rejection === undefined || isBriefly(rejection) || isStorageAway(rejection) || isTrialRunning(job, node))
@@ -209,7 +210,7 @@ export function failUnrunnableJob(state: AssignerState, job: TrackedJob, now: nu
  * placement permits an available node.
  */
 function failUnplacedJob(state: AssignerState, job: TrackedJob, now: number): boolean {
-  const { placement } = job.record.spec;
+  const { placement } = job.record.spec.options;
   const nodes = [...state.nodes.values()].map(({ labelled }) => labelled);
   if (placement === undefined || nodes.some((node) => isPermitted(placement, node))) {
     if (job.unplacedSince !== undefined) job.reportedIncompatible = false;

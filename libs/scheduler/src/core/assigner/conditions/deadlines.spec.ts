@@ -1,9 +1,9 @@
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord, createHeartbeat, openPart } from '../assigner.scenario.js';
 
-const { limits } = createJobRecord('x', 1).spec;
+const { options } = createJobRecord('x', 1).spec;
 const record = (ageMs?: number) =>
-  createJobRecord('j', 10, { ageMs, spec: { limits: { ...limits, deadlineMs: 60_000 } } });
+  createJobRecord('j', 10, { ageMs, spec: { options: { ...options, deadlineMs: 60_000 } } });
 const late = [{ to: 'failed', failure: { code: 'JOB_TIME_LIMIT' } }];
 
 describe('a deadline', () => {

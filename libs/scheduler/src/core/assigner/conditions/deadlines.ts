@@ -5,7 +5,7 @@ import { explainWaiting, createWaitingContext } from './waiting.js';
 
 /** Sets the deadline of a job that was just created or loaded. */
 export function setDeadline(job: TrackedJob, now: number): void {
-  const { deadlineMs } = job.record.spec.limits;
+  const { deadlineMs } = job.record.spec.options;
   if (deadlineMs !== undefined) job.deadline = now + deadlineMs - (job.record.ageMs ?? 0);
 }
 
@@ -20,7 +20,7 @@ export function failLateJob(state: AssignerState, job: TrackedJob, now: number):
   const reason = waiting === undefined ? '' : `. ${waiting.text}`;
   job.fatal = {
     code: 'JOB_TIME_LIMIT',
-    message: `the job did not end within ${(spec.limits.deadlineMs ?? 0) / 1_000} s (--deadline)${reason}`,
+    message: `the job did not end within ${(spec.options.deadlineMs ?? 0) / 1_000} s (--deadline)${reason}`,
     hint: `das retry ${spec.job} --deadline TIME keeps the finished items and runs the others`,
   };
 }

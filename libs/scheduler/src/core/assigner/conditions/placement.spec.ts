@@ -3,7 +3,7 @@ import { parseNodeId } from '@das/kernel';
 import { awayMs } from './compatibility.js';
 import { Scenario, createJobRecord, createHeartbeat } from '../assigner.scenario.js';
 
-const limits = { priority: 100, retries: 2, tolerate: { items: 0 }, buckets: 4, itemsPerPart: 1 };
+const options = { priority: 100, retries: 2, tolerate: 0, buckets: 4, itemsPerPart: 1 };
 
 describe('the placement of jobs', () => {
   let cluster: Scenario;
@@ -17,23 +17,26 @@ describe('the placement of jobs', () => {
     return cluster.do({ kind: 'heartbeat', heartbeat: message });
   };
   const load = (id: string, spec: Partial<JobSpec>, items = 10) =>
-    cluster.load(createJobRecord(id, items, { spec: { limits, ...spec } }));
-  const command = (placement: JobSpec['placement']): Partial<JobSpec> => ({
+    cluster.load(createJobRecord(id, items, { spec: { options, ...spec } }));
+  const command = (placement: JobSpec['options']['placement']): Partial<JobSpec> => ({
     language: 'command',
     command: { run: 'words', words: ['df'], once: true, perItem: false, items: 'text', results: 'text' },
-    placement,
+    options: { ...options, placement },
   });
 
   it('assigns parts only to nodes with the labels, and leaves the other nodes to other jobs', () => {
     heartbeat('node-1');
     heartbeat('node-2', { labels: { gpu: 'a100' } });
-    expect(load('gpu', { placement: { gpu: [] } }).attempts.map(({ node }) => node)).toEqual(['node-2', 'node-2']);
+    expect(load('gpu', { options: { ...options, placement: { gpu: [] } } }).attempts.map(({ node }) => node)).toEqual([
+      'node-2',
+      'node-2',
+    ]);
     expect(load('other', {}).attempts.map(({ node }) => node)).toEqual(['node-1', 'node-1']);
   });
 
   it('lets a job wait for a node that fits, and fails it with the reason after 5 minutes', () => {
     heartbeat('node-1');
-    const { notes, advances } = load('gpu', { placement: { gpu: ['yes'] } });
+    const { notes, advances } = load('gpu', { options: { ...options, placement: { gpu: ['yes'] } } });
     expect([notes, advances]).toMatchObject([
       [{ message: expect.stringMatching(/waits up to 5 minutes.* no node has gpu=yes: it is missing on node-1$/) }],
       [],
@@ -46,7 +49,7 @@ describe('the placement of jobs', () => {
 
   it('runs a waiting job as soon as a node fits', () => {
     heartbeat('node-1');
-    load('gpu', { placement: { gpu: ['yes'] } });
+    load('gpu', { options: { ...options, placement: { gpu: ['yes'] } } });
     cluster.wait(awayMs - 1);
     expect(heartbeat('node-2', { labels: { gpu: 'yes' } }).attempts).toHaveLength(2);
   });

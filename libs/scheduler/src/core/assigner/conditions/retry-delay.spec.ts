@@ -2,7 +2,7 @@ import type { OpenPart } from '@das/contracts';
 import { Scenario, createJobRecord, openPart } from '../assigner.scenario.js';
 import { getRetryDelayMs } from './retry-delay.js';
 
-const { limits } = createJobRecord('x', 1).spec;
+const { options } = createJobRecord('x', 1).spec;
 const within = (ms: number) => [ms * 0.8, ms * 1.2] as const;
 
 describe('the pause before a retry', () => {
@@ -12,7 +12,7 @@ describe('the pause before a retry', () => {
   ])('%s, each ± 20 %%', (_rule, first, expected) => {
     for (const [i, ms] of expected.entries()) {
       const pauses = Array.from({ length: 100 }, (_, item) =>
-        getRetryDelayMs({ ...limits, retryDelayMs: first }, i + 1, `map:${item}-${item + 1}~${i + 1}`),
+        getRetryDelayMs({ ...options, retryDelayMs: first }, i + 1, `map:${item}-${item + 1}~${i + 1}`),
       );
       const [least, most] = within(ms);
       expect(Math.min(...pauses)).toBeGreaterThanOrEqual(least);
@@ -25,7 +25,7 @@ describe('the pause before a retry', () => {
 describe('a job whose items wait for a retry', () => {
   const start = (retry: OpenPart) => {
     const cluster = Scenario.withNode(1);
-    const spec = { limits: { ...limits, itemsPerPart: 50, retryDelayMs: 10_000 } };
+    const spec = { options: { ...options, itemsPerPart: 50, retryDelayMs: 10_000 } };
     const [first] = cluster.load(createJobRecord('j', 100, { spec })).attempts;
     return { cluster, first: first!, next: cluster.finish(first!, { items: 49, children: [retry] }).attempts };
   };

@@ -1,4 +1,4 @@
-import { type AttemptFinished, type JobLimits, type JobRecord, type OpenPart, limits } from '@das/contracts';
+import { type AttemptFinished, type StoredOptions, type JobRecord, type OpenPart, limits } from '@das/contracts';
 import type { AssignerState, TrackedPart } from '../state.js';
 
 /** Pause before the second retry if the job has no `retryDelayMs` (ms). In that case, the first retry has no pause. */
@@ -10,7 +10,7 @@ const laterRetryMsMax = 60_000;
  * Returns the pause before a retry (ms). The pause doubles with each retry. It varies by up to 20 %, so that items that failed together are
  * not all retried at the same moment. `tries` is 1 for the first retry.
  */
-export function getRetryDelayMs({ retryDelayMs: firstMs }: JobLimits, tries: number, part: string): number {
+export function getRetryDelayMs({ retryDelayMs: firstMs }: StoredOptions, tries: number, part: string): number {
   const pauseMs =
     firstMs === undefined
       ? Math.min(tries < 2 ? 0 : secondRetryMs * 2 ** (tries - 2), laterRetryMsMax)
@@ -19,9 +19,9 @@ export function getRetryDelayMs({ retryDelayMs: firstMs }: JobLimits, tries: num
 }
 
 /** Adds the pause of the job to a new part if the part is a retry and the script has not chosen a pause for it. */
-export function withRetryDelay(jobLimits: JobLimits, child: OpenPart): OpenPart {
+export function withRetryDelay(options: StoredOptions, child: OpenPart): OpenPart {
   if (child.tries === 0 || child.cooldownMs !== undefined) return child;
-  return { ...child, cooldownMs: getRetryDelayMs(jobLimits, child.tries, child.part) };
+  return { ...child, cooldownMs: getRetryDelayMs(options, child.tries, child.part) };
 }
 
 const toPauseKey = (job: string, generation: number, part: string): string => `${job}/${generation}/${part}`;

@@ -1,7 +1,7 @@
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord } from '../assigner.scenario.js';
 
-const limits = { ...createJobRecord('x', 1).spec.limits, itemsPerPart: 1 };
+const options = { ...createJobRecord('x', 1).spec.options, itemsPerPart: 1 };
 const returned = { outcome: 'abandoned' as const, reason: 'no space left on device' };
 
 describe('a node that returns every part', () => {
@@ -26,7 +26,7 @@ describe('a node that returns every part', () => {
   };
 
   it('receives single parts after 2 and 4 s, and then one part each minute, while the job continues elsewhere', () => {
-    cluster.load(createJobRecord('j', 100, { spec: { limits } }));
+    cluster.load(createJobRecord('j', 100, { spec: { options } }));
     expect([pass(1), pass(9), pass(50), pass(60)]).toEqual([4, 2, 0, 1]);
     const plans = cluster.plans.flatMap(({ advances, notes }) => [...advances, ...notes]);
     expect(plans).toEqual([
@@ -35,7 +35,7 @@ describe('a node that returns every part', () => {
   });
 
   it('can use all its slots again after an item has succeeded', () => {
-    cluster.load(createJobRecord('j', 100, { spec: { limits } }));
+    cluster.load(createJobRecord('j', 100, { spec: { options } }));
     pass(2);
     const [trial, ...others] = onBroken();
     expect(others).toEqual([]);
@@ -47,7 +47,7 @@ describe('a node that returns every part', () => {
   });
 
   it('fails the job if the other nodes also return every part', () => {
-    cluster.load(createJobRecord('j', 100, { spec: { limits } }));
+    cluster.load(createJobRecord('j', 100, { spec: { options } }));
     for (let second = 0; second < 10; second += 1) {
       const live = [...cluster.state.nodes.values()].flatMap((node) => [...node.live.values()]);
       for (const { ref, node } of live) cluster.finish({ ...ref, node }, returned);

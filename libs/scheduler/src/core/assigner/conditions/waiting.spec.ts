@@ -5,22 +5,22 @@ import { recordStoreError } from './store-errors.js';
 import { listWaiting } from './waiting.js';
 
 const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
-const limits = { timeoutMs: 10_000, retries: 2, tolerate: { items: 0 }, priority: 100, buckets: 4, itemsPerPart: 1 };
+const options = { timeoutMs: 10_000, retries: 2, tolerate: 0, priority: 100, buckets: 4, itemsPerPart: 1 };
 const find = (cluster: Scenario): Waiting | undefined =>
   listWaiting(cluster.state, cluster.now, 5_000_000).at(-1)?.waiting;
 
 describe('the reason why a job waits', () => {
   it('is that all slots are busy, with the share that its priority gives it', () => {
     const cluster = Scenario.withNode(8);
-    cluster.load(createJobRecord('first', 10, { spec: { limits: { ...limits, priority: 300 } } }));
-    cluster.load(createJobRecord('second', 10, { spec: { limits } }));
+    cluster.load(createJobRecord('first', 10, { spec: { options: { ...options, priority: 300 } } }));
+    cluster.load(createJobRecord('second', 10, { spec: { options } }));
     const text = 'All 8 slots are busy. This job has 0; its priority gives it 2 of 8.';
     expect(find(cluster)).toEqual({ code: 'slots', text });
   });
 
   it('is that the store does not accept changes', () => {
     const cluster = new Scenario();
-    cluster.load(createJobRecord('j', 10, { spec: { limits } }));
+    cluster.load(createJobRecord('j', 10, { spec: { options } }));
     // The first failed request causes no pause, so record two.
     for (const _ of [1, 2])
       recordStoreError(cluster.state, cluster.state.jobs.get(parseJobId('j'))!, undefined, cluster.now);
@@ -29,14 +29,14 @@ describe('the reason why a job waits', () => {
 
   it('is the concurrency of the job', () => {
     const cluster = Scenario.withNode(4);
-    cluster.load(createJobRecord('j', 10, { spec: { limits: { ...limits, concurrency: 1 } } }));
+    cluster.load(createJobRecord('j', 10, { spec: { options: { ...options, concurrency: 1 } } }));
     expect(find(cluster)).toEqual({ code: 'concurrency', text: 'It uses the 1 slot that its concurrency allows.' });
   });
 
   it('is that its placement permits no node, until the job fails', () => {
     const cluster = new Scenario();
     cluster.wait(4_000).sendHeartbeat('node-1', 1);
-    cluster.load(createJobRecord('j', 10, { spec: { limits, placement: { gpu: [] } } }));
+    cluster.load(createJobRecord('j', 10, { spec: { options: { ...options, placement: { gpu: [] } } } }));
     expect(find(cluster)).toMatchObject({ code: 'placement', text: expect.stringContaining('gpu'), until: 5_300_000 });
   });
 
@@ -44,14 +44,14 @@ describe('the reason why a job waits', () => {
     const cluster = new Scenario();
     const heartbeat = { ...createHeartbeat(parseNodeId('node-1'), 2, []), drained: true };
     cluster.do({ kind: 'heartbeat', heartbeat });
-    cluster.load(createJobRecord('j', 10, { spec: { limits } }));
+    cluster.load(createJobRecord('j', 10, { spec: { options } }));
     expect(find(cluster)).toEqual({ code: 'drained', text: 'The nodes that fit are drained: node-1.' });
   });
 
   it('is that the object storage is unavailable, without a time limit, and other jobs use the slots', () => {
     const cluster = new Scenario();
     cluster.wait(5_000).sendHeartbeat('node-1', 1);
-    const [first] = cluster.load(createJobRecord('j', 10, { spec: { limits } })).attempts;
+    const [first] = cluster.load(createJobRecord('j', 10, { spec: { options } })).attempts;
     const reason = { code: 'OBJECTS_UNAVAILABLE', message: 'the storage does not reply' };
     const returned = cluster.finish(first!, { outcome: 'abandoned', incompatible: reason });
     expect([returned.attempts, returned.advances]).toEqual([[], []]);
@@ -65,7 +65,7 @@ describe('the reason why a job waits', () => {
       { outcome: 'abandoned', incompatible: reason },
     );
     expect([attempts, notes]).toEqual([[], []]);
-    const [other] = cluster.load(createJobRecord('other', 1, { spec: { limits } })).attempts;
+    const [other] = cluster.load(createJobRecord('other', 1, { spec: { options } })).attempts;
     expect(other?.job).toBe('other');
     cluster.finish(other!);
     const later = cluster.wait(3_600_000).sendHeartbeat('node-1', 1);
@@ -78,7 +78,7 @@ describe('the reason why a job waits', () => {
   ])('is the pause before a retry: %i ms', (cooldownMs, pause) => {
     const cluster = Scenario.withNode(2);
     const pending = openPart('map', 7, 8, { tries: 2, cooldownMs });
-    cluster.load(createJobRecord('j', 10, { cut: 10, spec: { limits } }), {}, [pending]);
+    cluster.load(createJobRecord('j', 10, { cut: 10, spec: { options } }), {}, [pending]);
     expect(find(cluster)).toEqual({
       code: 'retry',
       text: `Item 7 is tried again in ${pause} (try 3 of 3).`,
@@ -90,7 +90,7 @@ describe('the reason why a job waits', () => {
     const cluster = Scenario.withNode(2);
     const retry = { tries: 1, cooldownMs: 30_000 };
     const children = Array.from({ length: 20 }, (_, n) => openPart('map', n, n + 1, retry));
-    const spec = { limits: { ...limits, itemsPerPart: 20, concurrency: 1 } };
+    const spec = { options: { ...options, itemsPerPart: 20, concurrency: 1 } };
     const [first] = cluster.load(createJobRecord('j', 100, { spec })).attempts;
     expect(cluster.finish(first!, { items: 0, children }).attempts).toEqual([]);
     expect(find(cluster)).toEqual({
@@ -102,14 +102,14 @@ describe('the reason why a job waits', () => {
 
   it('is that split has not returned an item', () => {
     const cluster = Scenario.withNode(2);
-    const spec = { limits, functions: { ...functions, split: true }, input: { kind: 'split' as const } };
+    const spec = { options, functions: { ...functions, split: true }, input: { kind: 'split' as const } };
     cluster.load(createJobRecord('j', 0, { state: 'splitting', sealed: false, spec }));
     expect(find(cluster)).toEqual({ code: 'input', text: 'split() has not yielded an item yet.' });
   });
 
   it('is that other steps must end first', () => {
     const cluster = Scenario.withNode(8);
-    const spec = { limits, functions: { ...functions, reduce: true, gather: true } };
+    const spec = { options, functions: { ...functions, reduce: true, gather: true } };
     const live = [{ attempt: 1, node: parseNodeId('node-1') }];
     const open = openPart('reduce', 0, 1, { state: 'assigned', lastAttempt: 1, live });
     cluster.load(createJobRecord('j', 10, { cut: 10, state: 'gathering', spec }), { committed: 10 }, [open]);
@@ -118,7 +118,7 @@ describe('the reason why a job waits', () => {
 
   it('does not exist while the next part can start', () => {
     const cluster = Scenario.withNode(2);
-    cluster.load(createJobRecord('j', 1, { spec: { limits } }));
+    cluster.load(createJobRecord('j', 1, { spec: { options } }));
     expect(find(cluster)).toBeUndefined();
   });
 });

@@ -30,7 +30,7 @@ export interface WaitingContext {
 export function createWaitingContext(state: AssignerState, now: number, epochMs: number): WaitingContext {
   let priorities = 0;
   for (const job of state.jobs.values())
-    if (job.liveAttempts > 0 || hasWork(job, now)) priorities += job.record.spec.limits.priority;
+    if (job.liveAttempts > 0 || hasWork(job, now)) priorities += job.record.spec.options.priority;
   return { now, epochMs, slots: countSlots(state), priorities };
 }
 
@@ -52,15 +52,15 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (isPaused(job, now)) return { code: 'store', text: 'The database does not accept changes to this job.' };
   if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;
   const { record, liveAttempts } = job;
-  const { limits } = record.spec;
+  const { concurrency } = record.spec.options;
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
-  if (limits.concurrency !== undefined && liveAttempts >= limits.concurrency)
+  if (concurrency !== undefined && liveAttempts >= concurrency)
     return {
       code: 'concurrency',
-      text: `It uses the ${count(limits.concurrency, 'slot')} that its concurrency allows.`,
+      text: `It uses the ${count(concurrency, 'slot')} that its concurrency allows.`,
     };
   const nodes = [...state.nodes.values()];
-  const permitted = nodes.filter(({ labelled }) => isPermitted(record.spec.placement, labelled));
+  const permitted = nodes.filter(({ labelled }) => isPermitted(record.spec.options.placement, labelled));
   const drained = permitted.filter((node) => node.drained);
   if (drained.length > 0 && drained.length === permitted.length)
     return {
@@ -75,7 +75,7 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
 
 /** Explains that all slots are busy. Slots are divided among the jobs in proportion to their priorities. */
 function explainSlots({ record, liveAttempts }: TrackedJob, { slots, priorities }: WaitingContext): Waiting {
-  const share = Math.max(1, Math.round((slots * record.spec.limits.priority) / priorities));
+  const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   const text = `All ${count(slots, 'slot')} are busy. This job has ${liveAttempts}; its priority gives it ${share} of ${slots}.`;
   return { code: 'slots', text };
 }
@@ -86,7 +86,7 @@ function explainRetry({ pending, record }: TrackedJob, now: number, epochMs: num
   if (part === undefined || part.cooldownUntil <= now) return undefined;
   const pauseMs = part.cooldownUntil - now;
   const name = part.kind === 'map' ? `Item ${part.from}` : part.kind;
-  const tries = part.kind === 'map' ? ` (try ${part.tries + 1} of ${record.spec.limits.retries + 1})` : '';
+  const tries = part.kind === 'map' ? ` (try ${part.tries + 1} of ${record.spec.options.retries + 1})` : '';
   const pause = pauseMs < 60_000 ? `${Math.ceil(pauseMs / 1_000)} s` : formatDuration(pauseMs);
   const text = `${name} is tried again in ${pause}${tries}.`;
   return { code: 'retry', text, until: epochMs + pauseMs };
@@ -110,7 +110,7 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const [rejection] = job.incompatible.values();
   if (rejection !== undefined && isStorageAway(rejection))
     return { code: 'files', text: `Its files cannot be read: ${rejection.reason.message}`.slice(0, 300) };
-  const { placement } = job.record.spec;
+  const { placement } = job.record.spec.options;
   const nodes = [...state.nodes.values()].map(({ labelled }) => labelled);
   const none = placement === undefined ? 'no node is available' : explainNoneFits(placement, nodes);
   return { code: 'placement', text: `No node fits: ${rejection?.reason.message ?? none}.`.slice(0, 300), ...until };

@@ -2,7 +2,7 @@ import type { NodeAttempt } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { Scenario, createJobRecord } from '../assigner.scenario.js';
 
-const limits = { ...createJobRecord('x', 1).spec.limits, itemsPerPart: 1 };
+const options = { ...createJobRecord('x', 1).spec.options, itemsPerPart: 1 };
 const node1 = parseNodeId('node-1');
 
 describe('a part that waits behind a long item', () => {
@@ -11,7 +11,7 @@ describe('a part that waits behind a long item', () => {
   beforeEach(() => {
     cluster = new Scenario();
     cluster.wait(5_000).sendHeartbeat('node-1', 1);
-    const [first] = cluster.load(createJobRecord('j', 3, { spec: { limits } })).attempts;
+    const [first] = cluster.load(createJobRecord('j', 3, { spec: { options } })).attempts;
     expect(cluster.finish(first!, { busyMs: 10 }).attempts).toHaveLength(2);
   });
   const holdings = (): NodeAttempt[] =>

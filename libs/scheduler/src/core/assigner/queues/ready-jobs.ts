@@ -26,7 +26,7 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   const reviewAt = findNextReview(state, job, now);
   if (reviewAt < Number.POSITIVE_INFINITY) state.reviews.set(spec.job, reviewAt, 0);
   else state.reviews.delete(spec.job);
-  const { priority } = spec.limits;
+  const { priority } = spec.options;
   const demand = { priority, running: job.liveAttempts, isWaiting: hasWork(job, now), order: job.order };
   state.ready.set(spec.job, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
 }
@@ -66,7 +66,7 @@ export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job
 /** Returns whether the job has a part that a node could run now. */
 export function hasWork(job: TrackedJob, now: number): boolean {
   if (job.reload !== undefined || job.advancing || isPaused(job, now) || isHalted(job)) return false;
-  const { concurrency } = job.record.spec.limits;
+  const { concurrency } = job.record.spec.options;
   if (concurrency !== undefined && job.liveAttempts >= concurrency) return false;
   return findNextPending(job) !== undefined || canCut(job);
 }

@@ -23,8 +23,8 @@ class BusyCluster {
   }
 
   add(id: string, priority: number, { node, ...overrides }: Options = {}): void {
-    const limits = { ...createJobRecord(id, 1).spec.limits, priority, itemsPerPart: 1, ...overrides };
-    const spec = { limits, ...(node === undefined ? {} : { placement: { name: [node] } }) };
+    const options = { ...createJobRecord(id, 1).spec.options, priority, itemsPerPart: 1, ...overrides };
+    const spec = { options: { ...options, placement: node === undefined ? undefined : { name: [node] } } };
     this.#start(this.cluster.do({ kind: 'jobCreated', record: createJobRecord(id, 1_000_000, { spec }) }));
   }
 

@@ -6,7 +6,8 @@ import { MemoryResultStore } from '@das/store';
 import { createJobSpec } from '@das/store/contract';
 import { FakeClock } from '@das/testing';
 import { JobStoreClient } from '../job-store-client.js';
-import { LocalStart } from './local-start.js';
+import { RunningUploads } from './input/running-uploads.js';
+import { JobCreator } from './job-creator.js';
 
 const node = parseNodeId('node-1');
 const codeText = 'def map(item): return item\n';
@@ -19,7 +20,7 @@ describe('creating a job with one part', () => {
   const assigned: RequestOf<typeof assignParts>[] = [];
   let free = 1;
   let bus: TypedServiceBus;
-  let start: LocalStart;
+  let creator: JobCreator;
 
   beforeAll(async () => {
     let ids = 0;
@@ -36,15 +37,15 @@ describe('creating a job with one part', () => {
       assigned.push(request);
       return { outcome: 'accepted', highestTerm: request.leaderRef.term };
     });
-    start = new LocalStart(node, bus, log, new JobStoreClient(clock, bus));
+    creator = new JobCreator(node, bus, log, new JobStoreClient(clock, bus), new RunningUploads(node, bus));
   });
   afterAll(() => bus.close());
   beforeEach(() => void assigned.splice(0));
 
   const create = async (change: Parameters<typeof createJobSpec>[0], items: number) => {
-    const { started } = await start.create({ spec: createJobSpec(change), codeText, items });
+    await creator.create({ spec: createJobSpec(change), codeText }, { items });
     await new Promise(setImmediate);
-    return started === undefined ? 'by the leader' : assigned.map(({ assignments }) => assignments[0]);
+    return assigned.length === 0 ? 'by the leader' : assigned.map(({ assignments }) => assignments[0]);
   };
   const one = { input: { kind: 'range', from: 7, to: 8 } } as const;
 
@@ -60,13 +61,13 @@ describe('creating a job with one part', () => {
     expect(await create(one, 1)).toBe('by the leader');
     free = 2;
     expect(await create({}, 10)).toBe('by the leader');
-    expect(await create({ ...one, placement: { gpu: [] } }, 1)).toBe('by the leader');
+    expect(await create({ ...one, options: { placement: { gpu: [] } } }, 1)).toBe('by the leader');
     expect(assigned).toEqual([]);
   });
 
   it('uses each free slot for one job only', async () => {
     free = 1;
-    const both = await Promise.all([1, 2].map(() => start.create({ spec: createJobSpec(one), codeText, items: 1 })));
-    expect(both.filter(({ started }) => started !== undefined)).toHaveLength(1);
+    await Promise.all([create(one, 1), create(one, 1)]);
+    expect(assigned).toHaveLength(1);
   });
 });

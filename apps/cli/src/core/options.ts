@@ -1,0 +1,38 @@
+import {
+  type OptionField,
+  buildOptions,
+  describeOptionText,
+  optionFields,
+  optionUnits,
+  parseOption,
+} from '@das/contracts';
+import { createValueError } from './parse.js';
+import { type PlacementOptions, parsePlacement } from './placement.js';
+
+type Field = Pick<OptionField, 'path' | 'flag' | 'unit' | 'choices'>;
+
+/** Parses the text of an option. @throws UsageError. */
+export function parseOptionText(field: Omit<Field, 'path'>, text: string): unknown {
+  const value = parseOption(field, text);
+  if (value === undefined)
+    throw createValueError(text, optionUnits[field.unit].noun, field.flag, describeOptionText(field));
+  return value;
+}
+
+/** Returns the value that the parser of the command line has stored for a flag: `--cpu-time` is stored as `cpuTime`. */
+export const getFlagValue = (options: object, flag: string): unknown =>
+  (options as Record<string, unknown>)[flag.slice(2).replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase())];
+
+/** Returns the fields of a submission that the flags of a job's options set. The cluster checks their ranges. @throws UsageError. */
+export function parseJobOptions(
+  options: PlacementOptions,
+  fields: readonly Field[] = optionFields,
+): Record<string, unknown> {
+  const values = fields.flatMap((field) => {
+    const text = getFlagValue(options, field.flag) as string | undefined;
+    const value =
+      field.unit === 'labels' ? parsePlacement(options) : text === undefined ? undefined : parseOptionText(field, text);
+    return value === undefined ? [] : [[field.path, value] as const];
+  });
+  return buildOptions(values);
+}

@@ -1,0 +1,45 @@
+import {
+  Fault,
+  type JobSpec,
+  type OptionNeed,
+  type Submission,
+  formatOptions,
+  jobDefaults,
+  optionFields,
+  optionNeeds,
+} from '@das/contracts';
+
+type JobKind = Pick<JobSpec, 'functions' | 'input'> & Partial<Pick<JobSpec, 'language'>>;
+
+/**
+ * Values that state only what a job does anyway if the option does not apply to it. A stored submission contains them, and it must be
+ * accepted again.
+ */
+const neutral = formatOptions(optionFields, {
+  ...jobDefaults,
+  retries: 0,
+  command: { items: 'text', results: 'text' },
+});
+
+/** @throws Fault REQUEST_INVALID if an option of the submission would have no effect on this kind of job. */
+export function checkOptions(submission: Submission, { language, functions, input }: JobKind): void {
+  const isCommand = language === 'command' && functions.map;
+  const has: Record<OptionNeed, boolean> = {
+    items: functions.map,
+    reduce: functions.reduce,
+    python: language === 'python',
+    command: isCommand,
+    lines: isCommand && !(input.kind === 'blocks' && input.files === true),
+    native: language !== 'wasm',
+    repeatable: submission.command?.once !== true,
+    outputFiles: submission.outputFiles === true,
+  };
+  const given = formatOptions(optionFields, submission);
+  for (const { path, needs } of optionFields) {
+    if (needs === undefined || has[needs] || given[path] === undefined || given[path] === neutral[path]) continue;
+    throw new Fault('REQUEST_INVALID', `${path}: this option applies only to ${optionNeeds[needs]}`, {
+      field: path,
+      hint: 'submit the job without this option',
+    });
+  }
+}

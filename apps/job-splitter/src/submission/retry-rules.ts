@@ -1,0 +1,119 @@
+import { isDeepStrictEqual } from 'node:util';
+import { Fault, type Functions, type JobSpec, type RetryRequest, type Submission, isJobEnded } from '@das/contracts';
+import type { JobWithCounts } from '../job-store-client.js';
+
+type Retry = NonNullable<JobSpec['retry']>;
+
+/** The ended job whose items a new job runs. */
+export interface EarlierJob extends JobWithCounts {
+  readonly items: Retry['items'];
+}
+
+/** The fields of a retry as the client sent them, without the defaults of the schema. */
+export type Changes = Omit<Partial<RetryRequest>, 'items' | 'command'> & {
+  readonly command?: Partial<RetryRequest['command']>;
+};
+
+/** Returns the submission of a job with the changes of a retry. `hasArchive`: the request contains new code as an archive. */
+export function mergeChanges(old: Submission, changes: Changes, hasArchive: boolean): object {
+  const isNewCode = changes.code !== undefined || hasArchive;
+  const code = isNewCode ? replaceCode(old, changes, hasArchive) : { command: merge(old.command, changes.command) };
+  return {
+    ...old,
+    ...changes,
+    params: merge(old.params, changes.params),
+    limits: merge(old.limits, changes.limits),
+    ...code,
+  };
+}
+
+const merge = (old: object | undefined, changes: object | undefined): object | undefined =>
+  old === undefined ? changes : { ...old, ...changes };
+
+/** A new command keeps the options and the included files of the old one. A new program also keeps the arguments of the old program. */
+function replaceCode(old: Submission, { code, command }: Changes, hasArchive: boolean): object {
+  if (old.command === undefined || code?.language !== 'command') return { code, command };
+  const run = command?.run ?? (old.command.run === 'file' ? 'file' : 'shell');
+  const words = run === old.command.run ? old.command.words : [];
+  return {
+    code: { bundle: hasArchive ? undefined : old.code?.bundle, ...code },
+    command: { ...old.command, run, words, ...command },
+  };
+}
+
+const formatAllHint = (job: string): string => `to run all items again, use das retry ${job} --all`;
+
+/** @throws Fault JOB_UNFINISHED, RETRY_NO_INPUT or RETRY_NOTHING if the items of the job cannot run again. */
+export function checkEarlierJob({ record: { spec, state, sealed }, counts, items }: EarlierJob): void {
+  const { job, filename } = spec;
+  if (!isJobEnded(state))
+    throw new Fault('JOB_UNFINISHED', `job ${job} is ${state}`, { hint: `wait for its end, or run das cancel ${job}` });
+  if (!sealed)
+    throw new Fault('RETRY_NO_INPUT', `job ${job} ended before all of its items were known`, {
+      hint: `submit it again: das run ${filename}`,
+    });
+  if (items === 'failed' && state === 'succeeded' && (counts?.failed ?? 0) === 0)
+    throw new Fault('RETRY_NOTHING', `all items of job ${job} have succeeded`, { hint: formatAllHint(job) });
+}
+
+/**
+ * Checks that new code can run the items of the earlier job.
+ * @throws Fault REQUEST_INVALID if only one of the scripts defines `map`, `reduce` or `main`.
+ */
+export function checkFunctions(old: Functions, now: Functions, filename: string): void {
+  for (const name of ['map', 'reduce', 'main'] as const) {
+    if (old[name] === now[name]) continue;
+    const [has, had] = now[name] ? ['defines', 'does not'] : ['does not define', 'does'];
+    throw new Fault('REQUEST_INVALID', `${filename} ${has} ${name}, but the script of the job ${had}`, {
+      field: 'code',
+      expected: 'a script with the same functions map, reduce and main',
+    });
+  }
+}
+
+/**
+ * Returns how a new job continues the earlier job.
+ * @throws Fault REQUEST_INVALID if the results that the new job keeps do not fit its options.
+ */
+export function toRetry({ record: { spec: old }, counts, items }: EarlierJob, spec: JobSpec): Retry {
+  if (spec.options.sample !== undefined && spec.options.sample !== old.options.sample)
+    throw new Fault('REQUEST_INVALID', 'sample: a trial cannot use the stored items of another job', {
+      field: 'sample',
+      hint: `send some of the items of GET /v1/jobs/${old.job}/items`,
+    });
+  const kept = items === 'failed' ? (counts?.committed ?? 0) : 0;
+  if (kept === 0) return { of: old.job, items };
+  checkKeptResults(old, spec);
+  const causes = (['code', 'parameters'] as const).filter(
+    (name) => !isDeepStrictEqual(pick[name](old), pick[name](spec)),
+  );
+  const before = old.retry?.mixed;
+  const mixed =
+    causes.length === 0 ? before : { items: kept, causes: [...new Set([...causes, ...(before?.causes ?? [])])] };
+  return { of: old.job, items, mixed };
+}
+
+/** The parts of a specification that determine the result of an item. */
+const pick = {
+  code: ({ code, bundle, filename, command, commandText, options }: JobSpec) => [
+    [code, bundle && filename, commandText, options.venv],
+    [command?.words, command?.items],
+  ],
+  parameters: ({ params, exactParams }: JobSpec) => exactParams ?? { ...params },
+};
+
+function checkKeptResults(old: JobSpec, now: JobSpec): void {
+  const refuse = (field: string, reason: string): never => {
+    throw new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, hint: formatAllHint(old.job) });
+  };
+  const [before, after] = [old, now].map(({ command }) => command?.results ?? 'json');
+  if (before !== after)
+    refuse(
+      'command.results',
+      `the finished items of job ${old.job} have ${before} results, but the others would have ${after} results`,
+    );
+  if (now.options.outputFiles === true && old.options.outputFiles !== true)
+    refuse('outputFiles', `job ${old.job} kept no files, so those of its finished items are missing`);
+  if (now.options.buckets !== old.options.buckets)
+    refuse('buckets', `the results of job ${old.job} are already divided into ${old.options.buckets} buckets`);
+}

@@ -1,0 +1,187 @@
+import { z } from 'zod';
+import { digestSchema } from './values/ids.js';
+import { limits } from './values/limits.js';
+import { defineOption } from './values/option.js';
+import { originSchema } from './values/origin.js';
+import { placementSchema } from './values/placement.js';
+import { resourceLimitsSchema } from './values/resources.js';
+
+/**
+ * Path of the virtual environment that a job uses on every node. It is absolute and without `..`, so that it does not depend on the working
+ * directory.
+ */
+export const venvSchema = z
+  .string()
+  .max(limits.venvPathChars)
+  .regex(/^(\/(?!\.{1,2}(\/|$))[^/\p{Cc}]+)+$/u, 'expected an absolute path, like /srv/venvs/job')
+  .describe('directory of a Python virtual environment; the same path on every node that runs the job');
+
+const shareSchema = z
+  .string()
+  .regex(
+    /^(100(\.0{1,15})?|\d{1,2}(\.\d{1,15})?)%$/,
+    'expected a number of items or a share of at most 100%, like "5%"',
+  );
+
+/** Values that a job gets if its submission omits them. A job without `reduce` has one bucket. */
+export const jobDefaults = { retries: 2, tolerate: 0, priority: 100, buckets: 1 } as const;
+
+/**
+ * The options of a job. A submission contains these fields, and the job stores them in `options`. To add an option, declare it here and use
+ * `spec.options` where it takes effect. The command line, the page, retries and docs/options.md follow from the declaration.
+ */
+export const jobOptionsSchema = z.strictObject({
+  name: defineOption(z.string().min(1).max(200), {
+    flag: '--name',
+    unit: 'text',
+    placeholder: 'name',
+    group: 'code',
+    help: 'name of the job in lists',
+    fallback: 'the name of the script or program',
+  }),
+  venv: defineOption(venvSchema, {
+    flag: '--venv',
+    unit: 'text',
+    placeholder: 'dir',
+    group: 'code',
+    help: 'Python virtual environment for the script: a folder on the nodes that scripts can read (DAS_SCRIPT_READ_PATHS)',
+    fallback: 'none',
+    needs: 'python',
+  }),
+  network: defineOption(z.boolean(), {
+    flag: '--network',
+    unit: 'switch',
+    group: 'common',
+    help: 'allow the job to use the network of the nodes',
+    fallback: 'no network access',
+    needs: 'native',
+  }),
+  outputFiles: defineOption(z.boolean(), {
+    flag: '--output-dir',
+    unit: 'switch',
+    placeholder: 'dir',
+    group: 'common',
+    help: 'keep the files that the script leaves in its working directory',
+    fallback: 'they are discarded',
+    needs: 'native',
+  }),
+  strictJson: defineOption(z.boolean(), {
+    flag: '--strict-json',
+    unit: 'switch',
+    group: 'results',
+    help: 'reject results with NaN or infinite numbers',
+    fallback: 'these numbers become null',
+    needs: 'python',
+  }),
+  retries: defineOption(z.int().min(0).max(100), {
+    flag: '--retries',
+    unit: 'count',
+    group: 'common',
+    help: 'number of retries of a failed item',
+    fallback: String(jobDefaults.retries),
+    needs: 'repeatable',
+  }),
+  retryDelayMs: defineOption(z.int().min(0).max(limits.retryDelayMsMax), {
+    flag: '--retry-delay',
+    unit: 'duration',
+    group: 'failures',
+    help: 'pause before the first retry, which doubles with each retry',
+    fallback: 'none, then 1s, 2s, up to 60s',
+    needs: 'repeatable',
+  }),
+  tolerate: defineOption(z.union([z.int().min(0), shareSchema]), {
+    flag: '--tolerate',
+    unit: 'share',
+    group: 'failures',
+    help: 'items that may fail without failing the job: a share like 5%, or a number',
+    fallback: String(jobDefaults.tolerate),
+    needs: 'items',
+  }),
+  halt: defineOption(z.enum(['soon', 'now']), {
+    flag: '--halt',
+    unit: 'text',
+    placeholder: 'when',
+    group: 'failures',
+    help: 'stop when more items failed than tolerated: soon (running parts end normally) or now',
+    fallback: 'all items run',
+    needs: 'items',
+  }),
+  timeoutMs: defineOption(z.int().min(100).max(limits.timeoutMsMax), {
+    flag: '--timeout',
+    unit: 'duration',
+    group: 'failures',
+    help: 'time without progress after which an attempt is stopped',
+    fallback: 'none',
+  }),
+  deadlineMs: defineOption(z.int().min(1_000).max(limits.deadlineMsMax), {
+    flag: '--deadline',
+    unit: 'duration',
+    group: 'failures',
+    help: 'time after its creation at which the job fails if it has not ended',
+    fallback: 'none',
+  }),
+  placement: defineOption(placementSchema, {
+    flag: '--label',
+    unit: 'labels',
+    group: 'scheduling',
+    help: 'labels that a node must have (DAS_LABELS), each with its permitted values, or with none for any value; every node has the labels name and id',
+    fallback: 'all nodes',
+  }),
+  priority: defineOption(z.int().min(1).max(1000), {
+    flag: '--priority',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'weight of the job when jobs share the slots',
+    fallback: String(jobDefaults.priority),
+  }),
+  concurrency: defineOption(z.int().min(1).max(100_000), {
+    flag: '--concurrency',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'maximum number of slots that the job uses at the same time',
+    fallback: 'all',
+    needs: 'items',
+  }),
+  itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {
+    flag: '--items-per-part',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of items in a part',
+    fallback: 'adjusted to parts of about 1 s',
+    needs: 'items',
+  }),
+  buckets: defineOption(z.int().min(1).max(1024), {
+    flag: '--buckets',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of reduce parts',
+    fallback: 'two per slot, at most 64',
+    needs: 'reduce',
+  }),
+  limits: resourceLimitsSchema.optional(),
+  // The following options have no flag.
+  sample: z
+    .int()
+    .min(1)
+    .max(limits.sampleMax)
+    .optional()
+    .describe(
+      'run only this number of items, to try the script; lists omit such a job, and it is deleted after an hour',
+    ),
+  objects: z
+    .array(digestSchema)
+    .max(limits.objectsPerSubmissionMax)
+    .optional()
+    .describe('objects that the script opens with `das.object`; they are kept as long as the job'),
+  origin: originSchema.optional(),
+});
+export type JobOptions = z.infer<typeof jobOptionsSchema>;
+
+/** The options of a stored job: those of its submission, completed with {@link jobDefaults}. */
+export const storedOptionsSchema = jobOptionsSchema.required({
+  retries: true,
+  tolerate: true,
+  priority: true,
+  buckets: true,
+});
+export type StoredOptions = z.infer<typeof storedOptionsSchema>;

@@ -1,0 +1,183 @@
+/*
+ * Converts between the value of an option and the text that a person types, on the command line or in the form of the web page. This file
+ * contains no schemas, so that the page can import it.
+ */
+
+/** Groups of options in the order in which they are shown, with their headings. */
+export const optionGroups = {
+  common: 'Common options',
+  input: 'Input',
+  code: 'Code',
+  results: 'Results',
+  failures: 'Failures',
+  scheduling: 'Scheduling',
+  limits: 'Resource limits',
+} as const;
+export type OptionGroup = keyof typeof optionGroups;
+
+/** Properties that a job must have for an option to take effect. The texts complete the sentence "the option applies only to …". */
+export const optionNeeds = {
+  items: 'jobs with items',
+  reduce: 'scripts that define reduce',
+  python: 'Python scripts',
+  command: 'commands and programs with items',
+  lines: 'commands and programs whose items are not files',
+  native: 'scripts, commands and programs, not to WebAssembly modules',
+  repeatable: 'jobs that are not a command that runs once',
+  outputFiles: 'jobs that keep their files (--output-dir)',
+} as const;
+export type OptionNeed = keyof typeof optionNeeds;
+
+interface Unit {
+  /** Name of the value in the help: `--timeout <time>`. */
+  readonly placeholder: string;
+  /** Completes the sentence "VALUE is not …". */
+  readonly noun: string;
+  readonly expected: string;
+  /** Returns undefined if the text is not valid. */
+  parse(text: string): unknown;
+  format(value: unknown): string;
+}
+
+/** Returns the conversions for a number with a suffix. `factors` lists the suffixes from the largest to the smallest. */
+function scale(factors: Readonly<Record<string, number>>, split: (text: string) => (string | undefined)[]) {
+  return {
+    parse(text: string): number | undefined {
+      const [number, suffix = ''] = split(text.trim());
+      return number === undefined ? undefined : Math.round(Number(number) * (factors[suffix] ?? 1));
+    },
+    format(value: number): string {
+      const [suffix = '', factor = 1] = Object.entries(factors).find(([, one]) => value > 0 && value % one === 0) ?? [];
+      return `${value / factor}${suffix}`;
+    },
+  };
+}
+
+const parseCount = (text: string): number | undefined => (/^\d{1,15}$/.test(text.trim()) ? Number(text) : undefined);
+
+function parseLabels(text: string): Record<string, string[]> | undefined {
+  const conditions = text.replaceAll(/,\s+/g, ',').trim().split(/\s+/);
+  const pairs = conditions.map((condition) => condition.split(/=(.*)/s));
+  const labels = Object.fromEntries(pairs.map(([name = '', values]) => [name, values?.split(',') ?? []]));
+  const hasGap = Object.entries(labels).flat(2).includes('');
+  return Object.keys(labels).length === pairs.length && !hasGap ? labels : undefined;
+}
+
+const formatLabels = (labels: Readonly<Record<string, readonly string[]>>): string =>
+  Object.entries(labels)
+    .map(([name, values]) => (values.length === 0 ? name : `${name}=${values.join(',')}`))
+    .join(' ');
+
+const units = {
+  /** An option without a value. Every text turns it on. */
+  switch: { placeholder: '', noun: 'valid', expected: 'no value', parse: () => true, format: String },
+  text: { placeholder: 'text', noun: 'valid', expected: 'a text', parse: (text) => text, format: String },
+  count: { placeholder: 'n', noun: 'valid', expected: 'a whole number', parse: parseCount, format: String },
+  /** Milliseconds. A number without a suffix means seconds. */
+  duration: {
+    placeholder: 'time',
+    noun: 'a duration',
+    expected: 'a number with the unit ms, s, m, h or d, e.g. 10s',
+    ...scale({ d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 }, (text) => {
+      const [, number, suffix = 's'] = /^(\d+(?:\.\d+)?)(ms|[smhd])?$/.exec(text) ?? [];
+      return [number, suffix];
+    }),
+  },
+  /** Bytes. K is 1024. */
+  size: {
+    placeholder: 'size',
+    noun: 'a size',
+    expected: 'a number of bytes, optionally with K, M, G or T, e.g. 512M',
+    ...scale(
+      { T: 2 ** 40, G: 2 ** 30, M: 2 ** 20, K: 2 ** 10 },
+      (text) => /^(\d+(?:\.\d+)?)([KMGT]?)(?:I?B)?$/.exec(text.toUpperCase())?.slice(1) ?? [],
+    ),
+  },
+  share: {
+    placeholder: 'share',
+    noun: 'valid',
+    expected: 'a share like 5%, or a number of items',
+    parse(text) {
+      const percent = /^(\d{1,3}(?:\.\d+)?) ?%$/.exec(text.trim())?.[1];
+      return Number(percent) <= 100 ? `${percent}%` : parseCount(text);
+    },
+    format: String,
+  },
+  labels: {
+    placeholder: 'k=v',
+    noun: 'valid',
+    expected: 'K=V, K=V1,V2 or K, each label once',
+    parse: parseLabels,
+    format: formatLabels,
+  },
+} satisfies Record<string, Unit>;
+export type OptionUnit = keyof typeof units;
+export const optionUnits: Readonly<Record<OptionUnit, Unit>> = units;
+
+/** What the declaration of an option adds to its schema. */
+export interface OptionMeta {
+  readonly flag: `--${string}`;
+  readonly unit: OptionUnit;
+  readonly group: OptionGroup;
+  readonly help: string;
+  /** What applies if the option is not given. */
+  readonly fallback: string;
+  /** Replaces the placeholder of the unit. */
+  readonly placeholder?: string | undefined;
+  /** A job without this property is refused if it has the option. */
+  readonly needs?: OptionNeed | undefined;
+}
+
+/** An option that has a flag. */
+export interface OptionField extends OptionMeta {
+  /** Position in a submission, such as `limits.memoryBytes`. */
+  readonly path: string;
+  /** Permitted numbers, such as `1 to 1000`. */
+  readonly range?: string | undefined;
+  readonly choices?: readonly string[] | undefined;
+}
+
+/** Returns the value of an option from its text, or undefined if the text is not valid. */
+export const parseOption = ({ unit, choices }: Pick<OptionField, 'unit' | 'choices'>, text: string): unknown =>
+  choices?.includes(text) === false ? undefined : optionUnits[unit].parse(text);
+
+/** Describes the texts that {@link parseOption} accepts. */
+export const describeOptionText = ({ unit, choices }: Pick<OptionField, 'unit' | 'choices'>): string =>
+  choices?.join(' or ') ?? optionUnits[unit].expected;
+
+/** Returns the flag with its placeholder: `--timeout <time>`. */
+export const formatOptionUsage = ({ flag, unit, placeholder = optionUnits[unit].placeholder }: OptionField): string =>
+  placeholder === '' ? flag : `${flag} <${placeholder}>`;
+
+/** Returns the value at a path such as `limits.memoryBytes`. */
+export const getOption = (submission: object, path: string): unknown =>
+  path.split('.').reduce<unknown>((parent, key) => (parent as Record<string, unknown> | undefined)?.[key], submission);
+
+/** Builds the fields of a submission from paths and their values. */
+export function buildOptions(values: Iterable<readonly [path: string, value: unknown]>): Record<string, unknown> {
+  const options: Record<string, unknown> = {};
+  for (const [path, value] of values) {
+    const [key = '', inner] = path.split('.');
+    options[key] = inner === undefined ? value : { ...(options[key] as object | undefined), [inner]: value };
+  }
+  return options;
+}
+
+/** Returns the texts of the options of a submission by their paths. */
+export function formatOptions(fields: readonly OptionField[], submission: object): Record<string, string> {
+  const texts = fields.flatMap(({ path, unit }) => {
+    const value = getOption(submission, path);
+    return value === undefined || value === false ? [] : [[path, optionUnits[unit].format(value)] as const];
+  });
+  return Object.fromEntries(texts);
+}
+
+/** Returns the arguments of `das run` that set the options. `texts` is a result of {@link formatOptions}. */
+export function toOptionArguments(fields: readonly OptionField[], texts: Readonly<Record<string, string>>): string[] {
+  return fields.flatMap(({ path, flag, unit, placeholder }) => {
+    const text = texts[path];
+    if (text === undefined) return [];
+    if (unit === 'switch') return placeholder === undefined ? [flag] : [flag, placeholder.toUpperCase()];
+    return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : [flag, text];
+  });
+}

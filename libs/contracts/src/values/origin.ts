@@ -1,0 +1,23 @@
+import { z } from 'zod';
+import { limits } from './limits.js';
+
+const pathSchema = z.string().min(1).max(4_096);
+
+/** The local files of a job that `das run` submitted. The cluster only stores them. `das retry` uses them on the same machine. */
+export const originSchema = z
+  .strictObject({
+    client: z.string().max(400).describe('user and machine that have these files'),
+    output: pathSchema.optional().describe('absolute path of --output'),
+    outputDir: pathSchema.optional().describe('absolute path of --output-dir'),
+    sources: z
+      .array(
+        z.strictObject({
+          role: z.enum(['script', 'include', 'input']),
+          path: pathSchema.describe('absolute path or pattern'),
+          readAt: z.number().describe('clock of the client (ms since 1970)'),
+        }),
+      )
+      .max(limits.originSourcesMax),
+  })
+  .describe('local files of the client, for `das retry`');
+export type Origin = z.infer<typeof originSchema>;
