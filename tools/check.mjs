@@ -148,6 +148,7 @@ async function endToEnd(processes) {
   const more = {
     DAS_E2E_PROCESSES: processes,
 
+    ...(tier === 'full' || tier === 'nightly' ? { FUZZ_TREES: '60' } : {}),
     ...(tier === 'nightly' ? { FUZZ_SUBMISSIONS: '10000' } : {}),
   };
   rmSync(join(reports, 'e2e'), { recursive: true, force: true });

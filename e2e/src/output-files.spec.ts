@@ -118,7 +118,7 @@ describe('the files that a script writes', () => {
     expect((await das('run', '--command', write, ...limited)).code).toBe(0);
     expect(await list('limited')).toEqual(['0.bin', '1.bin', '2.bin']);
     expect((await das('failures', 'last')).stdout).toContain(
-      'item 3 wrote files of more than 800 KiB (raise --output-size)',
+      'item 3: wrote files of more than 800 KiB (raise --output-size)',
     );
   });
 

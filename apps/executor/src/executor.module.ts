@@ -1,7 +1,7 @@
 import { FolderSpool, attemptsMax } from '@das/execution';
 import { type Clock, type NodeId, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
+import { BUS, CLOCK, LOGGER, type Logger, NEW_ID, NODE_ID, READINESS, type Readiness } from '@das/platform';
 import { LockClient, StoreClient } from '@das/store-client';
 import { Module } from '@nestjs/common';
 import { AttemptResources } from './attempts/attempt-resources.js';
@@ -50,6 +50,10 @@ const openNodeRecord = (settings: ExecutorSettings, node: NodeId, log: Logger) =
     log.warn({ err: error }, `the ID of this node could not be saved: ${getErrorMessage(error)}`),
   );
 
+function createReadiness(service: ExecutorService): Readiness {
+  return () => service.checkReadiness();
+}
+
 @Module({
   controllers: [ExecutorController],
   providers: [
@@ -80,6 +84,7 @@ const openNodeRecord = (settings: ExecutorSettings, node: NodeId, log: Logger) =
     JobLogs,
     AttemptResources,
     ExecutorService,
+    { provide: READINESS, useFactory: createReadiness, inject: [ExecutorService] },
   ],
 })
 export class ExecutorModule {}

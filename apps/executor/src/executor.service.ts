@@ -15,11 +15,13 @@ import { createInspectionFault, throwObjectFault } from './inspection-error.js';
 import { MachineMonitor } from './machine-monitor.js';
 import { NodeRecord } from './node-record.js';
 import { OutputSpool } from './output/output-spool.js';
+import { describeStartFailures, needsRestart } from './start-watch.js';
 import { TermGuard } from './attempts/term-guard.js';
 
 const heartbeatMs = 1_000;
 /** Time that running attempts have to finish after the service is asked to stop (ms). */
 const drainMs = 2_000;
+const exitFailed = 1;
 
 /** Starts and stops the executor, and publishes its heartbeats. */
 @Injectable()
@@ -62,6 +64,27 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     this.#sendHeartbeat();
     this.describe({ slots: settings.DAS_SLOTS });
     this.#cancels.push(this.clock.callEvery(heartbeatMs, () => this.#sendHeartbeat()));
+    this.#cancels.push(this.clock.callEvery(heartbeatMs, () => this.#exitIfBroken()));
+  }
+
+  /** Returns the reasons why this executor is not ready. */
+  checkReadiness(): string[] {
+    const reason = describeStartFailures(this.resources.opened?.pools.startFailures);
+    return reason === undefined ? [] : [reason];
+  }
+
+  /** Exits without an orderly stop, so that the node counts as unavailable if it cannot start again. */
+  #exitIfBroken(): void {
+    const { startFailures } = this.resources.context.pools;
+    if (
+      !needsRestart(
+        startFailures,
+        this.shell.listAttempts().some(({ runningMs }) => runningMs > 0),
+      )
+    )
+      return;
+    this.log.error({ err: startFailures?.error }, 'no worker has started for a minute; the node exits to be restarted');
+    process.exit(exitFailed);
   }
 
   /**
@@ -171,6 +194,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     const { slots, draining } = this.shell.state;
     const { context, cgroupLimits } = this.resources;
     const pendingOutput = this.#outputMonitor?.look();
+    const [workerFault] = this.checkReadiness();
     this.bus.publish(executorHeartbeat, {
       node: this.bus.node,
       epoch: this.epoch,
@@ -182,6 +206,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       rssBytes: process.memoryUsage.rss(),
       workers: context.pools.size,
       ...(pendingOutput === undefined ? {} : { pendingOutput }),
+      ...(workerFault === undefined ? {} : { workerFault }),
       sandbox: context.sandbox,
       ...(cgroupLimits === undefined ? {} : { cgroupLimits: [...cgroupLimits] }),
       machine: this.#machine.measure(),

@@ -50,7 +50,7 @@ export class ScriptWorkers {
     const uid = process.getuid?.() === 0 ? getProbeUid(base) : undefined;
     const python = await findPython({ chosen, path: env.PATH, uid, clock });
     const node = await findNode({ uid, clock });
-    const scratch = new Scratch(folder);
+    const scratch = new Scratch(folder, (err) => log.warn({ err }, err.message));
     await scratch.open();
     const onUnbounded = (reason: readonly string[]): void =>
       log.warn({ reason }, `control groups do not limit all processes of workers: ${reason.join('; ')}`);

@@ -219,6 +219,7 @@ export const executorHeartbeat = defineAnnouncement(
     rssBytes: z.number(),
     workers: z.int().describe('worker processes alive'),
     pendingOutput: pendingOutputSchema.optional(),
+    workerFault: z.string().max(500).optional().describe('why the node cannot start workers; omitted if it can'),
     sandbox: sandboxSchema
       .optional()
       .describe('sandbox mode; omitted by nodes of an earlier version, which have no sandbox'),

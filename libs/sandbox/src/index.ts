@@ -6,6 +6,7 @@ export { type Sandbox, type SandboxChoice, type SandboxOptions, openSandbox } fr
 export { drainEventLoop } from './launch/drain-event-loop.js';
 export { WorkerReaper, getProbeUid } from './launch/worker-reaper.js';
 export { type FoundPython, findPython } from './modes/find-python.js';
+export { removeFolder } from './launch/remove-folder.js';
 export { Scratch } from './launch/scratch.js';
 export {
   type PythonModule,

@@ -1,5 +1,7 @@
-import { readdir, rm, rmdir } from 'node:fs/promises';
+import { execFile } from 'node:child_process';
+import { readdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 
 /** Folders in `<home>` that contain one folder for each node. A node's folder can be deleted when the cluster no longer has that node. */
 const disposable = ['code', 'scratch'];
@@ -16,6 +18,7 @@ export async function removeUnusedFolders(home: string, nodes: readonly string[]
   };
   for (const kind of disposable)
     for (const node of await findUnused(kind))
-      await rm(join(home, kind, node), { recursive: true, force: true }).catch(() => undefined);
+      // A script can nest folders deeper than Node.js can delete them.
+      await promisify(execFile)('rm', ['-rf', '--', join(home, kind, node)]).catch(() => undefined);
   for (const node of await findUnused('spool')) await rmdir(join(home, 'spool', node)).catch(() => undefined);
 }

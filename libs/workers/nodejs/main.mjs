@@ -4,6 +4,7 @@ import { Channel, Closed } from './channel.mjs';
 import { describe } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
 import { endGroup } from './lease.mjs';
+import { LeftFiles } from './left-files.mjs';
 import { Locks } from './locks.mjs';
 import { Full, Mapper } from './mapping.mjs';
 import { OutputFolder } from './output-folder.mjs';
@@ -36,6 +37,8 @@ class NodeWorker {
   #sources = new Sources();
   #script;
   #program;
+  #leftFiles;
+  #left;
 
   constructor(channel, state, linking) {
     this.channel = channel;
@@ -61,8 +64,10 @@ class NodeWorker {
       }
       for (const folder of [head.files, head.output]) if (folder !== undefined) checkAccess(folder);
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
+      this.#leftFiles = new LeftFiles();
       this.#script = new Script(head, this.state, this.#sources);
       await this.#script.load(head, { channel: this.channel, linking: this.linking });
+      this.#left = this.#leftFiles.find();
       return null;
     } catch (thrown) {
       if (thrown instanceof Closed) throw thrown;
@@ -85,9 +90,10 @@ class NodeWorker {
     this.state.output?.begin(head);
     const done = head.kind === 'map' ? await this.#map(head) : await this.#step(head);
     this.state.output?.end();
+    if (this.state.output === undefined) this.#left ??= this.#leftFiles.find();
     this.state.locks.end();
     this.state.at(head.to);
-    return done;
+    return { ...done, left: this.#left };
   }
 
   async #map(head) {

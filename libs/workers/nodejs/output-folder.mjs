@@ -1,5 +1,5 @@
 /** The folder for files that a script writes, if the job returns them. Each item has its own empty working directory. */
-import { mkdirSync, readdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { removeFolder } from './remove-folder.mjs';
 
@@ -18,7 +18,11 @@ export class OutputFolder {
    * could replace a folder by a link during the deletion.
    */
   begin({ from }) {
-    for (const name of readdirSync(this.path)) removeFolder(join(this.path, name));
+    for (const name of readdirSync(this.path)) {
+      const folder = join(this.path, name);
+      // The item can run again in this worker, and must not find its old files.
+      if (!removeFolder(folder)) renameSync(folder, join(this.path, `stuck-${Math.random().toString(36).slice(2)}`));
+    }
     this.enter(from);
   }
 

@@ -1,18 +1,16 @@
-import { chmodSync, readdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { spawnSync } from 'node:child_process';
+import { lstatSync, rmSync } from 'node:fs';
 
-/** Deletes a folder, even if a script has made the folder or one of its subfolders read-only. @throws the system error. */
+/**
+ * Deletes a folder as far as possible, and returns whether it is gone. Node.js cannot delete folders that are read-only, or nested deeper
+ * than the longest path. For these, the programs of the system are used: POSIX requires `rm` to descend to any depth.
+ */
 export function removeFolder(path) {
   try {
     rmSync(path, { recursive: true, force: true });
+    return true;
   } catch {
-    makeWritable(path);
-    rmSync(path, { recursive: true, force: true });
+    spawnSync('/bin/sh', ['-c', 'chmod -R u+rwx "$0"; rm -rf "$0"', path], { cwd: '/', stdio: 'ignore' });
+    return lstatSync(path, { throwIfNoEntry: false }) === undefined;
   }
-}
-
-function makeWritable(path) {
-  chmodSync(path, 0o700);
-  for (const entry of readdirSync(path, { withFileTypes: true }))
-    if (entry.isDirectory()) makeWritable(join(path, entry.name));
 }

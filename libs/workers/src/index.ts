@@ -43,7 +43,14 @@ export { VenvRuntime } from './python/venv-runtime.js';
 export { findNode } from './nodejs/find-nodejs.js';
 export { NodeRuntime } from './nodejs/nodejs-runtime.js';
 export { PythonRuntime } from './python/python-runtime.js';
-export { type LogListener, type LogStream, PooledWorker, cancelGraceMs } from './pool/pooled-worker.js';
+export { type StartFailures } from './pool/fresh-workers.js';
+export {
+  type ExceededLimit,
+  type LogListener,
+  type LogStream,
+  PooledWorker,
+  cancelGraceMs,
+} from './pool/pooled-worker.js';
 export { type Binding, WorkerPool } from './pool/worker-pool.js';
 export { VenvPools, type VenvPoolsOptions } from './pool/venv-pools.js';
 export { type RuntimePool, type LanguageBinding, WorkerPools } from './pool/worker-pools.js';

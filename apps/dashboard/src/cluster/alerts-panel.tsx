@@ -32,6 +32,7 @@ const titles: Readonly<Record<AlertCode, (node: string) => string>> = {
   DATABASE_UNAVAILABLE: () => 'No database',
   LEADER_MISSING: () => 'No leader',
   NODE_UNAVAILABLE: createTitle('unavailable'),
+  WORKERS_FAIL: createTitle('cannot start workers'),
   DISK_FULL: createTitle('disk nearly full'),
   OUTPUT_WAITS: createTitle('output not stored yet'),
   MEMORY_FULL: createTitle('memory nearly full'),

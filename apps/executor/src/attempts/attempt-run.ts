@@ -1,5 +1,5 @@
 import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import { type Assignment, type JobSpec, graceMsDefault, limits } from '@das/contracts';
+import { type Assignment, type JobSpec, graceMsDefault } from '@das/contracts';
 import {
   type EffectiveLimits,
   type PooledWorker,
@@ -20,10 +20,11 @@ import { CommitSender } from './commit-sender.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { Commit } from '../store/commit.js';
 import type { FilePages } from '../files/file-pages.js';
-import { OutputFilesError } from '../files/collect-files.js';
+import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
 import { runWithLease } from './lease.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
+import { PartFiles } from './part-files.js';
 import { PartRun } from './part-run.js';
 import { isPermanent } from '../store/store-faults.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
@@ -178,6 +179,7 @@ export class AttemptRun {
     const worker = await this.context.pools.acquire({ language, job, generation, network, venv });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds);
     worker.onPrint = logs.hear;
+    worker.items = this.assignment;
     this.#stopper.setWorker((this.#worker = worker));
     try {
       this.#check();
@@ -200,6 +202,7 @@ export class AttemptRun {
   async #runIn(worker: PooledWorker): Promise<Commit> {
     this.#progress.start(this.context.clock.monotonic());
     if (!worker.loaded) {
+      void worker.gone.then(new FolderWatch(worker, this.#bounds, this.context.clock).start());
       const failed = await this.#load(worker);
       if (failed !== undefined) return failed;
     }
@@ -209,25 +212,12 @@ export class AttemptRun {
     const end = await withSpan(`worker.${this.assignment.kind}`, { attributes }, () => this.#work(worker));
     const busyMs = this.context.clock.monotonic() - startedMs;
     // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
-    const { item } = worker.runtime.readPosition();
+    const item = worker.exceeded?.item ?? worker.runtime.readPosition().item;
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
     const isCut = this.#files?.isCut === true;
     const commit = await this.#part.toCommit(end, { busyMs, item, reason: this.#stopper.reason, memory, isCut });
-    return this.spec.options.outputFiles === true && commit.keepsOutput ? this.#storeFiles(commit, worker) : commit;
-  }
-
-  /** Stores the files that the part has written, and adds a list of them to the output of the part. */
-  async #storeFiles(commit: Commit, { place }: PooledWorker): Promise<Commit> {
-    const { outputFileBytes: bytesMax = limits.filesPerItemBytes } = this.spec.options.limits ?? {};
-    const source = { folder: place.folder, owner: place.account?.uid, done: commit.request.done, bytesMax };
-    try {
-      const collecting = this.context.fileSpool.collect(this.assignment, source, this.#stop.signal);
-      this.#part.output.addRows(await waitUnlessStopped(this.#stop.signal, collecting));
-      return commit;
-    } catch (error) {
-      if (!(error instanceof OutputFilesError)) throw error;
-      return this.#part.toFilesCommit(error, commit.request.busyMs);
-    }
+    const files = new PartFiles(this.context, this.spec, this.assignment, this.#part, this.#bounds, this.#stop.signal);
+    return files.complete(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }
 
   /** Imports the script. If the import fails, returns a commit that reports the failure. */
@@ -248,7 +238,8 @@ export class AttemptRun {
       if (!(error instanceof WorkerExitedError)) throw error;
       const { reason, importMs } = this.#stopper;
       const timeout = reason === 'importing' ? createImportTimeoutFailure(importMs) : undefined;
-      return this.#part.toImportCrashCommit(error.exit, timeout, (await this.#stopper.readLimitHits()).memory);
+      const { memory } = await this.#stopper.readLimitHits();
+      return this.#part.toImportCrashCommit(error.exit, timeout, { memory, ended: worker.exceeded?.limit });
     } finally {
       cancel();
     }

@@ -1,5 +1,5 @@
 import type { JobEvent } from '@das/contracts';
-import type { Cancel, Clock } from '@das/kernel';
+import type { Cancel, Clock, JobId } from '@das/kernel';
 import { getErrorMessage } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG, LOGGER, type Logger } from '@das/platform';
@@ -17,6 +17,8 @@ const flushMs = 200;
 const batchesMax = 400;
 /** Maximum time for which a commit waits for the log lines of its attempt (ms). An unavailable event log must not block commits. */
 export const endMs = 2_000;
+/** Number of notes that the node remembers, so that it does not repeat them. */
+const notesMax = 1_000;
 
 /**
  * Sends the lines that scripts print to the event log, in batches and in order. Lines can be lost, but this never changes the result of a
@@ -26,6 +28,7 @@ export const endMs = 2_000;
 export class JobLogs {
   readonly #open = new Map<string, { key: LogKey; lines: string[]; chars: number }>();
   readonly #queue: LogEvent[] = [];
+  readonly #noted = new Set<string>();
   #timer: Cancel | undefined;
   #sending: Promise<void> | undefined;
   #lost = 0;
@@ -70,6 +73,26 @@ export class JobLogs {
       const waiter = { upTo: this.#queued, stopWaiting };
       const cancel = this.clock.callAfter(endMs, stopWaiting);
       this.#waiting.add(waiter);
+    });
+  }
+
+  /**
+   * Adds a note to the events of a job, once for each `topic`. Resolves when the note is stored or lost, or after {@link endMs}. Returns
+   * undefined if the job has such a note already.
+   */
+  note(job: JobId, topic: string, message: string): Promise<void> | undefined {
+    const id = `${job}-${topic}`;
+    if (this.#noted.has(id)) return undefined;
+    if (this.#noted.size >= notesMax) this.#noted.clear();
+    this.#noted.add(id);
+    return new Promise((resolve) => {
+      const cancel = this.clock.callAfter(endMs, resolve);
+      // With this ID, the event log also drops the same note of other nodes.
+      const appending = this.events.append({ event: 'note', job, at: this.clock.now(), message }, id);
+      void appending
+        .catch(() => this.log.info({ job }, message))
+        .then(cancel)
+        .then(resolve);
     });
   }
 

@@ -147,9 +147,13 @@ export abstract class PartCommits {
   }
 
   /** Returns the commit for a worker that exited during the import. The failure is assigned to the first item. */
-  toImportCrashCommit(exit: Exit, reason: Failure | undefined, memory: boolean): Commit {
+  toImportCrashCommit(
+    exit: Exit,
+    reason: Failure | undefined,
+    limit: { readonly memory: boolean; readonly ended: LimitKind | undefined },
+  ): Commit {
     const { from, to } = this.part;
-    const because = { memory, timeoutMs: undefined };
+    const because = { ...limit, timeoutMs: undefined };
     const cause = reason ?? createExitFailure(toPartLabel(this.part), from, exit, because, this.context.bounds.words);
     return this.#commit(toCrashOutcome({ from, to }, from, undefined, this.withOrigin(cause)), 0);
   }
@@ -160,7 +164,9 @@ export abstract class PartCommits {
     // If the output exceeded the limit, the first item with incomplete output is the cause. The worker may already process a later item, so
     // its position does not show the cause.
     const item = reason === 'partOutput' ? undefined : about.item;
-    const at = item !== undefined && item >= this.next && item < to ? item : this.next;
+    // The files of an item can exceed a limit although its result has been received.
+    const first = reason === 'outputFiles' ? from : this.next;
+    const at = item !== undefined && item >= first && item < to ? item : this.next;
     const because = {
       ended: reason === 'importing' ? undefined : reason,
       memory,

@@ -18,6 +18,8 @@ export async function bindScript(
   files: InputFiles | undefined,
 ): Promise<Omit<ScriptJob, 'node' | 'limits'>> {
   const { job, language, filename, params, exactParams, command } = spec;
+  const folders = await bindFolders(worker, code);
+  worker.codeFolder = folders.folder;
   return {
     job,
     language,
@@ -28,7 +30,7 @@ export async function bindScript(
     command,
     strictJson: spec.options.strictJson,
     ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
-    ...(await bindFolders(worker, code)),
+    ...folders,
     ...(files !== undefined && { files: await files.open(worker) }),
   };
 }

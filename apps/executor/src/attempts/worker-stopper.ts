@@ -21,7 +21,7 @@ export class WorkerStopper {
   ) {}
 
   get reason(): StopReason | undefined {
-    return this.#reason;
+    return this.#reason ?? this.#worker?.exceeded?.limit;
   }
 
   /** Sets the worker that runs the attempt. */

@@ -1,4 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import type { OutputFile } from '@das/contracts';
@@ -8,15 +8,24 @@ import { type FileStorage, collectFiles } from './collect-files.js';
 
 describe('the list of the files of a part', () => {
   let folder: string;
+  let discarded: Set<string>;
   beforeEach(() => {
     folder = createTestFolder();
+    discarded = new Set();
   });
 
   const write = (item: number, ...names: string[]): void => {
     mkdirSync(join(folder, 'output', `${item}`), { recursive: true });
     for (const name of names) writeFileSync(join(folder, 'output', `${item}`, name), '');
   };
-  const getSource = () => ({ folder, owner: undefined, job: parseJobId('j'), kind: 'map' as const, bytesMax: 1 });
+  const getSource = () => ({
+    folder,
+    owner: undefined,
+    job: parseJobId('j'),
+    kind: 'map' as const,
+    bytesMax: 1,
+    onDiscarded: (path: string, reason: string) => void discarded.add(`${path} ${reason}`),
+  });
 
   it('has one row for many items, and no row contains a failed item', async () => {
     for (let item = 250; item < 520; item++) write(item, 'a');
@@ -34,6 +43,26 @@ describe('the list of the files of a part', () => {
     ]);
     const lines = rows.flatMap(({ chunks }) => Buffer.concat(chunks).toString().trim().split('\n'));
     expect([lines.length, JSON.parse(lines[0]!)]).toEqual([269, { item: 250, path: 'a', sha256: 'x', bytes: 0 }]);
+  });
+
+  it('stores nothing of an item that exceeds the limit', async () => {
+    write(0, 'a', 'sparse');
+    truncateSync(join(folder, 'output/0/sparse'), 2 ** 30);
+    let stored = 0;
+    const storage: FileStorage = { store: async () => ({ sha256: 'x', bytes: stored++ }) };
+    const collecting = collectFiles({ ...getSource(), done: [{ from: 0, to: 1 }] }, storage);
+    await expect(collecting).rejects.toThrow('item 0: wrote files of more than');
+    expect(stored).toBe(0);
+  });
+
+  it('reports links and the files of split as discarded, but not the links to the bundle', async () => {
+    write(0, 'a');
+    symlinkSync('/code/tool', join(folder, 'output/0/tool'));
+    symlinkSync('/files/0/b', join(folder, 'output/0/b'));
+    const storage: FileStorage = { store: async () => ({ sha256: 'x', bytes: 0 }) };
+    const source = { ...getSource(), codeFolder: '/code', done: [{ from: 0, to: 1 }] };
+    for (const kind of ['map', 'split'] as const) await collectFiles({ ...source, kind }, storage);
+    expect([...discarded]).toEqual(['b special', 'a step']);
   });
 
   it('is in the order of the items and names, although four files are stored at the same time', async () => {

@@ -1,6 +1,7 @@
 import { type OutputFile, type PartKind, type Range, divideIntoFileRows, fileBuckets, limits } from '@das/contracts';
 import { type FilledRow, StepRows } from '@das/execution';
 import { type JobId, Semaphore, formatBytes } from '@das/kernel';
+import type { DiscardReason } from './discarded-files.js';
 import { type FoundFile, readFolder } from './read-folder.js';
 
 /** Stores the bytes of files as objects. */
@@ -22,6 +23,10 @@ export interface FileSource {
   readonly done: readonly Range[];
   /** Maximum total size of the files of one item (bytes). */
   readonly bytesMax: number;
+  /** The path of the job's bundle in the sandbox. */
+  readonly codeFolder?: string | undefined;
+  /** Called for files that are not returned, possibly several times for the same file. */
+  readonly onDiscarded: (path: string, reason: DiscardReason) => void;
 }
 
 /** Name of the subfolder into which scripts write their output files. */
@@ -47,7 +52,11 @@ export class OutputFilesError extends Error {
 export async function collectFiles(source: FileSource, storage: FileStorage): Promise<FilledRow[]> {
   const { kind, done } = source;
   const bucket = fileBuckets.findIndex((known) => known === kind);
-  if (bucket < 0) return [];
+  if (bucket < 0) {
+    // A folder that cannot be read must not fail a step whose files are not needed.
+    await reportDiscarded(source).catch(() => undefined);
+    return [];
+  }
   const rows: FilledRow[] = [];
   const limited = limitStorage(storage);
   for (const { from, to } of done.flatMap((range) => [...divideIntoFileRows(range)])) {
@@ -85,29 +94,18 @@ async function storeItems(source: FileSource, { from, to }: Range, storage: File
 }
 
 /** Stores the files of one item or step. Keeps their order. */
-async function storeItem(
-  { folder, owner, job, kind, bytesMax }: FileSource,
-  item: number,
-  storage: FileStorage,
-): Promise<OutputFile[]> {
+async function storeItem(source: FileSource, item: number, storage: FileStorage): Promise<OutputFile[]> {
+  const { job, kind } = source;
   const origin = kind === 'map' ? { item } : { step: kind === 'reduce' ? `reduce-${item}` : kind };
-  const where = kind === 'map' ? `item ${item}` : kind;
   const files: Promise<OutputFile>[] = [];
-  let bytes = 0;
   try {
-    for await (const found of readFolder(folder, [outputFolder, String(item)], owner)) {
-      bytes += found.bytes;
+    // The first pass only checks the limits, so that nothing of an item that exceeds them is stored.
+    for await (const { handle } of readWithinLimits(source, item)) await handle.close();
+    for await (const found of readWithinLimits(source, item)) {
       files.push(storeFile(found, job, storage).then((stored) => ({ ...origin, ...stored })));
       // The code below awaits this promise only later. Without this handler, Node.js would report an early failure as an unhandled
       // rejection.
       files.at(-1)?.catch(() => undefined);
-      if (files.length > limits.filesPerItemMax)
-        throw new OutputFilesError(`${where} wrote more than ${limits.filesPerItemMax} files`, item);
-      if (bytes > bytesMax)
-        throw new OutputFilesError(
-          `${where} wrote files of more than ${formatBytes(bytesMax)} (raise --output-size)`,
-          item,
-        );
       await files.at(-filesAtOnce);
     }
     return await Promise.all(files);
@@ -115,8 +113,46 @@ async function storeItem(
     await Promise.allSettled(files);
     const isUnreadable = error instanceof RangeError || (error as NodeJS.ErrnoException).syscall !== undefined;
     throw isUnreadable
-      ? new OutputFilesError(`the files of ${where} cannot be read: ${(error as Error).message}`, item)
+      ? new OutputFilesError(`the files of ${formatItem(kind, item)} cannot be read: ${(error as Error).message}`, item)
       : error;
+  }
+}
+
+const formatItem = (kind: PartKind, item: number): string => (kind === 'map' ? `item ${item}` : kind);
+
+/** Yields the files of one item or step. @throws OutputFilesError instead of yielding a file that exceeds a limit. */
+async function* readWithinLimits(source: FileSource, item: number): AsyncGenerator<FoundFile, void> {
+  const { kind, bytesMax } = source;
+  let [files, bytes] = [0, 0];
+  for await (const found of readItemFolder(source, item)) {
+    [files, bytes] = [files + 1, bytes + found.bytes];
+    if (files > limits.filesPerItemMax || bytes > bytesMax) {
+      await found.handle.close();
+      const excess =
+        bytes > bytesMax
+          ? `files of more than ${formatBytes(bytesMax)} (raise --output-size)`
+          : `more than ${limits.filesPerItemMax} files`;
+      throw new OutputFilesError(`${formatItem(kind, item)}: wrote ${excess}`, item);
+    }
+    yield found;
+  }
+}
+
+function readItemFolder(
+  { folder, owner, codeFolder, onDiscarded }: FileSource,
+  item: number,
+): AsyncGenerator<FoundFile, void> {
+  return readFolder(folder, [outputFolder, String(item)], owner, ({ path, target }) => {
+    // The worker itself links the files of the bundle into the folder.
+    if (codeFolder === undefined || !target?.startsWith(`${codeFolder}/`)) onDiscarded(path, 'special');
+  });
+}
+
+/** Reports the first file of a step that returns no files. */
+async function reportDiscarded(source: FileSource): Promise<void> {
+  for await (const { path, handle } of readFolder(source.folder, [outputFolder], source.owner)) {
+    await handle.close();
+    return source.onDiscarded(path.slice(path.indexOf('/') + 1), 'step');
   }
 }
 

@@ -27,7 +27,7 @@ describe('output files while the object storage is unavailable', () => {
     writeFileSync(join(root, 'output/0/folder/a'), 'content');
     writeFileSync(join(root, 'output/0/same'), 'content');
     const done = [{ from: 0, to: 1 }];
-    source = { folder: root, owner: undefined, done, bytesMax: 1_000 };
+    source = { folder: root, owner: undefined, done, bytesMax: 1_000, onDiscarded: () => undefined };
     [store, warnings, clock] = [new FakeStore(), [], new FakeClock()];
     store.away = 'objects';
   });

@@ -1,9 +1,10 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault, type SandboxMode } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { ObjectCache, type ObjectClient } from '@das/objects';
 import type { ServiceContext } from '@das/platform';
+import { removeFolder } from '@das/sandbox';
 import type { Page, Pages, PooledWorker } from '@das/workers';
 import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
 import { FilePages, listFirstObjects } from './file-pages.js';
@@ -37,7 +38,8 @@ export class InputFiles {
   ): Promise<InputFiles> {
     // Sandboxes can mount only folders that are in the code cache.
     const root = join(getCodeCacheFolder(config, node), 'workers');
-    await rm(root, { recursive: true, force: true });
+    // Without a sandbox, a script can change these folders. What cannot be deleted must not prevent the start.
+    await removeFolder(root).catch((err: unknown) => log.warn({ err }, `old files in ${root} cannot be deleted`));
     await mkdir(root, { recursive: true, mode: 0o711 });
     const { DAS_OBJECTS: storage, DAS_FILE_CACHE_BYTES_MAX: bytesMax } = config;
     const cache = new ObjectCache({
@@ -85,7 +87,8 @@ export class InputFiles {
 
   async #create(worker: PooledWorker): Promise<BoundFiles> {
     const files = await WorkerFiles.create(this.root, this.createId(), this.cache, this.sandbox);
-    void worker.gone.then(() => files.remove());
+    // After an error, the next start of the node deletes the folder.
+    worker.gone.then(() => files.remove()).catch(() => undefined);
     return { files, path: await worker.process.bind(files.folder, 'files') };
   }
 

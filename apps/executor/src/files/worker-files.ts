@@ -1,8 +1,9 @@
 import { constants } from 'node:fs';
-import { chmod, copyFile, link, mkdir, rm } from 'node:fs/promises';
+import { chmod, copyFile, link, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SandboxMode } from '@das/contracts';
 import type { ObjectCache } from '@das/objects';
+import { removeFolder } from '@das/sandbox';
 
 /**
  * The folder with the input files of one worker. In the sandbox it is read-only. The file of item N is `N/<base name>`.
@@ -35,7 +36,7 @@ export class WorkerFiles {
     const folder = join(this.folder, String(item));
     const file = join(folder, name.slice(name.lastIndexOf('/') + 1));
     const remove = async (): Promise<void> => {
-      await rm(folder, { recursive: true, force: true });
+      await removeFolder(folder);
       release();
     };
     try {
@@ -54,7 +55,7 @@ export class WorkerFiles {
 
   /** Deletes the folder. Call it when the worker has exited. */
   async remove(): Promise<void> {
-    await rm(this.folder, { recursive: true, force: true });
+    await removeFolder(this.folder);
   }
 }
 

@@ -10,6 +10,7 @@ import {
   clusterActivity,
   clusterStatus,
   currentTerm,
+  defineHealth,
   getLeader,
   listMembers,
   membershipStats,
@@ -21,6 +22,7 @@ import type { ServiceBus } from '@das/messaging';
 
 /** Timeout for the reply of one service, in milliseconds. */
 const askMs = 2_000;
+const executorHealth = defineHealth('executor');
 const memoryStepBytes = 100_000_000;
 
 export type LeaderView = ReplyOf<typeof getLeader>;
@@ -88,8 +90,17 @@ export class Cluster {
   /** Returns the reasons why this node cannot run jobs. Returns an empty list if the node is ready. */
   async checkReadiness(): Promise<string[]> {
     if (!this.bus.connected) return ['bus: not connected'];
-    const [store, leader] = await Promise.all([this.checkStore(), this.checkLeader()]);
-    return [store, leader].filter((reason) => reason !== undefined);
+    const reasons = await Promise.all([this.checkStore(), this.checkLeader(), this.checkExecutor()]);
+    return reasons.filter((reason) => reason !== undefined);
+  }
+
+  /** A node need not have an executor, so a missing reply is no reason. */
+  private async checkExecutor(): Promise<string | undefined> {
+    const asked = this.bus.request(executorHealth, {}, { node: this.node, timeoutMs: askMs });
+    return asked.then(
+      ({ body }) => (body.ready ? undefined : `executor: ${body.reasons.join('; ')}`),
+      () => undefined,
+    );
   }
 
   private async checkStore(): Promise<string | undefined> {

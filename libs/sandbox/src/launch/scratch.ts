@@ -1,7 +1,9 @@
-import { chmod, chown, mkdir, readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { chmod, chown, mkdir, readdir, rename } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { removeFolder } from './remove-folder.js';
 
 const prefix = 'w-';
+const stuckPrefix = 'stuck-';
 /** Prefix for the names of the fork servers' sockets in the scratch folder. */
 export const socketPrefix = '.n-';
 
@@ -9,7 +11,11 @@ export const socketPrefix = '.n-';
 export class Scratch {
   #opening: Promise<void> | undefined;
 
-  constructor(readonly root: string) {}
+  constructor(
+    readonly root: string,
+    /** Called if a folder cannot be deleted. */
+    private readonly onStuck: (error: Error) => void = () => undefined,
+  ) {}
 
   /**
    * Creates the root folder, and deletes old folders that remain if an executor and its reaper were both killed. Only the first call does
@@ -21,8 +27,8 @@ export class Scratch {
 
   async #prepare(): Promise<void> {
     await mkdir(this.root, { recursive: true });
-    const left = (await readdir(this.root)).filter((name) => name.startsWith(prefix) || name.startsWith(socketPrefix));
-    for (const name of left) await this.remove(join(this.root, name));
+    const isLeft = (name: string): boolean => [prefix, stuckPrefix, socketPrefix].some((one) => name.startsWith(one));
+    for (const name of (await readdir(this.root)).filter(isLeft)) await this.remove(join(this.root, name));
   }
 
   /** Creates the private folder of a worker. @throws the system's error. After an error, no folder is left. */
@@ -40,20 +46,20 @@ export class Scratch {
     }
   }
 
-  /** Deletes the folder of a worker that has exited. @throws the system's error. */
+  /**
+   * Deletes the folder of a worker that has exited. A folder that cannot be deleted is moved aside and reported. The next start of the node
+   * tries again to delete it.
+   */
   async remove(folder: string): Promise<void> {
     try {
-      await rm(folder, { recursive: true, force: true });
-    } catch {
-      // Without root rights, nothing can be deleted from a folder that a script has made read-only.
-      await makeWritable(folder);
-      await rm(folder, { recursive: true, force: true });
+      await removeFolder(folder);
+    } catch (cause) {
+      const aside = join(this.root, `${stuckPrefix}${basename(folder).replace(stuckPrefix, '')}`);
+      const left = await rename(folder, aside).then(
+        () => aside,
+        () => folder,
+      );
+      this.onStuck(new Error(`the folder of a worker cannot be deleted; delete ${left} by hand`, { cause }));
     }
   }
-}
-
-async function makeWritable(folder: string): Promise<void> {
-  await chmod(folder, 0o700);
-  for (const entry of await readdir(folder, { withFileTypes: true }))
-    if (entry.isDirectory()) await makeWritable(join(folder, entry.name));
 }

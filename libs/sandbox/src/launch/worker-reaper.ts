@@ -58,10 +58,7 @@ interface LimitRequest {
 }
 const createNoUserIdError = (): Error => new NotStartedError('no user ID is free for the worker');
 
-/**
- * Maximum number of restarts of the reaper. After that, the machine is considered broken, and workers that need a user ID can no longer
- * start.
- */
+/** Maximum number of restarts of the reaper. After that, no worker starts, because nothing would remove what it leaves behind. */
 const restartsMax = 100;
 /** Time after which a reaper is killed if it does not exit on request (ms). It normally needs one or two seconds. */
 export const closeMs = 10_000;
@@ -120,11 +117,13 @@ export class WorkerReaper {
   /**
    * Returns a user ID that no other worker uses. The ID is released when its worker has ended. Returns null if this process is not root and
    * therefore cannot change users.
-   * @throws NotStartedError if no ID is free, because a script must never run as root.
+   * @throws NotStartedError if no ID is free, because a script must never run as root; also if the reaper is lost.
    */
   claim(): Promise<number | null> {
+    if (this.#lost && !this.#closing)
+      return Promise.reject(new NotStartedError(`the reaper has exited ${restartsMax} times`));
     if (process.getuid?.() !== 0) return Promise.resolve(null);
-    if (this.#closing || this.#lost) return Promise.reject(createNoUserIdError());
+    if (this.#closing) return Promise.reject(createNoUserIdError());
     const claim = (this.#claims += 1);
     return new Promise((resolve, reject) => {
       this.#claimed.set(claim, { resolve, reject });

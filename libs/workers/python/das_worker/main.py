@@ -13,6 +13,7 @@ from .channel import U32, Channel, Closed
 from .command import Command
 from .encode import limit_results, numbers, report_replaced
 from .inspecting import inspect
+from .left_files import LeftFiles
 from .locks import Locks
 from .mapping import Full, Mapper
 from .once import run_once
@@ -30,6 +31,8 @@ class Worker:
         self.channel = channel
         self.state = state
         self.script = None
+        self.left_files = None
+        self.left = None
 
     def serve(self):
         while True:
@@ -55,7 +58,9 @@ class Worker:
             limits.allow(job_limits, self.own_account)
         if head.get('output'):
             self.state.output = OutputFolder(head['output'], head.get('folder'), self.state.view)
+        self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)
+        self.left = self.left_files.find()
         flush_prints()
         self.channel.send_json('L', {'failure': failure})
 
@@ -70,11 +75,13 @@ class Worker:
         done = self.command(head) if isinstance(self.script, Command) else self.function(head)
         if output:
             output.end()
+        else:
+            self.left = self.left or self.left_files.find()
         self.state.locks.end()
         report_replaced()
         flush_prints()
         self.state.view[0] = head['to']
-        self.channel.send_json('X', done)
+        self.channel.send_json('X', {**done, 'left': self.left} if self.left else done)
 
     def command(self, head):
         if head['kind'] not in ('map', 'main') or head.get('buckets'):

@@ -18,7 +18,10 @@ class OutputFolder:
         """Deletes the files of the previous part, which the executor has already read. The executor must not delete
         them, because the script could replace a folder by a link during the deletion."""
         for name in os.listdir(self._path):
-            remove_folder(os.path.join(self._path, name))
+            folder = os.path.join(self._path, name)
+            if not remove_folder(folder):
+                # The item can run again in this worker, and must not find its old files.
+                os.rename(folder, os.path.join(self._path, 'stuck-' + os.urandom(6).hex()))
         self.enter(head['from'])
 
     def enter(self, number, item=None):

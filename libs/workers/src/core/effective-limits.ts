@@ -9,12 +9,14 @@ export interface EffectiveLimits extends NodeLimits {
   readonly wallMs: number | undefined;
   readonly itemOutputBytes: number;
   readonly partOutputBytes: number | undefined;
+  readonly outputFileBytes: number;
   readonly logBytes: number;
   readonly logLinesPerSecond: number;
   /** The message for each limit. It is used in the failure of an item that exceeded the limit. */
   readonly words: Readonly<Record<LimitKind, LimitMessage>>;
 }
-export type LimitKind = 'memory' | 'cpu' | 'wall' | 'processes' | 'file' | 'scratch' | 'itemOutput' | 'partOutput';
+export type LimitKind =
+  'memory' | 'cpu' | 'wall' | 'processes' | 'file' | 'scratch' | 'disk' | 'itemOutput' | 'partOutput' | 'outputFiles';
 export interface LimitMessage {
   readonly message: string;
   readonly hint: string;
@@ -33,6 +35,7 @@ export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): E
     wallMs: wanted.wallMs,
     itemOutputBytes: wanted.itemOutputBytes ?? limits.resultBytesMax,
     partOutputBytes: wanted.partOutputBytes,
+    outputFileBytes: wanted.outputFileBytes ?? limits.filesPerItemBytes,
     logBytes: wanted.logBytes ?? logLimits.charsPerAttemptMax,
     logLinesPerSecond: wanted.logLinesPerSecond ?? logLimits.linesPerSecondMax,
   };
@@ -73,6 +76,14 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits, nodeLimits: 
     scratch: {
       message: `its files needed more than ${formatBytes(at.scratchBytes)}, or the disk is full (${describeLimit('scratchBytes', '--scratch', 'DAS_WORKER_SCRATCH_MB')})`,
       hint: 'delete files that are no longer needed, or raise the limit',
+    },
+    disk: {
+      message: 'was stopped, because the disk of the node is nearly full',
+      hint: 'write fewer files at a time, or free some space on the node',
+    },
+    outputFiles: {
+      message: `wrote files of more than ${formatBytes(at.outputFileBytes)} (raise --output-size)`,
+      hint: 'write temporary files to TMPDIR instead of the working directory, or raise the limit',
     },
     itemOutput: {
       message: `returned a result of more than ${formatBytes(at.itemOutputBytes)} (${describeJobLimit(wanted.itemOutputBytes, '--item-output')})`,

@@ -17,6 +17,7 @@ const modules = [
   'inspecting',
   'keys',
   'lease',
+  'left-files',
   'locks',
   'mapping',
   'modules',

@@ -19,6 +19,14 @@ export interface RunningWorkers {
   readonly onExit: (worker: PooledWorker) => void;
 }
 
+/** The consecutive failed starts of workers. */
+export interface StartFailures {
+  /** Time between the first and the last of them (ms). */
+  readonly forMs: number;
+  /** The reason for the last one. */
+  readonly error: Error;
+}
+
 /** A worker that is not ready after this time is killed, and its start counts as failed (ms). */
 const readyMs = 60_000;
 
@@ -30,6 +38,8 @@ export class FreshWorkers {
   readonly starting = new Set<Promise<PooledWorker>>();
   /** Time of the last call of `acquire` that needed a worker of this group. */
   jobMs: number | undefined;
+  /** Undefined if the last start has succeeded. */
+  failures: (StartFailures & { readonly sinceMs: number }) | undefined;
 
   constructor(
     readonly network: boolean,
@@ -60,8 +70,13 @@ export class FreshWorkers {
   launch(): Promise<PooledWorker> {
     const launching = this.#launchOne();
     this.#launching.add(launching);
-    const forget = (): void => void this.#launching.delete(launching);
-    launching.then(forget, forget);
+    const settle = (error?: Error): void => {
+      this.#launching.delete(launching);
+      const nowMs = this.options.clock.monotonic();
+      const sinceMs = this.failures?.sinceMs ?? nowMs;
+      this.failures = error && { sinceMs, forMs: nowMs - sinceMs, error };
+    };
+    launching.then(() => settle(), settle);
     return launching;
   }
 

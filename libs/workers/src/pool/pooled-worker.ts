@@ -1,7 +1,9 @@
 import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
+import type { Range } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { Exit, NodeLimits, LimitHits, LaunchContext, LaunchedProcess } from '@das/sandbox';
+import type { LimitKind } from '../core/effective-limits.js';
 import type { RuntimeWorker } from '../ports/runtime.js';
 
 export type LogStream = 'stdout' | 'stderr';
@@ -21,6 +23,12 @@ export interface WorkerGroup {
   readonly ended: Promise<LimitHits>;
 }
 
+/** A limit that the files of a worker have exceeded. `item` is set if the files of one item are the cause. */
+export interface ExceededLimit {
+  readonly limit: LimitKind;
+  readonly item?: number;
+}
+
 /** A worker process and its state in the pool. */
 export class PooledWorker {
   /** The job and generation for which the worker is used. Undefined until its first use. */
@@ -31,6 +39,12 @@ export class PooledWorker {
   /** Time when a job took the worker. Undefined for a fresh worker. */
   takenAtMs: number | undefined;
   loaded = false;
+  /** The path of the job's bundle in the sandbox. Undefined if the job has no bundle. */
+  codeFolder: string | undefined;
+  /** The items of the current or last part. */
+  items: Range | undefined;
+  /** Set if {@link stopAtLimit} has killed the worker. */
+  exceeded: ExceededLimit | undefined;
   #alive = true;
   #listener: LogListener | undefined;
   #onBytes: ((stream: LogStream, chunk: Buffer) => void) | undefined;
@@ -105,6 +119,13 @@ export class PooledWorker {
 
   kill(): void {
     this.process.signal('SIGKILL');
+  }
+
+  /** Kills the worker, and stores the reason. Further calls do not change the reason. */
+  stopAtLimit(exceeded: ExceededLimit): void {
+    if (!this.#alive) return;
+    this.exceeded ??= exceeded;
+    this.kill();
   }
 
   /**

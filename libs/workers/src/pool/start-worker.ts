@@ -20,7 +20,7 @@ export interface StartOptions {
   readonly createId: () => string;
   /** The limits of the node, which are the maximum for any job. */
   readonly limits: NodeLimits;
-  /** Called if a worker cannot be started, or if its folder cannot be deleted. */
+  /** Called if a worker cannot be started, or if the clean-up after it fails. */
   readonly onFault: (error: unknown) => void;
 }
 

@@ -62,6 +62,17 @@ describe('a machine that cannot start workers', () => {
     expect([launches, await start.folders()]).toEqual([1, []]);
   });
 
+  it('reports for how long all starts have failed, until one succeeds', async () => {
+    await pool.open();
+    able = false;
+    await use();
+    while ((pool.startFailures?.forMs ?? 0) < 3_000) await clock.advanceAsync(100);
+    expect(pool.startFailures?.error.message).toContain('no memory');
+    able = true;
+    await inTime(pool.acquire({ job: 'b', generation: 1 }));
+    expect(pool.startFailures).toBeUndefined();
+  });
+
   it('leaves no process if it is closed while it opens', async () => {
     const opening = expect(pool.open()).rejects.toThrow('the pool is closed');
     await pool.close();

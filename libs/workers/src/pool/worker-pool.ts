@@ -2,7 +2,13 @@ import type { Cancel } from '@das/kernel';
 import { pickWorker, listSurplusFreshWorkers, listSurplusWorkers } from '../core/pool-plan.js';
 import { NotStartedError } from '@das/sandbox';
 import type { Inspection, ScriptText } from '../ports/runtime.js';
-import { FreshWorkers, type PoolOptions, type RunningWorkers, createClosedError } from './fresh-workers.js';
+import {
+  FreshWorkers,
+  type PoolOptions,
+  type RunningWorkers,
+  type StartFailures,
+  createClosedError,
+} from './fresh-workers.js';
 import type { PooledWorker } from './pooled-worker.js';
 
 /** The job for which a worker is used. */
@@ -66,6 +72,11 @@ export class WorkerPool {
   /** Number of running worker processes. */
   get size(): number {
     return this.#running.all.size;
+  }
+
+  /** The failed starts since the last successful one. Undefined while the pool has a fresh worker. */
+  get startFailures(): StartFailures | undefined {
+    return this.#countFresh(this.#kinds[0]) > 0 ? undefined : this.#kinds[0].failures;
   }
 
   /**

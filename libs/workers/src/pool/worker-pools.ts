@@ -2,6 +2,7 @@ import type { Language } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, ScriptText } from '../ports/runtime.js';
+import type { StartFailures } from './fresh-workers.js';
 import type { PooledWorker } from './pooled-worker.js';
 import type { VenvPools } from './venv-pools.js';
 import type { Binding, WorkerPool } from './worker-pool.js';
@@ -61,6 +62,11 @@ export class WorkerPools {
   /** Number of running worker processes. */
   get size(): number {
     return this.runtimes.reduce((sum, { pool }) => sum + pool.size, this.venvs.size);
+  }
+
+  /** The failed starts of the first pool, without which the node cannot work. */
+  get startFailures(): StartFailures | undefined {
+    return this.runtimes[0].pool.startFailures;
   }
 
   /**

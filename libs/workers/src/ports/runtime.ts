@@ -201,9 +201,10 @@ export interface WorkSink {
 export type RunResult =
   /**
    * The run has finished. Items without a result are returned to the leader. `items` is the number of items that `split` yielded. For other
-   * steps, it is the number of lines in the result, and for `map` it is 0.
+   * steps, it is the number of lines in the result, and for `map` it is 0. `left` is the name of a file that the script has written
+   * outside of the output folder.
    */
-  | { readonly kind: 'ended'; readonly items: number }
+  | { readonly kind: 'ended'; readonly items: number; readonly left?: string }
   /** A step failed. */
   | { readonly kind: 'failed'; readonly failure: ScriptFailure }
   /** The part would fail on every node, for example because the script lacks a function that the part needs. */

@@ -42,6 +42,7 @@ export const endSchema = z.object({
   failure: scriptFailureSchema.optional(),
   fatal: scriptFailureSchema.optional(),
   differs: text(900).optional(),
+  left: text(300).optional(),
 });
 
 const call = { id: count, name: lockNameSchema };

@@ -37,6 +37,7 @@ const modules = [
   'batches',
   'command',
   'state',
+  'left_files',
   'output_folder',
   'main',
 ];

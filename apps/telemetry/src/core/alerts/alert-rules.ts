@@ -24,6 +24,7 @@ export const alertRules: Readonly<Record<AlertCode, AlertRule>> = {
   // This alert begins 8 s after the last heartbeat: a node counts as unavailable after 3 s, and the alert begins 5 s later. A restart of
   // the message bus causes no alert, because nodes reconnect within 5 s.
   NODE_UNAVAILABLE: { beginAfterMs: 5 * second, endAfterMs: 10 * second },
+  WORKERS_FAIL: { beginAfterMs: 0, endAfterMs: 10 * second },
   DISK_FULL: { beginAfterMs: 10 * second, endAfterMs: minute },
   OUTPUT_WAITS: { beginAfterMs: 5 * second, endAfterMs: 10 * second },
   MEMORY_FULL: { beginAfterMs: minute, endAfterMs: minute },

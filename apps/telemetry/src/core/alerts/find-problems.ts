@@ -56,8 +56,9 @@ function findNodeProblems(
   status: NodeStatus,
   { countLateHeartbeats: lateHeartbeats, countAttempts: attempts }: ClusterFacts,
 ): Problem[] {
-  const { node, machine, pendingOutput, draining, drained } = status;
+  const { node, machine, pendingOutput, workerFault, draining, drained } = status;
   const texts: Partial<Record<Problem['code'], string>> = {};
+  if (workerFault !== undefined) texts.WORKERS_FAIL = `${node} runs no jobs: ${workerFault}`;
   if (pendingOutput?.warning !== undefined) texts.OUTPUT_WAITS = pendingOutput.warning;
   if (machine !== undefined && machine.memoryBytes > memoryShareMax * machine.memoryAllBytes)
     texts.MEMORY_FULL = `the memory of ${node} is nearly full, so the system can stop scripts and services`;

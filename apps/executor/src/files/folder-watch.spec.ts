@@ -1,0 +1,81 @@
+import { execFileSync } from 'node:child_process';
+import { linkSync, mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FakeClock } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
+import type { ExceededLimit } from '@das/workers';
+import { FolderWatch, checkMs } from './folder-watch.js';
+import { type FolderUsage, measureFolder, measureReserve } from './measure-folder.js';
+
+const mib = 2 ** 20;
+
+describe('the watch of the folder of a worker', () => {
+  type Reading = Partial<FolderUsage> & { readonly reserve?: number };
+  /** Shows each reading to the watch for one second. Returns the first reason for which the worker is stopped. */
+  async function watch(...readings: readonly Reading[]): Promise<ExceededLimit | undefined> {
+    const clock = new FakeClock();
+    const stops: ExceededLimit[] = [];
+    let now: Reading = {};
+    const worker = {
+      place: { folder: '', account: undefined },
+      items: { from: 3, to: 6 },
+      stopAtLimit: (exceeded: ExceededLimit) => void stops.push(exceeded),
+    };
+    const disk = {
+      measureFolder: async () => ({ totalBytes: 0, scratchBytes: 0, outputBytes: new Map(), ...now }),
+      measureReserve: async () => now.reserve ?? 5,
+    };
+    new FolderWatch(worker, { scratchBytes: 10, outputFileBytes: 20 }, clock, disk).start();
+    for (now of readings) for (let ms = 0; ms < 1_000; ms += checkMs) await clock.advanceAsync(checkMs);
+    return stops[0];
+  }
+  const toOutput = (sizes: Record<string, number>): Reading => ({ outputBytes: new Map(Object.entries(sizes)) });
+
+  it('limits the scratch files together, and the output files of each item of the current part', async () => {
+    expect(await watch({ scratchBytes: 10, ...toOutput({ 2: 99, 3: 20, 4: 20 }) })).toBeUndefined();
+    expect(await watch({}, { scratchBytes: 11 })).toEqual({ limit: 'scratch' });
+    expect(await watch(toOutput({ 3: 1, 4: 21, 5: 1 }))).toEqual({ limit: 'outputFiles', item: 4 });
+  });
+
+  it('stops a worker in the reserve of the disk only if its folder grows', async () => {
+    const large = { totalBytes: 50 * mib };
+    expect(await watch(large, { ...large, reserve: 0.9 }, { ...large, reserve: 0.5 })).toBeUndefined();
+    expect(await watch({ totalBytes: 9_000, reserve: 0.1 })).toBeUndefined();
+    expect(await watch(large, { totalBytes: 60 * mib, reserve: 0.9 })).toEqual({ limit: 'disk' });
+  });
+
+  it('stops any worker if the last part of the reserve shrinks, because files can be hidden', async () => {
+    expect(await watch({ reserve: 0.2 }, { reserve: 0.1 })).toEqual({ limit: 'disk' });
+  });
+});
+
+describe('the measurement of a folder', () => {
+  it('counts the used space once, follows no link, and ends in a deep tree', async () => {
+    const [folder, outside] = [createTestFolder(), createTestFolder()];
+    mkdirSync(join(folder, 'output/7', 'd/'.repeat(100)), { recursive: true });
+    writeFileSync(Buffer.concat([Buffer.from(`${folder}/output/7/d/`), Buffer.of(0xe9)]), 'abc');
+    for (const path of [join(folder, 'a'), join(outside, 'a')]) writeFileSync(path, Buffer.alloc(mib, 1));
+    linkSync(join(folder, 'a'), join(folder, 'same'));
+    symlinkSync(outside, join(folder, 'link'));
+    writeFileSync(join(folder, 'sparse'), '');
+    truncateSync(join(folder, 'sparse'), 100 * mib);
+    execFileSync('mkfifo', [join(folder, 'pipe')]);
+    const { scratchBytes, outputBytes } = await measureFolder(folder);
+    expect([Math.round(scratchBytes / mib), [...outputBytes]]).toEqual([1, [['7', 3]]]);
+  });
+
+  (process.getuid?.() === 0 ? it : it.skip)('notices that a disk lacks bytes or inodes', async () => {
+    const folder = createTestFolder();
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m,nr_inodes=50', 'das-reserve-test', folder]);
+    try {
+      expect(await measureReserve(folder)).toBeGreaterThan(9);
+      writeFileSync(join(folder, 'large'), Buffer.alloc(0.95 * mib));
+      expect(await measureReserve(folder)).toBeLessThan(1);
+      truncateSync(join(folder, 'large'));
+      for (let n = 0; n < 46; n++) writeFileSync(join(folder, String(n)), '');
+      expect(await measureReserve(folder)).toBeLessThan(1);
+    } finally {
+      execFileSync('umount', [folder]);
+    }
+  });
+});
