@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readFileSync, readdirSync } from 'node:fs';
+import { mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { SystemClock } from '@das/platform/basics';
@@ -18,15 +18,16 @@ describe('the download of output files', () => {
   let folder: string;
   /** For each request for the file, the position of the first requested byte. */
   let starts: number[];
-  let path: string;
+  let paths: string[];
+  let errors: string[];
   /** Number of bytes after which the first connection breaks. */
   let breakAfter: number;
   beforeEach(async () => {
     folder = createTestFolder();
-    [starts, breakAfter, path] = [[], content.length, 'a.bin'];
+    [starts, breakAfter, paths, errors] = [[], content.length, ['a.bin'], []];
     url = await startTestServer((request, response) => {
-      if (!request.url?.startsWith('/v1/objects/'))
-        return response.end(JSON.stringify({ files: [{ item: 0, path, bytes: content.length, sha256 }] }));
+      const files = paths.map((path, item) => ({ item, path, bytes: content.length, sha256 }));
+      if (!request.url?.startsWith('/v1/objects/')) return response.end(JSON.stringify({ files }));
       const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1]);
       starts.push(from);
       response.writeHead(206, { 'content-length': content.length - from });
@@ -34,14 +35,15 @@ describe('the download of output files', () => {
       return response.write(content.subarray(from, breakAfter), () => response.destroy());
     });
   });
-  const download = () => {
+  const download = (overwrite = false) => {
     const client = new Client({ urls: [url], token: undefined }, new SystemClock());
     return downloadFiles({
       client,
       job: 'j',
       folder: '.',
       cwd: folder,
-      writeErr: () => undefined,
+      overwrite,
+      writeErr: (line) => errors.push(line),
       signal: new AbortController().signal,
     });
   };
@@ -59,11 +61,51 @@ describe('the download of output files', () => {
   });
 
   it('accepts a name that begins with two dots, and no path outside of the folder', async () => {
-    path = '..cache';
+    paths = ['..cache'];
     await download();
     expect(readdirSync(folder)).toEqual(['..cache']);
-    path = '../cache';
+    paths = ['../cache'];
     await expect(download()).rejects.toThrow('invalid path');
+  });
+
+  it.each([
+    '.git/hooks/pre-commit',
+    'a/.GIT/config',
+    '.git',
+    '.g\u200cit/x',
+    '.git. /x',
+    'GIT~1/x',
+    '.das/token',
+    '%E9'.repeat(99),
+  ])('refuses %j, also with --overwrite, and downloads the other files', async (path) => {
+    paths = [path, '.gitignore'];
+    expect(await download(true)).toMatchObject({ files: 1, refused: 1 });
+    expect([readdirSync(folder), errors[0]]).toEqual([['.gitignore'], expect.stringContaining('was not downloaded')]);
+  });
+
+  it.each(['data/x', 'data/new/x', 'data', 'broken'])('follows no link on the way to %s', async (path) => {
+    const outside = createTestFolder();
+    symlinkSync(outside, join(folder, 'data'));
+    symlinkSync(join(outside, 'missing'), join(folder, 'broken'));
+    paths = ['a.bin', path];
+    await expect(download(true)).rejects.toThrow('exit 1');
+    expect([readdirSync(outside), starts, errors[0]]).toEqual([[], [], expect.stringContaining('is a link')]);
+  });
+
+  it('replaces a file with other content only with --overwrite', async () => {
+    writeFileSync(join(folder, 'a.bin'), 'mine');
+    paths = ['new', 'a.bin'];
+    await expect(download()).rejects.toThrow('exit 1');
+    expect([readFileSync(join(folder, 'a.bin'), 'utf8'), starts]).toEqual(['mine', []]);
+    expect(errors[1]).toContain(`das files j --output-dir '.' --overwrite`);
+    await download(true);
+    expect(readFileSync(join(folder, 'a.bin')).equals(content)).toBe(true);
+  });
+
+  it('downloads nothing if a path is needed as a file and as a folder', async () => {
+    mkdirSync(join(folder, 'mine'));
+    for (paths of [['a', 'a/b'], ['a/b', 'a'], ['mine']]) await expect(download(true)).rejects.toThrow('exit 1');
+    expect([readdirSync(folder), starts]).toEqual([['mine'], []]);
   });
 
   (isRoot ? it : it.skip)('leaves no part of a file if the local disk is full', async () => {

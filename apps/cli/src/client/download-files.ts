@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
-import { type FileHandle, chmod, mkdir, open, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join, relative, resolve } from 'node:path';
-import { hashFile, isOutside } from '@das/bundles';
+import { type FileHandle, chmod, mkdir, open, rename, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { hashFile } from '@das/bundles';
 import type { FileList, OutputFile } from '@das/contracts';
 import type { Client } from './client.js';
+import { DownloadPlan, type FileDestination } from './download-plan.js';
 import { forEachAtOnce } from '../core/for-each.js';
-import { ExitError, NoClusterError, ProblemError, exitCodes } from '../errors.js';
+import { NoClusterError, ProblemError } from '../errors.js';
 import { toOutputError } from '../world.js';
 
 /** Number of files that are downloaded at the same time. */
@@ -24,55 +25,32 @@ export async function* listFiles(client: Client, job: string): AsyncGenerator<Ou
   } while (after !== undefined);
 }
 
-export interface Download {
+export interface Download extends FileDestination {
   readonly client: Client;
-  readonly job: string;
-  /** The destination folder. `{n}` is replaced by the number of the item, or by the name of the step. */
-  readonly folder: string;
-  readonly cwd: string;
-  readonly writeErr: (line: string) => void;
   /** Aborts the download. The next download of the job continues after the bytes that were already saved. */
   readonly signal: AbortSignal;
 }
 
-/** Returns the number of the item that wrote a file, or the name of the step that wrote it. */
-export const formatOrigin = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : String(item));
-
-const describeOrigin = (file: OutputFile): string => `${file.item === undefined ? '' : 'item '}${formatOrigin(file)}`;
-
 /**
- * Downloads all files of a job. Skips a file that already exists with the same content. Continues interrupted downloads.
- * @throws ExitError if two files have the same path. In this case, nothing is downloaded. Also throws OutputError and NoClusterError.
+ * Downloads the files of a job. Skips a file that already exists with the same content. Continues interrupted downloads.
+ * @throws ExitError for a conflict, see {@link DownloadPlan}. In this case, nothing is downloaded. Also throws OutputError and
+ * NoClusterError.
  */
-export async function downloadFiles(download: Download): Promise<{ files: number; bytes: number }> {
-  const { client, job, folder, cwd, writeErr: err, signal } = download;
-  const targets = new Map<string, OutputFile>();
-  let bytes = 0;
+export async function downloadFiles(download: Download): Promise<DownloadPlan['counts']> {
+  const { client, job, signal } = download;
+  const plan = new DownloadPlan(download);
   for await (const file of listFiles(client, job)) {
-    const root = resolve(cwd, folder.replaceAll('{n}', formatOrigin(file)));
-    const target = join(root, file.path);
-    if (isOutside(relative(root, target))) throw new Error(`the cluster sent an invalid path: ${file.path}`);
-    const other = targets.get(target);
-    if (other !== undefined) {
-      err(
-        `error: ${describeOrigin(other)} and ${describeOrigin(file)} both wrote ${file.path}, so no file was downloaded`,
-      );
-      err(`  hint: use a folder for each item: das files ${job} --output-dir '${join(folder, '{n}')}'`);
-      throw new ExitError(exitCodes.failed);
-    }
-    targets.set(target, file);
-    bytes += file.bytes;
+    signal.throwIfAborted();
+    await plan.add(file);
   }
-  await forEachAtOnce(targets, filesAtOnce, ([target, file]) => downloadFile(client, file, target, signal));
-  return { files: targets.size, bytes };
+  await forEachAtOnce(plan.missing, filesAtOnce, ([target, file]) => downloadFile(client, file, target, signal));
+  return plan.counts;
 }
 
 /** Downloads a file under a temporary name, and renames it when it is complete. */
 async function downloadFile(client: Client, file: OutputFile, target: string, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   try {
-    const known = await stat(target).catch(() => undefined);
-    if (known?.size === file.bytes && (await hashFile(target)).sha256 === file.sha256) return;
     await mkdir(dirname(target), { recursive: true });
     const name = createHash('sha256').update(`${target} ${file.sha256}`).digest('hex').slice(0, 16);
     const part = join(dirname(target), `.das-${name}.part`);

@@ -2,19 +2,21 @@ import type { JobView, OutputFile } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatCount, formatTable } from '../core/format.js';
-import { downloadFiles, listFiles, formatOrigin } from '../client/download-files.js';
+import { downloadFiles, listFiles } from '../client/download-files.js';
+import { formatOrigin } from '../client/download-plan.js';
 import { ExitError, NoClusterError, exitCodes } from '../errors.js';
 import { checkOutputFolder } from '../output/output-folder.js';
 import { OutputError } from '../world.js';
 
 interface FilesOptions extends GlobalOptions {
   readonly outputDir?: string;
+  readonly overwrite?: boolean;
 }
 
 /** `das files ID`: lists the files that the script of a job wrote, or downloads them. */
 export async function fetchFiles(context: Context<FilesOptions>, id: string): Promise<void> {
   const { options, world } = context;
-  await checkOutputFolder(options.outputDir, world);
+  await checkOutputFolder(options, world);
   const client = await context.createClient();
   const job = await client.get<JobView>(`/v1/jobs/${encodeURIComponent(id)}`);
   if (options.outputDir !== undefined) return saveFiles(context, job.id, options.outputDir);
@@ -29,8 +31,8 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
   await world.out(`${formatTable(['item', 'path', 'bytes'], rows)}\n`);
 }
 
-/** Downloads the files of a job and reports their number. */
-export async function saveFiles(context: Context, job: string, folder: string): Promise<void> {
+/** Downloads the files of a job and reports their number. @throws ExitError if a file was refused. */
+export async function saveFiles(context: Context<FilesOptions>, job: string, folder: string): Promise<void> {
   const { cwd, err, onInterrupt } = context.world;
   const client = await context.createClient();
   const stop = new AbortController();
@@ -42,7 +44,16 @@ export async function saveFiles(context: Context, job: string, folder: string): 
     err(`stopped the download; ${continues}`);
     stop.abort(new ExitError(exitCodes.cancelled));
   });
-  const saved = await downloadFiles({ client, job, folder, cwd, writeErr: err, signal: stop.signal })
+  const overwrite = context.options.overwrite === true;
+  const { refused, ...saved } = await downloadFiles({
+    client,
+    job,
+    folder,
+    cwd,
+    overwrite,
+    writeErr: err,
+    signal: stop.signal,
+  })
     .catch((thrown: unknown) => {
       if (thrown instanceof NoClusterError) throw new NoClusterError(thrown.message, { hint: continues });
       if (!(thrown instanceof OutputError)) throw thrown;
@@ -51,4 +62,8 @@ export async function saveFiles(context: Context, job: string, folder: string): 
     .finally(removeListener);
   if (context.options.json === true) err(JSON.stringify({ event: 'files', folder, ...saved }));
   else err(`${formatCount(saved.files, 'file')} in ${folder} (${formatCount(saved.bytes, 'byte')})`);
+  if (refused === 0) return;
+  err(`error: ${formatCount(refused, 'file')} of the job ${refused === 1 ? 'was' : 'were'} refused`);
+  err(`  hint: let the script pack them into an archive, or get all files from GET /v1/jobs/${job}/files.tar`);
+  throw new ExitError(exitCodes.failed);
 }

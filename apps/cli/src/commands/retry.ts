@@ -26,7 +26,7 @@ export async function retry(context: Context<RetryOptions>, given: string): Prom
   const words = options.script === undefined ? [] : [options.script];
   const program = isNew ? await resolveProgram(words, options, world) : undefined;
   await checkOutput(options.output, world);
-  await checkOutputFolder(options.outputDir, world);
+  await checkOutputFolder(options, world);
   await runJob(context, async (client, interrupt) => {
     // `given` can be the word `last`, which means the newest job. After the retry has started, the newest job is the retry itself. So the
     // ID of the old job is determined first.

@@ -29,6 +29,7 @@ export interface RunOptions extends InputOptions, CommandOptions, PlacementOptio
   readonly detach?: boolean;
   readonly output?: string;
   readonly outputDir?: string;
+  readonly overwrite?: boolean;
 }
 
 /** `das run SCRIPT` and `das run --command …`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
@@ -41,7 +42,7 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const spec = await createSpec(context);
   const upload = await openRunInput(context, program);
   await checkOutput(options.output, world);
-  await checkOutputFolder(options.outputDir, world);
+  await checkOutputFolder(options, world);
   return runJob(context, (client, interrupt) => submitRun({ context, client, interrupt, spec }, program, upload));
 }
 

@@ -12,16 +12,20 @@ describe('the check of the folder for output files', () => {
   });
 
   it.each([undefined, '.', 'new', 'new/{n}/deep'])('accepts %s and creates nothing', async (folder) => {
-    await checkOutputFolder(folder, { cwd });
+    await checkOutputFolder({ outputDir: folder }, { cwd });
     expect(readdirSync(cwd)).toEqual(['file']);
   });
 
   it.each(['file', 'file/{n}'])('rejects %s, because a file has this name', async (folder) => {
     const message = `${folder} cannot be written (${join(cwd, 'file')} is a file)`;
-    await expect(checkOutputFolder(folder, { cwd })).rejects.toThrow(new OutputError(message));
+    await expect(checkOutputFolder({ outputDir: folder }, { cwd })).rejects.toThrow(new OutputError(message));
+  });
+
+  it('rejects --overwrite without a folder', async () => {
+    await expect(checkOutputFolder({ overwrite: true }, { cwd })).rejects.toThrow('without --output-dir');
   });
 
   (process.platform === 'linux' ? it : it.skip)('rejects a folder that cannot be created', async () => {
-    await expect(checkOutputFolder('/proc/new', { cwd })).rejects.toThrow('/proc/new cannot be written');
+    await expect(checkOutputFolder({ outputDir: '/proc/new' }, { cwd })).rejects.toThrow('/proc/new cannot be written');
   });
 });

@@ -1,13 +1,22 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { UsageError } from '../core/parse.js';
 import { OutputError, type World, toOutputError } from '../world.js';
 
 /**
  * Checks the folder for the files of a job before the job starts. The folder need not exist yet.
- * @throws OutputError if no file can be created in it.
+ * @throws OutputError if no file can be created in it; UsageError.
  */
-export async function checkOutputFolder(folder: string | undefined, { cwd }: Pick<World, 'cwd'>): Promise<void> {
+export async function checkOutputFolder(
+  {
+    outputDir: folder,
+    overwrite,
+  }: { readonly outputDir?: string | undefined; readonly overwrite?: boolean | undefined },
+  { cwd }: Pick<World, 'cwd'>,
+): Promise<void> {
+  if (folder === undefined && overwrite === true)
+    throw new UsageError('--overwrite has no effect without --output-dir', { field: '--overwrite' });
   if (folder === undefined) return;
   const existing = findExisting(resolve(cwd, folder.replaceAll('{n}', '0')));
   if (!(await stat(existing)).isDirectory())

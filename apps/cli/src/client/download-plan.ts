@@ -1,0 +1,124 @@
+import { lstat } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
+import { hashFile, isOutside } from '@das/bundles';
+import type { OutputFile } from '@das/contracts';
+import { ExitError, exitCodes } from '../errors.js';
+import { toOutputError } from '../world.js';
+
+/** Where the files of a job are saved. */
+export interface FileDestination {
+  readonly job: string;
+  /** The destination folder. `{n}` is replaced by the number of the item, or by the name of the step. */
+  readonly folder: string;
+  readonly cwd: string;
+  /** Permits replacing files that have other content. */
+  readonly overwrite: boolean;
+  readonly writeErr: (line: string) => void;
+}
+
+/**
+ * Folders whose content programs of the user execute or trust. Like Git, the pattern includes the other spellings that the file systems of
+ * macOS and Windows accept.
+ */
+const protectedName = /^(\.git|\.das|git~1|das~1)[. ]*$/i;
+const invisible = /\p{Cf}/gu;
+const nameBytesMax = 255;
+/** The limit of Linux is 4,095 bytes. The rest is needed for the name of the incomplete file. */
+const pathBytesMax = 4_000;
+/** Number of refused files that are named. */
+const namedMax = 5;
+
+/** Returns the number of the item that wrote a file, or the name of the step that wrote it. */
+export const formatOrigin = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : String(item));
+
+const describeOrigin = (file: OutputFile): string => `${file.item === undefined ? '' : 'item '}${formatOrigin(file)}`;
+
+/** Decides which files are downloaded, before the first one is written. A script chooses the paths, so none of them is trusted. */
+export class DownloadPlan {
+  /** The files that are missing or must be replaced, by their local paths. */
+  readonly missing = new Map<string, OutputFile>();
+  /** `files`, `bytes`: what the folder will contain. `refused`: the number of files that are never downloaded. */
+  readonly counts = { files: 0, bytes: 0, refused: 0 };
+  /** The local paths that are needed, each with the first file that needs it. */
+  readonly #paths = new Map<string, { readonly file: OutputFile; readonly isFolder: boolean }>();
+
+  constructor(private readonly destination: FileDestination) {}
+
+  /** @throws ExitError if the file conflicts with another file of the job or of the user, after printing the reason; OutputError. */
+  async add(file: OutputFile): Promise<void> {
+    const root = resolve(this.destination.cwd, this.destination.folder.replaceAll('{n}', formatOrigin(file)));
+    const target = join(root, file.path);
+    if (target === root || isOutside(relative(root, target)))
+      throw new Error(`the cluster sent an invalid path: ${file.path}`);
+    const refusal = findRefusal(file.path, target);
+    if (refusal !== undefined) return this.#refuse(file, refusal);
+    const folders: string[] = [];
+    for (let path = dirname(target); path !== root; path = dirname(path)) folders.unshift(path);
+    for (const folder of folders) await this.#claim(folder, file, true);
+    const existingBytes = await this.#claim(target, file, false);
+    this.counts.files += 1;
+    this.counts.bytes += file.bytes;
+    if (existingBytes === file.bytes && (await hasContent(target, file))) return;
+    const { overwrite, folder } = this.destination;
+    if (existingBytes !== undefined && !overwrite) {
+      const hint = `to replace existing files, run ${this.#formatCommand(folder)} --overwrite; or use another folder`;
+      this.#fail(`${this.#quote(target)} exists and has other content`, hint);
+    }
+    this.missing.set(target, file);
+  }
+
+  /** Reserves a local path for a file or for one of its folders. Returns the size of the existing file, or undefined if there is none. */
+  async #claim(path: string, file: OutputFile, isFolder: boolean): Promise<number | undefined> {
+    const other = this.#paths.get(path);
+    if (other?.isFolder === true && isFolder) return undefined;
+    if (other !== undefined) {
+      const hint = `use a folder for each item: ${this.#formatCommand(join(this.destination.folder, '{n}'))}`;
+      this.#fail(`${describeOrigin(other.file)} and ${describeOrigin(file)} both wrote ${this.#quote(path)}`, hint);
+    }
+    this.#paths.set(path, { file, isFolder });
+    const stats = await lstat(path).catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw toOutputError(this.#quote(path), error);
+    });
+    if (stats === undefined || (isFolder ? stats.isDirectory() : stats.isFile())) return stats?.size;
+    const problem = stats.isSymbolicLink() ? 'is a link' : `exists and is no ${isFolder ? 'folder' : 'regular file'}`;
+    return this.#fail(
+      `${this.#quote(path)} ${problem}`,
+      `use another folder: das files ${this.destination.job} --output-dir DIR`,
+    );
+  }
+
+  #refuse(file: OutputFile, reason: string): void {
+    if ((this.counts.refused += 1) > namedMax) return;
+    this.destination.writeErr(
+      `error: ${JSON.stringify(file.path)} of ${describeOrigin(file)} was not downloaded: ${reason}`,
+    );
+  }
+
+  #fail(problem: string, hint: string): never {
+    this.destination.writeErr(`error: ${problem}, so no file was downloaded`);
+    this.destination.writeErr(`  hint: the cluster keeps the files; ${hint}`);
+    throw new ExitError(exitCodes.failed);
+  }
+
+  #formatCommand(folder: string): string {
+    return `das files ${this.destination.job} --output-dir '${folder}'`;
+  }
+
+  #quote(path: string): string {
+    return JSON.stringify(relative(this.destination.cwd, path));
+  }
+}
+
+/** Returns why a file is never downloaded, or undefined. */
+function findRefusal(path: string, target: string): string | undefined {
+  const names = path.split('/');
+  if (names.some((name) => protectedName.test(name.replace(invisible, ''))))
+    return 'files in .git and .das can run programs on this machine';
+  const isLong =
+    Buffer.byteLength(target) > pathBytesMax || names.some((name) => Buffer.byteLength(name) > nameBytesMax);
+  return isLong ? 'its path is too long' : undefined;
+}
+
+async function hasContent(path: string, { sha256 }: OutputFile): Promise<boolean> {
+  return (await hashFile(path).catch(() => undefined))?.sha256 === sha256;
+}
