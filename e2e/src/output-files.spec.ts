@@ -5,6 +5,7 @@ import { createTestFolder } from '@das/testing/folder';
 import type { FileList } from '@das/contracts';
 import { type Ended, runDas } from './command-line.js';
 import { clusterForTests, until, writeFiles } from './harness.js';
+import { requestOverNats } from './nats-requests.js';
 
 const scripts: Readonly<Record<string, string>> = {
   // Scripts from docs/recipes.md.
@@ -101,6 +102,33 @@ describe('the files that a script writes', () => {
     // The name of a file does not determine its type, so that no browser runs it.
     const { headers } = await running.node(1).raw('/v1/jobs/last/files/same.txt?item=0');
     expect(headers.get('content-type')).toBe('application/octet-stream');
+  });
+
+  it('replace files of the user only with --overwrite', async () => {
+    await writeFiles(folder, { 'own/0.txt': 'mine' });
+    const { code, stderr } = await das(
+      'run',
+      '--command',
+      'echo new > {}.txt',
+      '--range',
+      '0:1',
+      '--output-dir',
+      'own',
+    );
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir 'own' --overwrite/)]);
+    expect((await das('files', 'last', '--output-dir', 'own', '--overwrite')).code).toBe(0);
+    expect(await readFile(join(folder, 'own/0.txt'), 'utf8')).toBe('new\n');
+  });
+
+  it('are deleted with their job, after its retries', async () => {
+    const { id } = await running.node(1).view('last');
+    expect((await das('retry', id, '--all', '--output-dir', 'own', '--overwrite')).code).toBe(0);
+    const retry = (await running.node(1).view('last')).id;
+    const { code, stderr } = await das('delete', id);
+    expect([code, stderr]).toEqual([1, expect.stringContaining(`das delete ${retry}`)]);
+    expect((await requestOverNats(running, 'jobs.delete', { job: retry })).json()).toEqual({ deleted: retry });
+    expect((await das('delete', id)).code).toBe(0);
+    expect((await running.node(2).raw(`/v1/jobs/${id}/files`)).status).toBe(404);
   });
 
   it('do not include anything that a script links to, and are kept if another item ends the worker', async () => {

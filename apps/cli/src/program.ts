@@ -7,7 +7,7 @@ import { exec, execFields } from './commands/exec.js';
 import { printFailures } from './commands/failures.js';
 import { fetchFiles } from './commands/files.js';
 import { changeKeys, generateKey, listKeys } from './commands/gossip-keys.js';
-import { cancel, printEvents, printJob, printJobs, printLogs } from './commands/jobs.js';
+import { cancel, deleteJob, printEvents, printJob, printJobs, printLogs } from './commands/jobs.js';
 import { printMembers } from './commands/members.js';
 import { printNodes, setDrained } from './commands/nodes.js';
 import { open } from './commands/open.js';
@@ -272,6 +272,7 @@ function addJobCommands(program: Command, bound: Bind): void {
       '--output-dir <dir>',
       'folder for the files; {n} is replaced by the number of the item. Existing files with the same content are skipped',
     )
+    .option('--overwrite', 'replace files in --output-dir that have other content')
     .action(bound(fetchFiles));
   program
     .command('events <id>')
@@ -279,6 +280,7 @@ function addJobCommands(program: Command, bound: Bind): void {
     .option('-f, --follow', 'continue until the job ends')
     .action(bound(printEvents));
   program.command('cancel <id>').description('cancel a job').action(bound(cancel));
+  program.command('delete <id>').description('delete an ended job with its results and files').action(bound(deleteJob));
 }
 
 export { CommanderError };

@@ -81,7 +81,7 @@ export const executorConfig = z.object({
   ),
   DAS_WORKER_SCRATCH_MB: integerSetting(
     { min: 1, max: 1024 * 1024, default: 256 },
-    'Maximum total size of the files of a worker (MiB), if the sandbox can limit it. It is the maximum for all jobs on this node, and the default.',
+    'Maximum total size of the files of a worker (MiB), except its output files. It is the maximum for all jobs on this node, and the default.',
   ),
   DAS_OUTPUT_BUFFER_BYTES_MAX: integerSetting(
     { min: mib, default: 256 * mib },

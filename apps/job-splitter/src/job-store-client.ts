@@ -101,7 +101,8 @@ export class JobStoreClient {
   }
 }
 
-function createUnknownJobFault(id: string): Fault {
+/** Returns the fault JOB_NOT_FOUND. */
+export function createUnknownJobFault(id: string): Fault {
   return new Fault('JOB_NOT_FOUND', `job ${JSON.stringify(id.slice(0, 64))} does not exist`, {
     hint: 'run das jobs to list all jobs',
   });

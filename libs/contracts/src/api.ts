@@ -239,6 +239,12 @@ export const jobsList = defineOperation(
   z.object({ jobs: z.array(jobViewSchema), next: z.string().optional() }),
 );
 export const jobsCancel = defineOperation('jobs.cancel', z.object({ job: jobIdSchema }), jobViewSchema);
+/** Deletes an ended job with its results and files. */
+export const jobsDelete = defineOperation(
+  'jobs.delete',
+  z.object({ job: jobIdSchema }),
+  z.object({ deleted: jobIdSchema.describe('ID of the deleted job') }),
+);
 /**
  * Returns one page of a finished job's result. The payload of the reply contains only NDJSON. The reply's header `das-next` is the cursor
  * of the next page.

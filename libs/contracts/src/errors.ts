@@ -34,6 +34,7 @@ export const errorCodes = {
   JOB_ENDED: { status: 409, retryable: false, title: 'The job has already ended' },
   JOB_FINALIZING: { status: 409, retryable: false, title: 'The job is finalizing and can no longer be cancelled' },
   JOB_UNFINISHED: { status: 409, retryable: true, title: 'The job has not ended yet' },
+  JOB_IN_USE: { status: 409, retryable: false, title: 'A retry uses the items or results of the job' },
   JOB_RESTARTED: { status: 409, retryable: false, title: 'The job restarted with different items' },
   RETRY_NOTHING: { status: 409, retryable: false, title: 'No item is left to run again' },
   RETRY_NO_INPUT: { status: 409, retryable: false, title: 'The items of the job are not complete' },

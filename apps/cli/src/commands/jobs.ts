@@ -64,6 +64,15 @@ export async function cancel(context: Context, id: string): Promise<void> {
   await context.print(view, `job ${view.id} is ${view.state}`);
 }
 
+/** `das delete ID`: deletes an ended job with its results and files. */
+export async function deleteJob(context: Context, given: string): Promise<void> {
+  const client = await context.createClient();
+  // A repeated request for `last` would delete a second job.
+  const { id } = await client.get<JobView>(toJobPath(given));
+  const reply = await client.post<{ deleted: string }>(toJobPath(id, '/delete'), {});
+  await context.print(reply, `job ${id} is deleted; its space is freed within two minutes`);
+}
+
 /**
  * `das logs [-f] ID`: prints the output of the script. With `--json`, each line is an object. The output of a command that runs once is
  * copied unchanged to standard output and standard error.

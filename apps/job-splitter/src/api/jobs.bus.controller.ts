@@ -6,6 +6,7 @@ import {
   type ReplyOf,
   type RequestOf,
   jobsCancel,
+  jobsDelete,
   jobsFailures,
   jobsFiles,
   jobsGet,
@@ -106,6 +107,11 @@ export class JobsBusController {
   @HandlesRequest(jobsCancel)
   cancel({ job }: RequestOf<typeof jobsCancel>): Promise<JobView> {
     return this.jobs.cancel(job);
+  }
+
+  @HandlesRequest(jobsDelete)
+  delete({ job }: RequestOf<typeof jobsDelete>): Promise<ReplyOf<typeof jobsDelete>> {
+    return this.jobs.delete(job);
   }
 
   /** Returns one page of a job's result. The joined pages have the same bytes as the REST response. */

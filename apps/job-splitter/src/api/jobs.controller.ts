@@ -1,4 +1,4 @@
-import { Controller, Delete, Get, Inject, Param, Post, Query, Req, Res } from '@nestjs/common';
+import { Controller, Delete, Get, HttpCode, Inject, Param, Post, Query, Req, Res } from '@nestjs/common';
 import { type JobRecord, type JobRows, type JobView, isJobEnded } from '@das/contracts';
 import { InputSummary } from '@das/input';
 import { CLOCK } from '@das/platform';
@@ -168,6 +168,12 @@ export class JobsController {
   @Delete(':id')
   cancel(@Param('id') id: string): Promise<JobView> {
     return this.jobs.cancel(id);
+  }
+
+  @Post(':id/delete')
+  @HttpCode(200)
+  delete(@Param('id') id: string): Promise<{ deleted: string }> {
+    return this.jobs.delete(id);
   }
 
   @Get(':id/parts')

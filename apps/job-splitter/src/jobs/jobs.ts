@@ -6,6 +6,7 @@ import {
   type JobView,
   type PartsPage,
   cancelJob,
+  deleteJob,
   listJobs,
   listParts,
   isJobEnded,
@@ -14,7 +15,7 @@ import type { JobId, PartId, Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { Heartbeats } from '../cluster/heartbeats.js';
 import { apiLimits } from '../config.js';
-import { JobStoreClient, type JobWithCounts } from '../job-store-client.js';
+import { JobStoreClient, type JobWithCounts, createUnknownJobFault } from '../job-store-client.js';
 import type { JobEndSignal } from './job-end-signals.js';
 import { listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
@@ -28,7 +29,7 @@ export interface JobsQuery {
   readonly cursor?: string | undefined;
 }
 
-/** Queries and cancels existing jobs. */
+/** Queries, cancels and deletes existing jobs. */
 @Injectable()
 export class Jobs {
   constructor(
@@ -67,8 +68,7 @@ export class Jobs {
   async cancel(id: string): Promise<JobView> {
     const job = await this.store.resolve(id);
     const { body } = await this.store.ask(cancelJob, { job, reason: 'cancelled by its owner' });
-    if (body.outcome === 'unknown')
-      throw new Fault('JOB_NOT_FOUND', `job ${job} does not exist`, { hint: 'run das jobs to list all jobs' });
+    if (body.outcome === 'unknown') throw createUnknownJobFault(job);
     if (body.outcome === 'decided') {
       const { decision } = body.job ?? {};
       throw new Fault(
@@ -82,6 +82,24 @@ export class Jobs {
       throw new Fault('JOB_ENDED', `job ${job} has ${body.job?.state ?? 'ended'} and can no longer be cancelled`);
     }
     return this.read(job);
+  }
+
+  /**
+   * Deletes an ended job with its results and files.
+   * @throws Fault JOB_UNFINISHED; JOB_IN_USE if a retry refers to the job; JOB_NOT_FOUND, also if the request is repeated.
+   */
+  async delete(id: string): Promise<{ deleted: JobId }> {
+    const job = await this.store.resolve(id);
+    const { outcome, retries = [] } = (await this.store.ask(deleteJob, { job })).body;
+    if (outcome === 'deleted') return { deleted: job };
+    if (outcome === 'unknown') throw createUnknownJobFault(job);
+    if (outcome === 'unfinished')
+      throw new Fault('JOB_UNFINISHED', `job ${job} has not ended, so it cannot be deleted`, {
+        hint: `wait for its end, or run das cancel ${job} first`,
+      });
+    throw new Fault('JOB_IN_USE', `job ${job} cannot be deleted, because its retries use its items or results`, {
+      hint: `delete them first: ${retries.map((retry) => `das delete ${retry}`).join('; ')}`,
+    });
   }
 
   /** Lists the parts of a job in order, with their attempts and the reasons why parts wait. */

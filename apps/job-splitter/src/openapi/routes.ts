@@ -102,6 +102,11 @@ const jobRoutes: Routes = {
     summary: 'Cancel a job. The request can be repeated.',
     responses: { 200: json('the cancelled job', 'Job') },
   },
+  'POST /v1/jobs/{id}/delete': {
+    id: 'deleteJob',
+    summary: 'Delete an ended job with its results and files. Its retries must be deleted first.',
+    responses: { 200: json('the job is deleted', 'DeletedJob') },
+  },
   'POST /v1/jobs/{id}/retry': {
     id: 'retryJob',
     summary:

@@ -23,6 +23,7 @@ function createStoreController(names: readonly Exclude<keyof ResultStore, 'drain
 
 export const StoreController = createStoreController([
   'abandonJob',
+  'deleteJob',
   'readItems',
   'listBlocks',
   'readBlob',

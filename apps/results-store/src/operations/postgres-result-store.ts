@@ -19,7 +19,7 @@ import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
-import { deleteExpired } from './retention.js';
+import { deleteExpired, deleteJob } from './retention.js';
 import { stageOutput } from './staged.js';
 import * as terms from './terms.js';
 import * as views from './reads/views.js';
@@ -62,6 +62,7 @@ export class PostgresResultStore implements ResultStore {
   readonly savePlan: ResultStore['savePlan'] = (request) => acts.savePlan(this.db, request);
   readonly advanceJob: ResultStore['advanceJob'] = (request) => acts.advanceJob(this.db, request);
   readonly cancelJob: ResultStore['cancelJob'] = (request) => acts.cancelJob(this.db, request);
+  readonly deleteJob: ResultStore['deleteJob'] = (request) => deleteJob(this.db, request);
   readonly loadJobs: ResultStore['loadJobs'] = (request) => views.loadJobs(this.db, request);
   readonly loadParts: ResultStore['loadParts'] = (request) => views.loadParts(this.db, request);
   readonly getJob: ResultStore['getJob'] = (request) => views.getJob(this.db, request);

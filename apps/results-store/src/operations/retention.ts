@@ -1,10 +1,13 @@
 import { limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import { pages } from '@das/store';
 import { type EntityManager, type EntityTarget, IsNull, type ObjectLiteral, Raw } from 'typeorm';
-import type { Database } from '../database/database.js';
+import type { Database, Query } from '../database/database.js';
 import { DeletedJobEntity, JobEntity, SubmissionKeyEntity, jobTables } from '../database/entities.js';
 import { dropUpload } from './input.js';
-import { isReferenced, lockReferences } from './retries.js';
+import { expireObjects } from './objects/objects.js';
+import type { StoreOperation } from './operation.js';
+import { lockReferences, selectRetries } from './retries.js';
 import { nowMs } from '../tables/job-rows.js';
 
 /** Time in milliseconds for which an ended trial is kept. */
@@ -78,24 +81,45 @@ async function deleteScripts(db: Database): Promise<number> {
   return rows.length;
 }
 
+/** Deletes a job on request. {@link deleteExpired} later deletes its remaining rows. */
+export const deleteJob: StoreOperation<'deleteJob'> = (db, { job: id }) =>
+  db.runTransaction(async (query) => {
+    await lockReferences(query);
+    const [job] = await query<{ no: number; ended: boolean; retries: JobId[] }>(
+      `select no, finished_at is not null as ended, array(${selectRetries} order by r.no desc limit ${pages.retriesMax}) as retries
+       from jobs j where id = $1 for update`,
+      [id],
+    );
+    if (job?.ended !== true) return { outcome: job === undefined ? 'unknown' : 'unfinished' };
+    if (job.retries.length > 0) return { outcome: 'referenced', retries: job.retries };
+    await expireObjects(query, job.no);
+    await hideJobs(query, 'array[$1::bigint]', job.no);
+    return { outcome: 'deleted' };
+  });
+
 /**
- * Deletes old jobs from `jobs`, before their rows in other tables. So no client can read an incomplete result while the other rows are
- * being deleted. Keeps jobs that another job refers to. There is one search for old jobs and one for trials, so that each can use an index.
+ * Deletes jobs from `jobs`, before their rows in other tables. So no client can read an incomplete result while the other rows are being
+ * deleted. `numbers` is an SQL array with the numbers of the jobs, in which `$1` stands for `value`.
  */
+function hideJobs(query: Query, numbers: string, value: number): Promise<{ id: JobId }[]> {
+  return query<{ id: JobId }>(
+    `with gone as (delete from jobs where no = any(${numbers}) returning no, id),
+     kept as (insert into deleted_jobs select no from gone),
+     freed as (delete from submission_keys where job in (select id from gone))
+     select id from gone`,
+    [value],
+  );
+}
+
+/** Hides old jobs that no other job refers to. There is one search for old jobs and one for trials, so that each can use an index. */
 function hideOld(db: Database, keptMs: number): Promise<{ id: JobId }[]> {
   const findOlder = (ms: string, condition: string): string => `array(
-    select no from jobs j where finished_at < (select ${nowMs} - ${ms}) and ${condition} and not ${isReferenced}
+    select no from jobs j where finished_at < (select ${nowMs} - ${ms}) and ${condition} and not exists (${selectRetries})
     order by finished_at limit ${batchMax})`;
   return db.runTransaction(async (query) => {
     await lockReferences(query);
-    return query<{ id: JobId }>(
-      `with gone as (delete from jobs where no = any(
-         ${findOlder('$1::bigint', 'true')} || ${findOlder(String(sampleKeptMs), 'is_sample')}) returning no, id),
-       kept as (insert into deleted_jobs select no from gone),
-       freed as (delete from submission_keys where job in (select id from gone))
-       select id from gone`,
-      [Math.round(keptMs)],
-    );
+    const numbers = `${findOlder('$1::bigint', 'true')} || ${findOlder(String(sampleKeptMs), 'is_sample')}`;
+    return hideJobs(query, numbers, Math.round(keptMs));
   });
 }
 

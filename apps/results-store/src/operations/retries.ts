@@ -13,9 +13,9 @@ const shareReferences = (query: Query): Promise<unknown> =>
 export const lockReferences = (query: Query): Promise<unknown> =>
   query('select pg_advisory_xact_lock($1)', [referencesLock], 'lock-references');
 
-/** SQL condition: another job refers to the input or the results of the job `j`. */
-export const isReferenced = `exists (
-  select from jobs r where r.input_of is not null and (r.input_of = j.no or j.no = any(r.results_of)))`;
+/** SQL query for the IDs of the jobs `r` that refer to the input or the results of the job `j`. */
+export const selectRetries = `
+  select r.id from jobs r where r.input_of is not null and (r.input_of = j.no or j.no = any(r.results_of))`;
 
 const isGap = `p.kind = ${encodePartKind('map')} and p.state <> 0 and p.state in (${encodeEndedState('failed')}, ${encodeEndedState('cancelled')})`;
 

@@ -78,6 +78,19 @@ export const listParts = defineOperation(
   z.object({ parts: z.array(partViewSchema), more: z.boolean(), generation }),
 );
 
+/**
+ * Deletes an ended job. It is invisible at once. Its rows, and its objects that no other job uses, are removed within two minutes. A job is
+ * kept while retries use its items or results; `retries` then lists some of them, newest first.
+ */
+export const deleteJob = defineOperation(
+  'store.delete-job',
+  z.object({ job: jobIdSchema }),
+  z.object({
+    outcome: z.enum(['deleted', 'unfinished', 'referenced', 'unknown']),
+    retries: z.array(jobIdSchema).optional(),
+  }),
+);
+
 export const cancelJob = defineOperation(
   'store.cancel-job',
   z.object({ job: jobIdSchema, reason: z.string().max(1000).default('cancelled by its owner') }),

@@ -124,6 +124,17 @@ export const abandonJob: MemoryOperation<'abandonJob'> = (world, request) => {
   return {};
 };
 
+export const deleteJob: MemoryOperation<'deleteJob'> = (world, request) => {
+  const job = world.data.jobs.get(request.job);
+  if (job?.finishedAt === undefined) return { outcome: job === undefined ? 'unknown' : 'unfinished' };
+  const users = [...world.data.jobs.values()].filter((other) => other.inputOf === job || other.resultsOf.includes(job));
+  const retries = users.reverse().map(({ spec }) => spec.job);
+  if (retries.length > 0) return { outcome: 'referenced', retries: retries.slice(0, pages.retriesMax) };
+  world.data.jobs.delete(request.job);
+  releaseKey(world, request.job);
+  return { outcome: 'deleted' };
+};
+
 export const restartSplit: MemoryOperation<'restartSplit'> = (world, { attempt, reason }) => {
   const job = requireJob(world, attempt.job);
   const decision = decideRestart(toJobFacts(job), job.parts.get(attempt.part), attempt.attempt, attempt.generation);

@@ -33,6 +33,7 @@ export class MemoryResultStore implements ResultStore {
   readonly appendBlock = this.#bind(input.appendBlock);
   readonly sealJob = this.#bind(input.sealJob);
   readonly abandonJob = this.#bind(input.abandonJob);
+  readonly deleteJob = this.#bind(input.deleteJob);
   readonly restartSplit = this.#bind(input.restartSplit);
   readonly readItems = this.#bind(input.readItems);
   readonly listBlocks = this.#bind(input.listBlocks);

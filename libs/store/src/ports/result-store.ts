@@ -56,6 +56,7 @@ export interface ResultStore {
   readonly listParts: Ask<typeof contracts.listParts>;
   readonly readTimeline: Ask<typeof contracts.readTimeline>;
   readonly cancelJob: Ask<typeof contracts.cancelJob>;
+  readonly deleteJob: Ask<typeof contracts.deleteJob>;
   readonly acquireLock: Ask<typeof contracts.acquireLock>;
   readonly renewLock: Ask<typeof contracts.renewLock>;
   readonly releaseLock: Ask<typeof contracts.releaseLock>;

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { encodeText } from '@das/store/contract';
+import { Scenario, encodeText } from '@das/store/contract';
 import { Client } from 'pg';
 import { storeDatabasePerTest, testStore } from '../../testing/test-store.js';
 import type { PostgresResultStore } from '../postgres-result-store.js';
@@ -44,6 +44,25 @@ describe('objects in Postgres', () => {
     await upload('o-2');
     await store.deleteOld(hourMs);
     expect((await store.findObjects({ objects: [sha256] })).objects).toHaveLength(1);
+  });
+
+  it('are deleted soon after the last job that uses them is deleted', async () => {
+    const s = new Scenario(store, store);
+    await upload('o-1');
+    const jobs = [await s.create(), await s.create()];
+    for (const job of jobs) await store.findObjects({ objects: [sha256], job });
+    const countAfter = async (ms: number): Promise<number> => {
+      await sql(`update objects set touched_at = touched_at - ${ms}`);
+      await store.deleteOld(hourMs);
+      return (await sql('select key from objects union all select key from gone_objects')).length;
+    };
+    const counts: number[] = [];
+    for (const job of jobs) {
+      await store.cancelJob({ job, reason: 'enough' });
+      await store.deleteJob({ job });
+      counts.push(await countAfter(60_000));
+    }
+    expect([counts, await sql('select from job_objects')]).toEqual([[1, 0], []]);
   });
 
   it('leave no bytes behind if their upload was deleted before it was complete', async () => {

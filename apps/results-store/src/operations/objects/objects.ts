@@ -182,6 +182,24 @@ export const doubtObject: StoreOperation<'doubtObject'> = async (db, { key }) =>
   return {};
 };
 
+/** Time for which the objects of a deleted job are kept (ms). Another job may have found one of them, and may not refer to it yet. */
+const deletedGraceMs = 30_000;
+
+/**
+ * Lets the objects and the bundle of a job expire soon. {@link deleteObjects} still keeps those that another job refers to. The next request
+ * that finds such an object restores its full lifetime.
+ */
+export async function expireObjects(query: Query, no: number): Promise<void> {
+  await query(
+    `with owned as (
+       select key from objects where sealed and sha256 in (
+         select sha256 from job_objects where job_no = $1 union all select code from jobs where no = $1) order by key for update)
+     update objects set touched_at = least(touched_at, ${nowMs} - ${limits.objectKeptMs - deletedGraceMs})
+     where key in (select key from owned)`,
+    [no],
+  );
+}
+
 /** Time after which an unfinished upload is deleted if it is damaged or if a newer upload has copied its pages (ms). */
 const discardedMs = 600_000;
 

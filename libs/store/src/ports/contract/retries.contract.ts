@@ -44,6 +44,20 @@ export function retryRules(given: NewScenario): void {
       return job;
     };
 
+    it('keeps the jobs that it continues from being deleted, and is deleted only after its end', async () => {
+      const first = await failedJob(s);
+      const second = await retry(s, first);
+      await s.store.cancelJob({ job: second, reason: 'enough' });
+      const third = await retry(s, second);
+      expect(await s.store.deleteJob({ job: first })).toEqual({ outcome: 'referenced', retries: [third, second] });
+      expect(await s.store.deleteJob({ job: third })).toEqual({ outcome: 'unfinished' });
+      await s.store.cancelJob({ job: third, reason: 'enough' });
+      for (const job of [third, second, first])
+        expect(await s.store.deleteJob({ job })).toEqual({ outcome: 'deleted' });
+      expect(await s.store.deleteJob({ job: first })).toEqual({ outcome: 'unknown' });
+      expect((await s.store.getJob({ job: first })).job).toBeUndefined();
+    });
+
     it('has open parts for the items without a result, and returns one complete result', async () => {
       const job = await retry(s, await failedJob(s));
       expect(await s.open(job)).toEqual(['map:2-3', 'map:5-6', 'map:6-8']);
