@@ -39,6 +39,8 @@ export const scriptFlags: Flags = {
     ],
     '--output <file>':
       'file for the result, created when the result is complete (default: -, which is standard output)',
+  },
+  results: {
     '--overwrite':
       'replace files in --output-dir that have other content (default: no file is downloaded if one would be replaced)',
   },

@@ -132,7 +132,12 @@ describe('an attempt without progress', () => {
     const clock = new FakeClock();
     let killed = false;
     const worker = silent(() => (killed = true));
-    Object.assign(worker, { loaded: false, gone: new Promise(quiet), limit: async () => undefined });
+    Object.assign(worker, {
+      loaded: false,
+      place: { folder: '' },
+      gone: new Promise(quiet),
+      limit: async () => undefined,
+    });
     worker.runtime.load = () => new Promise(quiet);
     const run = new AttemptRun(toolsWith(clock, worker), createSpec(timeoutMs), toAssignment('main'));
     void run.run();
