@@ -1,4 +1,5 @@
-import { writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { StubCluster, newEndedEvent, progress, sse, view } from './testing/stub-cluster.js';
 
@@ -50,6 +51,32 @@ describe('an interrupted das run', () => {
       expect(err).toContain('job j-1 cancelled');
       expect(err).not.toContain('before the job was submitted');
     }
+  });
+
+  describe('after the cancellation', () => {
+    const cancel = (more: object): void => {
+      routes['GET /v1/jobs/j-1/events'] = (_, response) => {
+        routes['DELETE /v1/jobs/j-1'] = (_request, answer) => (answer.end('{}'), response.end());
+        stub.interrupt?.();
+      };
+      routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('cancelled', more)));
+    };
+
+    it('downloads the files of the finished items, and says how to continue the job', async () => {
+      const sha256 = createHash('sha256').update('text').digest('hex');
+      const files = [{ item: 0, path: 'a.txt', bytes: 4, sha256 }];
+      routes['GET /v1/jobs/j-1/files'] = (_, response) => response.end(JSON.stringify({ files }));
+      routes[`GET /v1/objects/${sha256}`] = (_, response) => response.end('text');
+      cancel({ outputFiles: true });
+      const { code, err } = await das(['run', 'job.py', '--range', '0:3', '--output-dir', "Ann's", '--output', 'all']);
+      expect(err).toContain(`continue the job with: das retry j-1 --output all --output-dir 'Ann'\\''s'\n`);
+      expect([code, readFileSync(join(cwd, "Ann's", 'a.txt'), 'utf8')]).toEqual([130, 'text']);
+    });
+
+    it('does not offer to continue a job whose items are not all known', async () => {
+      cancel({ items: { total: 3, final: false, committed: 1, failed: 0 } });
+      expect((await das(['run', 'job.py'])).err).not.toContain('das retry');
+    });
   });
 
   it('aborts an incomplete upload', async () => {

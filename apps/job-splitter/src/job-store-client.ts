@@ -84,16 +84,16 @@ export class JobStoreClient {
   }
 
   /**
-   * Returns the ID of a job. `id` is this ID, or `last` for the newest job.
+   * Returns the ID of a job. `id` is this ID, or `last` for the newest job that matches `filter`.
    * @throws Fault JOB_NOT_FOUND.
    */
-  async resolve(id: string): Promise<JobId> {
+  async resolve(id: string, filter: { readonly once?: boolean } = {}): Promise<JobId> {
     if (id !== 'last') {
       const parsed = jobIdSchema.safeParse(id);
       if (!parsed.success) throw createUnknownJobFault(id);
       return parsed.data;
     }
-    const { body } = await this.ask(listJobs, { limit: 1 });
+    const { body } = await this.ask(listJobs, { ...filter, limit: 1 });
     const newest = body.jobs[0];
     if (newest === undefined)
       throw new Fault('JOB_NOT_FOUND', 'there are no jobs yet', { hint: 'start one with das run SCRIPT' });

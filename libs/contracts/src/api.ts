@@ -231,7 +231,7 @@ export const jobsList = defineOperation(
   'jobs.list',
   z.object({
     state: jobStateSchema.optional(),
-    once: z.boolean().optional().describe('only commands that run once'),
+    once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
     sample: z.boolean().optional().describe('only trials, which other lists omit'),
     limit: z.int().min(1).max(1000).default(50),
     cursor: jobCursorSchema.optional(),

@@ -15,6 +15,7 @@ import type { Client } from '../client/client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { submitJob } from '../client/submit.js';
 import { sendStream } from '../client/upload-object.js';
+import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { forEachAtOnce } from '../core/for-each.js';
 import { parseJobOptions } from '../core/options.js';
@@ -107,18 +108,13 @@ async function sendStdin({ options, world }: Context<ExecOptions>, client: Clien
 
 /** Submits the command. Files are sent only if the cluster does not have them. A repeated request creates no second job. */
 async function submitCommand(client: Client, { files, ...spec }: ExecSpec, interrupt: RunInterrupt): Promise<JobView> {
-  const key = `das-${createId()}`;
-  if (files === undefined) {
-    interrupt.onSent();
-    return client.post<JobView>('/v1/jobs', spec, { 'idempotency-key': key });
-  }
-  const sent = await createCodeParts(client, files);
+  const sent = files && (await createCodeParts(client, files));
   const parts = {
-    spec: { ...spec, command: { run: 'words', ...spec.command }, ...sent.spec },
-    code: sent.code,
+    spec: { ...spec, command: { run: 'words', ...spec.command }, ...sent?.spec },
+    code: sent?.code,
     input: undefined,
   };
-  return submitJob(client, parts, key, interrupt);
+  return submitJob(client, parts, `das-${createId()}`, interrupt);
 }
 
 /** Runs the command on each available node that fits the placement. Returns the highest exit code; a named node that is skipped counts as 125. */
@@ -158,13 +154,14 @@ async function execOnNode(
   const lines = prefixLines(prefix, context.world.write);
   const world = { ...context.world, write: lines.write, err: (line: string) => context.world.err(`${prefix}${line}`) };
   const print: Context['print'] = (value, text) => context.print(value, `${prefix}${text}`);
+  const note = (message: string): void => context.note(`${prefix}${message}`);
   try {
-    const code = await execOn({ ...context, world, print }, client, {
+    const code = await execOn({ ...context, world, print, note }, client, {
       ...spec,
       placement: { name: [node] },
     });
     // The exit code of `das exec` does not show on which nodes the command failed. So this note names the node.
-    if (code !== 0) context.note(`${node}: exit code ${code}`);
+    if (code !== 0) note(`exit code ${code}`);
     return code;
   } catch (thrown) {
     if (thrown instanceof ExitError) return thrown.exitCode;
@@ -179,24 +176,20 @@ async function execOnNode(
 /** Runs the command in the cluster, and writes its output to the output of `das`. Returns its exit code. Ctrl-C stops the command. */
 async function execOn(context: Context<ExecOptions>, client: Client, spec: ExecSpec): Promise<number> {
   const { world, options } = context;
+  const note = (message: string): void => context.note(message);
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: world.err });
   const removeListener = world.onInterrupt(() => interrupt.press());
   try {
-    const job = await interrupt.waitFor(submitCommand(client, spec, interrupt));
+    const job = await withWaitNotes({ client, note }, interrupt.waitFor(submitCommand(client, spec, interrupt)));
     interrupt.onAccepted(job.id);
     if (options.detach === true) {
       await context.print(job, job.id);
       return exitCodes.succeeded;
     }
     void client.learn(interrupt.signal);
-    await interrupt.waitFor(
-      copyCommandOutput(
-        client,
-        job.id,
-        { follow: true, signal: interrupt.signal },
-        stopIfClosed(world.write, client, job.id),
-      ),
-    );
+    const write = stopIfClosed(world.write, client, job.id);
+    const copying = copyCommandOutput(client, job.id, { follow: true, signal: interrupt.signal }, write);
+    await withWaitNotes({ client, job: job.id, note }, interrupt.waitFor(copying));
     return reportEnd(context, await interrupt.waitFor(client.get<JobView>(`/v1/jobs/${job.id}`)));
   } finally {
     removeListener();

@@ -1,7 +1,9 @@
 import { type JobEvent, type JobView, type Report, isJobEnded } from '@das/contracts';
+import type { Client } from '../client/client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { followJob, withJobHint, readPastEvents, readWithFailover } from '../client/job-follower.js';
 import { splitLines } from '../client/sse.js';
+import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { formatDuration, formatNumber, formatTable } from '../core/format.js';
 import { parseInteger } from '../core/parse.js';
@@ -78,14 +80,18 @@ export async function deleteJob(context: Context, given: string): Promise<void> 
  * copied unchanged to standard output and standard error.
  */
 export async function printLogs(context: Context<FollowOptions>, id: string): Promise<void> {
-  const { world, options } = context;
   const client = await context.createClient();
   const [view] = await Promise.all([client.get<JobView>(toJobPath(id)), client.learn()]);
+  await withWaitNotes({ client, job: view.id }, copyLogs(context, client, view));
+}
+
+async function copyLogs(context: Context<FollowOptions>, client: Client, view: JobView): Promise<void> {
+  const { world, options } = context;
   if (view.command !== undefined)
     return copyCommandOutput(client, view.id, { follow: options.follow === true }, world.write);
   const text = readWithFailover(
     client,
-    toJobPath(id, '/logs'),
+    toJobPath(view.id, '/logs'),
     options.follow === true ? { query: { follow: '1' } } : {},
   );
   if (options.json === true) {
@@ -113,8 +119,8 @@ export async function printEvents(context: Context<FollowOptions>, id: string): 
     written = written.then(() => world.out(`${line}\n`));
     written.catch((thrown: unknown) => unread.abort(thrown));
   };
-  if (options.follow === true || isJobEnded(view.state))
-    await withJobHint(view.id, followJob(client, view.id, printEvent, unread.signal));
-  else await withJobHint(view.id, readPastEvents(client, view.id, printEvent, unread.signal));
+  const read = options.follow === true || isJobEnded(view.state) ? followJob : readPastEvents;
+  const reading = read(client, view.id, printEvent, unread.signal);
+  await withJobHint(view.id, withWaitNotes<unknown>({ client, job: view.id }, reading));
   await written;
 }

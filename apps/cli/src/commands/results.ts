@@ -2,6 +2,7 @@ import { type JobView, isJobEnded } from '@das/contracts';
 import type { Client } from '../client/client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { followJob, withJobHint, readWithFailover } from '../client/job-follower.js';
+import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
@@ -36,7 +37,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
     follow === true && !isJobEnded(job.state)
       ? copy(context, job, output, (write, signal) => copyFollowed(context, client, job, write, signal))
       : waitForEnd(context, client, job).then((ended) => copyResults(context, client, ended, output));
-  await withJobHint(job.id, copying);
+  await withJobHint(job.id, withWaitNotes({ client, job: job.id }, copying));
 }
 
 async function waitForEnd(context: Context, client: Client, job: JobView): Promise<JobView> {

@@ -1,7 +1,9 @@
 import type { JobView } from '@das/contracts';
 import { createId } from '@das/platform/basics';
+import type { Client } from '../client/client.js';
 import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
+import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
 import { resolveProgram } from '../input/program.js';
 import { checkOutput } from '../output/destination.js';
@@ -28,9 +30,7 @@ export async function retry(context: Context<RetryOptions>, given: string): Prom
   await checkOutput(options.output, world);
   await checkOutputFolder(options, world);
   await runJob(context, async (client, interrupt) => {
-    // `given` can be the word `last`, which means the newest job. After the retry has started, the newest job is the retry itself. So the
-    // ID of the old job is determined first.
-    const old = await interrupt.waitFor(client.get<JobView>(`/v1/jobs/${encodeURIComponent(given)}`));
+    const old = await interrupt.waitFor(findJob(client, given));
     const sent = program && (await interrupt.waitFor(createCodeParts(client, program.code)));
     const parts = {
       path: `/v1/jobs/${old.id}/retry`,
@@ -39,5 +39,18 @@ export async function retry(context: Context<RetryOptions>, given: string): Prom
       input: undefined,
     };
     return interrupt.waitFor(submitJob(client, parts, `das-${createId()}`, interrupt));
+  });
+}
+
+/**
+ * Returns the job to retry. `last` is the newest job that is no command of `das exec`, because people use such commands to examine a
+ * failure. It is resolved before the submission, because a repeated submission would otherwise find the retry itself.
+ */
+async function findJob(client: Client, given: string): Promise<JobView> {
+  if (given !== 'last') return client.get<JobView>(`/v1/jobs/${encodeURIComponent(given)}`);
+  const [newest] = (await client.get<{ jobs: JobView[] }>('/v1/jobs', { once: 0, limit: 1 })).jobs;
+  if (newest !== undefined) return newest;
+  throw new UsageError('there is no job to retry; `last` skips the commands of `das exec`', {
+    hint: 'start a job with das run SCRIPT',
   });
 }

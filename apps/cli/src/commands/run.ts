@@ -2,8 +2,9 @@ import { resolve } from 'node:path';
 import type { JobEvent, JobView } from '@das/contracts';
 import type { Client } from '../client/client.js';
 import { followJob, withJobHint } from '../client/job-follower.js';
+import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
-import { formatCount } from '../core/format.js';
+import { formatCount, formatShellWords } from '../core/format.js';
 import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
@@ -30,6 +31,8 @@ export interface RunOptions extends InputOptions, CommandOptions, PlacementOptio
   readonly output?: string;
   readonly outputDir?: string;
   readonly overwrite?: boolean;
+  /** Set by `das sync`, which cancels a job in order to start a newer one. */
+  readonly repeats?: boolean;
 }
 
 /** `das run SCRIPT` and `das run --command …`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
@@ -56,7 +59,7 @@ export async function runJob(
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: world.err });
   const removeListener = world.onInterrupt(() => interrupt.press());
   try {
-    const job = await submit(client, interrupt);
+    const job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
     const mixed = formatMixedResults(job);
     if (mixed !== undefined) context.note(`${mixed}; \`das retry ${job.id} --all\` runs all items again`);
@@ -92,9 +95,13 @@ async function watch(
     stalls.handleEvent(event);
     view.showEvent(event);
   };
+  const note = (message: string): void => view.showEvent({ event: 'note', job: job.id, at: clock.now(), message });
+  const follow = async (): Promise<JobView> => {
+    await client.learn(interrupt.signal);
+    return followJob(client, job.id, onEvent, interrupt.signal);
+  };
   try {
-    await interrupt.waitFor(client.learn(interrupt.signal));
-    return await interrupt.waitFor(followJob(client, job.id, onEvent, interrupt.signal));
+    return await withWaitNotes({ client, job: job.id, note }, interrupt.waitFor(follow()));
   } finally {
     stalls.close();
     view.close();
@@ -113,7 +120,22 @@ async function finish(context: Context<RunOptions>, client: Client, job: JobView
     return copyResults(context, client, job, options.output);
   }
   if (options.json !== true && job.state === 'failed') world.err(`  more: ${listNextCommands(job).join(', ')}`);
+  if (job.state === 'cancelled' && options.repeats !== true) await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
+}
+
+/** Says how a cancelled job can continue, and downloads the files of its finished items. */
+async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Promise<void> {
+  const { output, outputDir, overwrite } = context.options;
+  const words = [
+    ...['das', 'retry', job.id],
+    ...(output === undefined ? [] : ['--output', output]),
+    ...(outputDir === undefined ? [] : ['--output-dir', outputDir]),
+    ...(overwrite === true ? ['--overwrite'] : []),
+  ];
+  // A job cannot continue if the cancellation came before all of its items were known.
+  if (job.items.final) context.note(`finished items are kept; continue the job with: ${formatShellWords(words)}`);
+  if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job.id, outputDir);
 }
 
 /** Returns the commands with which the user can examine or retry a failed job. */

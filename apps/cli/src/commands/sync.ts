@@ -47,7 +47,8 @@ function startRound(context: Context<RunOptions>, path: string): Round {
     if (interrupted) queueMicrotask(() => listener?.());
     return () => (listener = undefined);
   };
-  const over = run({ ...context, world: { ...context.world, onInterrupt } }, path, [path]);
+  const options = { ...context.options, repeats: true };
+  const over = run({ ...context, options, world: { ...context.world, onInterrupt } }, path, [path]);
   const interrupt = (): void => {
     interrupted = true;
     listener?.();

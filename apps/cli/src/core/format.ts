@@ -53,3 +53,7 @@ const formatTotal = (total: number, final: boolean): string =>
 /** Returns the name of the function in a script that runs after the job has succeeded or failed. */
 export const getHookName = (outcome: 'succeeded' | 'failed' | undefined): string =>
   outcome === 'failed' ? 'on_failure' : 'on_success';
+
+/** Returns a command line that a shell splits into exactly these words. */
+export const formatShellWords = (words: readonly string[]): string =>
+  words.map((word) => (/^[\w./:=@%+,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)).join(' ');

@@ -33,7 +33,7 @@ export const submitQuery = z.strictObject({
 });
 export const listQuery = z.strictObject({
   state: jobStateSchema.optional(),
-  once: flag.optional().describe('only commands that run once'),
+  once: flag.optional().describe('if true, only commands that run once; if false, only other jobs'),
   sample: flag.optional().describe('only trials, which other lists omit'),
   limit: limit(50),
   cursor: jobCursorSchema.optional(),

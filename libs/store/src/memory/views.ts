@@ -90,7 +90,7 @@ export const listJobs: MemoryOperation<'listJobs'> = (world, request) => {
     .reverse()
     .filter(isAfter)
     .filter(({ state }) => request.state === undefined || state === request.state)
-    .filter(({ spec }) => request.once !== true || spec.command?.once === true)
+    .filter(({ spec }) => request.once === undefined || request.once === (spec.command?.once === true))
     .filter(({ spec }) => (spec.options.sample !== undefined) === (request.sample ?? false));
   const views = rest
     .slice(0, request.limit)

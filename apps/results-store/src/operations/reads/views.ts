@@ -71,7 +71,7 @@ export const listJobs: StoreOperation<'listJobs'> = async (db, request) => {
 function findNewest(entities: EntityManager, { state, once, sample = false, limit, cursor }: StoreRequest<'listJobs'>) {
   const jobs = entities.createQueryBuilder(JobEntity, 'job').select('*').where({ is_sample: sample });
   if (state !== undefined) jobs.andWhere({ state });
-  if (once === true) jobs.andWhere('job.command is not null');
+  if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
   if (cursor !== undefined) jobs.andWhere('(job.created_at, job.id) < (:createdAt, :job)', parseJobCursor(cursor));
   jobs.orderBy({ created_at: 'DESC', id: 'DESC' }).limit(limit + 1);
   const [page, values] = jobs.getQueryAndParameters();

@@ -1,5 +1,5 @@
 /// <reference types="jest" />
-import { limits } from '@das/contracts';
+import { commandSchema, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { type NewScenario, createLines, node1, createJobSpec, decodeText, type Scenario } from './scenario.js';
 
@@ -103,6 +103,14 @@ export function viewRules(given: NewScenario): void {
         open.slice(2),
       );
       expect((await s.store.loadJobs({ job: jobs[2]! })).jobs).toMatchObject([{ record: { state: 'cancelled' } }]);
+    });
+
+    it('lists only the commands that run once, or only the other jobs', async () => {
+      const command = commandSchema.parse({ run: 'words', words: ['true'], once: true });
+      const [job, once] = [await s.create(), await s.create(createJobSpec({ command }))];
+      const list = async (filter: object): Promise<JobId[]> =>
+        (await s.store.listJobs({ limit: 10, ...filter })).jobs.map(({ spec }) => spec.job);
+      expect([await list({ once: true }), await list({ once: false })]).toEqual([[once], [job]]);
     });
 
     it('lists trials only on request', async () => {

@@ -1,0 +1,95 @@
+import type { JobView } from '@das/contracts';
+import { sleep } from '@das/platform/basics';
+import { z } from 'zod';
+import type { Client } from './client.js';
+
+/** Time before the first search for the reason of a wait, and between later ones (ms). */
+const explainAfterMs = 3_000;
+/** Time limit of a request for the reason (ms). A node needs up to 2 s to find out that the database does not reply. */
+const askMs = 6_000;
+
+const readinessSchema = z.object({ reasons: z.array(z.string()) });
+/** Texts for the reasons of `/health/ready`, by their first word. */
+const outages: ReadonlyMap<string, string> = new Map([
+  ['bus', 'The node has no connection to NATS.'],
+  ['store', 'The database is unavailable.'],
+  ['leader', 'The cluster has no leader.'],
+]);
+
+/** `code` stays the same while the text only changes its numbers. */
+interface Reason {
+  readonly code: string;
+  readonly text: string;
+}
+
+const silence: Reason = { code: 'silence', text: 'The node does not respond.' };
+
+interface Wait {
+  readonly client: Pick<Client, 'clock' | 'current' | 'headers' | 'note'>;
+  /** The job that the command waits for. Undefined during a submission. */
+  readonly job?: string;
+  /** @default the function of the client */
+  readonly note?: (message: string) => void;
+}
+
+/**
+ * Returns the result of `work`. Meanwhile, prints one note whenever there is a new reason to wait: the cluster is not ready, or the job
+ * cannot run. A job that runs causes no note.
+ */
+export async function withWaitNotes<T>(wait: Wait, work: Promise<T>): Promise<T> {
+  const stop = new AbortController();
+  void new WaitNotes(wait, stop.signal).run();
+  return work.finally(() => stop.abort());
+}
+
+class WaitNotes {
+  #finishedItems = 0;
+  /** A command that runs once never waits again after its start. */
+  #hasCommandStarted = false;
+
+  constructor(
+    private readonly wait: Wait,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  async run(): Promise<void> {
+    const { wait, signal } = this;
+    for (let last: Reason | undefined; ;) {
+      await sleep(wait.client.clock, explainAfterMs, signal);
+      // The requests of the command itself report a node that refuses connections.
+      const reason = await this.#findReason().catch((thrown: unknown) => (thrown === silence ? silence : last));
+      if (signal.aborted) return;
+      if (reason !== undefined && reason.code !== last?.code)
+        (wait.note ?? wait.client.note)(`waiting: ${reason.text}`);
+      last = reason;
+    }
+  }
+
+  async #findReason(): Promise<Reason | undefined> {
+    const [outage] = readinessSchema.parse(await this.#ask('/health/ready')).reasons;
+    if (outage === undefined) return this.#explainJob();
+    const [code = ''] = outage.split(':');
+    return { code, text: outages.get(code) ?? outage };
+  }
+
+  async #explainJob(): Promise<Reason | undefined> {
+    if (this.wait.job === undefined || this.#hasCommandStarted) return undefined;
+    const { items, running = [], waiting, command } = (await this.#ask(`/v1/jobs/${this.wait.job}`)) as JobView;
+    const before = this.#finishedItems;
+    this.#finishedItems = items.committed + items.failed;
+    this.#hasCommandStarted = command?.startedAt !== undefined;
+    // A job that runs also has the field `waiting` if it could use more slots.
+    return running.length === 0 && this.#finishedItems === before ? waiting : undefined;
+  }
+
+  /** Asks only the current node, once. Retries would delay the note. */
+  async #ask(path: string): Promise<unknown> {
+    const { clock, current, headers } = this.wait.client;
+    const late = new AbortController();
+    const cancel = clock.callAfter(askMs, () => late.abort(silence));
+    const signal = AbortSignal.any([this.signal, late.signal]);
+    return fetch(`${current}${path}`, { headers, signal })
+      .then((response) => response.json())
+      .finally(cancel);
+  }
+}

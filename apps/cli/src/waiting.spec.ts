@@ -1,0 +1,68 @@
+import type { ServerResponse } from 'node:http';
+import { StubCluster, newEndedEvent, sse, view } from './testing/stub-cluster.js';
+
+// The tests need not wait for the real time before a note.
+jest.mock('@das/platform/basics', () => {
+  const real = jest.requireActual<typeof import('@das/platform/basics')>('@das/platform/basics');
+  return { ...real, sleep: ((clock, _, signal) => real.sleep(clock, 1, signal)) satisfies typeof real.sleep };
+});
+
+describe('a command that waits', () => {
+  const stub = StubCluster.forTests();
+  const waiting = { code: 'slots', text: 'All 2 slots are busy.' };
+  const items = { total: 3, final: true, committed: 0, failed: 0 };
+  const ended = view('succeeded', { command: { exitCode: 0 } });
+
+  /**
+   * Runs a command whose request `route` gets its `body` only after the command has searched for a reason five times. Returns its notes
+   * about waiting.
+   */
+  async function waitIn(words: string, route: string, body: string, reasons: string[], job: () => object) {
+    let held: ServerResponse | undefined;
+    let checks = 0;
+    stub.routes[route] = (_, response) => void (held = response);
+    stub.routes['GET /v1/jobs/j-1/output?follow=1'] ??= (_, response) => response.end();
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(checks < 5 ? job() : ended));
+    stub.routes['GET /health/ready'] = (_, response) => {
+      const shown = held === undefined || checks >= 5 ? [] : reasons;
+      response.writeHead(shown.length === 0 ? 200 : 503).end(JSON.stringify({ reasons: shown }));
+      if (held !== undefined && ++checks === 5) held.end(body);
+    };
+    const { code, err } = await stub.das(words.split(' '));
+    expect(code).toBe(0);
+    return err.split('\n').filter((line) => line.startsWith('note: waiting'));
+  }
+  const [events, end] = ['GET /v1/jobs/j-1/events', sse(newEndedEvent('succeeded'))];
+  const commands = [
+    ['run job.py --range 0:3', events, end],
+    ['exec -- x', 'GET /v1/jobs/j-1/output?follow=1', ''],
+    ['results j-1', events, end],
+    ['results j-1 --follow', 'GET /v1/jobs/j-1/results?follow=1', ''],
+    ['logs -f j-1', 'GET /v1/jobs/j-1/logs?follow=1', ''],
+    ['events -f j-1', events, end],
+  ];
+
+  it.each(commands)('says once that all slots are busy: das %s', async (words, route, body) => {
+    const notes = await waitIn(words, route, body, [], () => view('running', { items, waiting }));
+    expect(notes).toEqual(['note: waiting: All 2 slots are busy.']);
+  });
+
+  it.each([
+    ['run job.py --range 0:3', events, end],
+    ['run job.py --range 0:3', 'POST /v1/jobs', JSON.stringify(view('running'))],
+    ['exec -- x', 'POST /v1/jobs', JSON.stringify(view('running'))],
+  ])('says once that NATS is unavailable: das %s, during %s', async (words, route, body) => {
+    const notes = await waitIn(words, route, body, ['bus: not connected'], () => view('running'));
+    expect(notes).toEqual(['note: waiting: The node has no connection to NATS.']);
+  });
+
+  let committed = 0;
+  it.each([
+    ['an item runs', () => ({ items, running: [{ step: 'map', item: 1, part: 'map:0-3', node: 'node-1', ms: 1 }] })],
+    ['items finish', () => ({ items: { ...items, committed: ++committed } })],
+  ])('says nothing while %s, although the job could use more slots', async (_, more) => {
+    expect(
+      await waitIn('run job.py --range 0:3', events, end, [], () => view('running', { waiting, ...more() })),
+    ).toEqual([]);
+  });
+});
