@@ -42,6 +42,8 @@ describe('the nodes of a cluster', () => {
     await until('node-2 is back', async () => (await findNode('node-2')).drained === true);
     expect((await findNode('node-2')).id).toBe(id);
     expect(await run()).toEqual(new Set(['"node-1"']));
+    const both = { code: { text: 'def main(params): pass' }, placement: { name: ['node-1', 'node-2'] } };
+    expect((await running.runJob(both)).notes).toEqual(['skipped: node-2 is not available (drained)']);
     expect(await ask('resume', { node: id })).toMatchObject({ name: 'node-2', drained: false });
     expect(await run({ name: ['node-2'] })).toEqual(new Set(['"node-2"']));
     expect((await ask<{ nodes: NodeView[] }>('list', {})).nodes.map(({ name }) => name)).toEqual(['node-1', 'node-2']);

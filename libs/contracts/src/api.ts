@@ -18,6 +18,7 @@ import {
   jobStateSchema,
   mixedResultsSchema,
   retrySchema,
+  notesSchema,
 } from './job.js';
 import { jobOptionsSchema, venvSchema } from './job-options.js';
 import { listOptionFields } from './values/option.js';
@@ -103,6 +104,7 @@ export const jobViewSchema = z.object({
   name: z.string(),
   retryOf: jobIdSchema.optional().describe('ended job that this job continues'),
   mixedResults: mixedResultsSchema.optional().describe('kept results that come from other code or other parameters'),
+  notes: notesSchema.optional(),
   outputFiles: z.boolean().optional().describe('whether the files that the script writes are kept'),
   state: jobStateSchema,
   generation: z.int(),

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { count, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { syntaxErrorSchema } from './execution.js';
-import { failureSchema, functionsSchema, jobStateSchema } from './job.js';
+import { failureSchema, functionsSchema, jobStateSchema, notesSchema } from './job.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { nodeViewSchema } from './api.js';
@@ -166,6 +166,7 @@ export const scriptInspectionSchema = z.object({
     .record(z.string(), z.unknown())
     .optional()
     .describe('JSON Schema of the parameters, if the script has PARAMS'),
+  notes: notesSchema.optional(),
   fault: syntaxErrorSchema.optional().describe('omitted if the script has no syntax error'),
 });
 export type ScriptInspection = z.infer<typeof scriptInspectionSchema>;

@@ -9,6 +9,7 @@ import {
   jobSpecSchema,
   openPartSchema,
   partKindSchema,
+  notesSchema,
 } from './job.js';
 import { venvSchema } from './job-options.js';
 import { languageSchema } from './values/language.js';
@@ -109,6 +110,7 @@ export const inspectScript = defineNodeOperation(
     language: languageSchema.optional().describe('for a bundle: the language of that file'),
     functions: functionsSchema.optional(),
     params: inspectedParamsSchema.optional(),
+    notes: notesSchema.optional(),
     fault: syntaxErrorSchema.optional(),
   }),
 );

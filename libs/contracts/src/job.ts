@@ -104,6 +104,17 @@ export const retrySchema = z.object({
   mixed: mixedResultsSchema.optional(),
 });
 
+/** Limits for the notes of a job. They are small, because every assignment contains the specification of its job. */
+export const noteLimits = { count: 8, chars: 500 } as const;
+/** Messages about a valid submission. */
+export const notesSchema = z
+  .array(z.string().max(noteLimits.chars))
+  .max(noteLimits.count)
+  .readonly()
+  .describe(
+    'parts of the submission that possibly have no effect, such as a placeholder in single quotes or an unknown node',
+  );
+
 /** The properties of a job that never change after its creation. */
 export const jobSpecSchema = z.object({
   job: jobIdSchema,
@@ -124,6 +135,7 @@ export const jobSpecSchema = z.object({
   options: storedOptionsSchema,
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
   retry: retrySchema.optional(),
+  notes: notesSchema.optional(),
   traceparent: z.string().max(100).optional(),
 });
 export type JobSpec = z.infer<typeof jobSpecSchema>;

@@ -125,7 +125,7 @@ async function execOnEach(context: Context<ExecOptions>, client: Client, spec: E
     .filter(({ name, id, labels }) => isPermitted(spec.placement, toLabelledNode(name, id, labels)))
     .map(({ name }) => name);
   const skipped = listSkipped(spec.placement, nodes);
-  for (const { message } of skipped) context.note(`skipped: ${message}`);
+  for (const { message } of skipped) context.note(message);
   if (names.length === 0) throw createNoNodeError(context.options);
   const codes: number[] = skipped.some(({ isNamed }) => isNamed) ? [exitCodes.notRun] : [];
   await forEachAtOnce(names, atOnceMax, async (name) => {
@@ -182,6 +182,7 @@ async function execOn(context: Context<ExecOptions>, client: Client, spec: ExecS
   try {
     const job = await withWaitNotes({ client, note }, interrupt.waitFor(submitCommand(client, spec, interrupt)));
     interrupt.onAccepted(job.id);
+    for (const note of job.notes ?? []) context.note(note);
     if (options.detach === true) {
       await context.print(job, job.id);
       return exitCodes.succeeded;

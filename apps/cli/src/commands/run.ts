@@ -61,6 +61,7 @@ export async function runJob(
   try {
     const job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
+    for (const note of job.notes ?? []) context.note(note);
     const mixed = formatMixedResults(job);
     if (mixed !== undefined) context.note(`${mixed}; \`das retry ${job.id} --all\` runs all items again`);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);

@@ -12,7 +12,11 @@ export function describeJob(
   now: number,
 ): string[] {
   const notes = (report?.notes ?? []).map(({ text }) => text);
-  return [...describeState(job, row, now), ...notes].slice(0, sentencesMax);
+  // No other part of the page shows the notes about the submission, so they are never left out.
+  return [
+    ...[...describeState(job, row, now), ...notes].slice(0, sentencesMax),
+    ...(job.notes ?? []).map((note) => endSentence(`Note: ${note}`)),
+  ];
 }
 
 function describeState(

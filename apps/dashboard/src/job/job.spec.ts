@@ -48,6 +48,7 @@ describe('the sentences about a job', () => {
     const waiting = { code: 'retry', text: 'Item 5 is retried.', until: 14_000 } as const;
     expect(describeJob(job, { ...row, waiting }, undefined, 0)).toEqual(['Item 5 is retried. The wait ends in 14 s.']);
     expect(describeJob(job, row, { notes }, 0)).toEqual(['One.', 'Two.']);
+    expect(describeJob({ ...job, notes: ['skipped'] }, row, { notes }, 0)).toEqual(['One.', 'Two.', 'Note: skipped.']);
     const slots = { code: 'slots', text: 'All 8 slots are busy.' } as const;
     expect(describeJob(job, { ...row, state: 'running', waiting: slots }, { notes }, 0)).toEqual(['One.', 'Two.']);
   });

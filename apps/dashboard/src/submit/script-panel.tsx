@@ -125,6 +125,9 @@ function Check({ draft, inspection }: Pick<Props, 'draft' | 'inspection'>) {
         {isUsable ? 'The script has no syntax errors.' : 'The script needs a function map(item) or main(params).'}
       </span>
       {draft.kind !== 'command' && isUsable && <span>It defines {listFunctions(data.functions)}.</span>}
+      {data.notes?.map((note) => (
+        <span key={note}>{note}</span>
+      ))}
     </>
   );
 }

@@ -1,7 +1,6 @@
 import { Inject, Injectable } from '@nestjs/common';
 import {
   type AlertsView,
-  type LabelledNode,
   type Member,
   type MembersView,
   type NodeStatus,
@@ -14,7 +13,6 @@ import {
   getLeader,
   listMembers,
   membershipStats,
-  toLabelledNode,
 } from '@das/contracts';
 import { type NodeId, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS } from '@das/platform';
@@ -57,17 +55,6 @@ export class Cluster {
       toNodeView(withReachableRest(member, self), loads.get(member.node), leader?.leader),
     );
     return { nodes: nodes.sort((one, other) => (one.name < other.name ? -1 : 1)), leader };
-  }
-
-  /**
-   * Returns the labels of all known nodes, including nodes that have recently left or failed.
-   * @throws Fault if the membership service does not reply.
-   */
-  async readLabels(): Promise<LabelledNode[]> {
-    const [members, loads] = await Promise.all([this.readMembers(), this.readLoads()]);
-    return members
-      .filter(({ version }) => version !== undefined)
-      .map(({ node, labels }) => toLabelledNode(node, loads.get(node)?.id, loads.get(node)?.labels ?? labels));
   }
 
   /**

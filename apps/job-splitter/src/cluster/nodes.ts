@@ -2,12 +2,13 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   type DrainedNode,
   Fault,
-  type LabelledNode,
   type NodeView,
   type Placement,
   drainNode,
   explainNoneFits,
   isPermitted,
+  listSkipped,
+  toLabelledNode,
 } from '@das/contracts';
 import { BUS } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
@@ -40,12 +41,17 @@ export class Nodes {
 
   /**
    * Checks that at least one known node fits the placement. The node need not be available now, because the job can wait for it.
+   * Returns notes about the parts of the placement that get no work now. A command that runs `once` also runs on a drained node.
    * @throws Fault NODE_NONE_FITS with the reason.
    */
-  async checkPlacement(placement: Placement | undefined): Promise<void> {
-    if (placement === undefined) return;
-    const known = await this.cluster.readLabels().catch((): LabelledNode[] => []);
-    if (known.length === 0 || known.some((node) => isPermitted(placement, node))) return;
+  async checkPlacement(placement: Placement | undefined, once: boolean): Promise<string[]> {
+    if (placement === undefined) return [];
+    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
+    if (nodes.length === 0) return [];
+    const known = nodes.map(({ name, id, labels }) => toLabelledNode(name, id, labels));
+    const states = nodes.map((node) => (node.drained === true && !once ? { ...node, state: 'drained' } : node));
+    if (known.some((node) => isPermitted(placement, node)))
+      return listSkipped(placement, states).map(({ message }) => message);
     throw new Fault('NODE_NONE_FITS', explainNoneFits(placement, known), {
       field: 'placement',
       expected: 'labels of a node, as `das nodes` lists them',

@@ -18,6 +18,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
     ...(spec.retry?.mixed && { mixedResults: spec.retry.mixed }),
     ...(spec.options.outputFiles === true ? { outputFiles: true } : {}),
+    ...(spec.notes && { notes: spec.notes }),
     state: record.state,
     generation: record.generation,
     contact: spec.contact,

@@ -27,6 +27,7 @@ interface Inspected {
   readonly language: Language;
   /** The parameters that the script describes. */
   readonly params?: ParamsSchema | undefined;
+  readonly notes?: readonly string[] | undefined;
 }
 
 /**
@@ -67,7 +68,7 @@ export class Scripts {
     if (reply.functions === undefined)
       throw new Fault('SERVICE_UNAVAILABLE', 'the executor could not parse the script');
     const params = reply.params && toParamsSchema(found.entry, reply.params);
-    const inspected = { ...found, functions: reply.functions, params };
+    const inspected = { ...found, functions: reply.functions, params, notes: reply.notes };
     this.remember(digest, inspected);
     return inspected;
   }

@@ -7,6 +7,7 @@ import {
   clusterStatus,
   jobIdSchema,
   limits,
+  noteLimits,
 } from '@das/contracts';
 import { ExactText, type InputFile, InputSummary, formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { JobId, NodeId, Clock } from '@das/kernel';
@@ -60,6 +61,7 @@ interface InspectedCode {
   readonly code: JobCode;
   /** The parameters that the script describes. */
   readonly schema: ParamsSchema | undefined;
+  readonly notes: readonly string[];
 }
 
 /** W3C trace context. Invalid values are ignored, as the standard requires. */
@@ -103,9 +105,13 @@ export class Submitter {
     const span = { traceparent, attributes: { 'das.job': options.job } };
     return withSpan('job.submit', span, async () => {
       const submission = parseSubmission(value, options.archive !== undefined);
-      await this.nodes.checkPlacement(submission.placement);
+      const skipped = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.checkObjects(listObjects(submission));
-      const record = await this.accept(submission, { ...options, traceparent: getTraceparent() ?? traceparent });
+      const record = await this.accept(
+        submission,
+        { ...options, traceparent: getTraceparent() ?? traceparent },
+        skipped,
+      );
       if (record.spec.job === options.job) this.metrics.count('das_jobs_submitted_total');
       return record;
     });
@@ -116,7 +122,7 @@ export class Submitter {
     const bundle = await this.resolveBundle(given.code, archive);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
-    const { functions: defined, entry, language, params: schema } = await this.scripts.inspect(submission);
+    const { functions: defined, entry, language, params: schema, notes = [] } = await this.scripts.inspect(submission);
     const known = { ...submission, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle
       ? {
@@ -127,18 +133,26 @@ export class Submitter {
           commandText: submission.command && submission.code.text,
         }
       : { language, filename: entry, code: sha256Hex(submission.code.text) };
-    return { submission, known, defined, code, schema };
+    // The notes are about placeholders, and a command that runs once has none.
+    return { submission, known, defined, code, schema, notes: submission.command?.once === true ? [] : notes };
   }
 
-  private async accept(given: CheckedSubmission, options: SubmitOptions): Promise<JobRecord> {
+  private async accept(
+    given: CheckedSubmission,
+    options: SubmitOptions,
+    skipped: readonly string[],
+  ): Promise<JobRecord> {
     const earlier = await this.readEarlierJob(given);
-    const { submission, known, defined, code, schema } = await this.inspect(given, options.archive);
+    const { submission, known, defined, code, schema, notes } = await this.inspect(given, options.archive);
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
     const buckets = old?.options.buckets ?? (defined.reduce ? await this.countBuckets() : 1);
     const plan = planJob(known, defined, buckets, old);
     const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission);
-    const own = this.toSpec({ ...submission, params }, code, plan, options);
+    const own = {
+      ...this.toSpec({ ...submission, params }, code, plan, options),
+      notes: limitNotes([...notes, ...skipped]),
+    };
     const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
     const codeText = code.bundle === undefined ? submission.code.text : '';
     const job = { spec, codeText, objects: listObjects(submission), keyed };
@@ -249,6 +263,16 @@ const toBundledCode = ({ language, filename, text, entry }: CheckedCode, bundle:
   bundle,
   ...(entry !== undefined && { entry }),
 });
+
+/** Returns the notes within their limits. Returns undefined if there are none. */
+function limitNotes(notes: readonly string[]): string[] | undefined {
+  const kept = noteLimits.count - 1;
+  const shown =
+    notes.length > noteLimits.count
+      ? [...notes.slice(0, kept), `${notes.length - kept} more notes are omitted`]
+      : notes;
+  return notes.length === 0 ? undefined : shown.map((note) => note.slice(0, noteLimits.chars));
+}
 
 function countItems({ input }: JobPlan): number | undefined {
   if (input.kind === 'range') return input.to - input.from;

@@ -125,13 +125,16 @@ export function listSkipped(
     values
       .filter((value) => !permitted.some((node) => isMet([label, [value]], node)))
       .map((value) => ({
-        message: explainNoneFits({ ...placement, [label]: [value] }, known),
+        message: `skipped: ${explainNoneFits({ ...placement, [label]: [value] }, known)}`,
         isNamed: reserved.has(label),
       })),
   );
   const absent = permitted
     .filter(({ state }) => state !== 'alive')
-    .map(({ name, state }) => ({ message: `${name} is not available (${state})`, isNamed: namesNodes(placement) }));
+    .map(({ name, state }) => ({
+      message: `skipped: ${name} is not available (${state})`,
+      isNamed: namesNodes(placement),
+    }));
   return [...unused, ...absent];
 }
 

@@ -35,8 +35,9 @@ export class ScriptsController {
   async inspect(@Req() request: Request): Promise<ScriptInspection> {
     const body = await readJson(request, this.clock, jsonBodyBytesMax);
     const { language, filename, text } = parseValid(inspectionRequestSchema, body, 'the body');
-    const { functions, params, fault } = await this.scripts.parse({ language, filename, codeText: text });
-    if (params === undefined) return { ...(functions && { functions }), ...(fault && { fault }) };
+    const { functions, params, notes, fault } = await this.scripts.parse({ language, filename, codeText: text });
+    if (params === undefined)
+      return { ...(functions && { functions }), ...(notes && { notes }), ...(fault && { fault }) };
     try {
       return { functions, params: { ...toParamsSchema(filename, params) } };
     } catch (thrown) {
