@@ -264,7 +264,7 @@ const toBundledCode = ({ language, filename, text, entry }: CheckedCode, bundle:
   ...(entry !== undefined && { entry }),
 });
 
-/** Returns the notes within their limits. Returns undefined if there are none. */
+/** Returns the notes within their limits. Returns undefined for an empty list. */
 function limitNotes(notes: readonly string[]): string[] | undefined {
   const kept = noteLimits.count - 1;
   const shown =

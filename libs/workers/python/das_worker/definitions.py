@@ -88,7 +88,7 @@ class Definitions:
 
 
 def bound(target, value, names):
-    """Adds the names to which an assignment possibly binds a function. `value` is None if it is unknown."""
+    """Adds the names to which an assignment possibly binds a function. `value`: None for an unknown value."""
     if isinstance(target, ast.Name) and not is_literal(value):
         names.add(target.id)
     elif isinstance(target, (ast.Tuple, ast.List)):
