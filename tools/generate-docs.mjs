@@ -84,7 +84,8 @@ The command line also reads these variables:
   folder that has one.
 - \`DAS_TOKEN\` or \`DAS_TOKEN_FILE\`: the token of the cluster. Default: the file \`token\` in \`DAS_HOME\`.
 
-\`das up\` and \`das join\` pass their environment to the nodes that they start.
+\`das up\` and \`das join\` pass their environment to the nodes that they start. The home saves the variables \`DAS_…\` and \`OTEL_…\` for
+the next start ([details](operation.md#home-of-a-cluster)).
 
 ${formatSections()}
 Traces, metrics and logs use OpenTelemetry. If \`OTEL_EXPORTER_OTLP_ENDPOINT\` is set, the services send them to this address over

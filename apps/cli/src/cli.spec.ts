@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { identifyMachine } from '@das/supervisor';
 import { closeTestServers } from '@das/testing/http';
 import { StubCluster, newEndedEvent, progress, sse, view } from './testing/stub-cluster.js';
 
@@ -150,7 +151,7 @@ describe('das', () => {
     [['up', '--bind', 'nonsense'], /"nonsense" is not an address of this machine/],
     [['up', '--port', '65530', '--nodes', '9'], /9 ports starting at 65530 would exceed/],
     [
-      ['up', '--port', '23450', '--nats-port', '23452'],
+      ['up', '--nodes', '3', '--port', '23450', '--nats-port', '23452'],
       /port 23452 is selected by both --port and --nats-port[^]*field: --nats-port/,
     ],
     [['run', 'job.py', '--input', 'job.json', '--format', 'files'], /use --files instead of --input/],
@@ -200,7 +201,7 @@ describe('das', () => {
     const process = { pid: 1, started: '' };
     const nodes = [{ name: 'node-1', rest: stub.url, state: 'ready', process }];
     const state = { version: 1, state: 'ready', supervisor: process, tokenFile: join(home, 'token'), nodes };
-    writeFileSync(join(home, 'cluster.json'), JSON.stringify(state));
+    writeFileSync(join(home, 'cluster.json'), JSON.stringify({ ...state, machine: identifyMachine() }));
     closeTestServers();
     expect((await das(['jobs'], {})).err).toBe(
       `error: the cluster of ${home} does not respond at ${stub.url} (connection refused); start it again with \`das --home ${home} up\`\n`,

@@ -60,11 +60,13 @@ const formatHelpHint = (command: string): string => `(run \`${command} --help\` 
 
 type Bind = <Options extends GlobalOptions>(action: Action<Options>) => (this: Command) => Promise<void>;
 
+const resetHelp = 'forget the options and the DAS_… and OTEL_… settings of the last start (default: use them again)';
+
 function addClusterCommands(program: Command, bound: Bind): void {
   program
     .command('up')
     .description('run a cluster on this machine until Ctrl-C')
-    .option('--nodes <n>', 'number of nodes, 1 to 64', '3')
+    .option('--nodes <n>', 'number of nodes, 1 to 64; they divide the cores of this machine (default: 1)')
     .option('--detach', 'run in the background, until `das down`')
     .option(
       '--bind <addr>',
@@ -76,6 +78,7 @@ function addClusterCommands(program: Command, bound: Bind): void {
     )
     .option('--nats-port <port>', 'port of NATS (default: the previous port, or a free port)')
     .option('--split', 'run each service in its own process')
+    .option('--reset', resetHelp)
     .addOption(new Option('--supervised').hideHelp())
     .action(bound(runCluster));
   program
@@ -93,6 +96,7 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--bind <addr>', 'address for REST (default: 127.0.0.1)')
     .option('--port <port>', 'REST port (default: the previous port, or a free port)')
     .option('--split', 'run each service in its own process')
+    .option('--reset', resetHelp)
     .action(bound(joinCluster));
   program.command('down').description('stop the local cluster').action(bound(stopCluster));
   program

@@ -22,7 +22,7 @@ const folders = (meaning: string) =>
 export const executorConfig = z.object({
   DAS_SLOTS: integerSetting(
     { min: 1, max: 1024, default: availableParallelism() },
-    'Number of attempts that run at the same time on this node. Default: the number of CPU cores.',
+    'Number of attempts that run at the same time on this node. Default: the number of CPU cores; the nodes of one `das up` divide them.',
   ),
   DAS_LABELS: labelsSetting,
   DAS_PYTHON: textSetting(
@@ -45,7 +45,9 @@ export const executorConfig = z.object({
     'Directories of this node that scripts may read and write: absolute paths, separated by commas. The script users also need the file permissions. Default: none.',
   ),
   DAS_HOME: z.string().default('.das').describe('Data directory of the node.'),
-  DAS_SCRATCH: textSetting('Directory for the private directories of workers. Default: scratch/<node> in DAS_HOME.'),
+  DAS_SCRATCH: textSetting(
+    'Directory for the private directories of workers. Each node creates a subdirectory with its name. Default: scratch in DAS_HOME.',
+  ),
   DAS_CODE_CACHE: textSetting(
     'Directory for unpacked code bundles. Each node creates a subdirectory with its name. The script users must have access to it. Default: code in DAS_HOME.',
   ),
@@ -113,7 +115,7 @@ export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig,
 
 /** Returns the directory for the private directories of workers. */
 export const getScratchFolder = ({ DAS_SCRATCH, DAS_HOME }: ExecutorConfig, node: string): string =>
-  resolve(DAS_SCRATCH ?? `${DAS_HOME}/scratch/${node}`);
+  resolve(DAS_SCRATCH ?? `${DAS_HOME}/scratch`, node);
 
 /** Returns the path of the file that stores the ID of the node, and whether the node is drained. */
 export const getNodeRecordFile = ({ DAS_HOME }: ExecutorConfig, node: string): string =>

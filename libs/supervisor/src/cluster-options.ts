@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '@das/kernel';
@@ -63,6 +64,10 @@ function createGossipEnvironment({ env, gossipBind }: ClusterOptions, index: num
   };
 }
 
+/** Returns the slots of one of several nodes that share the cores of a machine. Each node has at least one slot. */
+export const divideCores = (cores: number, nodes: number, index: number): number =>
+  Math.max(1, Math.floor(cores / nodes) + (index < cores % nodes ? 1 : 0));
+
 /** Returns the environment variables of a node. */
 export function createNodeEnvironment(
   options: ClusterOptions,
@@ -88,6 +93,8 @@ export function createNodeEnvironment(
     DAS_NATS_TOKEN: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_TOKEN'],
     DAS_TOKEN_FILE: node.tokenFile,
     DAS_NODE: node.name,
+    DAS_SLOTS:
+      options.env['DAS_SLOTS'] || String(divideCores(availableParallelism(), options.nodes.length, node.index)),
     DAS_HOME: node.home,
     DAS_BIND: options.bind ?? '127.0.0.1',
     DAS_REST_PORT: String(node.port ?? 0),

@@ -1,11 +1,15 @@
+import { existsSync } from 'node:fs';
 import { access, link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeIdSchema } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { StartError, createId } from '@das/platform/basics';
 import { z } from 'zod';
 import { checkHome, createHome, createHomeUnreadableError, isMissing } from './home/home-access.js';
+import { isHomeLocked, lockHome } from './home/home-lock.js';
+import { identifyMachine, isOtherMachine, isSameBoot, machineSchema, sharesProcesses } from './home/machine.js';
 import { waitUntil } from './wait-until.js';
-import { type ProcessIdentity, identify, isAlive, readBootId, signalProcess } from './process-identity.js';
+import { type ProcessIdentity, identify, isAlive, signalProcess } from './process-identity.js';
 
 const identitySchema = z.object({ pid: z.number().int(), started: z.string() });
 const serverSchema = z.object({ url: z.string(), process: identitySchema.optional() });
@@ -17,7 +21,6 @@ const serverSchema = z.object({ url: z.string(), process: identitySchema.optiona
 const clusterStateSchema = z.object({
   version: z.literal(1),
   state: z.enum(['starting', 'ready', 'stopping']),
-  boot: z.string().optional().describe('boot of the machine in which the processes were started (Linux)'),
   supervisor: identitySchema,
   tokenFile: z.string(),
   nats: serverSchema.optional(),
@@ -32,41 +35,82 @@ const clusterStateSchema = z.object({
   ),
 });
 export type ClusterState = z.infer<typeof clusterStateSchema>;
+const storedStateSchema = clusterStateSchema.extend({ machine: machineSchema });
 
 /** If a supervisor was killed, its remaining processes get this time to exit by themselves (ms). After that, they are killed. */
 const leftoversMs = 5_000;
 
-/** A cluster already runs in this home folder. The folder is unchanged. */
-export class HomeInUseError extends Error {
-  constructor(
-    readonly home: string,
-    readonly pid: number,
-  ) {
-    super(`a cluster already runs in ${home} (pid ${pid}); stop it with \`das down\`, or choose another --home`);
-    this.name = 'HomeInUseError';
-  }
-}
+/** A cluster already runs in this home folder, or may run there. The folder is unchanged. */
+export class HomeInUseError extends StartError {}
+
+const createRunningError = (home: string, pid?: number): HomeInUseError =>
+  new HomeInUseError(`a cluster already runs in ${home}${pid === undefined ? '' : ` (pid ${pid})`}`, {
+    hint: 'stop it with `das down`, or choose another --home',
+  });
 
 export const getStateFile = (home: string): string => join(home, 'cluster.json');
 export const getTokenFile = (home: string): string => join(home, 'token');
 
-/**
- * Returns the recorded state of the cluster. Returns undefined if there is no valid state. Also returns undefined if the machine was
- * restarted after the state was written, because the process IDs can then belong to other programs.
- * @throws HomeAccessError if the file exists but this user cannot read it. It is then unknown whether a cluster runs.
- */
-export async function readState(home: string): Promise<ClusterState | undefined> {
+async function readStoredState(home: string): Promise<z.infer<typeof storedStateSchema> | undefined> {
   const text = await readFile(getStateFile(home), 'utf8').catch((thrown: unknown) => {
     if (isMissing(thrown)) return undefined;
     throw createHomeUnreadableError(getStateFile(home), thrown);
   });
-  if (text === undefined) return undefined;
   try {
-    const state = clusterStateSchema.parse(JSON.parse(text));
-    return state.boot === undefined || state.boot === (await readBootId()) ? state : undefined;
+    return storedStateSchema.parse(JSON.parse(text ?? ''));
   } catch {
     return undefined;
   }
+}
+
+/**
+ * Returns the recorded state of the cluster. Returns undefined if there is no valid state. Also returns undefined if the state comes from
+ * another machine or from before a reboot, because its process IDs and ports can then belong to other programs. So undefined does not mean
+ * that no cluster runs: see {@link checkNotElsewhere}.
+ * @throws HomeAccessError if the file exists but this user cannot read it. It is then unknown whether a cluster runs.
+ */
+export async function readState(home: string): Promise<ClusterState | undefined> {
+  const state = await readStoredState(home);
+  return state && isSameBoot(state.machine, identifyMachine()) ? state : undefined;
+}
+
+/**
+ * Checks that no cluster uses the home on another machine or in another container, where this process cannot see it.
+ * @throws HomeInUseError, HomeAccessError.
+ */
+export async function checkNotElsewhere(home: string): Promise<void> {
+  const [there, here] = [(await readStoredState(home))?.machine, identifyMachine()];
+  if (there === undefined || sharesProcesses(there, here)) return;
+  const place = `${there.container === undefined ? 'on the machine' : 'in the container'} ${there.host}`;
+  const hint = `run the command ${place}, add this machine with \`das join\`, or choose another --home`;
+  if (isHomeLocked(home)) throw new HomeInUseError(`the cluster of ${home} runs ${place}`, { hint });
+  // A free lock proves nothing about another machine, because some network file systems lock files only within one machine.
+  if (isOtherMachine(there, here))
+    throw new HomeInUseError(`the cluster of ${home} was started ${place}, and has not been stopped`, {
+      hint: `${hint}. If you are sure that it no longer runs there, delete ${getStateFile(home)}`,
+    });
+}
+
+/**
+ * Returns the supervisor that runs in the home, if there is one.
+ * @throws HomeInUseError if it runs on another machine or in another container; HomeAccessError.
+ */
+export async function findSupervisor(home: string): Promise<ProcessIdentity | undefined> {
+  await checkNotElsewhere(home);
+  const supervisor = (await readVisibleState(home))?.supervisor;
+  return supervisor && (await isAlive(supervisor)) ? supervisor : undefined;
+}
+
+/** Returns the state only if its process IDs are valid in this process. */
+async function readVisibleState(home: string): Promise<ClusterState | undefined> {
+  const state = await readStoredState(home);
+  return state && sharesProcesses(state.machine, identifyMachine()) ? state : undefined;
+}
+
+/** Checks that no cluster runs in the home, on any machine. @throws HomeInUseError, HomeAccessError. */
+export async function checkHomeIsFree(home: string): Promise<void> {
+  const supervisor = await findSupervisor(home);
+  if (supervisor) throw createRunningError(home, supervisor.pid);
 }
 
 /** Replaces the state atomically: readers see either the old or the new state. */
@@ -93,17 +137,27 @@ export async function removeState(home: string): Promise<void> {
 
 /**
  * Makes this process the only supervisor of the home folder. If an earlier supervisor was killed, stops its remaining processes and deletes
- * its state.
- * @throws HomeInUseError if the supervisor in the state file still runs; HomeAccessError if the folder belongs to another user.
+ * its state. Returns the function that releases the home.
+ * @throws HomeInUseError if another supervisor uses the folder; HomeAccessError if the folder belongs to another user.
  */
-export async function claimHome(home: string, state: ClusterState, clock: Clock): Promise<void> {
+export async function claimHome(home: string, state: ClusterState, clock: Clock): Promise<() => void> {
   checkHome(home);
   createHome(home);
-  const old = await readState(home);
-  if (old && (await isAlive(old.supervisor))) throw new HomeInUseError(home, old.supervisor.pid);
-  if (old) await endLeftovers(old, clock);
-  await removeState(home);
-  if (!(await createState(home, state))) throw new HomeInUseError(home, (await readState(home))?.supervisor.pid ?? 0);
+  const hasOldState = existsSync(getStateFile(home));
+  await checkHomeIsFree(home);
+  const release = lockHome(home);
+  if (release === undefined) throw createRunningError(home);
+  try {
+    const old = await readVisibleState(home);
+    if (old && hasOldState) await endLeftovers(old, clock);
+    // A file that has appeared since the check belongs to a supervisor that starts at the same moment.
+    if (hasOldState) await removeState(home);
+    if (!(await createState(home, state))) throw createRunningError(home);
+    return release;
+  } catch (thrown) {
+    release();
+    throw thrown;
+  }
 }
 
 /**
@@ -133,8 +187,8 @@ async function endLeftovers(state: ClusterState, clock: Clock): Promise<void> {
 }
 
 async function writeAside(home: string, state: ClusterState): Promise<string> {
-  const fresh = join(home, `cluster.json.${state.supervisor.pid}`);
-  const text = JSON.stringify({ ...state, boot: await readBootId() }, undefined, 2);
+  const fresh = join(home, `cluster.json.${createId()}`);
+  const text = JSON.stringify({ ...state, machine: identifyMachine() }, undefined, 2);
   await writeFile(fresh, `${text}\n`, { mode: 0o600 }).catch(async (thrown: unknown) => {
     // If the disk is full, the file may be incomplete.
     await rm(fresh, { force: true });

@@ -1,14 +1,17 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { type Cluster, StartAbortedError, startCluster } from './cluster.js';
-import type { ClusterOptions } from './cluster-options.js';
+import { type ClusterOptions, divideCores } from './cluster-options.js';
 import { HomeInUseError, readState, getStateFile } from './cluster-state.js';
 import { HomeAccessError } from './home/home-access.js';
+import { lockHome } from './home/home-lock.js';
+import { type Machine, identifyMachine } from './home/machine.js';
 import { NodeProcess } from './node-process.js';
 import { waitUntil } from './wait-until.js';
 import { identify } from './process-identity.js';
@@ -141,12 +144,53 @@ describe('a local cluster', () => {
     expect((await start()).urls).toHaveLength(2);
   });
 
-  it('takes over a home after a reboot, even if other programs have the recorded process IDs', async () => {
+  /** Leaves the state of a cluster that was started elsewhere. Its process IDs belong to running programs of this machine. */
+  async function leaveState(machine: Partial<Machine>): Promise<string> {
     const first = await start();
-    const stale = { ...(await readState(first.home)), boot: 'an earlier one' };
+    const state = { ...(await readState(first.home)), machine: { ...identifyMachine(), ...machine } };
     await first.stop();
-    writeFileSync(getStateFile(first.home), JSON.stringify(stale));
+    writeFileSync(getStateFile(first.home), JSON.stringify(state));
+    return first.home;
+  }
+  const ambiguous: [string, Partial<Machine>][] = [
+    ['an earlier boot', { boot: 'other' }],
+    ['another container', { host: 'old', container: 'pid:[1]' }],
+    ['a container of another boot', { host: 'old', boot: 'other', container: 'pid:[1]' }],
+  ];
+
+  it.each(ambiguous)('takes over a home with the state of %s, but only if it is not locked', async (_, machine) => {
+    const release = lockHome(await leaveState(machine));
+    await expect(start()).rejects.toThrow(/^the cluster of \S+ runs (on the machine|in the container) /);
+    release?.();
     expect((await start()).urls).toHaveLength(2);
+  });
+
+  it('refuses the home of another machine, even without a lock, and deletes nothing', async () => {
+    const home = await leaveState({ host: 'login-1', boot: 'other', container: undefined });
+    mkdirSync(join(home, 'scratch/node-1'), { recursive: true });
+    await expect(start({ nodes: ['far'] })).rejects.toMatchObject({
+      message: expect.stringContaining('was started on the machine login-1'),
+      hint: expect.stringContaining(`delete ${getStateFile(home)}`),
+    });
+    expect(readdirSync(join(home, 'scratch'))).toEqual(['node-1']);
+    rmSync(getStateFile(home));
+    expect((await start()).urls).toHaveLength(2);
+  });
+
+  it('refuses a second cluster while the state file of the first one is missing', async () => {
+    rmSync(getStateFile((await start({ clock: new SteppedClock() })).home));
+    await expect(start()).rejects.toThrow(HomeInUseError);
+  });
+
+  it('divides the cores among its nodes, unless DAS_SLOTS is set', async () => {
+    const readSlots = async ({ urls }: Cluster) =>
+      Promise.all(urls.map(async (url) => Number((await readEnvironment(url))['DAS_SLOTS'])));
+    expect(await readSlots(await start())).toEqual([0, 1].map((i) => divideCores(availableParallelism(), 2, i)));
+    expect(await readSlots(await start({ home: join(folder, 'other'), env: { DAS_SLOTS: '7' } }))).toEqual([7, 7]);
+    expect([128, 2].map((cores) => [0, 1, 2].map((index) => divideCores(cores, 3, index)))).toEqual([
+      [43, 43, 42],
+      [1, 1, 1],
+    ]);
   });
 
   it('restores its state file if another program deletes it', async () => {

@@ -94,6 +94,7 @@ class LocalCluster implements Cluster {
   #isSaved = true;
   #stopped: Promise<void> | undefined;
   #cancelStateCheck: Cancel = () => undefined;
+  #releaseHome: Cancel = () => undefined;
   readonly #clock: Clock;
 
   constructor(private readonly options: ClusterOptions) {
@@ -124,7 +125,7 @@ class LocalCluster implements Cluster {
   }
 
   async claim(): Promise<void> {
-    await claimHome(this.home, await this.#collectState(), this.#clock);
+    this.#releaseHome = await claimHome(this.home, await this.#collectState(), this.#clock);
     this.#cancelStateCheck = this.#clock.callEvery(stateCheckMs, () => {
       this.#saving = this.#saving
         .then(() => restoreState(this.home, () => this.#collectState()))
@@ -198,7 +199,7 @@ class LocalCluster implements Cluster {
     await this.#serverReaper?.dismiss();
     await this.#saving;
     await rm(join(this.home, 'pids'), { recursive: true, force: true });
-    await removeState(this.home);
+    await removeState(this.home).finally(this.#releaseHome);
   }
 
   async #startServers(record: HomeRecord): Promise<void> {

@@ -5,11 +5,19 @@ import { z } from 'zod';
 
 const portSchema = z.number().int().min(1).max(65_535);
 
+/** The options and settings with which a command last started nodes. */
+const savedStartSchema = z.object({
+  options: z.object({ nodes: z.string(), name: z.string(), bind: z.string(), split: z.boolean() }).partial(),
+  settings: z.record(z.string(), z.string()).describe('environment variables; they can contain passwords'),
+});
+export type SavedStart = z.infer<typeof savedStartSchema>;
+
 /** The content of `<home>/home.json`: settings that the next cluster in this folder uses again. */
 const homeRecordSchema = z.object({
   natsPort: portSchema.optional(),
   restPorts: z.record(z.string(), portSchema).default({}).describe('REST port of each node, by name'),
-  joinedAs: z.string().optional().describe('name of the node that `das join` starts here'),
+  up: savedStartSchema.optional(),
+  join: savedStartSchema.optional(),
 });
 export type HomeRecord = z.infer<typeof homeRecordSchema>;
 

@@ -7,13 +7,16 @@ export { type Cluster, StartAbortedError, startCluster } from './cluster.js';
 export { type ClusterOptions } from './cluster-options.js';
 export {
   type ClusterState,
-  HomeInUseError,
+  checkHomeIsFree,
+  checkNotElsewhere,
+  findSupervisor,
   readState,
   removeState,
   getStateFile,
   getTokenFile,
 } from './cluster-state.js';
 export { HomeAccessError, checkHome, createHome, isOwnHome } from './home/home-access.js';
+export { getJoinHome, identifyMachine } from './home/machine.js';
 export { waitUntil } from './wait-until.js';
 export { ServerReaper, type ReapedServer } from './server-reaper.js';
 export { readLastLine, openLog } from './log-file.js';
@@ -23,4 +26,4 @@ export { type ProcessIdentity, identify, isAlive, signalProcess } from './proces
 export { type Server } from './server-watch.js';
 export { checkToken } from './token.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './disk-space.js';
-export { readHomeRecord, updateHomeRecord } from './home-record.js';
+export { type SavedStart, readHomeRecord, updateHomeRecord } from './home-record.js';

@@ -23,13 +23,6 @@ export async function identify(pid: number): Promise<ProcessIdentity | undefined
   return state === 'Z' ? undefined : { pid, started: rest[startTimeField - 4] ?? '' };
 }
 
-/**
- * Returns an ID that changes when the machine boots. A process identity is only valid for the same boot ID, because its start time is
- * relative to the boot. Returns undefined if the system has no such ID.
- */
-export const readBootId = async (): Promise<string | undefined> =>
-  (await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => undefined))?.trim();
-
 /** Returns true if this process is still running. */
 export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
   const now = await identify(identity.pid);

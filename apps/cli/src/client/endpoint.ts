@@ -1,7 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { redactUrls, trimTrailingSlashes } from '@das/kernel';
-import { HomeAccessError, checkHome, isOwnHome, readState } from '@das/supervisor';
+import {
+  HomeAccessError,
+  checkHome,
+  checkNotElsewhere,
+  getJoinHome,
+  getStateFile,
+  isOwnHome,
+  readState,
+} from '@das/supervisor';
 import { UsageError, createValueError } from '../core/parse.js';
 import type { Home } from '../errors.js';
 import type { World } from '../world.js';
@@ -23,16 +31,29 @@ export interface Endpoint {
   readonly home?: Home | undefined;
 }
 
+/** The homes in which `das up` and `das join` keep the token and the state of their nodes on this machine. */
+export type Homes = Readonly<Record<'up' | 'join', string>>;
+
 /**
- * Returns the path of the home folder, which contains the token and the state of the local cluster. Every command must call this function
- * before it uses the home, because the function checks that no other user can write to the folder. Such a user could obtain the token, or
- * make a command stop the wrong process.
+ * Returns the paths of the home folders. Every command must get its home from this function, because it checks that no other user can write
+ * to the folder. Such a user could obtain the token, or make a command stop the wrong process.
  * @throws HomeAccessError if another user owns the home or can write to it.
  */
+export function resolveHomes(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): Homes {
+  const up = findHome(options, world);
+  const homes = { up, join: getJoinHome(up) };
+  checkHome(homes.up);
+  checkHome(homes.join);
+  return homes;
+}
+
+/**
+ * Returns the home in which a client finds its cluster: that of `das join` if its node runs on this machine, otherwise that of `das up`.
+ * @throws HomeAccessError.
+ */
 export function resolveHome(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): string {
-  const home = findHome(options, world);
-  checkHome(home);
-  return home;
+  const homes = resolveHomes(options, world);
+  return existsSync(getStateFile(homes.join)) ? homes.join : homes.up;
 }
 
 /**
@@ -83,7 +104,7 @@ function parseUrls(text: string): string[] {
 /**
  * Returns the addresses and the token of a cluster. The addresses come from `--url` or `DAS_URL`. If neither is set, they come from the
  * state of the local cluster, which is stored in the home.
- * @throws UsageError, HomeAccessError.
+ * @throws UsageError, HomeAccessError; HomeInUseError if the cluster of the home runs on another machine.
  */
 export async function resolveEndpoint(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): Promise<Endpoint> {
   const { env } = world;
@@ -95,6 +116,7 @@ export async function resolveEndpoint(options: GlobalOptions, world: Pick<World,
   }
   const home = resolveHome(options, world);
   const urls = (await readState(home))?.nodes.flatMap((node) => node.rest ?? []) ?? [];
+  if (urls.length === 0) await checkNotElsewhere(home);
   const named = Boolean(options.home ?? env['DAS_HOME']);
   return { urls, ...readKey(home, env), home: { path: home, named } };
 }

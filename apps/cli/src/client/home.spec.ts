@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { HomeAccessError, identify } from '@das/supervisor';
+import { HomeAccessError, getJoinHome, identify, identifyMachine } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { StubCluster } from '../testing/stub-cluster.js';
 import { resolveEndpoint, resolveHome } from './endpoint.js';
@@ -66,7 +66,7 @@ describe('a home that other users can write to', () => {
     const process = await identify(victim.pid ?? 0);
     const nodes = [{ name: 'node-1', rest: stub.url, state: 'ready', process }];
     const state = { version: 1, state: 'ready', supervisor: process, tokenFile: join(home, 'token'), nodes };
-    writeFileSync(join(home, 'cluster.json'), JSON.stringify(state));
+    writeFileSync(join(home, 'cluster.json'), JSON.stringify({ ...state, machine: identifyMachine() }));
     chmodSync(home, 0o777);
   });
   afterEach(async () => {
@@ -109,5 +109,35 @@ describe('a home that other users can write to', () => {
     const env = { DAS_URL: stub.url, DAS_TOKEN: 'secret' };
     expect((await stub.das(['doctor'], env)).out).toMatch(/^ok {7}cluster: 0 of 0 nodes alive, leader node-1$/m);
     expect(await stub.das(['status'], env)).toMatchObject({ code: 0, out: expect.stringContaining('0 running') });
+  });
+});
+
+describe('a home whose cluster runs on another machine', () => {
+  const stub = StubCluster.forTests();
+  let stateFile: string;
+  beforeEach(() => {
+    const home = join(stub.cwd, 'home');
+    mkdirSync(home, { mode: 0o711 });
+    const nodes = [{ name: 'node-1', rest: stub.url, state: 'ready' }];
+    const [machine, supervisor] = [
+      { host: 'login-1', boot: 'other' },
+      { pid: 1, started: '1' },
+    ];
+    stateFile = join(home, 'cluster.json');
+    writeFileSync(stateFile, JSON.stringify({ version: 1, state: 'ready', machine, supervisor, tokenFile: '', nodes }));
+  });
+
+  it.each([['up'], ['up', '--detach'], ['down'], ['status'], ['jobs'], ['doctor']])(
+    'is refused by `das %s`, which names that machine',
+    async (...args) => {
+      const { code, out, err } = await stub.das(args, { DAS_TOKEN: 'secret' });
+      expect([code, out + err]).toEqual([1, expect.stringContaining('was started on the machine login-1')]);
+      expect([stub.requests, existsSync(stateFile)]).toEqual([[], true]);
+    },
+  );
+
+  it('gives `das join` one home for each host, and the home itself in a container', () => {
+    expect(getJoinHome('/h', { host: 'n1' })).toBe('/h/hosts/n1');
+    expect(getJoinHome('/h', { host: 'n1', container: 'pid:[1]' })).toBe('/h');
   });
 });

@@ -1,5 +1,5 @@
-import { waitUntil, isAlive, readState, removeState, signalProcess } from '@das/supervisor';
-import { resolveHome } from '../client/endpoint.js';
+import { findSupervisor, waitUntil, isAlive, readState, removeState, signalProcess } from '@das/supervisor';
+import { resolveHomes } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 
 /**
@@ -8,19 +8,29 @@ import type { Context } from '../context.js';
  */
 const downWithinMs = 60_000;
 
-/** `das down`: stops the cluster or node that `das up` or `das join` started in this home. Succeeds if none is running. */
+/**
+ * `das down`: stops what `das up` and `das join` started in this home on this machine. Succeeds if nothing is running.
+ * @throws HomeInUseError if nothing runs here, but the cluster of the home runs on another machine.
+ */
 export async function stopCluster(context: Context): Promise<void> {
-  const { world, options, clock } = context;
-  const home = resolveHome(options, world);
-  const state = await readState(home);
-  if (!state || !(await isAlive(state.supervisor))) {
-    if (state) await removeState(home);
-    return context.print({ home, stopped: false }, `no cluster runs in ${home}`);
+  const homes = resolveHomes(context.options, context.world);
+  const hasLeft = homes.join !== homes.up && (await stopSupervisor(context, homes.join));
+  // If this machine has only joined, the cluster of a shared home runs elsewhere and continues.
+  const isJoinedOnly = hasLeft && (await readState(homes.up)) === undefined;
+  if (isJoinedOnly) return context.print({ home: homes.join, stopped: true }, `stopped the node in ${homes.join}`);
+  const stopped = (await stopSupervisor(context, homes.up)) || hasLeft;
+  const text = stopped ? `stopped the cluster in ${homes.up}` : `no cluster runs in ${homes.up}`;
+  await context.print({ home: homes.up, stopped }, text);
+}
+
+/** Stops the supervisor of a home. Returns false if none runs, and then deletes the state that a killed one has left. */
+async function stopSupervisor({ clock }: Context, home: string): Promise<boolean> {
+  const supervisor = await findSupervisor(home);
+  if (supervisor === undefined) {
+    await removeState(home);
+    return false;
   }
-  const { supervisor } = state;
   signalProcess(supervisor.pid, 'SIGTERM');
-  const hasStopped = await waitUntil(async () => !(await isAlive(supervisor)), { clock, withinMs: downWithinMs });
-  if (!hasStopped)
-    throw new Error(`the cluster in ${home} (pid ${supervisor.pid}) did not stop within ${downWithinMs / 1000} s`);
-  await context.print({ home, stopped: true }, `stopped the cluster in ${home}`);
+  if (await waitUntil(async () => !(await isAlive(supervisor)), { clock, withinMs: downWithinMs })) return true;
+  throw new Error(`the cluster in ${home} (pid ${supervisor.pid}) did not stop within ${downWithinMs / 1000} s`);
 }

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { HomeInUseError, isAlive, readState } from '@das/supervisor';
+import { checkHomeIsFree } from '@das/supervisor';
 import { UsageError, parseInteger, createValueError } from '../core/parse.js';
 
 const portMax = 65_535;
@@ -16,8 +16,7 @@ export interface WantedPort {
 export async function checkStart(home: string, bind: string | undefined, wanted: readonly WantedPort[]): Promise<void> {
   const ports = wanted.flatMap((range) => listPorts(range).map((port) => ({ port, option: range.option })));
   checkDistinct(ports);
-  const state = await readState(home);
-  if (state && (await isAlive(state.supervisor))) throw new HomeInUseError(home, state.supervisor.pid);
+  await checkHomeIsFree(home);
   await checkBind(bind);
   for (const { port, option } of ports) await checkPort(port, option, bind);
 }

@@ -3,7 +3,7 @@ import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toIsoString } from '@das/kernel';
 import { createHome, openLog, readState } from '@das/supervisor';
-import { resolveHome, resolveToken } from '../client/endpoint.js';
+import { resolveToken } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { ExitError, formatError, toExitCode, exitCodes } from '../errors.js';
 import { formatJoinCommand, printCluster } from '../output/running-cluster.js';
@@ -12,9 +12,8 @@ import { ignoredSignalsVariable } from '../world.js';
 import type { UpOptions } from './up-options.js';
 
 /** Starts this command again as a background process with its own session. Resolves when the cluster is ready. */
-export async function startDetached(context: Context<UpOptions>): Promise<void> {
+export async function startDetached(context: Context<UpOptions>, home: string): Promise<void> {
   const { world, options } = context;
-  const home = resolveHome(options, world);
   const logFile = join(home, 'log', 'supervisor.log');
   createHome(home);
   const log = openLog(logFile);
@@ -53,7 +52,12 @@ export async function startDetached(context: Context<UpOptions>): Promise<void> 
 }
 
 function createArguments(home: string, options: UpOptions): string[] {
-  const given = Object.entries({ '--bind': options.bind, '--port': options.port, '--nats-port': options.natsPort });
+  const given = Object.entries({
+    '--nodes': options.nodes,
+    '--bind': options.bind,
+    '--port': options.port,
+    '--nats-port': options.natsPort,
+  });
   const flags = given.flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
   return [
     // The script that is running now.
@@ -62,8 +66,8 @@ function createArguments(home: string, options: UpOptions): string[] {
     '--supervised',
     '--home',
     home,
-    '--nodes',
-    options.nodes,
+    // This process has already added the options and settings of the last start.
+    '--reset',
     ...flags,
     ...(options.split === true ? ['--split'] : []),
   ];

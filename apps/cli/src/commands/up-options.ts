@@ -1,20 +1,22 @@
 import type { GlobalOptions } from '../client/endpoint.js';
 
-export interface UpOptions extends GlobalOptions {
-  readonly nodes: string;
-  readonly detach?: boolean;
-  readonly bind?: string;
+/** Options of both commands that start nodes. */
+export interface StartOptions extends GlobalOptions {
+  readonly bind?: string | undefined;
   readonly port?: string;
+  readonly split?: boolean | undefined;
+  /** Ignores the options and settings of the last start. */
+  readonly reset?: boolean;
+}
+export interface UpOptions extends StartOptions {
+  readonly nodes?: string | undefined;
+  readonly detach?: boolean;
   readonly natsPort?: string;
-  readonly split?: boolean;
   /** True in the background process that `--detach` starts. */
   readonly supervised?: boolean;
 }
-export interface JoinOptions extends GlobalOptions {
+export interface JoinOptions extends StartOptions {
   readonly token?: string;
   readonly tokenFile?: string;
-  readonly name?: string;
-  readonly bind?: string;
-  readonly port?: string;
-  readonly split?: boolean;
+  readonly name?: string | undefined;
 }

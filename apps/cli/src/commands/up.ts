@@ -1,13 +1,13 @@
 import { hostname } from 'node:os';
-import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { type Cluster, StartAbortedError, readHomeRecord, startCluster, updateHomeRecord } from '@das/supervisor';
+import { type Cluster, StartAbortedError, checkHomeIsFree, removeState, startCluster } from '@das/supervisor';
 import { findLocalAddress } from '../client/local-address.js';
-import { resolveHome, resolveToken } from '../client/endpoint.js';
+import { resolveHomes, resolveToken } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { UsageError, parseInteger, createValueError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { formatJoinCommand, printCluster } from '../output/running-cluster.js';
+import { recallStart, saveStart } from './saved-start.js';
 import { checkStart, parsePort } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
 import type { UpOptions, JoinOptions } from './up-options.js';
@@ -15,29 +15,36 @@ import type { UpOptions, JoinOptions } from './up-options.js';
 const nodesMax = 64;
 
 /** `das up`: runs a cluster on this machine until Ctrl-C, or with `--detach` until `das down`. */
-export async function runCluster(context: Context<UpOptions>): Promise<void> {
-  const { options, world } = context;
-  const count = parseInteger(options.nodes, '--nodes', 1);
+export async function runCluster(given: Context<UpOptions>): Promise<void> {
+  const { up: home, join: joinHome } = resolveHomes(given.options, given.world);
+  const context = await recallStart(given, 'up', home);
+  const { options } = context;
+  const count = parseInteger(options.nodes ?? '1', '--nodes', 1);
   if (count > nodesMax)
     throw new UsageError(`${count} nodes are too many for one machine`, {
       field: '--nodes',
       expected: `at most ${nodesMax}`,
     });
-  await checkStart(resolveHome(options, world), options.bind, [
+  await checkStart(home, options.bind, [
     { option: '--port', text: options.port, count },
     { option: '--nats-port', text: options.natsPort, count: 1 },
   ]);
-  if (options.detach === true) return startDetached(context);
-  if (options.supervised === true) return runSupervised(context, (stamped) => serveNodes(stamped, count));
-  await serveNodes(context, count);
+  if (joinHome !== home) {
+    // Clients prefer the node of `das join`, so its state would hide the new cluster.
+    await checkHomeIsFree(joinHome);
+    await removeState(joinHome);
+  }
+  if (options.detach === true) return startDetached(context, home);
+  if (options.supervised === true) return runSupervised(context, (stamped) => serveNodes(stamped, home, count));
+  await serveNodes(context, home, count);
 }
 
-function serveNodes(context: Context<UpOptions>, count: number): Promise<void> {
+function serveNodes(context: Context<UpOptions>, home: string, count: number): Promise<void> {
   const { options, world } = context;
   const { env } = world;
-  return serve(context, (signal) =>
+  return serve(context, 'up', (signal) =>
     startCluster({
-      home: resolveHome(options, world),
+      home,
       nodes: Array.from({ length: count }, (_, index) => `node-${index + 1}`),
       bind: options.bind,
       port: parsePort(options.port, '--port'),
@@ -57,12 +64,12 @@ function serveNodes(context: Context<UpOptions>, count: number): Promise<void> {
  * `das join ADDRESS --token T`: runs a node of an existing cluster on this machine. The node accesses the results-store of the cluster over
  * NATS.
  */
-export async function joinCluster(context: Context<JoinOptions>, address: string): Promise<void> {
+export async function joinCluster(given: Context<JoinOptions>, address: string): Promise<void> {
+  const { join: home, up: sharedHome } = resolveHomes(given.options, given.world);
+  const context = await recallStart(given, 'join', home);
   const { options, world } = context;
-  const home = resolveHome(options, world);
-  const token =
-    options.token ??
-    resolveToken(home, options.tokenFile === undefined ? world.env : { DAS_TOKEN_FILE: options.tokenFile });
+  const tokenEnv = options.tokenFile === undefined ? world.env : { DAS_TOKEN_FILE: options.tokenFile };
+  const token = options.token ?? resolveToken(home, tokenEnv) ?? resolveToken(sharedHome, tokenEnv);
   if (token === undefined) {
     throw new UsageError('the token of the cluster is missing', {
       field: '--token',
@@ -73,12 +80,12 @@ export async function joinCluster(context: Context<JoinOptions>, address: string
   await checkStart(home, options.bind, [{ option: '--port', text: options.port, count: 1 }]);
   const { hostname: urlHost, port } = new URL(natsUrl);
   const host = urlHost.replace(/^\[(.*)\]$/, '$1');
-  const name = options.name ?? (await readHomeRecord(home)).joinedAs ?? createDefaultName();
+  const name = options.name ?? createDefaultName();
   // Other nodes must be able to connect to the gossip port of this node. So without `--bind`, gossip uses an external address. This is
   // safe, because gossip is encrypted. REST uses a loopback address in this case.
   const gossipBind = options.bind === undefined ? await findLocalAddress(host, Number(port)) : undefined;
-  await serve(context, async (signal) => {
-    const cluster = await startCluster({
+  await serve({ ...context, options: { ...options, name } }, 'join', (signal) =>
+    startCluster({
       home,
       nodes: [name],
       bind: options.bind,
@@ -93,18 +100,14 @@ export async function joinCluster(context: Context<JoinOptions>, address: string
       env: { DAS_OBJECTS: 'remote', ...world.env, DAS_NATS_TOKEN: undefined },
       signal,
       note: world.err,
-    });
-    // Saves the node name, so that the next start uses it again.
-    await updateHomeRecord(home, { joinedAs: name }).catch((thrown: unknown) =>
-      world.err(`the node name ${name} cannot be saved for the next start: ${getErrorMessage(thrown)}`),
-    );
-    return cluster;
-  });
+    }),
+  );
 }
 
 /** Starts the nodes, prints their addresses, and stops them after an interrupt. */
 async function serve(
   context: Context<UpOptions | JoinOptions>,
+  command: 'up' | 'join',
   start: (signal: AbortSignal) => Promise<Cluster>,
 ): Promise<void> {
   const { world } = context;
@@ -120,6 +123,7 @@ async function serve(
     world.err('starting …');
     const cluster = await start(abort.signal);
     const { home, tokenFile, nodes, nats, token } = cluster;
+    await saveStart(context, command, home);
     const line = formatJoinCommand(context.options.bind, nats?.port, token);
     await printCluster(
       context,

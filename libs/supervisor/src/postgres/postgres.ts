@@ -15,7 +15,7 @@ import { type PostgresAccount, findPostgresAccount } from './account.js';
 import { findPostgres, readDataVersion } from './binaries.js';
 import { removeStaleLock } from './lock.js';
 import { nodeRole, createNodeRoleStatements } from './role.js';
-import { createListenSettings, createServerSettings } from './settings.js';
+import { createListenSettings, createPostgresEnvironment, createServerSettings } from './settings.js';
 import { socketPort } from './socket-folder.js';
 
 const run = promisify(execFile);
@@ -220,8 +220,7 @@ class LocalPostgres implements PostgresServer {
    */
   async #run(program: string, args: string[], input = ''): Promise<string> {
     const { file, args: all, ...as } = this.#account.createCommand(join(this.#bin, program), args);
-    const env = { PATH: readEnvironment()['PATH'], TZ: 'UTC' };
-    const running = run(file, all, { ...as, env, cwd: '/', timeout: startTimeoutMs });
+    const running = run(file, all, { ...as, env: createPostgresEnvironment(), cwd: '/', timeout: startTimeoutMs });
     // If the program exits early, writing to its input fails. That error is ignored, because the output contains the reason.
     running.child.stdin?.on('error', () => undefined).end(input);
     const { stdout, stderr } = await running.catch((thrown) =>
@@ -235,7 +234,7 @@ class LocalPostgres implements PostgresServer {
   async #startOnce(): Promise<void> {
     await removeStaleLock(this.#data);
     const { file, args, ...as } = this.#account.createCommand(join(this.#bin, 'postgres'), this.#createArguments());
-    const env = { PATH: readEnvironment()['PATH'], TZ: 'UTC' };
+    const env = createPostgresEnvironment();
     const child = spawn(file, args, { ...as, env, cwd: '/', stdio: ['ignore', 'ignore', 'pipe'], detached: true });
     this.#process = child;
     // The output must always be read, even if the log cannot be written. Otherwise the pipe would become full and block the server.

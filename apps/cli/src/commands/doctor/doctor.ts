@@ -2,12 +2,13 @@ import { execFile } from 'node:child_process';
 import { access } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
-import { findNatsServer, findPostgres, isAlive, readState } from '@das/supervisor';
+import { findNatsServer, findPostgres, findSupervisor, readState } from '@das/supervisor';
 import type { NodeView } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { type LeaderView, listLeaderProblems } from '../cluster.js';
+import { withSavedSettings } from '../saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
 import { checkDisk } from './doctor-disk.js';
 import type { Finding } from './finding.js';
@@ -18,7 +19,8 @@ const nodeMin = [20, 19] as const;
 type LocalState = Awaited<ReturnType<typeof readState>>;
 
 /** `das doctor`: checks this machine and the cluster. The exit code is 1 if a finding is a `fault`. */
-export async function runDoctor(context: Context): Promise<void> {
+export async function runDoctor(given: Context): Promise<void> {
+  const context = await withSavedSettings(given);
   const local = await Promise.all([runCheck('python', () => checkScriptTools(context)), ...checkPrograms(context)]);
   const home = await examineHome(context);
   const findings = [
@@ -86,7 +88,7 @@ async function examineHome({ world, options }: Context): Promise<{ findings: Fin
     const home = resolveHome(options, world);
     const state = await readState(home);
     const findings = await checkDisk(home);
-    if (state && !(await isAlive(state.supervisor))) {
+    if ((await findSupervisor(home)) === undefined && state) {
       const says = `${home} belongs to a cluster that did not stop properly; the next \`das up\` cleans it up`;
       findings.push({ level: 'warning', what: 'home', says });
     }

@@ -1,0 +1,41 @@
+import { createTestFolder } from '@das/testing/folder';
+import { createContext } from '../context.js';
+import type { World } from '../world.js';
+import { recallStart, saveStart } from './saved-start.js';
+import type { UpOptions } from './up-options.js';
+
+describe('the options and settings of a start', () => {
+  let home: string;
+  let notes: string[];
+  beforeEach(async () => {
+    [home, notes] = [createTestFolder(), []];
+    const env = { DAS_SLOTS: '4', DAS_DATABASE_URL: 'postgres://u:pw@h/d', DAS_TOKEN: 't', DAS_URL: 'u', PATH: '/bin' };
+    await start({ nodes: '2', split: true, detach: true }, env);
+  });
+
+  async function start(options: UpOptions, env: World['env'] = {}): Promise<[UpOptions, World['env']]> {
+    const world = { env, err: (line: string) => void notes.push(line) } as World;
+    const context = await recallStart(createContext(world, options), 'up', home);
+    await saveStart(context, 'up', home);
+    return [context.options, context.world.env];
+  }
+
+  it('apply again at the next start, with a note that shows no password', async () => {
+    expect(await start({})).toEqual([
+      { nodes: '2', split: true },
+      { DAS_SLOTS: '4', DAS_DATABASE_URL: 'postgres://u:pw@h/d' },
+    ]);
+    expect(notes).toEqual([expect.stringContaining(': --nodes 2 --split DAS_SLOTS=4 DAS_DATABASE_URL=… (')]);
+  });
+
+  it('are replaced by given values, and an empty variable is forgotten', async () => {
+    await start({ nodes: '5' }, { DAS_SLOTS: '1', DAS_DATABASE_URL: '' });
+    expect(notes).toEqual([expect.stringContaining(': --split (')]);
+    expect(await start({})).toEqual([{ nodes: '5', split: true }, { DAS_SLOTS: '1' }]);
+  });
+
+  it('are forgotten after --reset', async () => {
+    await start({ reset: true });
+    expect([await start({}), notes]).toEqual([[{}, {}], []]);
+  });
+});

@@ -1,0 +1,50 @@
+import { getErrorMessage } from '@das/kernel';
+import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
+import { type Homes, resolveOwnHome } from '../client/endpoint.js';
+import type { Context } from '../context.js';
+import { listRecalled, selectSettings } from '../core/saved-start.js';
+import type { StartOptions } from './up-options.js';
+
+type Command = keyof Homes;
+
+const withSettings = <Given extends Context>(context: Given, settings: SavedStart['settings']): Given => ({
+  ...context,
+  world: { ...context.world, env: { ...settings, ...context.world.env } },
+});
+
+/** Adds the options and settings of the last start in `home`, unless the user gives others, and prints a note about them. */
+export async function recallStart<Options extends StartOptions>(
+  context: Context<Options>,
+  command: Command,
+  home: string,
+): Promise<Context<Options>> {
+  const { options, world } = context;
+  const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];
+  if (saved === undefined) return context;
+  const recalled = listRecalled(saved, { options, settings: world.env });
+  if (recalled.length > 0)
+    context.note(
+      `as at the last start: ${recalled.join(' ')} (give other values to change them, or --reset to forget them)`,
+    );
+  return withSettings({ ...context, options: { ...saved.options, ...options } }, saved.settings);
+}
+
+/** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */
+export async function saveStart(
+  { options, world, note }: Context<StartOptions & SavedStart['options']>,
+  command: Command,
+  home: string,
+): Promise<void> {
+  const { nodes, name, bind, split } = options;
+  const start = { options: { nodes, name, bind, split: split || undefined }, settings: selectSettings(world.env) };
+  await updateHomeRecord(home, { [command]: start }).catch((thrown: unknown) =>
+    note(`the options cannot be saved for the next start: ${getErrorMessage(thrown)}`),
+  );
+}
+
+/** Adds the settings that the nodes of the home use, for a command that checks them. */
+export async function withSavedSettings(context: Context): Promise<Context> {
+  const home = resolveOwnHome(context.options, context.world);
+  const record = home === undefined ? undefined : await readHomeRecord(home);
+  return withSettings(context, (record?.up ?? record?.join)?.settings ?? {});
+}
