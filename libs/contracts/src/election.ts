@@ -121,15 +121,13 @@ export const getLeader = defineNodeOperation(
   z.object({
     leader: nodeIdSchema.optional(),
     term: z.int(),
-    noLeaderReason: z
-      .string()
-      .max(2000)
-      .optional()
-      .describe('why there is no leader, if other nodes or voters are missing'),
+    noLeaderReason: z.string().max(2000).optional().describe('why there is no leader'),
     configMismatch: z
       .string()
       .max(4000)
       .optional()
-      .describe('why this node neither votes nor leads: how its settings differ from the settings of the leader'),
+      .describe(
+        'how the settings of this node conflict with those of another node: their voters differ, or they have the same name',
+      ),
   }),
 );

@@ -80,6 +80,8 @@ export interface ElectorState {
   readonly storeAwayUntil: Mono;
   readonly splitter: { readonly epoch: string; readonly at: Mono } | undefined;
   readonly replacedEpochs: readonly string[];
+  /** Last time at which another process led with the name of this node. */
+  readonly namesakeAt: Mono | undefined;
   /**
    * `score` is the health score that the membership service reports (0: healthy). `slowHeartbeats` counts consecutive heartbeats with a
    * slow event loop.

@@ -26,6 +26,8 @@ export interface CallOptions {
   readonly raw?: Uint8Array;
   readonly timeoutMs?: number;
   readonly tryMs?: number;
+  /** Fails after the first try. Use it to find out whether a service exists, without waiting for it to start. */
+  readonly once?: boolean;
 }
 
 /**

@@ -151,7 +151,7 @@ export class TypedServiceBus implements ServiceBus {
   async #requestAny(
     message: BusMessage,
     deadline: number,
-    { tryMs = callTryMs }: CallOptions,
+    { tryMs = callTryMs, once = false }: CallOptions,
     tries: Tries,
   ): Promise<BusMessage> {
     for (let made = 1; ; made += 1) {
@@ -160,7 +160,7 @@ export class TypedServiceBus implements ServiceBus {
       const outcome = await this.#waitForOutcome(tries, message, Math.min(tryMs, leftMs));
       if (outcome.fault === undefined) return outcome.reply;
       const next = planRetry(outcome.fault.code, made, deadline - this.clock.monotonic());
-      if (!next.again || this.#closed) throw outcome.fault;
+      if (once || !next.again || this.#closed) throw outcome.fault;
       const late = await tries.waitForNext(next.pauseMs);
       if (late !== undefined && late.fault === undefined) return late.reply;
     }

@@ -103,6 +103,19 @@ describe('startService', () => {
     await service.close();
   });
 
+  it('does not start while another node has its name', async () => {
+    const { service, hub } = await startInMemory();
+    const startTwin = () =>
+      startService(
+        definition,
+        { DAS_NODE: 'n1' },
+        { transport: { bus: hub.connect(), events: new MemoryEventLog() }, log: silent },
+      );
+    await expect(startTwin()).rejects.toThrow('the cluster already has a node with the name n1');
+    await service.close();
+    open.push(await startTwin());
+  });
+
   it('reports its health by HTTP if a port is set', async () => {
     const taken = createServer();
     const free = (): Promise<void> => new Promise((resolve) => taken.close(() => resolve()));

@@ -18,6 +18,7 @@ import {
   type ServiceDefinition,
 } from './service.js';
 import { type ServiceApplication, startApplication } from './service-application.js';
+import { StartError } from '../start-error.js';
 import { findOtlpTarget } from '../telemetry/otlp-target.js';
 import { type Tracing, startTracing } from '../telemetry/tracing.js';
 import { WarningRelay } from './warning-relay.js';
@@ -62,8 +63,8 @@ class Closers {
 /**
  * Starts one service: connects to the bus, opens the event log, creates the Nest application and reports its health. The settings come only
  * from `env`.
- * @throws ConfigError if a setting is invalid; StartError if NATS is unreachable or a port is in use; any error of the service. Everything
- * that was opened is then closed again.
+ * @throws ConfigError if a setting is invalid; StartError if NATS is unreachable, or if a port or the name of the node is in use; any error
+ * of the service. Everything that was opened is then closed again.
  */
 export async function startService(
   definition: ServiceDefinition,
@@ -112,6 +113,7 @@ async function start(input: StartContext): Promise<RunningService> {
   const clock = input.options.clock ?? new SystemClock();
   const startedAt = clock.now();
   const { context, attributes } = await createContext(input, clock);
+  await checkNameIsFree(context);
   relay.open(clock, (level, message) =>
     context.bus.publish(serviceLog, {
       node: config.DAS_NODE,
@@ -140,6 +142,25 @@ async function start(input: StartContext): Promise<RunningService> {
   closers.add(attributes.start());
   log.info(url === undefined ? {} : { url }, `${definition.name} is up`);
   return { name: definition.name, url, close: () => closers.close() };
+}
+
+/**
+ * Time for a running service with the same node name to reply (ms). Usually there is none, and NATS reports that at once. Only the open
+ * connection of a machine that has crashed causes this delay.
+ */
+const namesakeReplyMs = 1_000;
+
+/**
+ * Checks that this service does not run yet under the name of this node. Two such nodes would take each other's work and leadership.
+ * @throws StartError.
+ */
+async function checkNameIsFree({ bus, node, service }: ServiceContext): Promise<void> {
+  const options = { node, tryMs: namesakeReplyMs, once: true };
+  const reply = await bus.request(defineHealth(service), {}, options).catch(() => undefined);
+  if (reply !== undefined)
+    throw new StartError(`the cluster already has a node with the name ${node}`, {
+      hint: 'stop that node, or choose another name with `das join --name` or DAS_NODE',
+    });
 }
 
 async function createContext(

@@ -392,7 +392,7 @@ describe('leading', () => {
     expect(node.state.tenure?.leaseUntil).toBe(5_200);
     expect(node.at(4_200).timer('lease')).toEqual([]);
     expect(leaderOf(node.state, 5_199)).toEqual({ leader: 'b', term: 1 });
-    expect(leaderOf(node.state, 5_200)).toEqual({ leader: undefined, term: 1 });
+    expect(leaderOf(node.state, 5_200)).toMatchObject({ leader: undefined, term: 1 });
     expect(node.at(5_200).timer('lease')).toEqual([
       { kind: 'steppedDown', term: 1, reason: 'leaseLost' },
       { kind: 'announce', term: 1, resigned: true, trustUntil: 5_200, epoch: undefined },
@@ -470,6 +470,15 @@ describe('leading', () => {
     expect(node.heartbeat('e1')).toEqual([]);
     expect(node.state.tenure).toMatchObject({ term: 2, epoch: 'e2' });
   });
+  it('returns to a replaced instance of its job-splitter if the new one falls silent, as after the exit of a twin', () => {
+    const node = new TestNode().leads();
+    node.heartbeat('twin');
+    node.grantTerm(1);
+    expect(node.at(2_800).heartbeat('e1')).toContainEqual({ kind: 'claimTerm', above: 2 });
+    node.grantTerm(2);
+    node.heartbeat('twin');
+    expect(node.state.tenure).toMatchObject({ term: 3, epoch: 'e1' });
+  });
   it('remembers a limited number of replaced instances', () => {
     const node = new TestNode();
     for (let i = 0; i < 50; i += 1) node.heartbeat(`x${i}`);
@@ -487,10 +496,26 @@ describe('leading', () => {
 describe('following', () => {
   it('reports no leader after the leader was silent for longer than the election timeout', () => {
     const node = new TestNode();
-    expect(leaderOf(node.state, 0)).toEqual({ leader: undefined, term: 0 });
+    expect(leaderOf(node.state, 0)).toMatchObject({ leader: undefined, term: 0 });
     node.coordinator('c', 1);
     expect(leaderOf(node.state, 1_299).leader).toBe('c');
     expect(leaderOf(node.state, 1_300).leader).toBeUndefined();
+  });
+  it('names the reason for a missing leader', () => {
+    const node = new TestNode({}, false);
+    const readReason = () => leaderOf(node.state, node.now).noLeaderReason;
+    expect(readReason()).toMatch(/^b cannot reach the database/);
+    node.feed({ kind: 'termSeen', term: 0 });
+    node.heartbeat('e1');
+    expect(readReason()).toMatch(/^an election is in progress/);
+    node.at(2_000);
+    expect(readReason()).toMatch(/^the job-splitter of b does not respond/);
+    node.feed({ kind: 'disconnected' });
+    expect(readReason()).toMatch(/^b is not connected to NATS/);
+    node.coordinator('b', 7);
+    expect(readReason()).toMatch(/^two nodes have the name b/);
+    node.at(60_000);
+    expect(readReason()).toMatch(/^b is not connected to NATS/);
   });
   it('calls an election at once when the leader resigns, and ignores late Coordinator messages of that term', () => {
     const node = new TestNode();

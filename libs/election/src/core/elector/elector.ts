@@ -4,8 +4,8 @@ import type { ElectionConfig, Mono, ElectorState, TimerKind } from '../state.js'
 import type { ElectionEvent, ElectionMessage, Step } from '../types.js';
 import type { StrategyHooks } from './strategy-hooks.js';
 import { resignIfUnhealthy } from './yield-leadership.js';
-import { isEligible, noteLoopLag, campaignSoon } from './eligibility.js';
-import { onCoordinator, onMemberAlive, onMemberLost } from './follower.js';
+import { describeMissingLeader, isEligible, noteLoopLag, campaignSoon } from './eligibility.js';
+import { describeNamesake, onCoordinator, onMemberAlive, onMemberLost } from './follower.js';
 import { onSplitterHeartbeat, onSplitterTimer } from './splitter.js';
 import {
   announce,
@@ -52,6 +52,7 @@ function createElectorState(config: ElectionConfig): ElectorState {
     storeAwayUntil: 0,
     splitter: undefined,
     replacedEpochs: [],
+    namesakeAt: undefined,
     health: { score: 0, slowHeartbeats: 0 },
     demotions: [],
     yieldsUntil: 0,
@@ -237,12 +238,19 @@ function findLeader<S extends ElectorState>(
 ): ReturnType<ElectionStrategy<S>['findLeader']> {
   const { tenure, heard, config } = state;
   const blocked = candidacy.describeBlockingVoters(state);
-  const configMismatch = candidacy.describeMismatch?.(state);
+  const namesake = describeNamesake(state, now);
+  const configMismatch = candidacy.describeMismatch?.(state) ?? namesake;
+  const reason = namesake ?? blocked ?? describeMissingLeader(state, now);
   if (tenure !== undefined) {
     const valid = now < getTrustedUntil(state, candidacy.getQuorumLeaseUntil(state));
-    return { leader: valid ? config.self : undefined, term: tenure.term, noLeaderReason: blocked, configMismatch };
+    return {
+      leader: valid ? config.self : undefined,
+      term: tenure.term,
+      noLeaderReason: valid ? blocked : reason,
+      configMismatch,
+    };
   }
   const fresh = heard !== undefined && now - heard.at < config.timings.leaderTimeoutMs + config.timings.spreadMs;
   const leader: NodeId | undefined = fresh ? heard.node : undefined;
-  return { leader, term: state.term, noLeaderReason: fresh ? undefined : blocked, configMismatch };
+  return { leader, term: state.term, noLeaderReason: fresh ? undefined : reason, configMismatch };
 }

@@ -27,6 +27,15 @@ export function isEligible(state: ElectorState, now: Mono): boolean {
   return state.phase !== 'stopped' && !state.deaf && reachesStore && isSplitterAlive(state, now);
 }
 
+/** Returns why this node knows no leader: the condition of {@link isEligible} that it lacks, if there is one. */
+export function describeMissingLeader(state: ElectorState, now: Mono): string {
+  const { self } = state.config;
+  if (state.deaf) return `${self} is not connected to NATS; check the NATS server and the network`;
+  if (!state.storeSeen || now < state.storeAwayUntil) return `${self} cannot reach the database; check Postgres`;
+  if (!isSplitterAlive(state, now)) return `the job-splitter of ${self} does not respond; see the log of the node`;
+  return 'an election is in progress; try again in a few seconds';
+}
+
 /** Starts an election soon if this node has just become eligible and no node leads. */
 export function campaignSoon(context: StepContext): void {
   const quiet = context.now - context.state.quietSince >= context.t.leaderTimeoutMs;
@@ -66,13 +75,15 @@ export function noteDemotion(context: StepContext): void {
 
 /**
  * Records a heartbeat of this node's job-splitter. Returns which instance of the job-splitter sent it: the `same` as before, a `new` one,
- * or one that was already `replaced`.
+ * or one that was already `replaced`. A replaced instance counts as new if its successor is silent. The successor was then a second node with
+ * the same name, which has exited.
  */
 export function recordSplitterHeartbeat(context: StepContext, epoch: string): 'same' | 'new' | 'replaced' {
   const { splitter, replacedEpochs } = context.state;
-  if (replacedEpochs.includes(epoch)) return 'replaced';
+  if (replacedEpochs.includes(epoch) && isSplitterAlive(context.state, context.now)) return 'replaced';
   const isNew = splitter !== undefined && splitter.epoch !== epoch;
-  if (isNew) context.change({ replacedEpochs: [...replacedEpochs, splitter.epoch].slice(-replacedEpochsMax) });
+  const others = replacedEpochs.filter((replaced) => replaced !== epoch);
+  if (isNew) context.change({ replacedEpochs: [...others, splitter.epoch].slice(-replacedEpochsMax) });
   context.change({ splitter: { epoch, at: context.now } });
   return isNew ? 'new' : 'same';
 }

@@ -1,4 +1,5 @@
 import type { NodeId } from '@das/kernel';
+import type { ElectorState, Mono } from '../state.js';
 import { liveNodesMax, type CoordinatorMessage } from '../types.js';
 import { stepDown } from './term.js';
 import type { StepContext } from './step-context.js';
@@ -37,7 +38,17 @@ function checkNamesake(context: StepContext, message: CoordinatorMessage): void 
   if (!context.state.storeSeen || message.term <= context.state.term) return;
   const text = `another process leads as ${context.self} in term ${message.term}: two nodes have one name`;
   context.emit({ kind: 'defect', message: text });
+  context.change({ namesakeAt: context.now });
 }
+
+/** Time for which a node with the same name is reported after its last term (ms). Two such nodes replace each other every few seconds. */
+const namesakeMs = 10_000;
+
+/** Returns a message for the operator if another process has recently led with the name of this node. */
+export const describeNamesake = ({ namesakeAt, config }: ElectorState, now: Mono): string | undefined =>
+  namesakeAt !== undefined && now - namesakeAt < namesakeMs
+    ? `two nodes have the name ${config.self}; stop one of them, or give it another name`
+    : undefined;
 
 export function onMemberAlive(context: StepContext, node: NodeId): void {
   const { live } = context.state;

@@ -376,6 +376,6 @@ describe('without a majority', () => {
     probe.receive('c', { kind: 'vote', round: 2 }, 'other');
     expect(findLogs(lose())[0]).toContain('c has another list of voters');
     probe.receive('a', { kind: 'heartbeat', round: 3, seq: 1 });
-    expect(raft.findLeader(probe.state, probe.now).noLeaderReason).toBeUndefined();
+    expect(raft.findLeader(probe.state, probe.now).noLeaderReason).not.toContain('voters');
   });
 });
