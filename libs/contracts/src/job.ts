@@ -36,6 +36,11 @@ export const jobStateSchema = z.enum(Object.keys(jobTransitions) as [JobState, .
 
 export const partKindSchema = z.enum(['split', 'map', 'reduce', 'gather', 'main', 'hook']);
 export type PartKind = z.infer<typeof partKindSchema>;
+/**
+ * Returns whether two attempts of such a part may run at the same time. A hook must run alone, and two attempts of `split` would append to
+ * the same input.
+ */
+export const mayOverlap = (kind: PartKind): boolean => kind !== 'hook' && kind !== 'split';
 
 /** States of a part. Terminal states have no transitions. Diagram: docs/architecture.md#parts. */
 export const partTransitions = {

@@ -13,19 +13,12 @@ export {
   type Division,
   type StoredAttempt,
   type StoredPart,
+  mayCommit,
 } from './core/parts.js';
 export { decideAdvance, decideCancel, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
 export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';
 export { findOnlyPart, startOnlyPart } from './core/first-part.js';
-export {
-  isAttemptLive,
-  decideAppend,
-  decideRestart,
-  decideSeal,
-  getFirstState,
-  getAge,
-  hasLiveAttempt,
-} from './core/input.js';
+export { isAttemptLive, decideAppend, decideRestart, decideSeal, getFirstState, getAge } from './core/input.js';
 export {
   type LockDecision,
   type StoredLock,

@@ -100,7 +100,7 @@ describe('a new leader after its predecessor has failed', () => {
     ]);
   });
 
-  it('ignores a report that the predecessor is dead if its last heartbeat is newer, but not a later report', async () => {
+  it('ignores a report that the predecessor is dead if its last heartbeat is newer, but not if its heartbeats then end', async () => {
     let open = (): void => undefined;
     gate = new Promise((resolve) => (open = resolve));
     await elect();
@@ -111,6 +111,8 @@ describe('a new leader after its predecessor has failed', () => {
     expect(listEndedAttempts()).toEqual([]);
     bus.publish(memberDead, { reportedBy: own, member: { ...said, node: old, state } });
     await clock.advanceAsync(400);
+    expect(listEndedAttempts()).toEqual([]);
+    await clock.advanceAsync(1_200);
     expect(listEndedAttempts()).toHaveLength(1);
   });
 
@@ -120,7 +122,7 @@ describe('a new leader after its predecessor has failed', () => {
     expect(listEndedAttempts()).toEqual([]);
     bus.publish(executorHeartbeat, heartbeat);
     bus.publish(memberDead, { reportedBy: own, member: { ...said, node: old, state: 'dead' } });
-    await clock.advanceAsync(400);
+    await clock.advanceAsync(2_000);
     expect(listEndedAttempts()).toHaveLength(1);
   });
 });

@@ -48,8 +48,6 @@ const membersMs = 2_000;
 export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdown {
   #leadership: Leadership;
   #scheduler: Scheduler | undefined;
-  /** Nodes that have sent a heartbeat since this node requested the list of members. Undefined if no such request is pending. */
-  #beating: Set<NodeId> | undefined;
   readonly #config: AssignerConfig;
   readonly #cancels: Cancel[] = [];
 
@@ -76,7 +74,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
       await bus.subscribe(attemptFinished, (finished) =>
         this.#scheduler?.handle({ kind: 'attemptFinished', finished }),
       ),
-      await bus.subscribe(executorHeartbeat, (heartbeat) => this.#onExecutorHeartbeat(heartbeat)),
+      await bus.subscribe(executorHeartbeat, (heartbeat) => this.#scheduler?.handle({ kind: 'heartbeat', heartbeat })),
       await bus.subscribe(jobChanged, (wake) => this.#onJobChanged(wake)),
       await bus.subscribe(jobEnded, (ended) => this.#onJobEnded(ended)),
       await bus.subscribe(memberDead, (seen) => this.#onMemberGone(seen)),
@@ -94,11 +92,6 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
   onApplicationShutdown(): void {
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#follow(resignTerm(this.#leadership));
-  }
-
-  #onExecutorHeartbeat(heartbeat: BodyOf<typeof executorHeartbeat>): void {
-    this.#beating?.add(heartbeat.node);
-    this.#scheduler?.handle({ kind: 'heartbeat', heartbeat });
   }
 
   /**
@@ -126,6 +119,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
         kind: 'nodeLost',
         node: member.node,
         reason: `membership reports it as ${member.state}`,
+        unlessHeard: member.state === 'dead',
       });
   }
 
@@ -173,20 +167,17 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
   /**
    * Reports nodes that were lost before this scheduler started, because the membership service does not announce them again. If the
    * membership service does not reply, the scheduler detects lost nodes later, when their heartbeats are missing.
-   * Skips nodes that have sent a heartbeat since the request. They are alive, so a reply that lists them as lost is outdated.
+   * The reply can be outdated, so recent heartbeats outweigh it.
    */
   async #tellGone(scheduler: Scheduler): Promise<void> {
-    const beating = new Set<NodeId>();
-    this.#beating = beating;
     const asked = this.bus.request(listMembers, {}, { node: this.node, timeoutMs: membersMs });
     const members = await asked.then(
       ({ body }) => body.members,
       () => [],
     );
-    if (this.#beating === beating) this.#beating = undefined;
     for (const { node, state } of members)
-      if ((state === 'dead' || state === 'left') && !beating.has(node))
-        scheduler.handle({ kind: 'nodeLost', node, reason: `membership reports it as ${state}` });
+      if (state === 'dead' || state === 'left')
+        scheduler.handle({ kind: 'nodeLost', node, reason: `membership reports it as ${state}`, unlessHeard: true });
   }
 
   #leave(): void {

@@ -1,4 +1,4 @@
-import { type StoredPart, checkRows, hasLiveAttempt, pages, sliceRows, createStagedRowsFault } from '@das/store';
+import { type StoredPart, checkRows, mayCommit, pages, sliceRows, createStagedRowsFault } from '@das/store';
 import { parsePartId, isJobEnded } from '@das/contracts';
 import { encodeOutputKind, encodePartKind } from '../tables/codes.js';
 import type { Database, Query } from '../database/database.js';
@@ -22,14 +22,14 @@ const toPartArguments = (job: FactsRow, part: StoredPart): number[] => [
 
 export const stageOutput: StoreOperation<'stageOutput'> = async (db, request, raw) => {
   const { attempt, runId = '', rows } = request;
-  if (rows.length === 0 && (await isLive(db, attempt))) return { outcome: 'staged' };
+  if (rows.length === 0 && (await mayStillCommit(db, attempt))) return { outcome: 'staged' };
   const data = await Promise.all(sliceRows(rows, raw).map(pack));
   return db.runTransaction(async (query) => {
     const job = await lockJob(query, attempt.job, 'key share');
     if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
     const key = attempt.generation === job.generation ? toPartKey(job.no, job.generation, attempt.part) : undefined;
     const part = key && (await lockOpenParts(query, [key]))[0]?.part;
-    if (!part || !hasLiveAttempt(part, attempt.attempt)) return { outcome: 'staleAttempt' };
+    if (!part || !mayCommit(part, attempt.attempt)) return { outcome: 'staleAttempt' };
     checkRows(part, [part], rows);
     const named = [...toPartArguments(job, part), attempt.attempt, runId];
     for (const [i, row] of rows.entries()) {
@@ -48,11 +48,11 @@ export const stageOutput: StoreOperation<'stageOutput'> = async (db, request, ra
 };
 
 /**
- * Returns whether an attempt is live. If another transaction is ending the attempt, waits for that transaction.
+ * Returns whether an attempt may commit. If another transaction is ending the attempt, waits for that transaction.
  * This check runs every second. It is a single statement, because an instance that freezes within a longer transaction would keep the row
  * locked.
  */
-async function isLive(
+async function mayStillCommit(
   db: Database,
   { job, generation, part, attempt }: StoreRequest<'stageOutput'>['attempt'],
 ): Promise<boolean> {
@@ -64,7 +64,7 @@ async function isLive(
     [job, generation, encodePartKind(name.kind), name.from, name.to, name.tries],
     'is-live',
   );
-  return rows.some((row) => hasLiveAttempt(openPart(row), attempt));
+  return rows.some((row) => mayCommit(openPart(row), attempt));
 }
 
 const insertRow = `insert into staged_outputs

@@ -2,7 +2,7 @@ import type { Failure, LeaderRef } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { apply, type AssignerEvent } from './assigner/events.js';
 import { keepChosenPauses, keepPauses } from './assigner/conditions/retry-delay.js';
-import { recordLostNode } from './assigner/nodes.js';
+import { isContradicted, recordLostNode } from './assigner/nodes.js';
 import { mustSave, plan, markSent, type Advance, type Plan } from './assigner/plan.js';
 import type { AssignerConfig } from './assigner/config.js';
 import { AssignerState } from './assigner/state.js';
@@ -233,7 +233,8 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   keepPauses(before, scheduler.assigner, now);
   for (const event of queue) {
     if (event.kind === 'connection') scheduler.assigner.connected = event.up;
-    else if (event.kind === 'nodeLost') recordLostNode(scheduler.assigner, event.node, event.reason, now);
+    else if (event.kind === 'nodeLost' && !isContradicted(before, event, now))
+      recordLostNode(scheduler.assigner, event.node, event.reason, now);
     else if (event.kind === 'heartbeat') scheduler.assigner.lost.delete(event.heartbeat.node);
     else if (event.kind === 'attemptFinished') keepChosenPauses(scheduler.assigner, event.finished, now);
   }

@@ -136,7 +136,8 @@ export class Cluster {
     this.bus.tell(machine.name, [machine], () => {
       const node = this.getNode(machine.name);
       node.election?.handle({ kind, node: subject });
-      if (kind !== 'memberAlive') node.splitter?.handleNodeLost(subject, 'reported by membership');
+      if (kind !== 'memberAlive')
+        node.splitter?.handleNodeLost(subject, 'reported by membership', kind === 'memberDead');
     });
   }
 

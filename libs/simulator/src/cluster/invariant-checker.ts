@@ -24,7 +24,7 @@ export class InvariantChecker {
   readonly #expectedJobs = new Map<string, ExpectedJobs>();
   readonly #obeyed = new Map<string, number>();
   #term = 0;
-  #attemptBefore = { live: false };
+  #mayCommit = false;
 
   constructor(
     private readonly label: string,
@@ -48,12 +48,13 @@ export class InvariantChecker {
     this.#expectedJobs.delete(job);
   }
 
-  /** Records whether the attempt is live before its commit, because the commit ends the attempt. */
+  /** Records whether the attempt is live or was lost with its node. The commit changes this, so it must be recorded before. */
   recordAttempt({ attempt: { job: id, generation, part: name, attempt: number } }: StoreRequest<'commitPart'>): void {
     const job = this.data().jobs.get(id);
     const part = job?.generation === generation ? job.parts.get(name) : undefined;
     const attempt = part?.attempts.find((a) => a.attempt === number);
-    this.#attemptBefore = { live: part !== undefined && isPartOpen(part) && attempt?.state === 'live' };
+    const hasReturned = attempt?.end === 'nodeLost' && part?.kind !== 'hook' && part?.kind !== 'split';
+    this.#mayCommit = part !== undefined && isPartOpen(part) && (attempt?.state === 'live' || hasReturned);
   }
 
   /** Checks the invariants after each transaction of the store. */
@@ -62,8 +63,8 @@ export class InvariantChecker {
     if (op === 'claimTerm') return this.#onTermClaimed();
     if (this.data().term !== this.#term) this.fail('terms are granted by claims', `${op} changed the term`);
     if (op === 'savePlan' || op === 'advanceJob') this.#checkLeaderWrite(act as Act<'savePlan' | 'advanceJob'>);
-    if (op === 'commitPart' && (act as Act<'commitPart'>).reply?.outcome === 'committed' && !this.#attemptBefore.live)
-      this.fail('only a live attempt commits', JSON.stringify((act as Act<'commitPart'>).request.attempt));
+    if (op === 'commitPart' && (act as Act<'commitPart'>).reply?.outcome === 'committed' && !this.#mayCommit)
+      this.fail('only a live or returned attempt commits', JSON.stringify((act as Act<'commitPart'>).request.attempt));
     for (const job of getChangedJobs(act)) this.#check(job, act);
   }
 

@@ -79,8 +79,8 @@ export class Splitter {
       this.#step(this.scheduler, { kind: 'jobRemoved', job, succeeded: state === 'succeeded' });
     else this.#step(this.scheduler, { kind: 'jobsStale', jobs: [job] });
   }
-  handleNodeLost(node: NodeId, reason: string): void {
-    this.#step(this.scheduler, { kind: 'nodeLost', node, reason });
+  handleNodeLost(node: NodeId, reason: string, unlessHeard = false): void {
+    this.#step(this.scheduler, { kind: 'nodeLost', node, reason, unlessHeard });
   }
   handleConnection(up: boolean): void {
     this.#step(this.scheduler, { kind: 'connection', up });

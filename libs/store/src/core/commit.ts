@@ -9,7 +9,7 @@ import {
 import type { PartId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
 import { createRequestError } from './invalid-request.js';
-import { type JobFacts, type StoredAttempt, type StoredPart, createPart, isPartOpen } from './parts.js';
+import { type JobFacts, type StoredAttempt, type StoredPart, createPart, mayCommit } from './parts.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the
@@ -56,7 +56,7 @@ export type CommitDecision =
   | { readonly outcome: 'staleAttempt' | 'jobEnded' };
 
 /**
- * Decides whether the commit of an attempt is accepted. This requires that the attempt is live, its part is open and its job has not ended.
+ * Decides whether the commit of an attempt is accepted. This requires that its job has not ended, and that {@link mayCommit} holds.
  * It does not matter which term assigned the attempt.
  * @throws InvalidRequestError if the request does not partition the range of the part.
  */
@@ -65,7 +65,7 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   const attempt = generation === job.generation ? part?.attempts.find((a) => a.attempt === number) : undefined;
   if (part && attempt?.state === 'committed') return decideRepeat(job, part, request);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
-  if (!part || attempt?.state !== 'live' || !isPartOpen(part)) return { outcome: 'staleAttempt' };
+  if (!part || !attempt || !mayCommit(part, number)) return { outcome: 'staleAttempt' };
   checkCommit(part, request);
   if (request.sealed && request.sealed.items !== job.items) return judgeItems(job.items, request.sealed.items);
   return settle(job, part, endAttempts(part, number, now), request);
@@ -97,7 +97,8 @@ function judgeItems(stored: number, yielded: number): CommitDecision {
 /** Marks the attempt `winner` as committed, and ends the other live attempts of the part. */
 function endAttempts(part: StoredPart, winner: number, now: number): readonly StoredAttempt[] {
   return part.attempts.map((a) => {
-    if (a.attempt === winner) return { ...a, state: 'committed', endedAt: now };
+    const { attempt, node, term, startedAt } = a;
+    if (attempt === winner) return { attempt, node, term, startedAt, state: 'committed', endedAt: now };
     return a.state === 'live' ? { ...a, state: 'ended', endedAt: now, reason: 'another attempt committed' } : a;
   });
 }

@@ -89,7 +89,7 @@ function mayAppend(job: JobFacts, part: StoredPart | undefined, attempt: number)
 }
 
 /** Returns whether the part is open and this attempt of it is live. */
-export function hasLiveAttempt(part: StoredPart, attempt: number): boolean {
+function hasLiveAttempt(part: StoredPart, attempt: number): boolean {
   return isPartOpen(part) && part.attempts.some((a) => a.attempt === attempt && a.state === 'live');
 }
 

@@ -10,6 +10,7 @@ import {
   type PartState,
   type PartView,
   formatPartId,
+  mayOverlap,
 } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
 
@@ -87,6 +88,17 @@ const attemptsKeptMax = 32;
 
 export const isPartOpen = (part: Pick<StoredPart, 'state'>): boolean =>
   part.state === 'pending' || part.state === 'assigned';
+
+/**
+ * Returns whether an attempt may store and commit output. Its part must be open, and the attempt must be live. An attempt whose node was
+ * considered lost may do so too, because its work is still valid if the node returns.
+ */
+export const mayCommit = (part: StoredPart, number: number): boolean =>
+  isPartOpen(part) &&
+  part.attempts.some(
+    ({ attempt, state, end }) =>
+      attempt === number && (state === 'live' || (end === 'nodeLost' && mayOverlap(part.kind))),
+  );
 
 export const getLastAttempt = (part: StoredPart): number =>
   part.attempts.reduce((highest, { attempt }) => Math.max(highest, attempt), 0);

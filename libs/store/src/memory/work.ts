@@ -5,9 +5,8 @@ import { type Committed, decideCommit } from '../core/commit.js';
 import { checkRows, isRowInside } from '../core/commit-check.js';
 import type { PartTally } from '../core/advance-decision.js';
 import { decideAdvance, decideCancel, hasEndedJob, completesJob, isWholeResult } from '../core/advance.js';
-import { hasLiveAttempt } from '../core/input.js';
 import { decideSave } from '../core/save-plan.js';
-import { toOpenPart, isPartOpen } from '../core/parts.js';
+import { toOpenPart, isPartOpen, mayCommit } from '../core/parts.js';
 import { cancelFailure, pages, createStagedRowsFault } from '../ports/reply-pages.js';
 import { sliceRows } from '../ports/request-checks.js';
 import {
@@ -77,7 +76,7 @@ export const stageOutput: MemoryOperation<'stageOutput'> = (world, { attempt, ru
   const job = requireJob(world, attempt.job);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   const part = job.parts.get(attempt.part);
-  if (attempt.generation !== job.generation || !part || !hasLiveAttempt(part, attempt.attempt))
+  if (attempt.generation !== job.generation || !part || !mayCommit(part, attempt.attempt))
     return { outcome: 'staleAttempt' };
   checkRows(part, [part], rows);
   const key = toStagedKey(attempt, runId);

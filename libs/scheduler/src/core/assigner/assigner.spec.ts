@@ -192,6 +192,39 @@ describe('lost nodes and messages', () => {
     expect(planned.ended).toMatchObject([{ attempt: 1, reason: 'dead' }]);
   });
 
+  it('keeps the attempts of a node that gossip cannot reach, as long as its heartbeats arrive', () => {
+    const cluster = Scenario.withNode(1);
+    cluster.load(createJobRecord('j', 16));
+    cluster.wait(900).do({ kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead', unlessHeard: true });
+    cluster.sendHeartbeat('node-1', 1);
+    for (let tick = 0; tick < 5; tick += 1) cluster.wait(500).do({ kind: 'tick' });
+    expect(cluster.plans.flatMap(({ ended }) => ended)).toEqual([]);
+  });
+
+  it.each([0, 1_000, 2_000])('follows gossip after 1.5 s without heartbeats, if its report comes after %d ms', (ms) => {
+    const cluster = Scenario.withNode(1);
+    cluster.load(createJobRecord('j', 16));
+    const report = { kind: 'nodeLost', node: parseNodeId('node-1'), reason: 'dead', unlessHeard: true } as const;
+    const ended = [0, 500, 1_000, 1_500, 2_000].map((at) => {
+      const planned = cluster.do(at === ms ? report : { kind: 'tick' });
+      cluster.wait(500);
+      return planned.ended.map(({ reason }) => reason);
+    });
+    expect(ended).toEqual([[], [], [], [], ['dead']]);
+  });
+
+  it('lets the running attempt of a node that returns continue until its part is committed', () => {
+    const cluster = Scenario.withNode(1);
+    const node = parseNodeId('node-1');
+    cluster.load(createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } }));
+    const old = cluster.listAttempts(node);
+    cluster.wait(4_000).do({ kind: 'nodeLost', node, reason: 'dead' });
+    const beat = () => cluster.wait(1_000).sendHeartbeat(node, 1, [...old, ...cluster.listAttempts(node)]).drops;
+    expect([beat(), beat(), beat(), beat()].flat()).toEqual([]);
+    cluster.finish({ ...cluster.listAttempts(node)[0]!, node });
+    expect([beat(), beat(), beat()].flat()).toMatchObject([{ attempts: [{ attempt: 1 }] }]);
+  });
+
   it('terminates the attempts of a lost node that are loaded later, until its next heartbeat', () => {
     const cluster = Scenario.withNode(1);
     cluster.do({ kind: 'nodeLost', node: node2, reason: 'dead' });

@@ -7,10 +7,10 @@ import type {
   NewPart,
   OpenPart,
 } from '@das/contracts';
-import { type JobId, type NodeId, assertNever } from '@das/kernel';
+import { type JobId, assertNever } from '@das/kernel';
 import { type AssignerState, TrackedJob, type LiveAttempt, type StopRequest, addJob, toAttemptKey } from './state.js';
 import { addPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
-import { removeNode, applyHeartbeat, expireSilentNodes } from './nodes.js';
+import { type LossReport, applyHeartbeat, applyLossReport, expireSilentNodes } from './nodes.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { applyDecision } from './decision.js';
 import { withRetryDelay } from './conditions/retry-delay.js';
@@ -51,7 +51,7 @@ export type AssignerEvent =
   | { readonly kind: 'jobRemoved'; readonly job: JobId; readonly succeeded?: boolean }
   | { readonly kind: 'attemptFinished'; readonly finished: AttemptFinished }
   | { readonly kind: 'heartbeat'; readonly heartbeat: ExecutorHeartbeat }
-  | { readonly kind: 'nodeLost'; readonly node: NodeId; readonly reason: string }
+  | ({ readonly kind: 'nodeLost' } & LossReport)
   | ({ readonly kind: 'attemptsRefused' } & RefusedAttempts)
   /**
    * The store did not save the changes to these jobs, because the stored jobs differ from the jobs of this leader. So the leader must
@@ -105,7 +105,7 @@ export function apply(state: AssignerState, event: AssignerEvent, now: number): 
     case 'heartbeat':
       return applyHeartbeat(state, event.heartbeat, now);
     case 'nodeLost':
-      return removeNode(state, event.node, event.reason, now);
+      return applyLossReport(state, event, now);
     case 'attemptsRefused':
       return onAttemptsRejected(state, event, now);
     case 'jobsStale':

@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, type NodeAttempt, toLabelledNode } from '@das/contracts';
+import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedNode, toAttemptKey, trackNode } from './state.js';
 import { endAttempt, mayReturn, runsOnce } from './parts.js';
@@ -11,13 +11,15 @@ import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './cond
 const tickDelayMaxMs = 1_000;
 /** If this number of consecutive heartbeats list an unknown attempt, the node must stop the attempt. */
 const unknownHeartbeatsMax = 3;
+/** A heartbeat outweighs a report of gossip for this time (ms). The next heartbeat is due after one second. */
+const heardMs = 1_500;
 
 /**
  * Compares the attempts that a node reports with the attempts that the leader expects on the node.
  * - If the node does not report an expected attempt, the assignment is sent again. If the next heartbeat also lacks the attempt, the
  *   attempt ends.
- * - If several heartbeats report an attempt that the leader does not know, the node must stop that attempt. An attempt in the phase
- *   `committing` is not stopped.
+ * - If several heartbeats report an attempt that the leader does not know, the node must stop that attempt. An attempt whose
+ *   commit may still count is not stopped.
  */
 export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbeat, now: number): void {
   state.lost.delete(heartbeat.node);
@@ -30,6 +32,7 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   node.drained = heartbeat.drained === true;
   node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   node.lastHeartbeat = now;
+  node.reportedLost = undefined;
   const reported = new Map(heartbeat.attempts.map((attempt) => [toAttemptKey(attempt), attempt]));
   for (const live of [...node.live.values()]) {
     const found = reported.get(toAttemptKey(live.ref));
@@ -86,13 +89,27 @@ function findUnknownAttempts(
   for (const [key, attempt] of reported) {
     const { job, generation, part, attempt: number } = attempt;
     const isJobKnown = state.jobs.has(job) ? state.jobs.get(job)?.reload === undefined : state.allLoaded;
-    if (node.live.has(key) || attempt.phase === 'committing' || !isJobKnown) continue;
+    if (node.live.has(key) || mayStillCount(state, attempt) || !isJobKnown) continue;
     const heartbeats = (node.unknownAttempts.get(key)?.heartbeats ?? 0) + 1;
     if (heartbeats >= unknownHeartbeatsMax) toStop.push({ job, generation, part, attempt: number });
     else unknownAttempts.set(key, { ref: { job, generation, part, attempt: number }, heartbeats });
   }
   node.unknownAttempts = unknownAttempts;
   if (toStop.length > 0) state.stops.push({ node: node.node, attempts: toStop });
+}
+
+/**
+ * Returns whether the store may accept the commit of an attempt that the leader has ended. A node that was considered lost can return with
+ * an attempt that has run for hours. This attempt continues next to its replacement, and the first commit counts.
+ */
+function mayStillCount(
+  { jobs }: AssignerState,
+  { job: id, generation, part: name, attempt, phase }: NodeAttempt,
+): boolean {
+  if (phase !== 'running') return phase === 'committing';
+  const job = jobs.get(id);
+  const part = job?.record.generation === generation ? job.parts.get(name) : undefined;
+  return part !== undefined && attempt <= part.lastAttempt && mayOverlap(part.kind);
 }
 
 function confirmStops(state: AssignerState, heartbeat: ExecutorHeartbeat): void {
@@ -112,14 +129,38 @@ function confirmStop(state: AssignerState, job: NodeAttempt['job'], nodes: Set<N
  * missed heartbeats. `now` is the time at which the timer fired. The call can be later, because ticks wait while a plan is being saved.
  */
 export function expireSilentNodes(state: AssignerState, now: number): void {
-  if (now - state.lastTick > tickDelayMaxMs) state.graceUntil = Math.max(state.graceUntil, now + state.config.lostMs);
+  const isLate = now - state.lastTick > tickDelayMaxMs;
+  if (isLate) state.graceUntil = Math.max(state.graceUntil, now + state.config.lostMs);
   state.lastTick = now;
-  if (!state.connected || now < state.graceUntil) return;
+  if (!state.connected || isLate) return;
   for (const node of [...state.nodes.values()]) {
     const silentMs = now - node.lastHeartbeat;
-    if (silentMs > state.config.lostMs)
+    if (node.reportedLost !== undefined && silentMs > heardMs) removeNode(state, node.node, node.reportedLost, now);
+    else if (silentMs > state.config.lostMs && now >= state.graceUntil)
       removeNode(state, node.node, `node lost: no heartbeat for ${Math.round(silentMs)} ms`, now);
   }
+}
+
+/** A report of the membership service that a node is lost. */
+export interface LossReport {
+  readonly node: NodeId;
+  readonly reason: string;
+  /** True if the report may be wrong or outdated. For example, gossip can declare a busy node dead. */
+  readonly unlessHeard?: boolean;
+}
+
+/** Returns whether a recent heartbeat contradicts the report. */
+export function isContradicted({ nodes }: AssignerState, { node, unlessHeard }: LossReport, now: number): boolean {
+  const tracked = nodes.get(node);
+  return (
+    unlessHeard === true && tracked !== undefined && tracked.epoch !== '' && now - tracked.lastHeartbeat <= heardMs
+  );
+}
+
+/** Removes the node. If a recent heartbeat contradicts the report, the node is removed only if its next heartbeat is missing. */
+export function applyLossReport(state: AssignerState, report: LossReport, now: number): void {
+  if (isContradicted(state, report, now)) trackNode(state, report.node, now).reportedLost = report.reason;
+  else removeNode(state, report.node, report.reason, now);
 }
 
 /** Maximum number of lost nodes in memory. No cluster has so many nodes. The oldest entries are deleted first. */
@@ -152,7 +193,7 @@ function assumeSlots({ live, slots }: TrackedNode): void {
  * later, the node is added again. A node with a command that runs once stays in the list without slots for a while, because the command
  * possibly continues.
  */
-export function removeNode(state: AssignerState, name: NodeId, reason: string, now: number): void {
+function removeNode(state: AssignerState, name: NodeId, reason: string, now: number): void {
   for (const [job, nodes] of state.stopping) confirmStop(state, job, nodes, name);
   recordLostNode(state, name, reason, now);
   const node = state.nodes.get(name);

@@ -59,6 +59,8 @@ export interface TrackedNode {
   /** The labels of the node, for the placement of jobs. */
   labelled: LabelledNode;
   lastHeartbeat: number;
+  /** The reason of a report that the node is lost, if the report came shortly after the last heartbeat. */
+  reportedLost: string | undefined;
   /** Level of the group of jobs that received the last slot of the node, see {@link GroupedQueue}. */
   level: number;
   /** Live attempts on the node, by {@link toAttemptKey}. */
@@ -204,6 +206,7 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
       drained: false,
       labelled: toLabelledNode(node, undefined),
       lastHeartbeat: now,
+      reportedLost: undefined,
       // A new node starts with the highest level of all nodes, see `GroupedQueue`. Otherwise, a job that waited for this node could get all
       // of its slots for a long time.
       level: Math.max(0, ...[...state.nodes.values()].map(({ level }) => level)),

@@ -33,6 +33,23 @@ export function commitRules(given: NewScenario): void {
       expect(await s.open(job)).toEqual([part]);
     });
 
+    it('accepts the output of an attempt whose node was lost and has returned, while the part is open', async () => {
+      const [job, part] = await s.start();
+      const attempt = { job, generation: 1, part, attempt: 1 };
+      const ended = [{ ...attempt, reason: 'its node was lost', end: 'nodeLost' as const }];
+      await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended });
+      await s.save(job, { attempts: [[part, 2]] }, 1, node2);
+      const { row, text } = mapRow(0, 4);
+      const staged = await s.store.stageOutput(
+        { attempt, rows: [{ ...row, bytes: text.length }] },
+        new TextEncoder().encode(text),
+      );
+      expect(staged).toEqual({ outcome: 'staged' });
+      expect((await s.commit(job, part, { rows: [mapRow(4, 10)] })).outcome).toBe('committed');
+      expect((await s.commit(job, part, { node: node2 }, 2)).outcome).toBe('staleAttempt');
+      expect(await s.readOutput(job)).toBe(mapRow(0, 10).text);
+    });
+
     it('stores which weaker sandbox modes the parts ran in, even for concurrent commits', async () => {
       const job = await s.create();
       const parts = await s.assign(job, [0, 2, 4, 6, 8]);
