@@ -28,7 +28,7 @@ export const projects = {
   'libs/memberlist': { das: [], npm: [], node: true },
   'libs/election': { das: ['kernel', 'contracts'], npm: bus, node: true },
   'libs/execution': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
-  'libs/sandbox': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
+  'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
   'libs/supervisor': {
     das: ['kernel', 'contracts', 'platform'],

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
-import { readFile, writeFile } from 'node:fs/promises';
+import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, type StartOptions, openShell, startProgram } from './command-line.js';
 import { dasProgram, lines, repository, sleepy, clusterForTests, until, parseLines } from './harness.js';
@@ -176,10 +177,44 @@ describe('das up --detach', () => {
     expect(log).toMatch(/^\d{4}-\S+Z {2}starting …\n\d{4}-\S+Z {2}error: /);
   });
 
+  it('starts one node, passes on LD_LIBRARY_PATH, says why the sandbox is weaker, and remembers its settings', async () => {
+    const libraries = createTestFolder();
+    await chmod(libraries, 0o755);
+    // Like a program from `module load`, this interpreter starts only with its libraries.
+    const python = join(libraries, 'python');
+    await writeFile(python, '#!/bin/sh\ntest -n "$LD_LIBRARY_PATH" && exec /usr/bin/python3 "$@"\n', { mode: 0o755 });
+    const own = (args: string[], env = {}) =>
+      das(['--home', join(libraries, 'home'), ...args], '', { DAS_URL: '', DAS_TOKEN: '', ...env });
+    const shell = { LD_LIBRARY_PATH: createTestFolder() };
+    await chmod(shell.LD_LIBRARY_PATH, 0o755);
+    await writeFile(join(shell.LD_LIBRARY_PATH, 'lib.so'), 'found\n');
+    try {
+      const first = await own(['up', '--detach'], { ...shell, DAS_PYTHON: python, DAS_SANDBOX: 'landlock' });
+      expect(first.stdout.match(/^node-\d+/gm)).toEqual(['node-1']);
+      expect(first.stderr).toContain('warning: scripts run in the weaker sandbox landlock (DAS_SANDBOX=landlock)');
+      await own(['down']);
+      const second = await own(['up', '--detach'], { ...shell, DAS_SANDBOX: '' });
+      expect(second.stderr).toMatch(/^note: as at the last start: .*DAS_PYTHON=/);
+      expect((await own(['exec', '--', 'sh', '-c', 'cat "$LD_LIBRARY_PATH/lib.so"'])).stdout).toBe('found\n');
+      const { postgres } = (await readState(join(libraries, 'home')))!;
+      expect(await readFile(`/proc/${postgres?.process?.pid}/environ`, 'utf8')).toContain('LD_LIBRARY_PATH=');
+    } finally {
+      await own(['down']);
+    }
+  });
+
   it('does not change the log of a running cluster', async () => {
     const { code, stderr } = await das(['--home', running.home, 'up', '--detach']);
     expect([code, stderr]).toEqual([1, expect.stringContaining('a cluster already runs')]);
     await expect(readFile(join(running.home, 'log/supervisor.log'))).rejects.toThrow('ENOENT');
+  });
+});
+
+describe('das join', () => {
+  it('refuses the name of a running node', async () => {
+    const { natsUrl, token } = running.cluster;
+    const { code, stderr } = await das(['--home', 'twin', 'join', natsUrl, '--token', token, '--name', 'node-1']);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/already has a node with the name node-1.*--name/)]);
   });
 });
 

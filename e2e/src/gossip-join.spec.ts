@@ -1,6 +1,7 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MembersView } from '@das/contracts';
+import { getJoinHome } from '@das/supervisor';
 import { until } from './harness.js';
 import { TwoMachines, canLayCables, ip } from './two-machines.js';
 
@@ -20,7 +21,8 @@ async function readMembers(space: string): Promise<Record<string, [string, strin
 }
 
 async function readKeyring(space: string): Promise<unknown> {
-  const gossip = join(machines.folder, space, 'gossip');
+  const home = join(machines.folder, space);
+  const gossip = join(space === second ? getJoinHome(home) : home, 'gossip');
   const file = (await readdir(gossip)).find((name) => name.endsWith('.keyring')) ?? '';
   return JSON.parse(await readFile(join(gossip, file), 'utf8')) as unknown;
 }

@@ -1,7 +1,9 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
-import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
+import { existsSync, readdirSync } from 'node:fs';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { getJoinHome } from '@das/supervisor';
 import { dasProgram, until } from './harness.js';
 
 export const ip = (...args: string[]): void => void execFileSync('ip', args, { stdio: 'pipe' });
@@ -89,8 +91,9 @@ async function waitForOutput(
     pattern.exec(out()) ?? (child.exitCode !== null || child.signalCode !== null ? 'exited' : undefined);
   const found = await until(String(pattern), look).catch(() => 'exited' as const);
   if (found !== 'exited') return found;
-  const folder = join(home, 'log');
-  const logs = await Promise.all((await readdir(folder)).map((name) => readLastLines(join(folder, name))));
+  const folders = [...new Set([home, getJoinHome(home)])].map((folder) => join(folder, 'log')).filter(existsSync);
+  const files = folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
+  const logs = await Promise.all(files.map(readLastLines));
   throw new Error([`the command did not print ${String(pattern)}. Its output:`, out(), ...logs].join('\n'));
 }
 

@@ -39,10 +39,10 @@ export const executorConfig = z.object({
       'Sandbox for scripts (docs/security.md). bwrap: bubblewrap. landlock: weaker. none: scripts have all rights of the user that runs the node. auto: bwrap if it works on this machine, otherwise landlock; if neither works, the node does not start.',
     ),
   DAS_SCRIPT_READ_PATHS: folders(
-    'Directories of this node that scripts may read: absolute paths, separated by commas. Default: none.',
+    'Directories of this node that scripts may read: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. Default: none.',
   ),
   DAS_SCRIPT_WRITE_PATHS: folders(
-    'Directories of this node that scripts may read and write: absolute paths, separated by commas. The script users also need the file permissions. Default: none.',
+    'Directories of this node that scripts may read and write: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. The script users also need the file permissions. Default: none.',
   ),
   DAS_HOME: z.string().default('.das').describe('Data directory of the node.'),
   DAS_SCRATCH: textSetting(

@@ -192,7 +192,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
 
   #sendHeartbeat(): void {
     const { slots, draining } = this.shell.state;
-    const { context, cgroupLimits } = this.resources;
+    const { context, cgroupLimits, sandboxWarning } = this.resources;
     const pendingOutput = this.#outputMonitor?.look();
     const [workerFault] = this.checkReadiness();
     this.bus.publish(executorHeartbeat, {
@@ -208,6 +208,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       ...(pendingOutput === undefined ? {} : { pendingOutput }),
       ...(workerFault === undefined ? {} : { workerFault }),
       sandbox: context.sandbox,
+      ...(sandboxWarning === undefined ? {} : { sandboxWarning }),
       ...(cgroupLimits === undefined ? {} : { cgroupLimits: [...cgroupLimits] }),
       machine: this.#machine.measure(),
     });

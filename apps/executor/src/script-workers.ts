@@ -27,6 +27,7 @@ import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { type ExecutorConfig, getCodeCacheFolder, toNodeLimits } from './config.js';
+import { checkSharedFolders } from './shared-folders.js';
 
 type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId' | 'log'>;
 
@@ -42,13 +43,14 @@ export class ScriptWorkers {
 
   /**
    * Starts the sandbox and the worker pools. `folder` is the directory for the private folders of workers.
-   * @throws InterpreterMissingError, NoSandboxError, NotStartedError. After these errors, no process is left running.
+   * @throws ConfigError, InterpreterMissingError, NoSandboxError, NotStartedError. After these errors, no process is left running.
    */
   static async open(context: WorkersContext, config: ExecutorConfig, folder: string): Promise<ScriptWorkers> {
     const { clock, env, createId, log } = context;
     const { DAS_PYTHON: chosen, DAS_SCRIPT_UID_BASE: base, DAS_SLOTS: slots } = config;
     const uid = process.getuid?.() === 0 ? getProbeUid(base) : undefined;
     const python = await findPython({ chosen, path: env.PATH, uid, clock });
+    checkSharedFolders(config, env, context.node, python.prefixes);
     const node = await findNode({ uid, clock });
     const scratch = new Scratch(folder, (err) => log.warn({ err }, err.message));
     await scratch.open();
@@ -135,20 +137,18 @@ async function openSandboxFor(
   });
 }
 
-function logSandbox(
-  { log }: WorkersContext,
-  { layer, refused, advice }: Sandbox,
-  about: Record<string, unknown>,
-): void {
-  const fields = { ...about, sandbox: layer, refused };
-  if (layer === 'bwrap') log.info(fields, 'executor starts workers');
-  else if (layer === 'none') log.warn(fields, 'scripts run without a sandbox (DAS_SANDBOX=none)');
-  else if (refused.length === 0) log.warn(fields, 'scripts run in the weaker sandbox landlock (DAS_SANDBOX=landlock)');
-  else {
-    const change = advice === undefined ? '' : `; to use bubblewrap: ${advice}`;
-    log.warn(
-      fields,
-      `scripts run in the weaker sandbox landlock, because bubblewrap does not work: ${refused.join('; ')}${change}`,
-    );
-  }
+function logSandbox({ log }: WorkersContext, sandbox: Sandbox, about: Record<string, unknown>): void {
+  const fields = { ...about, sandbox: sandbox.layer, refused: sandbox.refused };
+  const warning = describeWeakSandbox(sandbox);
+  if (warning === undefined) log.info(fields, 'executor starts workers');
+  else log.warn(fields, warning);
+}
+
+/** Returns why scripts do not run in the strongest sandbox. Returns undefined if they do. */
+export function describeWeakSandbox({ layer, refused, advice }: Sandbox): string | undefined {
+  if (layer === 'bwrap') return undefined;
+  if (layer === 'none') return 'scripts run without a sandbox (DAS_SANDBOX=none)';
+  if (refused.length === 0) return 'scripts run in the weaker sandbox landlock (DAS_SANDBOX=landlock)';
+  const change = advice === undefined ? '' : `; to use bubblewrap: ${advice}`;
+  return `scripts run in the weaker sandbox landlock, because bubblewrap does not work: ${refused.join('; ')}${change}`;
 }

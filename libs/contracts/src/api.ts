@@ -32,7 +32,7 @@ import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation, defineOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
-import { cgroupLimitsSchema, sandboxSchema, weakSandboxesSchema } from './values/sandbox.js';
+import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 
 /*
  * The public API: the bodies of REST requests and replies. NATS clients use the same bodies as plain JSON on `das.v1.jobs.*`.
@@ -166,6 +166,7 @@ export const nodeViewSchema = z.object({
   queued: z.int(),
   committing: z.int().optional().describe('number of finished attempts whose output is not committed yet'),
   sandbox: sandboxSchema.optional().describe('sandbox mode of the node'),
+  sandboxWarning: sandboxWarningSchema,
   cgroupLimits: cgroupLimitsSchema
     .optional()
     .describe(

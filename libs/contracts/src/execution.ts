@@ -17,7 +17,7 @@ import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { labelsSchema } from './values/placement.js';
 import { defineAnnouncement, defineNodeOperation } from './operation.js';
-import { cgroupLimitsSchema, sandboxSchema } from './values/sandbox.js';
+import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
 import { type commitPart, leaderRefSchema, attemptRefSchema } from './store/index.js';
 
 const inlineSchema = z.string().max(limits.inlineCharsMax);
@@ -225,6 +225,7 @@ export const executorHeartbeat = defineAnnouncement(
     sandbox: sandboxSchema
       .optional()
       .describe('sandbox mode; omitted by nodes of an earlier version, which have no sandbox'),
+    sandboxWarning: sandboxWarningSchema,
     cgroupLimits: cgroupLimitsSchema
       .optional()
       .describe('resources that control groups limit on this node; omitted if not known yet'),

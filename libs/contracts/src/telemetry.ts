@@ -4,7 +4,7 @@ import { pendingOutputSchema } from './pending-output.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { defineAnnouncement, defineNodeOperation, defineOperation } from './operation.js';
-import { cgroupLimitsSchema, sandboxSchema } from './values/sandbox.js';
+import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
 
 /** A log line of a service, usually a warning or an error. All telemetry services receive it. */
 export const serviceLog = defineAnnouncement(
@@ -41,6 +41,7 @@ export const nodeStatusSchema = z.object({
   pendingOutput: pendingOutputSchema.optional(),
   workerFault: z.string().max(500).optional().describe('why the node cannot start workers; omitted if it can'),
   sandbox: sandboxSchema.optional(),
+  sandboxWarning: sandboxWarningSchema,
   cgroupLimits: cgroupLimitsSchema.optional(),
   machine: machineLoadSchema.optional(),
   slotJobs: z.array(jobIdSchema).optional().describe('job of each running attempt'),

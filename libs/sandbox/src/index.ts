@@ -22,3 +22,5 @@ export { BubblewrapSandbox } from './modes/bubblewrap.js';
 export { DirectLauncher } from './launch/direct-launcher.js';
 export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
 export { LandlockSandbox } from './modes/landlock.js';
+export { createLibraryEnvironment } from './launch/library-path.js';
+export { isInsideFolder, systemPaths } from './modes/system-folders.js';

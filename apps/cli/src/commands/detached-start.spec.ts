@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
+import { identifyMachine } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type StartOutcome, waitForStart } from './detached-start.js';
 
@@ -56,7 +57,7 @@ describe('a start in the background', () => {
   it('continues to run when the cluster is ready', async () => {
     const supervisor = { pid: child.pid, started: '' };
     const state = { version: 1, state: 'ready', supervisor, tokenFile: join(home, 'token'), nodes: [] };
-    writeFileSync(join(home, 'cluster.json'), JSON.stringify(state));
+    writeFileSync(join(home, 'cluster.json'), JSON.stringify({ ...state, machine: identifyMachine() }));
     expect([await start(), child.exitCode, messages]).toEqual(['ready', null, []]);
   });
 });

@@ -2,6 +2,7 @@ import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { formatAddress, toLocalHost } from '@das/kernel';
 import type { Context } from '../context.js';
+import { warnOfWeakSandboxes } from './sandbox-warnings.js';
 
 /** What `das up` and `das join` print about a running cluster. */
 export interface RunningCluster {
@@ -12,9 +13,10 @@ export interface RunningCluster {
   readonly join: string | undefined;
 }
 
-/** Prints the addresses and files of a cluster. */
+/** Prints the addresses and files of a cluster, after the warnings about its sandboxes. */
 export async function printCluster(context: Context, running: RunningCluster, last: string): Promise<void> {
   const { home, tokenFile, nodes, join: line } = running;
+  await warnOfWeakSandboxes(context, home, nodes);
   const lines = [
     ...nodes.map(({ name, rest }) => `${name}  ${rest ?? ''}`),
     `token   ${tokenFile}`,

@@ -11,7 +11,7 @@ import { InputFiles } from '../files/input-files.js';
 import { FileSpool } from '../files/file-spool.js';
 import { connectForInput } from '../files/connect-for-input.js';
 import { OutputBudget } from '../output/output-budget.js';
-import { ScriptWorkers } from '../script-workers.js';
+import { ScriptWorkers, describeWeakSandbox } from '../script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogs } from './job-logs.js';
 
@@ -53,6 +53,11 @@ export class AttemptResources {
   /** The resources, such as memory, for which each worker has a limit in its cgroup. Undefined until the reaper has reported them. */
   get cgroupLimits(): ScriptWorkers['cgroupLimits'] {
     return this.#workers?.cgroupLimits;
+  }
+
+  /** Why scripts do not run in the strongest sandbox. Undefined if they do. */
+  get sandboxWarning(): string | undefined {
+    return this.#workers && describeWeakSandbox(this.#workers.sandbox);
   }
 
   /**

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import process from 'node:process';
 import { type Clock, redactUrls } from '@das/kernel';
+import { createLibraryEnvironment } from '@das/sandbox';
 
 /** The package sources that the configuration of the node defines. */
 export interface PackageSources {
@@ -35,7 +36,7 @@ export function installPackages(
     const child = spawn(python, ['-I', ...args], {
       cwd: home,
       // Pass the URL of the index as an environment variable, because it may contain a password, and other users can see the arguments of a
-      // process. pip gets no environment variables of this process.
+      // process. pip gets no settings of this process.
       env: { ...createEnvironment(home), ...(indexUrl !== undefined && { PIP_INDEX_URL: indexUrl }) },
       stdio: ['ignore', 'ignore', 'pipe'],
       detached: true,
@@ -59,6 +60,7 @@ export function installPackages(
 
 const createEnvironment = (home: string): Record<string, string> => ({
   PATH: '/usr/local/bin:/usr/bin:/bin',
+  ...createLibraryEnvironment(),
   HOME: home,
   TMPDIR: home,
   LANG: 'C.UTF-8',

@@ -166,6 +166,7 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
     queued: current?.queued ?? 0,
     ...(current === undefined ? {} : { committing: current.committing }),
     ...(load?.sandbox === undefined ? {} : { sandbox: load.sandbox }),
+    ...(load?.sandboxWarning === undefined ? {} : { sandboxWarning: load.sandboxWarning }),
     ...(load?.cgroupLimits === undefined ? {} : { cgroupLimits: load.cgroupLimits }),
     ...(load?.pendingOutput?.warning === undefined ? {} : { warning: load.pendingOutput.warning }),
     version: member.version ?? '',

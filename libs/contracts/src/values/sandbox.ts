@@ -4,6 +4,11 @@ import { z } from 'zod';
 export const sandboxSchema = z.enum(['bwrap', 'landlock', 'none']);
 export type SandboxMode = z.infer<typeof sandboxSchema>;
 
+export const sandboxWarningSchema = z
+  .string()
+  .optional()
+  .describe('why the node does not use bwrap; omitted if it does');
+
 /**
  * Resources that a node limits with control groups. Such a limit applies to a worker and its child processes together. All other limits
  * apply to each process separately.

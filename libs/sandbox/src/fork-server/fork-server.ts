@@ -18,6 +18,7 @@ import { PendingForks } from './pending-forks.js';
 import { SandboxInitRequests } from './pending-mounts.js';
 import { ForkServerSockets } from './fork-server-sockets.js';
 import { type PythonModule, readForkServerSource } from '../launch/program-files.js';
+import { createLibraryEnvironment } from '../launch/library-path.js';
 
 const noticeSchema = z.union([
   z.object({ forked: z.string(), pid: z.int().min(1) }),
@@ -118,7 +119,12 @@ export class ForkServer {
     const sockets = await ForkServerSockets.listen(root, mark);
     try {
       const args = [...pythonOptions, '-c', readForkServerSource(), sockets.name];
-      const env = { LANG: 'C.UTF-8', PATH: '/usr/local/bin:/usr/bin:/bin', ...pythonHashSeed };
+      const env = {
+        LANG: 'C.UTF-8',
+        PATH: '/usr/local/bin:/usr/bin:/bin',
+        ...createLibraryEnvironment(),
+        ...pythonHashSeed,
+      };
       const command =
         sandbox === undefined ? [interpreter, ...args] : [sandbox.file, ...sandbox.args, '--', interpreter, ...args];
       const child = await spawnProcess(command[0] ?? '', command.slice(1), { cwd: root, env, stdio: 'pipe' });

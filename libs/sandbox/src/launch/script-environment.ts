@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import type { Command, LaunchContext } from './launcher.js';
+import { createLibraryEnvironment } from './library-path.js';
 
 /**
  * Sets the same hash seed on all nodes, so that `hash()` returns the same value for a text in all Python processes. A job cannot have its
@@ -35,6 +36,7 @@ const oneThread = {
 export const createScriptEnvironment = (interpreter: string, { folder, mark }: LaunchContext): Command['env'] => ({
   PATH: `${dirname(interpreter)}:/usr/local/bin:/usr/bin:/bin`,
   LANG: 'C.UTF-8',
+  ...createLibraryEnvironment(),
   ...pythonHashSeed,
   ...oneThread,
   HOME: folder,

@@ -7,6 +7,7 @@ import { z } from 'zod';
 import type { NodeLimits } from '../core/node-limits.js';
 import { NotStartedError } from './errors.js';
 import { reaperPath } from './program-files.js';
+import { createLibraryEnvironment } from './library-path.js';
 
 const counts = { memory: z.int(), processes: z.int() };
 const replySchema = z.union([
@@ -184,7 +185,7 @@ export class WorkerReaper {
         // A separate process group, because the reaper must outlive this process.
         detached: true,
         cwd: '/',
-        env: { LANG: 'C.UTF-8', PATH: '/usr/local/bin:/usr/bin:/bin' },
+        env: { LANG: 'C.UTF-8', PATH: '/usr/local/bin:/usr/bin:/bin', ...createLibraryEnvironment() },
         stdio: ['pipe', 'pipe', 'ignore'],
       },
     );

@@ -3,11 +3,15 @@ import { access, constants } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { InterpreterMissingError } from '../launch/errors.js';
+import { createLibraryEnvironment, listLibraryFolders } from '../launch/library-path.js';
 
 export interface FoundPython {
   readonly path: string;
   readonly version: string;
-  /** The folder of the interpreter. For a virtual environment, also the folder of the installation from which it was created. */
+  /**
+   * The folders of the interpreter and of its libraries. For a virtual environment, also the folder of the installation from which it was
+   * created.
+   */
   readonly prefixes: readonly string[];
 }
 
@@ -62,7 +66,7 @@ async function tryPython(
   const [major = 0, minor = 0] = version.split('.').map(Number);
   if (major !== 3 || minor < 9) return { reason: `is Python ${version}` };
   // `path` may be a script that selects an interpreter. `real` is the path of the selected interpreter.
-  return { path: real === '' ? path : real, version, prefixes: [...new Set(prefixes)] };
+  return { path: real === '' ? path : real, version, prefixes: [...new Set([...prefixes, ...listLibraryFolders()])] };
 }
 
 function run(path: string, uid: number | undefined, clock: Clock): Promise<{ output: string; reason?: string }> {
@@ -70,7 +74,7 @@ function run(path: string, uid: number | undefined, clock: Clock): Promise<{ out
     const account = uid === undefined ? {} : { uid, gid: uid };
     const child = spawn(path, ['-I', '-c', probe], {
       cwd: '/',
-      env: { PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8' },
+      env: { PATH: '/usr/local/bin:/usr/bin:/bin', LANG: 'C.UTF-8', ...createLibraryEnvironment() },
       stdio: ['ignore', 'pipe', 'ignore'],
       ...account,
     });

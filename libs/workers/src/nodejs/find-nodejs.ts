@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import process from 'node:process';
 import { type Clock, getErrorMessage } from '@das/kernel';
+import { createLibraryEnvironment } from '@das/sandbox';
 
 const probeMs = 20_000;
 
@@ -20,7 +21,7 @@ export function findNode({
   return new Promise((resolve) => {
     const child = spawn(path, ['--version'], {
       cwd: '/',
-      env: {},
+      env: createLibraryEnvironment(),
       stdio: 'ignore',
       ...(uid === undefined ? {} : { uid, gid: uid }),
     });

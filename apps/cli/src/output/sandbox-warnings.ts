@@ -1,0 +1,29 @@
+import type { NodeView } from '@das/contracts';
+import { waitUntil } from '@das/supervisor';
+import { Client } from '../client/client.js';
+import { resolveToken } from '../client/endpoint.js';
+import type { Context } from '../context.js';
+
+/** Maximum time until the first heartbeats of ready nodes have arrived (ms). They are sent every second. */
+const heartbeatsWithinMs = 5_000;
+
+/** Prints a warning if nodes that have just started use a weaker sandbox than bubblewrap, or if their sandbox is unknown. */
+export async function warnOfWeakSandboxes(
+  { world, clock }: Context,
+  home: string,
+  started: readonly { readonly name: string; readonly rest: string | undefined }[],
+): Promise<void> {
+  const client = new Client({ urls: started.flatMap(({ rest }) => rest ?? []), token: resolveToken(home, {}) }, clock);
+  let known: NodeView[] = [];
+  const areAllKnown = async (): Promise<boolean> => {
+    const reply = client.get<{ nodes: NodeView[] }>('/v1/nodes', {}, AbortSignal.timeout(heartbeatsWithinMs));
+    const { nodes } = await reply.catch(() => ({ nodes: known }));
+    known = nodes.filter(({ name, sandbox }) => sandbox !== undefined && started.some((node) => node.name === name));
+    return known.length === started.length;
+  };
+  const warnings = (await waitUntil(areAllKnown, { clock, withinMs: heartbeatsWithinMs }))
+    ? []
+    : ['not every node has reported its sandbox; `das doctor` shows it later'];
+  for (const warning of new Set([...known.flatMap(({ sandboxWarning }) => sandboxWarning ?? []), ...warnings]))
+    world.err(`warning: ${warning}`);
+}

@@ -1,0 +1,51 @@
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { SystemClock, createId, loadConfig } from '@das/platform';
+import { createTestFolder } from '@das/testing/folder';
+import { executorConfig, getScratchFolder } from './config.js';
+import { ScriptWorkers } from './script-workers.js';
+import { node, quietLog } from './testing/fixtures.js';
+
+describe('the folders that scripts can read', () => {
+  const root = createTestFolder();
+  beforeAll(() => {
+    for (const folder of ['user/.das/log', 'user/data/in', 'other']) mkdirSync(join(root, folder), { recursive: true });
+    symlinkSync(join(root, 'user'), join(root, 'link'));
+    symlinkSync(join(root, 'user/.das'), join(root, 'other/home'));
+  });
+  afterEach(() => void jest.restoreAllMocks());
+
+  /** Starts and stops the workers. The values of `paths` are relative to the folder of the test. */
+  async function start(paths: Readonly<Record<string, string>>): Promise<void> {
+    const absolute = Object.entries({ DAS_HOME: 'user/.das', ...paths }).map(([name, path]) => [
+      name,
+      join(root, path),
+    ]);
+    const env = { ...Object.fromEntries(absolute), PATH: '/usr/bin', DAS_SLOTS: '1' } as Record<string, string>;
+    jest.replaceProperty(process, 'env', env);
+    const config = loadConfig(executorConfig, env);
+    const context = { node, clock: new SystemClock(), env, createId, log: quietLog };
+    await (await ScriptWorkers.open(context, config, getScratchFolder(config, node))).close();
+  }
+
+  it.each([
+    [{ DAS_SCRIPT_READ_PATHS: 'missing' }, /^DAS_SCRIPT_READ_PATHS: \S+missing does not exist/],
+    [{ DAS_SCRIPT_WRITE_PATHS: 'missing' }, /^DAS_SCRIPT_WRITE_PATHS: \S+missing does not exist/],
+    [{ DAS_PIP_FIND_LINKS: 'missing' }, /^DAS_PIP_FIND_LINKS: \S+missing does not exist/],
+    [{ DAS_SCRIPT_READ_PATHS: 'user' }, /^DAS_SCRIPT_READ_PATHS: .* DAS_HOME/],
+    [{ DAS_SCRIPT_WRITE_PATHS: 'link' }, /^DAS_SCRIPT_WRITE_PATHS: .* DAS_HOME/],
+    [{ DAS_SCRIPT_READ_PATHS: 'user', DAS_HOME: 'link/new' }, /DAS_HOME/],
+    [{ DAS_SCRIPT_WRITE_PATHS: 'other', DAS_HOME: 'other/home' }, /DAS_HOME/],
+    [{ DAS_SCRIPT_READ_PATHS: 'link/.das/log' }, /DAS_HOME/],
+    [{ DAS_SCRIPT_READ_PATHS: 'other', DAS_TOKEN_FILE: 'other/token' }, /DAS_TOKEN_FILE/],
+    [{ DAS_SCRIPT_READ_PATHS: 'other', DAS_SPOOL: 'other/spool' }, /DAS_SPOOL/],
+    [{ LD_LIBRARY_PATH: 'user' }, /^DAS_HOME: .* programs and libraries/],
+    [{ DAS_SCRIPT_READ_PATHS: 'user/data/in', DAS_SCRIPT_WRITE_PATHS: 'user/data' }, /scripts could replace it/],
+  ])('stop the start with %p', (paths, reason) => expect(start(paths)).rejects.toThrow(reason));
+
+  it('can be next to the home', () => start({ DAS_SCRIPT_READ_PATHS: 'user/data' }));
+});
+
+it('nodes with the same DAS_SCRATCH have separate folders, because each deletes what it finds at its start', () => {
+  expect(getScratchFolder(loadConfig(executorConfig, { DAS_SCRATCH: '/fast' }), 'n1')).toBe('/fast/n1');
+});

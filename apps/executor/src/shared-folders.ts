@@ -1,0 +1,88 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { ConfigError, type ConfigFault, type Env } from '@das/platform';
+import { isInsideFolder, systemPaths } from '@das/sandbox';
+import { type ExecutorConfig, getCodeCacheFolder, getScratchFolder, getSpoolFolder } from './config.js';
+
+/** A path, and the setting that names it. */
+type Setting = readonly [variable: string, path: string];
+
+/**
+ * Checks the folders that scripts can use. `programs` are the folders of the interpreter and its libraries.
+ * Landlock cannot hide a folder within a permitted one. So a setting that would reveal a secret is refused in every sandbox mode, and
+ * does not depend on which mode works today.
+ * @throws ConfigError with all faults.
+ */
+export function checkSharedFolders(config: ExecutorConfig, env: Env, node: string, programs: readonly string[]): void {
+  const readable = config.DAS_SCRIPT_READ_PATHS.map((path): Setting => ['DAS_SCRIPT_READ_PATHS', path]);
+  const writable = config.DAS_SCRIPT_WRITE_PATHS.map((path): Setting => ['DAS_SCRIPT_WRITE_PATHS', path]);
+  const shared = [...readable, ...writable];
+  const secrets = config.DAS_SANDBOX === 'none' ? [] : listSecrets(config, env, node);
+  const faults = [
+    ...[...shared, ...toSettings({ DAS_PIP_FIND_LINKS: config.DAS_PIP_FIND_LINKS })].flatMap(checkExists),
+    ...shared.flatMap((folder) => checkHidesSecrets(folder, secrets)),
+    ...shared.flatMap((folder) => checkNotReplaceable(folder, writable)),
+    ...checkOutsidePrograms(secrets, [...systemPaths, ...programs]),
+  ];
+  if (faults.length > 0) throw new ConfigError(faults);
+}
+
+/** Returns the places with the token, the keys, and the data of all jobs. */
+const listSecrets = (config: ExecutorConfig, env: Env, node: string): Setting[] =>
+  toSettings({
+    DAS_HOME: config.DAS_HOME,
+    DAS_TOKEN_FILE: env['DAS_TOKEN_FILE'],
+    DAS_GOSSIP_KEYRING_FILE: env['DAS_GOSSIP_KEYRING_FILE'],
+    DAS_OBJECTS: isAbsolute(config.DAS_OBJECTS ?? '') ? config.DAS_OBJECTS : undefined,
+    DAS_SPOOL: getSpoolFolder(config, node),
+    DAS_SCRATCH: getScratchFolder(config, node),
+    DAS_CODE_CACHE: getCodeCacheFolder(config, node),
+  });
+
+const toSettings = (paths: Env): Setting[] =>
+  Object.entries(paths).flatMap(([variable, path]) => (path ? [[variable, path] as const] : []));
+
+const checkExists = ([variable, path]: Setting): ConfigFault[] =>
+  existsSync(path)
+    ? []
+    : [{ variable, message: `${path} does not exist or is not accessible; create it, or correct the setting` }];
+
+function checkHidesSecrets([variable, path]: Setting, secrets: readonly Setting[]): ConfigFault[] {
+  const found = secrets.find(([, secret]) => contains(path, secret) || contains(secret, path));
+  if (found === undefined) return [];
+  const problem = `${path} would show scripts the private files of the cluster in ${resolve(found[1])}`;
+  return [
+    { variable, message: `${problem}; name only the folders that scripts need, or set ${found[0]} to another place` },
+  ];
+}
+
+/** A script could replace a folder below a writable one by a link to any other folder. Later workers would then get that folder. */
+function checkNotReplaceable([variable, path]: Setting, writable: readonly Setting[]): ConfigFault[] {
+  const [, parent] = writable.find(([, folder]) => contains(folder, dirname(path))) ?? [];
+  if (parent === undefined) return [];
+  return [
+    {
+      variable,
+      message: `${path} is in the writable folder ${parent}, so scripts could replace it; remove it from the setting`,
+    },
+  ];
+}
+
+function checkOutsidePrograms(secrets: readonly Setting[], programs: readonly string[]): ConfigFault[] {
+  for (const [variable, path] of secrets) {
+    const folder = programs.find((program) => contains(program, path));
+    const problem = `${resolve(path)} is in ${folder}, which scripts can read because it contains programs and libraries`;
+    if (folder !== undefined) return [{ variable, message: `${problem}; choose a place outside of that folder` }];
+  }
+  return [];
+}
+
+/** Returns true if `path` is in `folder`, as they are written or after their links are followed. */
+const contains = (folder: string, path: string): boolean =>
+  listForms(folder).some((outer) => outer === '/' || listForms(path).some((inner) => isInsideFolder(inner, outer)));
+
+const listForms = (path: string): string[] => [resolve(path), followLinks(resolve(path))];
+
+/** Follows the links in an absolute path, whose last parts need not exist yet. */
+const followLinks = (path: string): string =>
+  existsSync(path) ? realpathSync(path) : join(followLinks(dirname(path)), basename(path));
