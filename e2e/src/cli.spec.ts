@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { chmod, readFile, writeFile } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
@@ -178,28 +178,30 @@ describe('das up --detach', () => {
   });
 
   it('starts one node, passes on LD_LIBRARY_PATH, says why the sandbox is weaker, and remembers its settings', async () => {
-    const libraries = createTestFolder();
-    await chmod(libraries, 0o755);
+    const place = createTestFolder();
+    await chmod(place, 0o755);
     // Like a program from `module load`, this interpreter starts only with its libraries.
-    const python = join(libraries, 'python');
+    const python = join(place, 'python');
     await writeFile(python, '#!/bin/sh\ntest -n "$LD_LIBRARY_PATH" && exec /usr/bin/python3 "$@"\n', { mode: 0o755 });
     const own = (args: string[], env = {}) =>
-      das(['--home', join(libraries, 'home'), ...args], '', { DAS_URL: '', DAS_TOKEN: '', ...env });
-    const shell = { LD_LIBRARY_PATH: createTestFolder() };
-    await chmod(shell.LD_LIBRARY_PATH, 0o755);
-    await writeFile(join(shell.LD_LIBRARY_PATH, 'lib.so'), 'found\n');
+      das(['--home', join(place, 'home'), ...args], '', { DAS_URL: '', DAS_TOKEN_FILE: '', ...env });
+    // The folder is not in /tmp, because each worker has its own /tmp.
+    const loaded = { LD_LIBRARY_PATH: await mkdtemp('/var/tmp/das-test-') };
+    await chmod(loaded.LD_LIBRARY_PATH, 0o755);
+    await writeFile(join(loaded.LD_LIBRARY_PATH, 'lib.so'), 'found\n');
     try {
-      const first = await own(['up', '--detach'], { ...shell, DAS_PYTHON: python, DAS_SANDBOX: 'landlock' });
+      const first = await own(['up', '--detach'], { ...loaded, DAS_PYTHON: python, DAS_SANDBOX: 'landlock' });
       expect(first.stdout.match(/^node-\d+/gm)).toEqual(['node-1']);
       expect(first.stderr).toContain('warning: scripts run in the weaker sandbox landlock (DAS_SANDBOX=landlock)');
       await own(['down']);
-      const second = await own(['up', '--detach'], { ...shell, DAS_SANDBOX: '' });
+      const second = await own(['up', '--detach'], { ...loaded, DAS_SANDBOX: '' });
       expect(second.stderr).toMatch(/^note: as at the last start: .*DAS_PYTHON=/);
       expect((await own(['exec', '--', 'sh', '-c', 'cat "$LD_LIBRARY_PATH/lib.so"'])).stdout).toBe('found\n');
-      const { postgres } = (await readState(join(libraries, 'home')))!;
+      const { postgres } = (await readState(join(place, 'home')))!;
       expect(await readFile(`/proc/${postgres?.process?.pid}/environ`, 'utf8')).toContain('LD_LIBRARY_PATH=');
     } finally {
       await own(['down']);
+      await rm(loaded.LD_LIBRARY_PATH, { recursive: true });
     }
   });
 
