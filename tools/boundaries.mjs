@@ -20,7 +20,7 @@ export const projects = {
   'libs/platform': { das: ['kernel', 'contracts', 'messaging'], npm: [...common, ...tracing, 'pino'], node: true },
   'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'ignore', 'iconv-lite'], node: true },
-  'libs/input': { das: ['kernel'], npm: ['lossless-json', 'csv-parse'], node: true },
+  'libs/input': { das: [], npm: ['lossless-json', 'csv-parse'], node: true },
   'libs/objects': { das: ['kernel', 'contracts', 'bundles'], npm: ['@aws-sdk/client-s3'], node: true },
   'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
   'libs/store': { das: ['kernel', 'contracts'], npm: [], node: true },

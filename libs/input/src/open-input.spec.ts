@@ -1,7 +1,6 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import type { Clock } from '@das/kernel';
 import { openInput } from './open-input.js';
 import { splitArray } from './split-array.js';
 
@@ -52,25 +51,6 @@ describe('an opened input', () => {
       throw new Error('disk failure');
     }
     await expect(openInput('x', failAfterChunk())).rejects.toThrow('disk failure');
-  });
-
-  it('does not wait for a slow source after a complete line', async () => {
-    const waiting: (() => void)[] = [];
-    const clock = {
-      callAfter: (_: number, fire: () => void) => (waiting.push(fire), () => undefined),
-    } as unknown as Clock;
-    let send: (bytes: Uint8Array) => void = () => undefined;
-    async function* slow(): AsyncGenerator<Uint8Array, void> {
-      yield Buffer.from('{"a":1}\n{"a"');
-      yield await new Promise<Uint8Array>((resolve) => {
-        send = resolve;
-        setImmediate(() => waiting.forEach((fire) => fire()));
-      });
-    }
-    const opened = await openInput('x', slow(), clock);
-    expect(opened).toMatchObject({ head: '{"a":1}\n{"a"', isWhole: false });
-    send(Buffer.from(':2}\n'));
-    expect(await read(opened.bytes)).toBe('{"a":1}\n{"a":2}\n');
   });
 });
 

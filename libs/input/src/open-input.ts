@@ -1,6 +1,6 @@
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
-import type { Clock } from '@das/kernel';
+import type { FileHead } from './core/detect-format.js';
 import { type TextEncoding, detectEncoding, detectPacking, signatureBytes, unpackers } from './core/packing.js';
 import { InputError } from './input-error.js';
 import { type Peeked, peek } from './peek.js';
@@ -8,32 +8,24 @@ import { type Peeked, peek } from './peek.js';
 type Bytes = AsyncIterable<Uint8Array>;
 
 /** An input that is unpacked and converted to UTF-8, without a byte order mark. */
-export interface OpenedInput {
-  /** The beginning of the text. */
-  readonly head: string;
-  /** True if `head` is the complete text. */
-  readonly isWhole: boolean;
+export interface OpenedInput extends FileHead {
   readonly bytes: Bytes;
   /** Closes the stream. Necessary if `bytes` is not read. */
   readonly close: () => void;
 }
 
 /** Maximum number of bytes at the beginning of an input that are read to detect its format. */
-const headBytesMax = 64 * 1024;
-/** If the source sends nothing for this time (ms) after a complete line, the format is detected from the text that has arrived. */
-const idleMs = 250;
+export const headBytesMax = 64 * 1024;
 
 /**
  * Opens an input. Unpacks gzip, and converts text to UTF-8. Rejects other compression formats, because some of them can need a lot of
  * memory.
- * If `clock` is given and the source pauses after a complete line, `head` contains only the text that has arrived.
  * @throws InputError if the input is not text; any error of the stream.
  */
-export async function openInput(name: string, source: Bytes, clock?: Clock): Promise<OpenedInput> {
-  const idle = clock && { ms: idleMs, clock };
-  const packed = await peek(source, { bytesMax: signatureBytes, idle });
+export async function openInput(name: string, source: Bytes): Promise<OpenedInput> {
+  const packed = await peek(source, { bytesMax: signatureBytes });
   try {
-    const peeked = await peek(unpack(name, packed), { bytesMax: headBytesMax, idle });
+    const peeked = await peek(unpack(name, packed), { bytesMax: headBytesMax });
     const close = (): void => [peeked, packed].forEach((stream) => stream.close());
     // Cut the head to a fixed length, so that the detected format does not depend on the sizes of the chunks.
     const start = peeked.head.subarray(0, headBytesMax);
@@ -41,7 +33,7 @@ export async function openInput(name: string, source: Bytes, clock?: Clock): Pro
     if (encoding === undefined) throw createNotTextError(name);
     const head = new TextDecoder(encoding).decode(start);
     const isWhole = peeked.isWhole && start.length === peeked.head.length;
-    return { head, isWhole, bytes: toUtf8(peeked.bytes, encoding), close };
+    return { name, head, isWhole, bytes: toUtf8(peeked.bytes, encoding), close };
   } catch (error) {
     packed.close();
     throw error;

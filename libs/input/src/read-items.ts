@@ -1,10 +1,13 @@
-import type { Clock } from '@das/kernel';
-import { findDelimiter } from './core/csv-head.js';
-import { type InputFormat, detectFormat } from './core/detect-format.js';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { type Choice, type FileFormat, type Refusal, applyChoice, chooseFormat } from './core/choose-format.js';
+import { type InputFormat, findChangingNumber } from './core/detect-format.js';
 import type { InputSummary } from './core/input-summary.js';
-import { readRows } from './csv-rows.js';
+import { type FormatOptions, detectDialect } from './core/table-dialect.js';
+import { readRecords } from './csv-records.js';
+import { formatRows } from './csv-rows.js';
 import { InputError } from './input-error.js';
-import { type OpenedInput, openInput } from './open-input.js';
+import { type OpenedInput, headBytesMax, openInput } from './open-input.js';
 import { splitArray } from './split-array.js';
 
 /** A file of an input, or a stream such as standard input. */
@@ -13,52 +16,92 @@ export interface InputFile {
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
-export interface ReadOptions {
-  /** `auto` detects the format of each file. */
-  readonly format: InputFormat | 'auto';
+export interface ReadOptions extends FormatOptions {
   /** True if the job is a command that gets each line unchanged. */
   readonly readsLines: boolean;
   readonly itemBytesMax: number;
   /** Describes the files that were read. */
   readonly summary: InputSummary;
-  /** Set this for sources that may pause, such as a pipe. See {@link openInput}. */
-  readonly clock?: Clock | undefined;
 }
 
 /** The items of a file, one per line. */
-export interface ItemLines {
-  readonly format: InputFormat;
+export interface ItemLines extends FileFormat {
+  readonly name: string;
   readonly lines: AsyncIterable<Uint8Array>;
 }
 
+/** Maximum number of files that wait in memory until the format is chosen. */
+const waitingFilesMax = 10_000;
+
 /**
- * Opens a file and finds its items. Their text is cut out of the file and never parsed, so that numbers keep all digits.
- * @throws InputError if it is not clear what the items are; any error of the file.
+ * Finds the items of each file of an input. Their text is cut out of the file and never parsed, so that numbers keep all digits. The files
+ * that begin in the first 64 KiB choose the format of the whole input.
+ * @throws InputError if it is not clear what the items are; any error of the files.
  */
-export async function readItems({ name, bytes }: InputFile, options: ReadOptions): Promise<ItemLines> {
-  const input = await openInput(name, bytes, options.clock);
-  const format = options.format === 'auto' ? detect(name, input, options.readsLines) : options.format;
-  options.summary.addFile(name, format);
-  return { format, lines: toLines(name, input, format, options) };
+export async function* readItems(
+  files: AsyncIterable<InputFile>,
+  options: ReadOptions,
+): AsyncGenerator<ItemLines, void> {
+  let choice = getKnownChoice(options);
+  const waiting: OpenedInput[] = [];
+  let waitingBytes = 0;
+  for await (const { name, bytes } of files) {
+    const file = await openInput(name, bytes);
+    waitingBytes += Buffer.byteLength(file.head);
+    if (choice === undefined && file.isWhole && waitingBytes < headBytesMax && waiting.length < waitingFilesMax) {
+      waiting.push(await keepInMemory(file));
+      continue;
+    }
+    try {
+      choice ??= choose([...waiting, file], options);
+      for (const next of [...waiting.splice(0), file]) yield toItemLines(next, choice, options);
+    } finally {
+      file.close();
+    }
+  }
+  choice ??= choose(waiting, options);
+  for (const file of waiting) yield toItemLines(file, choice, options);
 }
 
-function detect(name: string, { head, isWhole, close }: OpenedInput, readsLines: boolean): InputFormat {
-  const detected = detectFormat(name, head, { isWhole, readsLines });
-  if (typeof detected === 'string') return detected;
-  close();
-  throw new InputError(`${name}: ${detected.refused}`, { hint: detected.hint });
+/** Returns the format if the content has no influence on it, and a choice if the options imply a table. */
+function getKnownChoice({ format, delimiter, header, readsLines }: ReadOptions): InputFormat | Choice | undefined {
+  if (format !== 'auto') return format;
+  if (delimiter !== undefined || header !== undefined) return { format: 'csv' };
+  return readsLines ? 'lines' : undefined;
 }
 
-function toLines(
-  name: string,
-  { head, bytes }: OpenedInput,
-  format: InputFormat,
-  { itemBytesMax, summary }: ReadOptions,
-): AsyncIterable<Uint8Array> {
+/** Reads a small file to its end, and releases its streams. */
+async function keepInMemory({ bytes, ...file }: OpenedInput): Promise<OpenedInput> {
+  const content = await buffer(Readable.from(bytes));
+  const replay = { [Symbol.asyncIterator]: () => Readable.from([content])[Symbol.asyncIterator]() };
+  return { ...file, bytes: replay, close: closeNothing };
+}
+
+const closeNothing = (): void => undefined;
+
+function choose(files: readonly OpenedInput[], { summary }: ReadOptions): Choice {
+  const choice = chooseFormat(files);
+  if (choice.format === 'lines') summary.changingNumber = findChangingNumber(files);
+  return choice;
+}
+
+function toItemLines(file: OpenedInput, choice: InputFormat | Choice, options: ReadOptions): ItemLines {
+  const { format, isGuess } =
+    typeof choice === 'string' ? { format: choice, isGuess: false } : unwrap(applyChoice(choice, file));
+  options.summary.addFile(file.name, format);
+  return { name: file.name, format, isGuess, lines: toLines(file, format, options) };
+}
+
+function toLines(file: OpenedInput, format: InputFormat, options: ReadOptions): AsyncIterable<Uint8Array> {
+  const { name, bytes } = file;
   if (format === 'json') return splitArray(name, bytes);
   if (format !== 'csv') return bytes;
-  const isTsv = /\.tsv(\.gz)?$/i.test(name);
-  const delimiter = isTsv ? '\t' : findDelimiter(head.trimStart().split('\n', 1)[0] ?? '');
-  const onColumns = (columns: readonly string[]): void => summary.addColumns(columns);
-  return readRows(bytes, { name, delimiter, rowBytesMax: itemBytesMax, onColumns });
+  const { header, itemBytesMax, summary } = options;
+  const records = readRecords(bytes, { ...unwrap(detectDialect(file, options)), name, rowBytesMax: itemBytesMax });
+  return formatRows(records, { name, header, onColumns: (columns) => summary.addColumns(columns) });
+}
+
+function unwrap<T extends object>(outcome: T | Refusal): T {
+  if ('refused' in outcome) throw new InputError(outcome.refused, { hint: outcome.hint });
+  return outcome;
 }

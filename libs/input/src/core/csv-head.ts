@@ -1,9 +1,5 @@
-/**
- * Characters that separate the fields of a table. If two of them divide a line into the same number of fields, the first one in this list
- * is used.
- */
-const delimiters = [',', '\t', ';'] as const;
-export type Delimiter = (typeof delimiters)[number];
+/** Characters that can separate the fields of a table if the user names none. */
+const delimiters = ['\t', ',', ';'] as const;
 
 /**
  * If the name of a file does not end in .csv or .tsv, the file counts as a table only if it has at least this many fields per line. With a
@@ -11,27 +7,60 @@ export type Delimiter = (typeof delimiters)[number];
  */
 const fieldsMin = 3;
 
-/** Returns the delimiter that divides a line into the most fields. */
-export const findDelimiter = (line: string): Delimiter =>
-  delimiters.reduce((best, next) => (splitFields(line, next).length > splitFields(line, best).length ? next : best));
+/** Returns the delimiter that a first line such as `sep=;` declares. This line is a convention of Excel. */
+export const findDeclaredDelimiter = (firstLine = ''): string | undefined => /^("?)sep=([^"])\1$/i.exec(firstLine)?.[2];
 
 /**
- * Returns whether the lines are a table. A table has at least two rows, all with the same number of fields. It has at least three fields,
- * and distinct names in the first row.
+ * Returns the delimiters that divide all lines into the same number of fields. A tab excludes the others, because values rarely contain
+ * tabs. If no delimiter fits all lines, returns the one that divides the first line into the most fields.
  */
-export function looksLikeTable(lines: readonly string[], delimiter: Delimiter): boolean {
-  const [names = [], ...rows] = lines.map((line) => splitFields(line, delimiter));
-  if (rows.length === 0 || names.length < fieldsMin) return false;
-  if (new Set(names).size < names.length || !names.every((name) => /^"?\p{L}/u.test(name))) return false;
-  return rows.every((row) => row.length === names.length);
+export function findDelimiters(lines: readonly string[]): string[] {
+  const [first = ''] = lines;
+  const count = (delimiter: string): number => splitFields(first, delimiter).length;
+  const fitting = delimiters.filter((delimiter) => count(delimiter) > 1 && hasEvenRows(lines, delimiter));
+  if (fitting.length > 0) return fitting[0] === '\t' ? ['\t'] : fitting;
+  return [delimiters.reduce((best, next) => (count(next) > count(best) ? next : best), ',')];
 }
 
-/** Splits a line at the delimiters that are not in quotes. */
-function splitFields(line: string, delimiter: Delimiter): string[] {
+/**
+ * Returns whether the lines are a table. A table has at least two rows, all with the same number of fields. Its first row has at least
+ * three distinct names.
+ */
+export function looksLikeTable(lines: readonly string[]): boolean {
+  if (findDeclaredDelimiter(lines[0]) !== undefined) return true;
+  const [delimiter = ','] = findDelimiters(lines);
+  const names = splitFields(lines[0] ?? '', delimiter).filter((name) => name !== '');
+  if (lines.length < 2 || names.length < fieldsMin || new Set(names).size < names.length) return false;
+  return names.every((name) => /^"?\p{L}/u.test(name)) && hasEvenRows(lines, delimiter);
+}
+
+/** Matches numbers, dates and times. */
+const numeric = /^\s*[-+]?[.,]?\d[\d.,:/+\- eETZ]*$/;
+/** Matches mail addresses and URLs. */
+const address = /\w@\w|\w:\/\//;
+const missingValue = /^(n\/?a|nan|null|none|-|)$/i;
+
+/**
+ * Returns a field of the first row that looks like data instead of a name. Returns undefined if there is none, or if a word above a number
+ * shows that the row contains names.
+ */
+export function findDataField(first: readonly string[], second: readonly string[] = []): string | undefined {
+  const isName = (field: string, at: number): boolean =>
+    !numeric.test(field) && !missingValue.test(field) && numeric.test(second[at] ?? '');
+  return first.some(isName) ? undefined : first.find((field) => numeric.test(field) || address.test(field));
+}
+
+function hasEvenRows(lines: readonly string[], delimiter: string): boolean {
+  return new Set(lines.map((line) => splitFields(line, delimiter).length)).size === 1;
+}
+
+/** Splits a line at the delimiters that are not in a quoted field. */
+function splitFields(line: string, delimiter: string): string[] {
   const fields = [''];
-  let isQuoted = false;
+  let [canQuote, isQuoted] = [false, false];
   for (const char of line) {
-    if (char === '"') isQuoted = !isQuoted;
+    if (fields.at(-1) === '') canQuote = char === '"' && delimiter !== '\t';
+    if (char === '"' && canQuote) isQuoted = !isQuoted;
     if (char === delimiter && !isQuoted) fields.push('');
     else fields[fields.length - 1] += char;
   }

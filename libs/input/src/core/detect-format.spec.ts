@@ -1,7 +1,10 @@
-import { detectFormat } from './detect-format.js';
+import { applyChoice, chooseFormat } from './choose-format.js';
 
-const detect = (text: string, { name = 'x', isWhole = true, readsLines = false } = {}) =>
-  detectFormat(name, text, { isWhole, readsLines });
+function detect(head: string, { name = 'x', isWhole = true } = {}) {
+  const file = { name, head, isWhole };
+  const outcome = applyChoice(chooseFormat([file]), file);
+  return 'format' in outcome ? outcome.format : outcome;
+}
 
 describe('the format of an input', () => {
   it.each([
@@ -10,7 +13,7 @@ describe('the format of an input', () => {
     ['objects and arrays, with blank lines and CRLF', '\r\n{"a":1}\r\n\r\n[2]\r\n', 'ndjson'],
     ['objects of which one is damaged, so that its line is reported', '{"a":1}\n{"a" 2}\n', 'ndjson'],
     ['arrays', '[1]\n[2]\n', 'ndjson'],
-    ['numbers', '1\n-2.50\n12345678901234567890\n', 'ndjson'],
+    ['numbers', '1\n-2.5\n12345678901234567890\n', 'ndjson'],
     ['quoted strings', '"a"\n"b c"\n', 'ndjson'],
     ['one array on one line', '[1,2,3]', 'json'],
     ['one array on several lines', '[\n  1,\n  2\n]\n', 'json'],
@@ -18,8 +21,10 @@ describe('the format of an input', () => {
     ['words of which one is quoted', 'alpha\n"beta"\n', 'lines'],
     ['several numbers on a line', '1\n1 2 3\n', 'lines'],
     ['codes with leading zeros', '10115\n01067\n', 'lines'],
+    ['versions', '1.9\n1.10\n', 'lines'],
     ['a log', '[12:00] started\n[12:01] stopped\n', 'lines'],
     ['rows', 'id,name,lat\n1,"a, b",2\n', 'csv'],
+    ['rows with a quote in a field, and unused columns', 'id;name;lat;;\n1;27" screen;2;;\n', 'csv'],
     ['rows with tabs', 'id\tname\tlat\n1\ta\t2\n', 'csv'],
     ['rows with two fields, which can be sentences', 'a,b\n1,2\n', 'lines'],
     ['rows without names', '1,2,x\n3,4,y\n', 'lines'],
@@ -34,10 +39,6 @@ describe('the format of an input', () => {
     ['t.TSV.gz', 'a\n1\n', 'csv'],
     ['t.jsonl', 'damaged\n', 'ndjson'],
   ])('is known from the name %s', (name, text, format) => expect(detect(text, { name })).toBe(format));
-
-  it.each(['{"a":1}\n', '[1]', 'a,b,c\n1,2,3\n', '{\n"a":1}'])('is lines for a command: %j', (text) =>
-    expect(detect(text, { name: 't.csv', readsLines: true })).toBe('lines'),
-  );
 
   it('is refused for one JSON object on several lines', () =>
     expect(detect('{\n  "rows": [1]\n}\n')).toMatchObject({ hint: expect.stringContaining('.rows[]') as string }));

@@ -1,26 +1,23 @@
-import { findDelimiter, looksLikeTable } from './csv-head.js';
+import { looksLikeTable } from './csv-head.js';
 
 /**
  * How a file is divided into items:
- * - `ndjson`: each line is a JSON value
  * - `json`: each element of one JSON array is an item
- * - `csv`: each row is an object with the names of the first row; all its values are text
+ * - `ndjson`: each line is a JSON value
+ * - `csv`: each row is an item; all its values are text
  * - `lines`: each line is a text
+ *
+ * If an input fits several formats, the first one in this list is used.
  */
-export const inputFormats = ['ndjson', 'json', 'csv', 'lines'] as const;
+export const inputFormats = ['json', 'ndjson', 'csv', 'lines'] as const;
 export type InputFormat = (typeof inputFormats)[number];
 
-/** The input has no clear list of items. `hint` says how the user can get one. */
-export interface Refusal {
-  readonly refused: string;
-  readonly hint: string;
-}
-
-export interface FormatContext {
-  /** False if `head` is only the beginning of the file. */
+/** The beginning of a file. */
+export interface FileHead {
+  readonly name: string;
+  readonly head: string;
+  /** True if `head` is the complete text. */
   readonly isWhole: boolean;
-  /** The job is a command, which reads lines. */
-  readonly readsLines: boolean;
 }
 
 /**
@@ -29,34 +26,40 @@ export interface FormatContext {
  */
 const arrayStart = /^\[\s*($|[[{"\]]|(-?\d+(\.\d+)?(e[+-]?\d+)?|true|false|null)\s*(,|$))/i;
 
-/** Detects the format of a file from its name and the beginning of its text. The first rule that matches decides. */
-export function detectFormat(
-  name: string,
-  head: string,
-  { isWhole, readsLines }: FormatContext,
-): InputFormat | Refusal {
-  if (readsLines) return 'lines';
-  const plainName = name.replace(/\.gz$/i, '');
-  if (/\.(csv|tsv)$/i.test(plainName)) return 'csv';
-  if (/\.(ndjson|jsonl)$/i.test(plainName)) return 'ndjson';
-  const lines = completeLines(head, isWhole);
+/**
+ * Returns the formats that fit the name and the beginning of a file. The first rule that matches decides. No format fits a single JSON
+ * object on several lines, because it is not clear what its items are.
+ */
+export function detectFormats(file: FileHead): InputFormat[] {
+  const name = file.name.replace(/\.gz$/i, '');
+  if (/\.(csv|tsv)$/i.test(name)) return ['csv'];
+  if (/\.(ndjson|jsonl)$/i.test(name)) return ['ndjson'];
+  const lines = listLines(file);
   const first = lines[0]?.trim();
-  if (first === undefined) return detectLongLine(head);
-  const isOnlyLine = isWhole && lines.length === 1;
-  if (arrayStart.test(first) && (isOnlyLine || !isJson(first))) return 'json';
+  if (first === undefined) return [detectLongLine(file.head)];
+  if (arrayStart.test(first) && !isJson(first)) return ['json'];
+  if (arrayStart.test(first) && file.isWhole && lines.length === 1)
+    return /\.json$/i.test(name) ? ['json'] : ['json', 'ndjson'];
   // If the first line is a JSON object, the format is NDJSON, even if a later line is damaged. That line is then reported as an error.
-  if (first.startsWith('{') ? isJson(first) : lines.every(isJson)) return 'ndjson';
-  if (first.startsWith('{')) return objectRefusal;
-  return looksLikeTable(lines, findDelimiter(lines[0] ?? '')) ? 'csv' : 'lines';
+  if (first.startsWith('{')) return isJson(first) ? ['ndjson'] : [];
+  if (lines.every(isJson)) return lines.some(changesAsNumber) ? ['lines'] : ['ndjson', 'lines'];
+  return looksLikeTable(lines) ? ['csv', 'lines'] : ['lines'];
 }
 
-const objectRefusal: Refusal = {
-  refused: 'one JSON object, not a list of items',
-  hint: "give a list, for example: jq -c '.rows[]' FILE | das run …; for plain text use --format lines",
-};
+/** Returns whether a line is a number that a script would get with other characters, such as `1.10` or `12e4`. Integers keep all digits. */
+export function changesAsNumber(line: string): boolean {
+  const text = line.trim();
+  return /^(-?\d+[.e]|-0$)/i.test(text) && String(Number(text)) !== text;
+}
+
+/** Returns the number that prevents the files from being read as JSON lines. Returns undefined if they also contain other text. */
+export function findChangingNumber(files: readonly FileHead[]): string | undefined {
+  const lines = files.flatMap(listLines);
+  return lines.every(isJson) ? lines.find(changesAsNumber)?.trim() : undefined;
+}
 
 /** Returns the lines that are not blank, without an incomplete last line. */
-function completeLines(head: string, isWhole: boolean): string[] {
+export function listLines({ head, isWhole }: FileHead): string[] {
   const all = head.split('\n');
   return (isWhole ? all : all.slice(0, -1)).map((line) => line.replace(/\r$/, '')).filter((line) => line.trim() !== '');
 }

@@ -1,6 +1,7 @@
 import type { InputFormat } from './detect-format.js';
 
-const units: Readonly<Record<InputFormat, string>> = {
+/** The name of the items of each format, in messages. */
+export const units: Readonly<Record<InputFormat, string>> = {
   ndjson: 'JSON lines',
   json: 'elements',
   csv: 'rows',
@@ -14,6 +15,8 @@ const columnCharsMax = 200;
 export class InputSummary {
   /** Number of files so far. */
   files = 0;
+  /** The number because of which lines of numbers are read as text. */
+  changingNumber: string | undefined;
   #name = '';
   readonly #units = new Set<string>();
   /** The columns of the tables. Undefined if there is no table. */
@@ -43,6 +46,11 @@ export class InputSummary {
     if (this.#units.size === 0) return this.#name;
     const columns = this.#columns === undefined || this.#hasOtherColumns ? '' : ` (${this.#columns})`;
     const source = this.files === 1 ? this.#name : `${this.files} files`;
-    return `${[...this.#units].join(' and ')} of ${source}${columns}`;
+    const number = this.changingNumber?.slice(0, columnCharsMax);
+    const remark =
+      number === undefined
+        ? ''
+        : `; they are text, because ${number} would change as a number (--format ndjson reads numbers)`;
+    return `${[...this.#units].join(' and ')} of ${source}${columns}${remark}`;
   }
 }

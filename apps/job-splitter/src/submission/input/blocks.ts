@@ -1,10 +1,11 @@
 import { Fault, limits } from '@das/contracts';
+import { changesAsNumber } from '@das/input';
 import { getErrorMessage, isNestedDeeper } from '@das/kernel';
 import type { BlockBuilder } from './block-builder.js';
 import { type Block } from './block-builder.js';
 
-/** The content of a line: `json` is a JSON value, and `text` is a string. */
-export type LineKind = 'json' | 'text';
+/** The content of a line: `json` is a JSON value, and `text` is a string. `guessedJson` is a JSON value that may be meant as text. */
+export type LineKind = 'json' | 'guessedJson' | 'text';
 
 /** Maximum number of items of a job. JavaScript and JSON represent numbers of this size exactly. */
 export const itemsMax = 1_000_000_000;
@@ -34,7 +35,7 @@ export class BlockCutter {
 
   /**
    * Adds bytes and returns the blocks that are now complete. After an error, this object must not be used again.
-   * @throws Fault INPUT_NOT_JSON | INPUT_ITEM_TOO_LARGE | REQUEST_INVALID with the number of the line.
+   * @throws Fault INPUT_NOT_JSON | INPUT_FORMAT | INPUT_ITEM_TOO_LARGE | REQUEST_INVALID with the number of the line.
    */
   push(chunk: Uint8Array): Block[] {
     const last = chunk.lastIndexOf(newline);
@@ -106,10 +107,12 @@ export class BlockCutter {
     this.#line += 1;
     if (line.length > limits.itemBytesMax) throw createItemTooLargeFault(this.place(this.#line), this.#line);
     const text = known ?? this.#decode(line);
-    if (this.kind === 'json' && text.trim() === '') return [];
+    if (this.kind !== 'text' && text.trim() === '') return [];
     const item = this.kind === 'text' ? Buffer.from(JSON.stringify(text)) : line;
     if (item.length > limits.itemBytesMax) throw createItemTooLargeFault(this.place(this.#line), this.#line);
-    if (this.kind === 'json') checkJson(text, this.#line, this.place);
+    if (this.kind !== 'text') checkJson(text, this.#line, this.place);
+    if (this.kind === 'guessedJson' && changesAsNumber(text))
+      throw createChangedNumberFault(text, this.#line, this.place);
     if (this.builder.items >= itemsMax) throw createTooManyItemsFault();
     return this.builder.add(item);
   }
@@ -173,6 +176,14 @@ export function createItemTooLargeFault(what: string, line?: number): Fault {
     expected: `items of at most ${limits.itemBytesMax} bytes as JSON`,
     line,
     hint: 'store the data where every node can read it, and send its address as the item',
+  });
+}
+
+function createChangedNumberFault(text: string, line: number, place: (line: number) => string): Fault {
+  return new Fault('INPUT_FORMAT', `${place(line)} would change as a number: ${text.slice(0, shownChars)}`, {
+    field: 'input',
+    line,
+    hint: 'use --format lines to get all lines as text, or --format ndjson to get them as numbers',
   });
 }
 

@@ -1,5 +1,7 @@
 import { gzipSync } from 'node:zlib';
+import { limits } from '@das/contracts';
 import { InputSummary } from '@das/input';
+import { FakeClock } from '@das/testing';
 import { cutFile } from '../../testing/cut-file.js';
 import type { CutOptions } from './cut-input.js';
 
@@ -19,7 +21,7 @@ const contents: readonly (readonly [string | Buffer, string, readonly string[]])
   ['{"a":1.50}\n9007199254740993\n', '.ndjson', ['{"a":1.50}', '9007199254740993']],
   ['{"a":1}', '.json', ['{"a":1}']],
   ['[1]\n[2, 3]\n', '.txt', ['[1]', '[2, 3]']],
-  ['\ufeff1\r\n\r\n-2e3', '.txt', ['1', '-2e3']],
+  ['\ufeff1\r\n\r\n-2.5', '.txt', ['1', '-2.5']],
   ['"a"\nnull\n', '.txt', ['"a"', 'null']],
   ['[1.50,\n{"a": 2}]', '.json', ['1.50', '{"a":2}']],
   ['[1,"a ]"]\n', '.json', ['1', '"a ]"']],
@@ -59,6 +61,30 @@ describe('a file', () => {
   it('has the given format', async () => {
     expect(await cut('1\n', 'x', { format: 'lines' })).toEqual(['"1"']);
     expect(await cut('a\n1\n', 'x', { format: 'csv' })).toEqual(['{"a":"1"}']);
+  });
+
+  it('has the same items if its source pauses, and keeps the upload alive meanwhile', async () => {
+    const clock = new FakeClock();
+    let resume = (): void => undefined;
+    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    async function* pause(): AsyncGenerator<Uint8Array, void> {
+      yield Buffer.from('12\n');
+      clock.advance(limits.uploadTouchMs);
+      await resumed;
+      yield Buffer.from('ab\n');
+    }
+    let text = '';
+    for await (const blocks of cutFile(pause(), { format: 'auto', clock })) {
+      resume();
+      for (const { bytes } of blocks) text += Buffer.from(bytes).toString();
+    }
+    expect(text).toBe('"12"\n"ab"\n');
+  });
+
+  it('is rejected if a late line would change as a number, unless the format is given', async () => {
+    const versions = `${'1.25\n'.repeat(20_000)}1.10\n`;
+    await expect(cut(versions, 'v')).rejects.toThrow('v, line 20001 would change as a number: 1.10');
+    expect((await cut(versions, 'v', { format: 'ndjson' })).at(-1)).toBe('1.10');
   });
 
   it('is described', async () => {

@@ -1,11 +1,19 @@
-import { Fault, type Submission, limits } from '@das/contracts';
-import { InputError, type InputFile, type InputFormat, type InputSummary, readItems } from '@das/input';
+import { Fault, limits } from '@das/contracts';
+import {
+  type FormatOptions,
+  InputError,
+  type InputFile,
+  type InputFormat,
+  type InputSummary,
+  type ItemLines,
+  readItems,
+} from '@das/input';
 import type { Clock } from '@das/kernel';
 import { type Block, BlockBuilder } from './block-builder.js';
 import { BlockCutter } from './blocks.js';
+import { keepAliveUntil } from './keep-alive.js';
 
-export interface CutOptions {
-  readonly format: Exclude<Extract<NonNullable<Submission['input']>, { format: unknown }>['format'], 'files'>;
+export interface CutOptions extends FormatOptions {
   /** True if the job is a command that gets each line unchanged. */
   readonly readsLines: boolean;
   readonly summary: InputSummary;
@@ -18,18 +26,32 @@ export interface CutOptions {
  */
 export async function* cutInput(files: AsyncIterable<InputFile>, options: CutOptions): AsyncIterable<readonly Block[]> {
   const builder = new BlockBuilder();
+  const input = readItems(files, { ...options, itemBytesMax: limits.itemBytesMax });
   try {
-    for await (const file of files) {
-      const { format, lines } = await readItems(file, { ...options, itemBytesMax: limits.itemBytesMax });
-      const place = (line: number): string => `${file.name}, ${places[format]} ${line}`;
-      const cutter = new BlockCutter(format === 'lines' ? 'text' : 'json', builder, place);
-      for await (const chunk of lines) yield cutter.push(chunk);
-      yield cutter.end();
+    for (;;) {
+      // A slow source can need a long time for the text from which the format is chosen.
+      const next = yield* keepAliveUntil(input.next(), options.clock);
+      if (next.done === true) break;
+      yield* cutLines(next.value, builder);
     }
   } catch (error) {
     throw error instanceof InputError ? toFault(error) : error;
+  } finally {
+    // Do not wait, because a read of a silent source may still be pending.
+    input.return().catch(() => undefined);
   }
   yield builder.flush();
+}
+
+async function* cutLines(
+  { name, format, isGuess, lines }: ItemLines,
+  builder: BlockBuilder,
+): AsyncIterable<readonly Block[]> {
+  const place = (line: number): string => `${name}, ${places[format]} ${line}`;
+  const kind = format === 'ndjson' && isGuess ? 'guessedJson' : 'json';
+  const cutter = new BlockCutter(format === 'lines' ? 'text' : kind, builder, place);
+  for await (const chunk of lines) yield cutter.push(chunk);
+  yield cutter.end();
 }
 
 const places: Readonly<Record<InputFormat, string>> = { ndjson: 'line', lines: 'line', json: 'element', csv: 'row' };

@@ -2,10 +2,11 @@ import { on, once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { Fault, type FileItem, fileItemSchema, limits, parseValid } from '@das/contracts';
-import { toFileContent, waitAtMost } from '@das/input';
+import { toFileContent } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import { Parser, type ReadEntry } from 'tar';
+import { keepAliveUntil } from './keep-alive.js';
 
 type Bytes = AsyncIterable<Uint8Array>;
 
@@ -54,7 +55,7 @@ export async function* readTarItems(
       // Copy the entry to a stream of Node.js. The entry itself cannot report an error while nobody waits for its data.
       content = entry.pipe(new PassThrough().on('error', () => undefined));
       if (entry.size <= limits.inlineFileBytes) yield [toItem(entry, toFileContent(await buffer(content)))];
-      else yield [toItem(entry, { object: (yield* waitFor(objects.store(content), clock)).sha256 })];
+      else yield [toItem(entry, { object: (yield* keepAliveUntil(objects.store(content), clock)).sha256 })];
     }
   } catch (error) {
     throw explain(stop.signal.reason ?? error);
@@ -72,15 +73,6 @@ function createParser(onError: (error: Error) => void): Parser {
     if (entry.type !== 'TapeVolumeHeader') parser.emit('error', explainRefusal(entry));
   });
   return parser;
-}
-
-/** Waits for the promise and returns its value. Meanwhile, yields empty lists, because the store deletes an upload without activity. */
-async function* waitFor<T>(promise: Promise<T>, clock: Clock): AsyncGenerator<readonly never[], T> {
-  for (;;) {
-    const value = await waitAtMost(promise, { ms: limits.uploadTouchMs, clock });
-    if (value !== undefined) return value;
-    yield [];
-  }
 }
 
 /** Writes the archive to the parser. Closes `bytes` when the signal is aborted. */

@@ -1,0 +1,61 @@
+import { type FileHead, type InputFormat, detectFormats, inputFormats } from './detect-format.js';
+import { units } from './input-summary.js';
+
+/** The format of a whole input. */
+export interface Choice {
+  readonly format: InputFormat;
+  /** The file that shows this format. Undefined if an option for tables implies the format. */
+  readonly source?: string | undefined;
+}
+
+/** The format of one file. `isGuess` is true if the file also fits another format. */
+export interface FileFormat {
+  readonly format: InputFormat;
+  readonly isGuess: boolean;
+}
+
+/** The input has no clear list of items. `hint` says how the user can get one. */
+export interface Refusal {
+  readonly refused: string;
+  readonly hint: string;
+}
+
+export const isBlank = ({ head, isWhole }: FileHead): boolean => isWhole && head.trim() === '';
+
+/** Chooses the format of an input from its first files. Prefers a format that fits all of them. */
+export function chooseFormat(first: readonly FileHead[]): Choice {
+  const files = first.filter((file) => !isBlank(file));
+  if (files[0] === undefined) return { format: 'ndjson', source: first[0]?.name ?? '' };
+  const fitting = files.map(detectFormats);
+  const common = inputFormats.find((format) => fitting.every((formats) => formats.includes(format)));
+  return { format: common ?? fitting[0]?.[0] ?? 'lines', source: files[0].name };
+}
+
+/**
+ * Returns the format of a file in an input. A file differs from the input only if its own format is certain, such as a table between JSON
+ * files. Text is never mixed with other formats.
+ */
+export function applyChoice({ format, source }: Choice, file: FileHead): FileFormat | Refusal {
+  // A blank file has no items, but it is not a valid JSON array.
+  if (isBlank(file)) return { format: format === 'json' ? 'ndjson' : format, isGuess: false };
+  const fitting = detectFormats(file);
+  const [own] = fitting;
+  if (own === undefined)
+    return {
+      refused: `${file.name}: one JSON object, not a list of items`,
+      hint: "give a list, for example: jq -c '.rows[]' FILE | das run …; for plain text use --format lines",
+    };
+  if (fitting.includes(format)) return { format, isGuess: fitting.length > 1 };
+  const found = `${file.name} contains ${units[own]}`;
+  if (source === undefined && fitting.includes('lines')) return { format, isGuess: false };
+  if (source === undefined)
+    return {
+      refused: `${found}, but the header and the delimiter apply only to tables`,
+      hint: 'remove these options, or use --format csv',
+    };
+  if (fitting.length === 1 && own !== 'lines' && format !== 'lines') return { format: own, isGuess: false };
+  return {
+    refused: `${found}, but ${source} contains ${units[format]}`,
+    hint: 'name one format for all files, for example --format lines, or run a job for each kind of file',
+  };
+}

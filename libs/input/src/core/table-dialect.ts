@@ -1,0 +1,40 @@
+import type { Refusal } from './choose-format.js';
+import { findDeclaredDelimiter, findDelimiters } from './csv-head.js';
+import { type FileHead, type InputFormat, listLines } from './detect-format.js';
+
+/** What the user has said about an input. */
+export interface FormatOptions {
+  readonly format: InputFormat | 'auto';
+  /** The character between the fields of a table. */
+  readonly delimiter?: string | undefined;
+  /** Whether the first row of a table contains the names of the columns. By default it does, unless it looks like data. */
+  readonly header?: boolean | undefined;
+}
+
+/** How a table is written. */
+export interface Dialect {
+  readonly delimiter: string;
+  /** False if quotes are ordinary characters. */
+  readonly hasQuotes: boolean;
+  /** True if the first line declares the delimiter, and so is not a row. */
+  readonly hasDeclaration: boolean;
+}
+
+/** Returns how a table is written. Refuses a table that two delimiters fit equally well. */
+export function detectDialect(file: FileHead, options: FormatOptions): Dialect | Refusal {
+  const declared = findDeclaredDelimiter(file.head.split(/[\r\n]/, 1)[0]);
+  const known = options.delimiter ?? declared ?? (/\.tsv(\.gz)?$/i.test(file.name) ? '\t' : undefined);
+  const complete = listLines(file);
+  const lines = complete.length > 0 ? complete : [file.head];
+  const [delimiter = ',', other] = known === undefined ? findDelimiters(lines) : [known];
+  if (other !== undefined)
+    return {
+      refused: `the rows of ${file.name} can be divided at "${delimiter}" or at "${other}"`,
+      hint: `use --delimiter '${delimiter}' or --delimiter '${other}'`,
+    };
+  // Tab-separated values have no quoting (IANA, text/tab-separated-values). Some programs add it nevertheless. R then also quotes the names.
+  const isQuotingAsked = options.format === 'csv' && options.delimiter !== undefined;
+  const hasQuotedNames = options.header !== false && /^"[^"\t]*"(\t"[^"\t]*")*$/.test(lines[0] ?? '');
+  const hasQuotes = delimiter !== '\t' || isQuotingAsked || hasQuotedNames;
+  return { delimiter, hasQuotes, hasDeclaration: declared !== undefined };
+}

@@ -1,0 +1,103 @@
+import { finished } from 'node:stream/promises';
+import { type CsvError, type Options, parse } from 'csv-parse';
+import type { Dialect } from './core/table-dialect.js';
+import { InputError } from './input-error.js';
+
+export interface RecordOptions extends Dialect {
+  /** Name of the file, for errors. */
+  readonly name: string;
+  readonly rowBytesMax: number;
+}
+
+/** A record as the parser reports it with the option `raw`. */
+interface RawRecord {
+  readonly record: string[];
+  readonly raw: string;
+}
+
+const tooLong = 'is too long for an item, or has a quoted field without an end';
+const reasons: Readonly<Record<string, string>> = {
+  CSV_RECORD_INCONSISTENT_FIELDS_LENGTH: 'does not have as many fields as the first row',
+  CSV_QUOTE_NOT_CLOSED: 'has a quoted field without an end',
+  CSV_MAX_RECORD_SIZE: tooLong,
+};
+
+/**
+ * Yields the rows of a table, as many as each chunk completes. Each character of a field stands for one byte (Latin-1). With UTF-8, the
+ * parser would replace invalid bytes without an error.
+ * @throws InputError with the line on which a damaged row begins; any error of the stream.
+ */
+export async function* readRecords(
+  bytes: AsyncIterable<Uint8Array>,
+  options: RecordOptions,
+): AsyncGenerator<string[][], void> {
+  const rows: string[][] = [];
+  /** The position of the parser after the last row, and the size of the chunks that have completed no row since then. */
+  let last = { lines: options.hasDeclaration ? 1 : 0, emptyLines: 0, openBytes: 0 };
+  const createError = (reason: string): InputError =>
+    createRowError(options, last.lines + 1 + parser.info.empty_lines - last.emptyLines, reason);
+  const takeRow = (row: RawRecord): null => {
+    if (options.hasQuotes && hasBrokenQuote(row)) throw createError('has text after the end of a quoted field');
+    rows.push(row.record);
+    last = { lines: parser.info.lines, emptyLines: parser.info.empty_lines, openBytes: 0 };
+    return null;
+  };
+  // The types of the parser do not describe the records of the option `raw`.
+  const parser = parse({ ...toParserOptions(options), on_record: takeRow as () => null });
+  const ended = finished(parser.resume());
+  ended.catch(() => undefined);
+  try {
+    for await (const chunk of bytes) {
+      last.openBytes += chunk.length;
+      await new Promise<void>((resolve, reject) => parser.write(chunk, (error) => (error ? reject(error) : resolve())));
+      // The limit of the parser counts only the text of the fields. A row of delimiters could fill the memory.
+      if (last.openBytes > options.rowBytesMax) throw createError(tooLong);
+      yield rows.splice(0);
+    }
+    parser.end();
+    await ended;
+    yield rows;
+  } catch (error) {
+    const { code, message } = error as CsvError;
+    throw String(code).startsWith('CSV_') ? createError(reasons[code] ?? `is not CSV: ${message}`) : error;
+  } finally {
+    parser.destroy();
+  }
+}
+
+const toParserOptions = ({ delimiter, hasQuotes, hasDeclaration, rowBytesMax }: RecordOptions): Options => ({
+  delimiter: Buffer.from(delimiter),
+  quote: hasQuotes ? '"' : false,
+  // A quote inside a field is an ordinary character, as in `27" screen`.
+  relax_quotes: true,
+  raw: true,
+  from_line: hasDeclaration ? 2 : 1,
+  skip_empty_lines: true,
+  max_record_size: rowBytesMax,
+  // By default, the parser accepts only the kind of line end that it finds first. A file that was joined from several files can contain
+  // different kinds.
+  record_delimiter: ['\r\n', '\n', '\r'],
+  encoding: 'latin1',
+});
+
+/**
+ * Returns whether text follows the closing quote of a field. With `relax_quotes`, the parser accepts this and keeps the opening quote. Two
+ * stray quotes would then join all rows between them.
+ */
+function hasBrokenQuote({ record, raw }: RawRecord): boolean {
+  let at = 0;
+  for (const field of record) {
+    if (field.startsWith('"')) at = raw.indexOf(`"${field.replaceAll('"', '""')}"`, at) + 1;
+    if (field.startsWith('"') && at === 0) return true;
+  }
+  return false;
+}
+
+function createRowError({ name, hasQuotes }: RecordOptions, line: number, reason: string): InputError {
+  const dialect = hasQuotes ? 'name the --delimiter' : 'use --format csv --delimiter tab if fields are quoted';
+  return new InputError(`${name}, line ${line} ${reason}`, {
+    line,
+    expected: 'rows with the same number of fields as the first row',
+    hint: `correct the row, ${dialect}, or use --format lines to get each line as text`,
+  });
+}
