@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { readdir, writeFile } from 'node:fs/promises';
+import { chmod, readdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, runDas } from './command-line.js';
 import { clusterForTests, parseLines, writeFiles } from './harness.js';
@@ -61,10 +62,10 @@ describe('das run --files', () => {
   it('gives each file to a JavaScript function and to a command', async () => {
     await writeFile(
       join(folder, 'size.mjs'),
-      "import { statSync } from 'node:fs';\nexport const map = (file) => [file, statSync(file.path).size, file.text.length >= 0];\n",
+      "import { statSync } from 'node:fs';\nexport const map = (file) => [file, statSync(file.path).size];\n",
     );
     expect(parseLines((await das('run', 'size.mjs', '--files', 'in')).stdout)).toEqual(
-      names.map((name) => [{ name, bytes: contents[name]?.length }, contents[name]?.length, true]),
+      names.map((name) => [{ name, bytes: contents[name]?.length }, contents[name]?.length]),
     );
     const sizes = names.map((name) => `${contents[name]?.length}`);
     expect((await das('run', '--command', 'wc -c', '--files', 'in')).stdout.split(/\s+/).filter(Boolean)).toEqual(
@@ -73,6 +74,45 @@ describe('das run --files', () => {
     const placed = await das('run', '--command', 'stat -L -c %s {}; echo {.}', '--files', 'in/sub', '--json');
     expect(placed.stdout).toContain(`${sizes.at(-1)}`);
     expect(placed.stdout).toContain('large');
+  });
+
+  it.each([
+    ['facts.py', 'import os\ndef map(f): return [f["text"].strip(), os.access(f, os.X_OK), os.stat(f).st_mtime]\n'],
+    [
+      'facts.mjs',
+      "import { statSync as stat } from 'node:fs';\n" +
+        'export const map = (f) => [f.text.trim(), (stat(f.path).mode & 1) > 0, stat(f.path).mtimeMs / 1000];\n',
+    ],
+  ])(
+    'keeps the time and the executable bit of a file, and decodes its text like other input: %s',
+    async (script, code) => {
+      const large = `\ufeffé${' '.repeat(inline)}`;
+      const files = {
+        a: '\ufeffé',
+        b: Buffer.from('\ufeffé', 'utf16le'),
+        c: gzipSync('é'),
+        d: large,
+        e: large,
+        f: large,
+      };
+      const facts = Object.keys(files).map((name, at) => ['é', name === 'a' || name === 'f', 1e9 + at] as const);
+      await writeFiles(join(folder, 'old'), files);
+      for (const [at, name] of Object.keys(files).entries()) {
+        await chmod(join(folder, 'old', name), facts[at]?.[1] === true ? 0o755 : 0o644);
+        await utimes(join(folder, 'old', name), 1e9 + at, 1e9 + at);
+      }
+      await writeFile(join(folder, script), code);
+      expect(parseLines((await das('run', script, '--files', 'old')).stdout)).toEqual(facts);
+    },
+  );
+
+  it('shows the name of a failed file instead of its content', async () => {
+    await writeFiles(folder, { 'x.bin': Buffer.of(0, 1), 'crash.py': 'import os\ndef map(file): os._exit(1)\n' });
+    for (const program of [['crash.py'], ['--command', 'false']])
+      expect((await das('run', ...program, '--retries', '0', '--files', 'x.bin')).stderr).toContain('item: x.bin\n');
+    expect(parseLines((await das('failures', 'last', '--json')).stdout)).toEqual([
+      expect.objectContaining({ input: { name: 'x.bin', bytes: 2 } }),
+    ]);
   });
 
   it('lets scripts store and open large data without network access', async () => {

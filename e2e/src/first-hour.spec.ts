@@ -28,6 +28,7 @@ const accepted = [
     '["str",12345678901234567891,"3.10"]\n',
     'lines of g1.txt',
   ],
+  [`echo '101;5.5' | das run echo.py --no-header --delimiter ';'`, '["101","5.5"]\n', 'rows of standard input'],
   [`printf 'abc\\n' | das run filter.py`, 'cba\n', 'runs as a program'],
 ] as const;
 
@@ -36,6 +37,7 @@ const refused = [
   ['das run echo.py --input object.json', `jq -c '.rows[]'`],
   ['das run echo.py --input photo.jpg', '--files photo.jpg'],
   ['das run echo.py --input ids.txt', 'ids.txt, line 20001 is not JSON: n/a'],
+  ['echo a | das run echo.py --files g1.txt --format lines', '--format requires --input'],
   ['das run echo.py', 'give --input FILE'],
 ] as const;
 

@@ -143,6 +143,7 @@ describe('das', () => {
     [['run', 'job.py', '--input', 'nope'], /there is no .*nope/],
     [['run', 'job.py', '--input', '-', '--range', '0:1'], /--input and --range/],
     [['run', 'job.py', '--format', 'lines'], /--format requires --input/],
+    [['run', 'job.py', '--range', '0:1', '--no-header'], /--no-header requires --input/],
     [['run', 'job.py', '--what'], /unknown option '--what'/],
     [['run'], /no script or command specified/],
     [['fly'], /unknown command/],

@@ -26,7 +26,10 @@ export const inputFlags: Flags = {
   },
   input: {
     '--format <format>':
-      'how the files contain the items: ndjson (a JSON value on each line), json (one array), csv (rows) or lines (text) (default: auto, detected for each file)',
+      'how the files contain the items: ndjson (a JSON value on each line), json (one array), csv (rows) or lines (text) (default: auto, detected)',
+    '--delimiter <char>': 'character between the fields of a table, or tab (default: detected)',
+    '--header': 'the first row of a table contains the names of the columns, even if it looks like data',
+    '--no-header': 'the first row of a table is data; each item is a list of texts',
   },
 };
 

@@ -79,9 +79,22 @@ export const submissionSchema = z
           .strictObject({ files: z.array(fileItemSchema).max(limits.blockItemsMax) })
           .describe('files as items. Their objects must be stored first (PUT /v1/objects/{sha256})'),
         z
-          .strictObject({ format: z.enum(['auto', 'ndjson', 'json', 'csv', 'lines', 'files']) })
+          .strictObject({
+            format: z.enum(['auto', 'ndjson', 'json', 'csv', 'lines', 'files']),
+            delimiter: z
+              .string()
+              .regex(/^(tab|\\t|[^"\r\n])$/, 'expected one character other than a quote, or tab')
+              .optional()
+              .describe('for csv and auto: the character between the fields of a table, or `tab` (default: detected)'),
+            header: z
+              .boolean()
+              .optional()
+              .describe(
+                'for csv and auto: whether the first row of a table contains the names; without names, each item is an array (default: true, unless the row looks like data)',
+              ),
+          })
           .describe(
-            'the items are in the `input` parts of a multipart request, one for each file. auto: detects the format of each file; ndjson: a JSON value on each line; json: one array; csv: rows with the names of the first row; lines: text; files: a tar archive of the files, or a JSON value for each file, as in `files`',
+            'the items are in the `input` parts of a multipart request, one for each file. auto: detects the format; ndjson: a JSON value on each line; json: one array; csv: rows with the names of the first row; lines: text; files: a tar archive of the files, or a JSON value for each file, as in `files`',
           ),
       ])
       .optional()

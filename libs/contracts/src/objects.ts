@@ -16,11 +16,21 @@ const fileNameSchema = z
     message: 'the last part of the name has more than 255 bytes',
   });
 
+/** The largest time that a JavaScript date can represent (ms). */
+const dateMsMax = 8.64e15;
+
 /** An item that is a file. Its content is an object, or is included as text or base64 if it is small. */
 export const fileItemSchema = z
   .strictObject({
     name: fileNameSchema.describe('path of the file, as the script sees it'),
     bytes: z.int().min(0).optional().describe('size of the file; the API fills it in'),
+    executable: z.boolean().optional().describe('whether the script can run the file (default: false)'),
+    modifiedMs: z
+      .int()
+      .min(-dateMsMax)
+      .max(dateMsMax)
+      .optional()
+      .describe('time of the last modification (ms since 1970, by the clock of the client)'),
     object: digestSchema.optional(),
     text: z.string().optional(),
     base64: z.base64().optional(),

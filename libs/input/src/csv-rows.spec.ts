@@ -57,7 +57,7 @@ describe('the rows of a table', () => {
     ['a;b\n1,5;2\n', {}, [{ a: '1,5', b: '2' }]],
     ['a;b, c, d\n1;2\n', {}, [{ a: '1', 'b, c, d': '2' }]],
     ['"a"\t"b"\n"1"\t2\n', {}, [{ a: '1', b: '2' }]],
-    ['a\tb\n"1\n"\t2\n', { format: 'csv', delimiter: '\t' }, [{ a: '1\n', b: '2' }]],
+    ['a\tb\n"1\n"\t2\n', { format: 'csv', delimiter: 'tab' }, [{ a: '1\n', b: '2' }]],
     ['a§b\n1,5§2\n', { delimiter: '§' }, [{ a: '1,5', b: '2' }]],
     ['sep=;\r\na;b,c\r\n1;2,3\r\n', {}, [{ a: '1', 'b,c': '2,3' }]],
     [

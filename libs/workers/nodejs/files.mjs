@@ -1,6 +1,7 @@
 /** Gives scripts the files of a job whose items are files. */
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { setInputFolders } from './failures.mjs';
 import { removeFolder } from './remove-folder.mjs';
 
@@ -9,15 +10,17 @@ const smallFolder = '.das-files';
 
 /**
  * Returns an item with the properties `name` and `bytes`. It also has the properties `path` (the path of a read-only file with the same
- * base name) and `text` (the content of this file as UTF-8). `path` and `text` are created at their first use, and are not part of the
+ * base name) and `text` (the content of this file as text). `path` and `text` are created at their first use, and are not part of the
  * item's JSON.
  */
-function createFile({ name, bytes, unavailable }, path, content) {
+function createFile({ name, bytes, unavailable, executable, modifiedMs }, path, content) {
   const getPath = () => {
     if (unavailable !== undefined) throw new Error(unavailable);
     if (content !== undefined && !existsSync(path)) {
       mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, content, { mode: 0o444 });
+      writeFileSync(path, content);
+      chmodSync(path, executable ? 0o555 : 0o444);
+      if (modifiedMs !== undefined) utimesSync(path, new Date(modifiedMs), new Date(modifiedMs));
       // The folder becomes read-only, like the folders of larger files. Otherwise a script that writes next to its input would work only
       // with small files.
       chmodSync(dirname(path), 0o555);
@@ -28,9 +31,19 @@ function createFile({ name, bytes, unavailable }, path, content) {
     { name, bytes },
     {
       path: { get: getPath },
-      text: { get: () => (content ?? readFileSync(getPath())).toString('utf8') },
+      text: { get: () => decode(content ?? readFileSync(getPath())) },
     },
   );
+}
+
+/**
+ * Returns the text of a file, by the rules of `--input`: gzip is unpacked, and a byte order mark selects the encoding.
+ * @throws TypeError if the content is not text.
+ */
+function decode(content) {
+  const bytes = content.toString('hex', 0, 3) === '1f8b08' ? gunzipSync(content) : content;
+  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
+  return new TextDecoder(encoding, { fatal: true }).decode(bytes);
 }
 
 /** The files of the items. `folder`: the folder where the executor provides larger files, as `<number>/<base name>`. */

@@ -10,6 +10,7 @@ import type { PlacementOptions } from '../core/placement.js';
 import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { type CommandOptions, resolveProgram } from '../input/program.js';
+import { parseFormat } from '../input/input.js';
 import { separateScript } from '../input/separate-script.js';
 import { readFileText } from '../input/text.js';
 import { resolveVenv } from '../input/venv.js';
@@ -21,7 +22,7 @@ import { checkOutputFolder } from '../output/output-folder.js';
 import { saveFiles } from './files.js';
 import { copyResults } from './results.js';
 import { RunInterrupt } from './run-interrupt.js';
-import { type InputOptions, openRunInput, submitRun } from './submit-run.js';
+import { type InputOptions, checkFormatFlags, openRunInput, submitRun } from './submit-run.js';
 
 export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions {
   readonly param?: readonly string[];
@@ -163,15 +164,11 @@ export async function createSpec({ options, world }: Context<RunOptions>): Promi
       hint,
     });
   }
-  if (options.format !== undefined && input === undefined && !world.piped) {
-    throw new UsageError('--format requires --input', {
-      field: '--format',
-      expected: '--input FILE…, or - for standard input',
-    });
-  }
+  checkFormatFlags(options, world.piped);
   return {
     ...parseJobOptions(options),
-    input: range === undefined ? undefined : { range: parseRange(range) },
+    // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
+    input: range === undefined ? parseFormat(options) : { range: parseRange(range) },
     params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, world.cwd)),
     venv: venv === undefined ? undefined : await resolveVenv(venv, world.cwd),
   };

@@ -7,16 +7,17 @@ import type { GlobalOptions } from '../client/endpoint.js';
 import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
 import { formatCount } from '../core/format.js';
+import { UsageError } from '../core/parse.js';
 import { ProblemError } from '../errors.js';
 import { createCodeParts } from '../input/code.js';
-import { type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
+import { formatSkipped } from '../input/find-files.js';
+import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { RunInterrupt } from './run-interrupt.js';
 
-export interface InputOptions extends GlobalOptions {
+export interface InputOptions extends GlobalOptions, FormatFlags {
   readonly input?: readonly string[];
   readonly files?: readonly string[];
-  readonly format?: string;
   readonly range?: string;
 }
 
@@ -28,15 +29,30 @@ interface Run {
   readonly spec: object;
 }
 
+/** Checks that the options of the format have an input to which they apply. @throws UsageError. */
+export function checkFormatFlags(
+  { input, files, range, format, delimiter, header }: InputOptions,
+  isPiped: boolean,
+): void {
+  const flags = {
+    '--format': format,
+    '--delimiter': delimiter,
+    [header === true ? '--header' : '--no-header']: header,
+  };
+  const flag = Object.entries(flags).find(([, value]) => value !== undefined)?.[0];
+  if (flag === undefined || input !== undefined || (isPiped && (files ?? range) === undefined)) return;
+  throw new UsageError(`${flag} requires --input`, { field: flag, expected: '--input FILE…, or - for standard input' });
+}
+
 /** Opens the input of `das run`: the files of `--input` or `--files`, or piped input for a command. @throws UsageError. */
 export async function openRunInput(context: Context<InputOptions>, program: Program): Promise<Upload | undefined> {
   const { options, world } = context;
   const { input, files, range } = options;
   const given = files ?? input;
   if (given === undefined) return isCommand(program) && range === undefined ? openStandardInput(context) : undefined;
-  const format = parseFormat(options.format);
+  const format = parseFormat(options);
   const upload = await (files === undefined ? openInput(given, format, world) : openFiles(given, world));
-  if (upload.skipped.length > 0) context.note(`skipped files: ${upload.skipped.join(', ')}`);
+  if (upload.skipped.length > 0) context.note(formatSkipped(upload.skipped));
   return upload;
 }
 
@@ -45,7 +61,7 @@ async function openStandardInput(context: Context<InputOptions>): Promise<Upload
   const { options, world } = context;
   if (!world.piped) return undefined;
   context.note('reading items from standard input');
-  return openPipe(world.stdin as Readable, parseFormat(options.format));
+  return openPipe(world.stdin as Readable, parseFormat(options));
 }
 
 /**
@@ -77,7 +93,7 @@ async function submit({ context, client, interrupt, spec }: Run, program: Progra
     const { files, bytes } = await interrupt.waitFor(upload.files.send(client, interrupt.signal));
     if (files > 0) context.note(`sent ${formatCount(files, 'large file')} (${formatBytes(bytes)})`);
   }
-  const input = upload && { input: { format: upload.format } };
+  const input = upload && { input: upload.input };
   const parts = {
     spec: { ...spec, ...program.spec, ...input, ...sent.spec },
     code: sent.code,

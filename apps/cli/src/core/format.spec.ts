@@ -16,6 +16,11 @@ it.each([
   [1_234_567, '1,234,567'],
 ])('%d is %s', (value, text) => expect(formatNumber(value)).toBe(text));
 
+it('a table can have more rows than a function can have arguments', () => {
+  const rows = Array.from({ length: 200_000 }, () => ['a']);
+  expect(formatTable(['NAME'], rows).split('\n')).toHaveLength(200_001);
+});
+
 it('a table has right-aligned numbers and left-aligned text', () => {
   expect(
     formatTable(

@@ -1,7 +1,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { hashFile } from '@das/bundles';
 import { limits } from '@das/contracts';
-import { toFileContent } from '@das/input';
+import { toFileAttributes, toFileContent } from '@das/input';
 import type { Client } from '../client/client.js';
 import { type ObjectFile, uploadObject } from '../client/upload-object.js';
 import { forEachAtOnce } from '../core/for-each.js';
@@ -59,7 +59,8 @@ export class JobFiles {
         object === undefined
           ? toFileContent(await this.#read(file, () => readFile(file.path)))
           : { bytes: object.bytes, object: object.sha256 };
-      yield Buffer.from(`${JSON.stringify({ name: file.name, ...content })}\n`);
+      const { mode, mtime } = await this.#read(file, () => stat(file.path));
+      yield Buffer.from(`${JSON.stringify({ name: file.name, ...toFileAttributes(mode, mtime), ...content })}\n`);
     }
   }
 

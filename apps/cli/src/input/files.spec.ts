@@ -1,4 +1,5 @@
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, utimesSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { Readable } from 'node:stream';
@@ -20,14 +21,16 @@ describe('input from files', () => {
   });
 
   const stdin = Readable.from([]) as never;
-  const open = (...paths: string[]) => openInput(paths, 'auto', { cwd, stdin: Readable.from([Buffer.from('1\n')]) });
+  const open = (...paths: string[]) => openInput(paths, undefined, { cwd, stdin: Readable.from([Buffer.from('1\n')]) });
   const readParts = async ({ parts }: Upload) => {
     const texts: [string, string][] = [];
     for (const part of parts) texts.push([part.name, (await buffer(Readable.from(part.open()))).toString()]);
     return texts;
   };
-  const readFileItems = async (...paths: string[]) => {
-    const [[, text] = ['', '']] = await readParts(await openFiles(paths, { cwd, stdin }));
+  const readFileItems = async (...paths: string[]) => parseItems(await openFiles(paths, { cwd, stdin }));
+  const listNames = async (upload: Upload) => (await parseItems(upload)).map(({ name }) => name);
+  const parseItems = async (upload: Upload) => {
+    const [[, text] = ['', '']] = await readParts(upload);
     return text
       .split('\n')
       .slice(0, -1)
@@ -42,7 +45,7 @@ describe('input from files', () => {
       { name: 'b.txt', text: 'beta\n' },
       { name: 'sub/c.bin', base64: '/wD+' },
     ];
-    expect(await readFileItems('data')).toEqual(items);
+    expect(await readFileItems('data')).toMatchObject(items);
     expect(await readParts(await open('data'))).toEqual(await readParts(await openFiles(['data'], { cwd, stdin })));
   });
 
@@ -67,14 +70,71 @@ describe('input from files', () => {
     expect(await names('data')).toEqual(['a.txt', 'b.txt', 'link.txt', 'linked/o.txt', 'sub/c.bin']);
   });
 
+  it.each([
+    [['data/a*'], ['a.txt']],
+    [['data/*.txt'], ['a.txt', 'b.txt']],
+    [['data/a.txt'], ['data/a.txt']],
+    [
+      ['data/sub', 'x (copy)'],
+      ['data/sub/c.bin', 'x (copy)/c (1).bin', 'x (copy)/c.bin'],
+    ],
+    [
+      ['data/sub/*', 'data/sub/c.bin', 'one.txt'],
+      ['data/sub/c.bin', 'one.txt'],
+    ],
+    [['x (copy)/?.bin'], ['c.bin']],
+    [['x*/*(1).bin'], ['x (copy)/c (1).bin']],
+  ])('has each file once, with a name that depends only on the arguments: %j', async (paths, expected) => {
+    mkdirSync(join(cwd, 'x (copy)'));
+    for (const name of ['c.bin', 'c (1).bin']) writeFileSync(join(cwd, 'x (copy)', name), '');
+    expect((await readFileItems(...paths)).map(({ name }) => name)).toEqual(expected);
+  });
+
+  it('has complete paths as names if two files would have the same name', async () => {
+    writeFileSync(join(cwd, 'data/one.txt'), '');
+    const upload = await openFiles(['one.txt', '../one.txt'], { cwd: join(cwd, 'data'), stdin });
+    expect(await listNames(upload)).toEqual([`${cwd.slice(1)}/data/one.txt`, `${cwd.slice(1)}/one.txt`]);
+  });
+
+  it.each([
+    ['data\ndata/a.txt\ndata/sub\n', ['data/a.txt', 'one.txt']],
+    ['data/sub\n', ['data/sub/c.bin', 'one.txt']],
+  ])(
+    'has the files of a folder from standard input only if the list does not select them: %j',
+    async (list, expected) => {
+      const upload = await openFiles(['-', 'one.txt'], { cwd, stdin: Readable.from([Buffer.from(list)]) });
+      expect(await listNames(upload)).toEqual(expected);
+    },
+  );
+
+  it.each(['data', 'data/*/*'])('prefers a folder to a link to it, and reports the link: %s', async (path) => {
+    symlinkSync('sub', join(cwd, 'data/latest'));
+    const { files, skipped } = await findFiles(path, cwd, '--files');
+    expect(files.map(({ name }) => name).filter((name) => name.includes('/'))).toEqual(['sub/c.bin']);
+    expect(skipped).toContainEqual(expect.stringMatching(/^latest.* \(same as sub.*\)$/));
+  });
+
+  it('contains the content of the files in a folder if it has a format', async () =>
+    expect(await readParts(await openInput(['data/sub'], { format: 'csv' }, { cwd, stdin }))).toEqual([
+      ['data/sub/c.bin', expect.any(String)],
+    ]));
+
+  it('says when a file was modified, and whether it is executable', async () => {
+    chmodSync(join(cwd, 'one.txt'), 0o744);
+    utimesSync(join(cwd, 'one.txt'), 1_000, 1_000);
+    expect(await readFileItems('one.txt')).toMatchObject([{ executable: true, modifiedMs: 1_000_000 }]);
+  });
+
   it('reports skipped files', async () => {
     symlinkSync('nowhere', join(cwd, 'data/broken'));
+    execFileSync('mkfifo', [join(cwd, 'data/pipe')]);
     mkdirSync(join(cwd, 'data/.git'));
     writeFileSync(join(cwd, 'data/.git/config'), '');
     expect((await findFiles('data', cwd, '--files')).skipped).toEqual([
       '.git (hidden)',
       '.hidden (hidden)',
       'broken (broken link)',
+      'pipe (not a regular file)',
     ]);
     expect((await findFiles('data/*', cwd, '--files')).skipped).toEqual(['.git (hidden)', '.hidden (hidden)']);
   });
@@ -115,7 +175,7 @@ describe('input from files', () => {
       const names = Readable.from([Buffer.from([join(cwd, 'one.txt'), './data/../data/a.txt', ''].join(end))]) as never;
       const [[, text] = ['', '']] = await readParts(await openFiles(['-'], { cwd, stdin: names }));
       expect(text).toContain(`"name":"${cwd.slice(1)}/one.txt"`);
-      expect(text).toContain('"name":"data/data/a.txt"');
+      expect(text).toContain('"name":"data/a.txt"');
     }
   });
 

@@ -3,6 +3,7 @@ import { posix, relative, resolve, sep } from 'node:path';
 import { type FoundFile, isOutside, listFolder } from '@das/bundles';
 import { glob, isDynamicPattern } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
+import { escapeParentheses } from './match-pattern.js';
 
 /**
  * Returns the files of `--include`, which must be below the script's folder. The ignore rules of that folder apply to folders and patterns,
@@ -24,7 +25,7 @@ export async function findIncludedFiles(root: string, wanted: readonly string[])
     const matches = kind === undefined ? await createPatternMatcher(root, path) : createFolderMatcher(path);
     const files = all.filter((file) => matches(file.path));
     if (files.length === 0) throw createNoFileError(given);
-    found.push(...files);
+    for (const file of files) found.push(file);
   }
   return found;
 }
@@ -40,7 +41,7 @@ function resolveBelow(root: string, given: string): string {
 }
 
 async function createPatternMatcher(root: string, pattern: string): Promise<(path: string) => boolean> {
-  const found = new Set(await glob(pattern, { cwd: root, dot: true, expandDirectories: false }));
+  const found = new Set(await glob(escapeParentheses(pattern), { cwd: root, dot: true, expandDirectories: false }));
   return (path) => found.has(path);
 }
 

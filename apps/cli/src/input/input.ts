@@ -3,17 +3,18 @@ import { relative } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { decodeFileName, isOutside } from '@das/bundles';
-import { type InputFormat, inputFormats, peek } from '@das/input';
+import { type FormatOptions, type InputFormat, inputFormats, peek } from '@das/input';
 import type { InputPart } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
 import type { World } from '../world.js';
 import { JobFiles } from './file-items.js';
-import { type FileItem, type FileOption, type FoundFiles, findFiles } from './find-files.js';
-import { nameFile } from './raw-path.js';
+import type { FileItem, FileOption } from './find-files.js';
+import { type FileList, listFiles, removeListedFolders } from './list-files.js';
 
 /** The input of a job. */
 export interface Upload {
-  readonly format: InputFormat | 'auto' | 'files';
+  /** The field `input` of the submission. */
+  readonly input: FormatOptions | { readonly format: 'files' };
   /** The files, in order. */
   readonly parts: readonly InputPart[];
   /** Closes standard input, which would otherwise keep this process running. Undefined if the input consists of files. */
@@ -24,8 +25,21 @@ export interface Upload {
   readonly skipped: readonly string[];
 }
 
-/** Parses the format of `--format`. @throws UsageError for an unknown format. */
-export function parseFormat(text = 'auto'): InputFormat | 'auto' {
+/** The options that say how files contain the items. */
+export interface FormatFlags {
+  readonly format?: string;
+  readonly delimiter?: string;
+  readonly header?: boolean;
+}
+
+/** Parses the options of the format. Returns undefined if none of them is given. @throws UsageError for an unknown format. */
+export function parseFormat({ format, delimiter, header }: FormatFlags): FormatOptions | undefined {
+  return (format ?? delimiter ?? header) === undefined
+    ? undefined
+    : { format: parseFormatName(format), delimiter, header };
+}
+
+function parseFormatName(text = 'auto'): InputFormat | 'auto' {
   const formats = ['auto', ...inputFormats] as const;
   const format = formats.find((known) => known === text);
   if (format !== undefined) return format;
@@ -37,20 +51,24 @@ export function parseFormat(text = 'auto'): InputFormat | 'auto' {
   });
 }
 
-/** Finds the files of `--input`, whose lines, rows or elements are the items. @throws UsageError if no file is found. */
+/**
+ * Finds the files of `--input`, whose lines, rows or elements are the items. If a folder is given without a format, each file is one item.
+ * @throws UsageError if no file is found.
+ */
 export async function openInput(
   given: readonly string[],
-  format: Upload['format'],
+  format: FormatOptions | undefined,
   world: Pick<World, 'cwd' | 'stdin'>,
 ): Promise<Upload> {
   if (given.includes('-')) {
     if (given.length === 1) return openStdin(world.stdin as unknown as Readable, format);
     throw new UsageError('standard input and files cannot be combined', { field: '--input', expected: 'one of them' });
   }
-  const found = await Promise.all(given.map((path) => findFiles(path, world.cwd, '--input')));
-  if (found.some(({ isFolder }) => isFolder)) return openFiles(given, world, '--input');
-  const parts = found.flatMap(({ files }) => files).map(({ path }) => toPart(path, world.cwd));
-  return { format, parts, skipped: found.flatMap(({ skipped }) => skipped) };
+  const list = await listFiles(given, world.cwd, '--input');
+  if (list.hasFolder && format === undefined) return toFileItems(list, '--input');
+  const parts = list.files.map(({ path }) => toPart(path, world.cwd));
+  if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
+  return { input: format ?? { format: 'auto' }, parts, skipped: list.skipped };
 }
 
 /**
@@ -64,35 +82,22 @@ function toPart(path: FileItem['path'], cwd: string): InputPart {
   return { name, open: () => readBytes(path, name) };
 }
 
-/**
- * Finds the files of `--files`. Also finds the files of `--input` if that option names a folder. Each file is one item.
- * @throws UsageError if no file is found.
- */
+/** Finds the files of `--files`. Each file is one item. `-` stands for the names on standard input. @throws UsageError if no file is found. */
 export async function openFiles(
   given: readonly string[],
   { cwd, stdin }: Pick<World, 'cwd' | 'stdin'>,
-  option: FileOption = '--files',
 ): Promise<Upload> {
-  const paths = given.includes('-') ? await readNames(stdin as unknown as Readable) : given;
-  const found: FoundFiles[] = [];
-  for (const path of paths) found.push(await findFiles(path, cwd, option));
-  const listed = found.flatMap(({ files, isFolder }, at) =>
-    files.map((file) =>
-      isFolder || files.length > 1 ? file : { ...file, name: nameFile(file.path, toName(paths[at] ?? file.name)) },
-    ),
-  );
-  const name = listed.length === 1 ? (listed[0]?.name ?? '') : `${listed.length} files`;
-  const files = new JobFiles(listed, option);
-  const parts = [{ name, open: () => files.readLines() }];
-  return { format: 'files', parts, files, skipped: found.flatMap(({ skipped }) => skipped) };
+  if (!given.includes('-')) return toFileItems(await listFiles(given, cwd, '--files'), '--files');
+  const piped = await removeListedFolders(await readNames(stdin as unknown as Readable), cwd);
+  const paths = given.flatMap((path) => (path === '-' ? piped : path));
+  return toFileItems(await listFiles(paths, cwd, '--files', false), '--files');
 }
 
-/** Returns the name under which the script sees a file: its path without a leading `/` and without `..`. */
-const toName = (path: string): string =>
-  path
-    .split('/')
-    .filter((part) => !['', '.', '..'].includes(part))
-    .join('/');
+function toFileItems({ files: listed, skipped }: FileList, option: FileOption): Upload {
+  const name = listed.length === 1 ? (listed[0]?.name ?? '') : `${listed.length} files`;
+  const files = new JobFiles(listed, option);
+  return { input: { format: 'files' }, parts: [{ name, open: () => files.readLines() }], files, skipped };
+}
 
 /** Reads file names from standard input. They are separated by NUL or newline. */
 async function readNames(stdin: Readable): Promise<string[]> {
@@ -101,15 +106,15 @@ async function readNames(stdin: Readable): Promise<string[]> {
 }
 
 /** Opens piped input after its first bytes have arrived. Returns undefined if the input is empty. */
-export async function openPipe(stdin: Readable, format: Upload['format']): Promise<Upload | undefined> {
+export async function openPipe(stdin: Readable, format: FormatOptions | undefined): Promise<Upload | undefined> {
   const { head, bytes, close } = await peek(stdin, { bytesMax: 1 });
   if (head.length > 0) return openStdin(stdin, format, bytes);
   close();
   return undefined;
 }
 
-const openStdin = (stdin: Readable, format: Upload['format'], bytes: InputBytes = stdin): Upload => ({
-  format,
+const openStdin = (stdin: Readable, format: FormatOptions | undefined, bytes: InputBytes = stdin): Upload => ({
+  input: format ?? { format: 'auto' },
   parts: [{ name: 'standard input', open: () => bytes }],
   close: () => void stdin.destroy(),
   skipped: [],

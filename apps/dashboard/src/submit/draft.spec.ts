@@ -1,5 +1,6 @@
 import type { Functions, Submission } from '@das/contracts';
 import { type Draft, findRaisingLine, createDraft, toCommandLine, toInputKind, toSpec } from './draft.js';
+import { toInputFormat } from './input-format.js';
 import { firstDraft } from './examples.js';
 
 const draft = (changes: Partial<Draft> = {}): Draft => ({ ...firstDraft, filename: 'a.py', ...changes });
@@ -37,6 +38,15 @@ describe('the draft of a job', () => {
     expect(line({ input: 'job', source, isOnlyFailed: true, priority: '5' })).toBe(
       'das retry j-1 --script a.py --priority 5',
     );
+  });
+
+  it('has the same format on the command line and in the submission', () => {
+    const format = { format: 'csv', delimiter: ';', header: 'no-header' } as const;
+    expect(toCommandLine(draft({ format }), 'files', ['a'])).toContain(
+      `--input a --format csv --delimiter ';' --no-header`,
+    );
+    expect(toInputFormat(format)).toEqual({ format: 'csv', delimiter: ';', header: false });
+    expect(toInputFormat({ ...format, format: '' })).toEqual({ format: 'auto' });
   });
 
   it('starts with the code and the failed items of another job', () => {

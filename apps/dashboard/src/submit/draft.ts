@@ -1,4 +1,5 @@
 import type { Functions, Submission } from '@das/contracts';
+import { type FormatDraft, detectedFormat, toFormatWords } from './input-format.js';
 
 export type Kind = 'python' | 'javascript' | 'typescript' | 'command';
 
@@ -30,6 +31,7 @@ export interface Draft {
   readonly lines: string;
   /** Whether each file is one item. Otherwise the items are the lines or rows of the files. */
   readonly isEachFile: boolean;
+  readonly format: FormatDraft;
   readonly tolerate: string;
   readonly retries: string;
   readonly priority: string;
@@ -82,8 +84,9 @@ export function toCommandLine(draft: Draft, input: InputKind, files: readonly st
 function toInputWords(draft: Draft, input: InputKind, files: readonly string[]): string[] {
   const names = files.length === 0 ? ['FILE'] : files.length > 3 ? ['FILE…'] : files.map(quote);
   if (input === 'numbers') return [`--range ${draft.from}:${draft.to}`];
-  if (input === 'lines') return ['--input items.txt'];
-  if (input === 'files') return [`${draft.isEachFile ? '--files' : '--input'} ${names.join(' ')}`];
+  const format = toFormatWords(draft.format).map(quote);
+  if (input === 'lines') return ['--input items.txt', ...format];
+  if (input === 'files') return draft.isEachFile ? ['--files', ...names] : ['--input', ...names, ...format];
   return input === 'job' && !draft.isOnlyFailed ? ['--all'] : [];
 }
 
@@ -106,6 +109,7 @@ export const defaults = {
   to: '1000',
   lines: '',
   isEachFile: false,
+  format: detectedFormat,
   isOnlyFailed: false,
   tolerate: '0',
   retries: '2',

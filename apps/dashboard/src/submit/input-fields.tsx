@@ -2,6 +2,7 @@ import { formatBytes, formatCount } from '../format.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import type { Draft, InputKind } from './draft.js';
+import { FormatFields } from './format-fields.js';
 import { NumberField } from './options.js';
 import styles from './submit.module.css';
 
@@ -49,6 +50,9 @@ export function InputFields(props: InputProps) {
         </div>
       )}
       <Fields {...props} />
+      {(input === 'lines' || (input === 'files' && !draft.isEachFile)) && (
+        <FormatFields value={draft.format} onChange={(format) => change({ format })} />
+      )}
     </fieldset>
   );
 }

@@ -2,6 +2,7 @@ import type { JobView } from '@das/contracts';
 import { post, send } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
 import { type Draft, type InputKind, toSpec } from './draft.js';
+import { toInputFormat } from './input-format.js';
 
 /** Number of items that a trial runs. */
 export const trialItems = 10;
@@ -42,7 +43,10 @@ const describeContent = (what: string, draft: Draft, input: InputKind, files: re
 async function readItems({ id }: NonNullable<Draft['source']>, isOnlyFailed: boolean): Promise<string> {
   if (!isOnlyFailed) return (await send(`v1/jobs/${id}/items?limit=${trialItems}`)).text();
   const lines = (await (await send(`v1/jobs/${id}/failures?items`)).text()).trim().split('\n').slice(0, trialItems);
-  return lines.map((line) => `${JSON.stringify((JSON.parse(line) as { input: unknown }).input)}\n`).join('');
+  // The list of failures does not contain the content of files, so each item is read by its number.
+  const numbers = lines.flatMap((line) => (JSON.parse(line) as { item?: number }).item ?? []);
+  const read = async (item: number) => (await send(`v1/jobs/${id}/items?from=${item}&limit=1`)).text();
+  return (await Promise.all(numbers.map(read))).join('');
 }
 
 interface Submission {
@@ -55,8 +59,9 @@ interface Submission {
 }
 
 async function submit({ spec, draft, input, files, header, query = '' }: Submission): Promise<JobView> {
-  if (input === 'lines') return sendFiles(spec, [new File([draft.lines], 'items.txt')], header, query);
-  if (input === 'files' && !draft.isEachFile) return sendFiles(spec, files, header, query);
+  const withFormat = { ...spec, input: toInputFormat(draft.format) };
+  if (input === 'lines') return sendFiles(withFormat, [new File([draft.lines], 'items.txt')], header, query);
+  if (input === 'files' && !draft.isEachFile) return sendFiles(withFormat, files, header, query);
   const given =
     input === 'numbers'
       ? { input: { range: [Number(draft.from), Number(draft.to)] } }
@@ -83,7 +88,8 @@ async function storeFiles(files: readonly File[]): Promise<object[]> {
       const file = files[at] as File;
       const headers = { 'content-type': 'application/octet-stream' };
       const response = await send('v1/objects', { method: 'POST', body: file, headers });
-      stored[at] = { name: file.name, object: ((await response.json()) as { sha256: string }).sha256 };
+      const { sha256 } = (await response.json()) as { sha256: string };
+      stored[at] = { name: file.name, modifiedMs: file.lastModified, object: sha256 };
     }
   };
   await Promise.all(Array.from({ length: uploadsMax }, storeNext));

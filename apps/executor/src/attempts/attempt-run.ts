@@ -85,6 +85,7 @@ export class AttemptRun {
       signal: this.#stop.signal,
       command: this.#command,
       onFinished: (item) => this.#files?.removeFinished(item),
+      findFileName: (item) => this.#files?.findName(item),
       readLimitHits: () => this.#stopper.readLimitHits(),
       onLimitReached: (limit) => this.#stopper.stop(limit),
     });

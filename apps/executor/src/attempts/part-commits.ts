@@ -54,6 +54,8 @@ export interface PartContext {
   readonly onLimitReached: (limit: LimitKind) => void;
   /** Called when all items before `item` are finished. */
   readonly onFinished: (item: number) => void;
+  /** Returns the name of an item if the items are files. */
+  readonly findFileName: (item: number) => string | undefined;
   readonly signal: AbortSignal;
   /** Set if the part is a command that runs once. */
   readonly command: CommandRun | undefined;
@@ -214,11 +216,17 @@ export abstract class PartCommits {
       sandbox: this.context.sandbox,
       rows: [],
       done: [...outcome.done],
-      failures: [...outcome.failures],
+      failures: outcome.failures.map((failure) => this.#withFileName(failure)),
       unfinished: [...outcome.unfinished],
       busyMs,
       ...(this.part.mayEndJob === true ? { mayEndJob: true } : {}),
     };
+  }
+
+  /** Shows a failed file by its name. The text of such an item would mainly show its encoded content. */
+  #withFileName(failure: ItemFailure): ItemFailure {
+    const itemText = this.context.findFileName(failure.item);
+    return itemText === undefined ? failure : { ...failure, itemText };
   }
 
   get ref(): CommitRequest['attempt'] {

@@ -12,6 +12,8 @@ interface Waiting {
 const newline = 0x0a;
 /** Maximum number of items that wait for the worker. */
 const aheadMax = 256;
+/** Maximum length of a name in an error message. The end of a longer name is kept. */
+const shownCharsMax = 500;
 
 /**
  * The items of a part whose items are files. The worker receives an item when the file of the item is on this node. While the worker
@@ -23,6 +25,8 @@ export class FilePages {
   readonly #waiting: Waiting[] = [];
   /** The files of the items that were sent to the worker, in order. */
   #given: Waiting[] = [];
+  /** The names of the items from the first one of the part. */
+  readonly #names: string[] = [];
   #unread: Buffer[] = [];
   #bytes = 0;
   #isCut = false;
@@ -64,6 +68,12 @@ export class FilePages {
     return { count: lines.length, source: 0, raw: Buffer.concat(lines) };
   };
 
+  /** Returns the name of an item for an error message, or undefined if the item has not been read. */
+  findName(item: number): string | undefined {
+    const name = this.#names[item - this.#first];
+    return name && [...name].slice(-shownCharsMax).join('');
+  }
+
   /** Removes the files of the items before `item`, because the worker has finished them. */
   removeFinished(item: number): void {
     const finished = this.#given.filter(({ number }) => number < item);
@@ -89,13 +99,15 @@ export class FilePages {
     while (!this.#isCut && this.#waiting.length < aheadMax) {
       const line = await this.#readNextLine();
       if (line === undefined) return;
-      const { name, object, bytes = 0 } = JSON.parse(line.toString('utf8')) as FileItem;
+      const file = JSON.parse(line.toString('utf8')) as FileItem;
+      const { name, object, bytes = 0 } = file;
       this.#isCut = this.#bytes > 0 && this.#bytes + bytes > limits.inputFileBytesPerPartMax;
       if (this.#isCut) return;
       this.#bytes += bytes;
-      const ready = object === undefined ? undefined : this.files.add(this.next, name, object);
+      const ready = object === undefined ? undefined : this.files.add(this.next, name, object, file);
       ready?.catch(() => undefined);
       this.#waiting.push({ number: this.next, line, ready });
+      this.#names.push(name);
       this.next += 1;
     }
   }

@@ -1,9 +1,11 @@
-import { constants } from 'node:fs';
-import { chmod, copyFile, link, mkdir } from 'node:fs/promises';
+import { constants, statSync, utimesSync } from 'node:fs';
+import { chmod, copyFile, link, mkdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SandboxMode } from '@das/contracts';
+import type { FileItem, SandboxMode } from '@das/contracts';
 import type { ObjectCache } from '@das/objects';
 import { removeFolder } from '@das/sandbox';
+
+type Attributes = Pick<FileItem, 'executable' | 'modifiedMs'>;
 
 /**
  * The folder with the input files of one worker. In the sandbox it is read-only. The file of item N is `N/<base name>`.
@@ -31,7 +33,13 @@ export class WorkerFiles {
    * Adds a file in the subfolder `item`, which is the number of an item or another unique name. Returns a function that removes the file.
    * @throws the errors of {@link ObjectCache.lease}.
    */
-  async add(item: number | string, name: string, sha256: string): Promise<() => Promise<void>> {
+  async add(
+    item: number | string,
+    name: string,
+    sha256: string,
+    attributes: Attributes = {},
+  ): Promise<() => Promise<void>> {
+    const { executable = false, modifiedMs } = attributes;
     const { path, bytes, release } = await this.cache.lease(sha256);
     const folder = join(this.folder, String(item));
     const file = join(folder, name.slice(name.lastIndexOf('/') + 1));
@@ -42,9 +50,11 @@ export class WorkerFiles {
     try {
       await mkdir(folder, { recursive: true });
       await chmod(folder, 0o755);
-      if (!this.linked || !(await link(path, file).then(isTrue, isFalse))) {
+      const canLink = this.linked && !executable && (modifiedMs === undefined || claimTime(path, modifiedMs));
+      if (!canLink || !(await link(path, file).then(isTrue, isFalse))) {
         await this.cache.space.use(bytes, () => copyFile(path, file, constants.COPYFILE_FICLONE));
-        await chmod(file, 0o444);
+        await chmod(file, executable ? 0o555 : 0o444);
+        if (modifiedMs !== undefined) await utimes(file, new Date(modifiedMs), new Date(modifiedMs));
       }
       return remove;
     } catch (error) {
@@ -56,6 +66,22 @@ export class WorkerFiles {
   /** Deletes the folder. Call it when the worker has exited. */
   async remove(): Promise<void> {
     await removeFolder(this.folder);
+  }
+}
+
+/**
+ * Returns whether a file of the cache has the given time of modification. All links share this time, so only the first item may set it.
+ * A time before the creation of the file shows that an item has set it. The calls are synchronous, so that no other item comes between them.
+ */
+function claimTime(path: string, modifiedMs: number): boolean {
+  const { mtimeMs, birthtimeMs } = statSync(path);
+  if (mtimeMs < birthtimeMs || modifiedMs >= birthtimeMs) return Math.round(mtimeMs) === modifiedMs;
+  try {
+    utimesSync(path, new Date(modifiedMs), new Date(modifiedMs));
+    return true;
+  } catch {
+    // The file can be a link to an object storage that belongs to another user.
+    return false;
   }
 }
 

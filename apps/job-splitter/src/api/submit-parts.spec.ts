@@ -35,6 +35,17 @@ describe('submitting a job in parts', () => {
     });
   });
 
+  it('applies the options for tables, or refuses them', async () => {
+    const submit = (input: object) =>
+      post()
+        .field('spec', JSON.stringify({ code: { text }, input }))
+        .attach('input', Buffer.from('101|5.5\n'), 'n');
+    const { body } = await submit({ format: 'auto', delimiter: '|', header: false });
+    expect(readInput(api.store.job(body.id))).toBe('["101","5.5"]\n');
+    expect((await submit({ format: 'lines', header: false })).body).toMatchObject({ field: 'input.header' });
+    expect((await submit({ format: 'csv', delimiter: '||' })).body).toMatchObject({ field: 'input.delimiter' });
+  });
+
   it('uses only the first items for a trial, and discards the rest of a large upload', async () => {
     const trial = async (input: object, file?: string) => {
       const all = post().field('spec', JSON.stringify({ code: { text }, sample: 2, ...input }));

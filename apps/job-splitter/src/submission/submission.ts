@@ -18,6 +18,7 @@ import {
 } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import { itemsMax } from './input/blocks.js';
+import { checkInputFormat } from './input/input-format.js';
 import { toFilename, listCommandFunctions, withCommand } from './command.js';
 import { checkOptions } from './check-options.js';
 import { checkFunctions } from './retry-rules.js';
@@ -38,6 +39,7 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
   if (submission.command !== undefined || (!archive && submission.code.bundle === undefined))
     checkText(submission.code);
   checkParams(submission.params);
+  checkInputFormat(submission.input);
   if (submission.input !== undefined && 'range' in submission.input) checkRange(submission.input.range);
   return submission;
 }

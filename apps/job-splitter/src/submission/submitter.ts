@@ -206,6 +206,7 @@ export class Submitter {
         submission.sample,
       );
     return cutInput(upload, {
+      ...input,
       format: input.format,
       readsLines: readsLines(submission),
       summary: summary ?? new InputSummary(),

@@ -5,7 +5,7 @@ import { type FileHead, type InputFormat, listLines } from './detect-format.js';
 /** What the user has said about an input. */
 export interface FormatOptions {
   readonly format: InputFormat | 'auto';
-  /** The character between the fields of a table. */
+  /** The character between the fields of a table. `tab` and `\t` stand for a tab, which is hard to type. */
   readonly delimiter?: string | undefined;
   /** Whether the first row of a table contains the names of the columns. By default it does, unless it looks like data. */
   readonly header?: boolean | undefined;
@@ -23,7 +23,10 @@ export interface Dialect {
 /** Returns how a table is written. Refuses a table that two delimiters fit equally well. */
 export function detectDialect(file: FileHead, options: FormatOptions): Dialect | Refusal {
   const declared = findDeclaredDelimiter(file.head.split(/[\r\n]/, 1)[0]);
-  const known = options.delimiter ?? declared ?? (/\.tsv(\.gz)?$/i.test(file.name) ? '\t' : undefined);
+  const known =
+    options.delimiter?.replace(/^(tab|\\t)$/, '\t') ??
+    declared ??
+    (/\.tsv(\.gz)?$/i.test(file.name) ? '\t' : undefined);
   const complete = listLines(file);
   const lines = complete.length > 0 ? complete : [file.head];
   const [delimiter = ',', other] = known === undefined ? findDelimiters(lines) : [known];

@@ -1,5 +1,6 @@
 """Gives scripts the files of a job whose items are files."""
 import base64
+import codecs
 import os
 
 from . import hints
@@ -11,13 +12,14 @@ FOLDER = '.das-files'
 class File(dict):
     """An item with the keys `name` and `bytes`. The item is also a path, so that open() and most libraries accept it.
     `file['path']` is the path of a read-only file with the same base name, and `file['text']` the content of this file
-    as UTF-8."""
+    as text."""
 
-    __slots__ = ('_content', '_path', '_unavailable')
+    __slots__ = ('_content', '_path', '_unavailable', '_mode', '_modified_ms')
 
     def __init__(self, item, path, content):
         super().__init__(name=item['name'], bytes=item['bytes'])
         self._path, self._content, self._unavailable = path, content, item.get('unavailable')
+        self._mode, self._modified_ms = 0o555 if item.get('executable') else 0o444, item.get('modifiedMs')
 
     def __missing__(self, key):
         if key == 'path':
@@ -25,9 +27,9 @@ class File(dict):
         if key != 'text':
             raise KeyError(key)
         if self._content is not None:
-            return self._content.decode()
-        with open(self, encoding='utf-8', newline='') as file:
-            return file.read()
+            return decode(self._content)
+        with open(self, 'rb') as file:
+            return decode(file.read())
 
     def __fspath__(self):
         if self._unavailable is not None:
@@ -36,11 +38,22 @@ class File(dict):
             os.makedirs(os.path.dirname(self._path), exist_ok=True)
             with open(self._path, 'wb') as file:
                 file.write(self._content)
-            os.chmod(self._path, 0o444)
+            os.chmod(self._path, self._mode)
+            if self._modified_ms is not None:
+                os.utime(self._path, ns=(self._modified_ms * 1_000_000,) * 2)
             # The folder becomes read-only, like the folders of larger files. Otherwise a script that writes next to its
             # input would work only with small files, and its output would be lost.
             os.chmod(os.path.dirname(self._path), 0o555)
         return self._path
+
+
+def decode(content):
+    """Returns the text of a file, by the rules of `--input`: gzip is unpacked, and a byte order mark selects the
+    encoding. Raises UnicodeDecodeError if the content is not text."""
+    if content.startswith(b'\x1f\x8b\x08'):
+        import gzip  # Most workers never need this module, so it must not delay their start.
+        content = gzip.decompress(content)
+    return content.decode('utf-16' if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else 'utf-8-sig')
 
 
 class Files:

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, symlinkSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
@@ -56,6 +56,13 @@ describe('a tar archive as input', () => {
     });
     // Small files are stored in their items, not as objects.
     expect(stored.size).toBe(1);
+  });
+
+  it('keeps the time of a file, and whether it is executable', async () => {
+    chmodSync(join(folder, 'a.bin'), 0o744);
+    utimesSync(join(folder, 'a.bin'), 1_000, 1_000);
+    const items = readTarItems(Readable.from([pack('a.bin')]), objects, new FakeClock());
+    expect(await Readable.from(items).toArray()).toMatchObject([[{ executable: true, modifiedMs: 1_000_000 }]]);
   });
 
   it('is read only until the sample is complete', async () => {

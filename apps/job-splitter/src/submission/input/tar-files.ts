@@ -2,7 +2,7 @@ import { on, once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { Fault, type FileItem, fileItemSchema, limits, parseValid } from '@das/contracts';
-import { toFileContent } from '@das/input';
+import { toFileAttributes, toFileContent } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
 import { Parser, type ReadEntry } from 'tar';
@@ -110,8 +110,8 @@ function* cutAfterZeros(chunk: Buffer): Generator<Buffer, void> {
   if (from < chunk.length) yield chunk.subarray(from);
 }
 
-function toItem({ path }: ReadEntry, content: Omit<FileItem, 'name'>): FileItem {
-  const item = { name: path.replace(/^(\.?\/)+/, ''), ...content };
+function toItem({ path, mode, mtime }: ReadEntry, content: Omit<FileItem, 'name'>): FileItem {
+  const item = { name: path.replace(/^(\.?\/)+/, ''), ...toFileAttributes(mode, mtime), ...content };
   return parseValid(fileItemSchema, item, `the name ${JSON.stringify(path)} in the archive`);
 }
 

@@ -1,0 +1,70 @@
+import { stat } from 'node:fs/promises';
+import { dirname, posix, resolve } from 'node:path';
+import { UsageError } from '../core/parse.js';
+import { type FileItem, type FileOption, type FoundFiles, findFiles } from './find-files.js';
+import { nameFile } from './raw-path.js';
+
+/** Maximum number of files in an input, because their list is kept in memory. */
+const filesMax = 1_000_000;
+
+/** The files of all arguments of an option, in the order of the arguments. */
+export interface FileList extends Omit<FoundFiles, 'base' | 'kind'> {
+  readonly hasFolder: boolean;
+}
+
+/**
+ * Returns each file of the arguments once. A name is the path as given. For a single folder or pattern, it is relative to the folder or to
+ * the fixed part of the pattern. If two files would have the same name, all names are complete paths.
+ * @throws UsageError if an argument matches no file, or if there are too many files.
+ */
+export async function listFiles(
+  given: readonly string[],
+  cwd: string,
+  option: FileOption,
+  isSingle = given.length === 1,
+): Promise<FileList> {
+  const files = new Map<string, FileItem>();
+  const skipped: string[] = [];
+  let hasFolder = false;
+  for (const argument of given) {
+    const found = await findFiles(argument, cwd, option);
+    const prefix = isSingle && found.kind !== 'file' ? '.' : found.base;
+    hasFolder ||= found.kind === 'folder';
+    for (const note of found.skipped) skipped.push(isSingle ? note : `${posix.join(prefix, '/')}${note}`);
+    for (const { path, name } of found.files) {
+      const file = { path, name: nameFile(path, toName(posix.join(prefix, name))) };
+      const key = Buffer.from(path).toString('latin1');
+      if (files.has(key)) skipped.push(`${file.name} (named twice)`);
+      else files.set(key, file);
+    }
+    if (files.size > filesMax) throw new UsageError(`the input has more than ${filesMax} files`, { field: option });
+  }
+  return { files: withDistinctNames([...files.values()]), skipped, hasFolder };
+}
+
+function withDistinctNames(files: readonly FileItem[]): readonly FileItem[] {
+  if (new Set(files.map(({ name }) => name)).size === files.length) return files;
+  return files.map(({ path }) => ({ path, name: nameFile(path, toName(path.toString())) }));
+}
+
+/** Returns the name under which the script sees a file: its path without a leading `/` and without `..`. */
+const toName = (path: string): string =>
+  path
+    .split('/')
+    .filter((part) => !['', '.', '..'].includes(part))
+    .join('/');
+
+/**
+ * Removes the folders from a list that contains a folder together with one of its entries, as the output of `find` does. Such a list
+ * already selects the files.
+ */
+export async function removeListedFolders(paths: readonly string[], cwd: string): Promise<readonly string[]> {
+  const listed = new Set(paths.map((path) => resolve(cwd, path)));
+  if (![...listed].some((path) => listed.has(dirname(path)))) return paths;
+  const files: string[] = [];
+  for (const path of paths) {
+    const found = await stat(resolve(cwd, path)).catch(() => undefined);
+    if (found?.isDirectory() !== true) files.push(path);
+  }
+  return files;
+}
