@@ -1,33 +1,45 @@
-import { type Report, type ReportNote, timelineLimits } from '@das/contracts';
+import { type Report, type ReportNote, type RunningItem, formatRunningItem, timelineLimits } from '@das/contracts';
 import { formatDuration } from '@das/kernel';
 import type { StoredTimeline } from '@das/store';
+
+/** A timeline, with the oldest running item of its job. */
+export type ReportTimeline = StoredTimeline & { readonly oldest?: RunningItem | undefined };
 
 type Facts = Omit<Report, 'notes'>;
 
 /** Items are slow if they take at least this many times as long as the median. */
 const slowFactor = 1.8;
-/** The report mentions slow items only if they are at least this share of all items. */
-const slowItemsShare = 0.02;
+/** The report mentions a cause only if it costs at least this share of the wall time. */
+const costShare = 0.05;
+/** The report mentions a running item only after this time (ms). Otherwise each new job would begin with such a note. */
+const runningMsMin = 10_000;
 /** A node counts as slow if its speed is at most this fraction of the speed of the other nodes. */
 const slowNodePace = 0.7;
-/**
- * The report mentions slots that were idle at the end of the job only if they waste at least this share of the slot time (slots × wall
- * time).
- */
-const tailShare = 0.05;
 /** The report mentions the start of workers only if it took at least this share of the slot time (slots × wall time). */
 const startShare = 0.1;
 
 /** Returns sentences about what slowed a job down, and what would help. */
-export function findNotes(timeline: StoredTimeline, report: Facts): ReportNote[] {
+export function findNotes(timeline: ReportTimeline, report: Facts): ReportNote[] {
   const notes = [
+    ...describeRunningItem(timeline, report),
     ...describeLostNodes(timeline),
     ...describeSlowItems(timeline, report),
-    ...describeSlowNodes(report),
+    ...describeSlowNodes(timeline, report),
     ...describeTail(timeline, report),
     ...describeStarts(report),
   ];
   return notes.slice(0, timelineLimits.notesMax);
+}
+
+function describeRunningItem({ oldest, itemMs, now }: ReportTimeline, { wallMs }: Facts): ReportNote[] {
+  // The step `main` is the whole job, so its duration says nothing new.
+  if (oldest === undefined || oldest.step === 'main') return [];
+  const { node, ms, item } = oldest;
+  const medianMs = item === undefined ? 0 : itemMs;
+  if (ms < Math.max(runningMsMin, costShare * wallMs, slowFactor * medianMs)) return [];
+  const median = medianMs === 0 ? '' : `; a typical item takes at most ${formatDuration(Math.max(100, medianMs))}`;
+  const text = `${node} has been running ${formatRunningItem(oldest)} for ${formatDuration(ms)}${median}.`;
+  return [{ text, from: now - ms }];
 }
 
 function describeLostNodes({ away, spans, slots, startedAt, now }: StoredTimeline): ReportNote[] {
@@ -44,45 +56,58 @@ function describeLostNodes({ away, spans, slots, startedAt, now }: StoredTimelin
   });
 }
 
-/** Finds the longest range of neighboring parts whose items all took much longer than the median. */
-function describeSlowItems({ spans, itemMs }: StoredTimeline, { nodes }: Facts): ReportNote[] {
-  const all = nodes.reduce((sum, { items }) => sum + items, 0);
-  const parts = [...spans.out.keys()]
+/** A range of items, and the duration of their user code. */
+interface Items {
+  readonly from: number;
+  readonly items: number;
+  readonly ms: number;
+}
+
+/** Returns the committed parts of `map` in the order of their items. */
+function listParts({ spans, slots }: StoredTimeline): (Items & { readonly node: string | undefined })[] {
+  return [...spans.out.keys()]
     .filter((i) => spans.kind[i] === 'map' && (spans.phases[i]?.length ?? 0) > 0 && (spans.items[i] ?? 0) > 0)
-    .map((i) => ({ from: spans.item[i] ?? 0, items: spans.items[i] ?? 0, ms: spans.phases[i]?.[3] ?? 0 }))
+    .map((i) => ({
+      from: spans.item[i] ?? 0,
+      items: spans.items[i] ?? 0,
+      ms: spans.phases[i]?.[3] ?? 0,
+      node: slots[spans.lane[i] ?? 0]?.[0],
+    }))
     .sort((a, b) => a.from - b.from);
-  let best = { from: 0, items: 0, ms: 0 };
-  let range = best;
-  for (const part of parts) {
-    if (itemMs === 0 || part.ms / part.items < slowFactor * itemMs) {
-      range = { from: 0, items: 0, ms: 0 };
-      continue;
-    }
-    range = {
-      from: range.items === 0 ? part.from : range.from,
-      items: range.items + part.items,
-      ms: range.ms + part.ms,
-    };
-    if (range.items > best.items) best = range;
+}
+
+/** Among the ranges of neighboring parts whose items all took much longer than the median, finds the one that cost the most time. */
+function describeSlowItems(timeline: StoredTimeline, { slots, wallMs }: Facts): ReportNote[] {
+  const { itemMs } = timeline;
+  const toExtraMs = ({ items, ms }: Items): number => ms - items * itemMs;
+  const none: Items = { from: 0, items: 0, ms: 0 };
+  let [best, range] = [none, none];
+  for (const { from, items, ms } of listParts(timeline)) {
+    const isSlow = itemMs > 0 && ms / items >= slowFactor * itemMs;
+    range = isSlow ? { from: range === none ? from : range.from, items: range.items + items, ms: range.ms + ms } : none;
+    if (toExtraMs(range) > toExtraMs(best)) best = range;
   }
-  if (best.items === 0 || best.items < slowItemsShare * all || best.items === all) return [];
+  // The items of a range share the slots, so their extra time overlaps.
+  if (best === none || toExtraMs(best) / Math.min(best.items, slots) < costShare * wallMs) return [];
   const factor = (best.ms / best.items / itemMs).toFixed(1);
   const name =
     best.items === 1 ? `Item ${best.from} takes` : `Items ${best.from} to ${best.from + best.items - 1} take`;
-  return [
-    {
-      text: `${name} ${factor} times as long as the median. The job ends sooner if these items are first in the input.`,
-    },
-  ];
+  const advice = best.from > 0 && slots > 1 ? ' The job ends sooner if such items are first in the input.' : '';
+  return [{ text: `${name} ${factor} times as long as the median.${advice}` }];
 }
 
-function describeSlowNodes({ nodes }: Facts): ReportNote[] {
+function describeSlowNodes(timeline: StoredTimeline, { nodes, slotMs }: Facts): ReportNote[] {
+  const parts = listParts(timeline);
   return nodes.flatMap((node) => {
     const others = nodes.filter((other) => other !== node);
     const items = others.reduce((sum, other) => sum + other.items, 0);
     const itemMs = others.reduce((sum, other) => sum + other.itemMs * other.items, 0) / items;
     const pace = itemMs / node.itemMs;
-    if (items === 0 || node.items === 0 || !(pace <= slowNodePace)) return [];
+    if (!(pace <= slowNodePace) || (node.itemMs - itemMs) * node.items < costShare * slotMs) return [];
+    // One long item also raises the average of its node. On a slow node, most parts are slow.
+    const own = parts.filter((part) => part.node === node.name);
+    const fast = own.filter((part) => itemMs / (part.ms / part.items) > slowNodePace);
+    if (own.length > 0 && 2 * fast.length >= own.length) return [];
     const text = `${node.name} works at ${pace.toFixed(1)} times the pace of the other nodes. Check which other programs it runs, or start it with fewer slots.`;
     return [{ text }];
   });
@@ -90,7 +115,7 @@ function describeSlowNodes({ nodes }: Facts): ReportNote[] {
 
 function describeTail({ endedAt }: StoredTimeline, { shares, slots, slotMs, wallMs }: Facts): ReportNote[] {
   const ms = shares.find(({ kind }) => kind === 'tail')?.ms ?? 0;
-  if (endedAt === undefined || slots < 2 || ms < tailShare * slotMs) return [];
+  if (endedAt === undefined || slots < 2 || ms < costShare * slotMs) return [];
   const aloneMs = Math.min(wallMs, ms / (slots - 1));
   const text = `The last parts ran alone for ${formatDuration(aloneMs)}. Put long items first, or divide them into smaller ones.`;
   return [{ text, from: endedAt - aloneMs, to: endedAt }];

@@ -1,4 +1,4 @@
-import type { ExecutorHeartbeat, Report } from '@das/contracts';
+import type { ExecutorHeartbeat, Report, RunningItem } from '@das/contracts';
 import { type JobId, parseNodeId } from '@das/kernel';
 import { type SlotAttempt, createTimeline } from '@das/store';
 import { createReport } from './report.js';
@@ -80,6 +80,37 @@ describe('the notes of a report', () => {
     expect(toTexts(createJobReport(1_000, parts))[0]).toMatch(
       /^Items 30 to 49 take 2\.0 times as long as the median\./,
     );
+  });
+
+  it('begin with the item that has been running much longer than the others', () => {
+    const timeline = createTimeline({ now: startedAt + 240_000, startedAt }, [
+      ran('node-1', 0, 0, 1_000, lost),
+      ran('node-2', 0, 0, 3_000),
+    ]);
+    const oldest = { step: 'map', item: 7, part: 'map:7-8', node: 'node-2', ms: 230_000 } as RunningItem;
+    const describeFirst = (change: Partial<RunningItem>) =>
+      toTexts(createReport({ ...timeline, oldest: { ...oldest, ...change } }))[0];
+    expect(describeFirst({})).toBe(
+      'node-2 has been running item 7 for 3 min 50 s; a typical item takes at most 0.3 s.',
+    );
+    expect(describeFirst({ ms: 11_000 })).toMatch(/^node-1 was unavailable/);
+  });
+
+  it('give no advice for items or nodes that cost less than 5 % of the wall time', () => {
+    const parts = [100, 100, 300, 100].map((ms, item) =>
+      ran(item === 2 ? 'node-2' : 'node-1', item, 0, ms, { item, items: 1 }),
+    );
+    expect(toTexts(createReport(createTimeline({ now: startedAt + 240_000, startedAt }, parts)))).toEqual([]);
+  });
+
+  it('name the item that cost the most time, and do not blame its node', () => {
+    const parts = [100, 300, 300, 100, 100, 100, 100, 9_000].map((ms, item) =>
+      ran(item < 4 ? 'node-1' : 'node-2', item, 0, ms, { item, items: 1 }),
+    );
+    expect(toTexts(createJobReport(9_000, parts))).toEqual([
+      'Item 7 takes 90.0 times as long as the median. The job ends sooner if such items are first in the input.',
+      expect.stringMatching(/^The last parts ran alone/),
+    ]);
   });
 
   it('name a node that is slower than the others', () => {

@@ -1,7 +1,7 @@
 import { type Report, type SlotUse, shareKinds } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { type StoredTimeline, createEmptyUse } from '@das/store';
-import { findNotes } from './report-notes.js';
+import { type ReportTimeline, findNotes } from './report-notes.js';
 
 const kinds = Object.keys(shareKinds) as Report['shares'][number]['kind'][];
 
@@ -9,7 +9,7 @@ const kinds = Object.keys(shareKinds) as Report['shares'][number]['kind'][];
  * Calculates how much time the slots spent on each activity during a job, for example on running code. Time that belongs to no attempt
  * counts as idle.
  */
-export function createReport(timeline: StoredTimeline): Report {
+export function createReport(timeline: ReportTimeline): Report {
   const { startedAt, endedAt = timeline.now } = timeline;
   const wallMs = Math.max(0, endedAt - startedAt);
   const use = addRunning(timeline, wallMs);

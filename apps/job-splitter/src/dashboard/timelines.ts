@@ -6,6 +6,8 @@ import { BUS, CLOCK } from '@das/platform';
 import type { StoredTimeline } from '@das/store';
 import { Heartbeats } from '../cluster/heartbeats.js';
 import { JobStoreClient } from '../job-store-client.js';
+import { listRunningItems } from '../jobs/running-items.js';
+import type { ReportTimeline } from './report-notes.js';
 import { createReport } from './report.js';
 import { type RecentAttempts, addRunning } from './running-spans.js';
 import { type ToAgeMax, convertOnce, getOrCreate, shareResult } from './shared-result.js';
@@ -50,7 +52,7 @@ export interface Period {
 /** The timelines and reports of jobs. The store has the ended attempts, and heartbeats contain the running ones. */
 @Injectable()
 export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown {
-  readonly #reads = new Map<string, () => Promise<StoredTimeline>>();
+  readonly #reads = new Map<string, () => Promise<ReportTimeline>>();
   readonly #recent = new Map<JobId, () => Promise<RecentAttempts | undefined>>();
   /** Jobs whose timelines have bins. */
   readonly #large = new Set<JobId>();
@@ -79,7 +81,10 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
   /** @throws Fault JOB_NOT_FOUND. */
   async read(word: string, period: Period = {}): Promise<Timeline> {
     const job = await this.store.resolve(word);
-    const [{ use: _, ...timeline }, marks] = await Promise.all([this.readAttempts(job, period), this.#readMarks()]);
+    const [{ use: _, oldest: __, ...timeline }, marks] = await Promise.all([
+      this.readAttempts(job, period),
+      this.#readMarks(),
+    ]);
     // While the job runs, there is no upper limit: the times of the changes come from the clocks of the nodes, which can be ahead of the
     // clock of the database.
     const { startedAt, endedAt = Infinity, away } = timeline;
@@ -97,14 +102,18 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
    * does not grow with the number of pages.
    * @throws Fault JOB_NOT_FOUND.
    */
-  readAttempts(job: JobId, { from, to }: Period = {}): Promise<StoredTimeline> {
+  readAttempts(job: JobId, { from, to }: Period = {}): Promise<ReportTimeline> {
     const key = `${job} ${from} ${to}`;
     return getOrCreate(this.#reads, key, readsMax, () => this.#shareAttempts(job, { from, to }))();
   }
 
-  #shareAttempts(job: JobId, period: Period): () => Promise<StoredTimeline> {
+  #shareAttempts(job: JobId, period: Period): () => Promise<ReportTimeline> {
     const readStored = shareResult(this.clock, toStoredAgeMax, () => this.#readStored(job, period));
-    const readAll = async (): Promise<StoredTimeline> => this.#addRunning(job, await readStored());
+    const readAll = async (): Promise<ReportTimeline> => {
+      const timeline = this.#addRunning(job, await readStored());
+      const [oldest] = timeline.endedAt === undefined ? listRunningItems(job, this.heartbeats.list()) : [];
+      return { ...timeline, oldest };
+    };
     return shareResult(this.clock, () => runningMs, readAll);
   }
 
