@@ -1,6 +1,7 @@
 import 'reflect-metadata';
 import { METHOD_METADATA, PATH_METADATA } from '@nestjs/common/constants.js';
 import { RequestMethod } from '@nestjs/common';
+import { z } from 'zod';
 import { ClusterController } from '../api/cluster.controller.js';
 import { CodeController } from '../api/code.controller.js';
 import { EventsController } from '../api/events.controller.js';
@@ -16,6 +17,7 @@ import { PageController } from '../api/page/page.controller.js';
 import { ScriptsController } from '../api/page/scripts.controller.js';
 import { SessionController } from '../api/page/session.controller.js';
 import { openApiDocument } from './openapi.js';
+import * as queries from './query.js';
 
 interface Document {
   readonly paths: Record<
@@ -39,6 +41,16 @@ function listRoutes(controller: { prototype: object }): string[] {
 }
 
 describe('the OpenAPI document', () => {
+  it('has a route with all parameters of each query that the API parses', () => {
+    const operations = Object.values(document.paths).flatMap((methods) => Object.values(methods));
+    const listed = operations.map(({ parameters }) => parameters.map(({ name }) => name));
+    const isListed = (names: string[]): boolean => listed.some((all) => names.every((name) => all.includes(name)));
+    const parsed = Object.values<unknown>(queries).flatMap((one) =>
+      one instanceof z.ZodObject ? [Object.keys(one.shape)] : [],
+    );
+    expect(parsed.filter((names) => !isListed(names))).toEqual([]);
+  });
+
   it('lists exactly the routes of the API', () => {
     const listed = Object.entries(document.paths).flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => `${method} ${path}`),

@@ -103,8 +103,13 @@ export function openApiDocument(): object {
 }
 
 /** Converts a schema to OpenAPI, in the form for requests: fields with a default are optional, and IDs are strings. */
-function toSchema(schema: z.ZodType): object {
-  return z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input' });
+function toSchema(schema: z.ZodType): z.core.JSONSchema.JSONSchema {
+  // zod adds this keyword to base64 strings, but OpenAPI 3.0 does not permit it.
+  return z.toJSONSchema(schema, {
+    target: 'openapi-3.0',
+    io: 'input',
+    override: ({ jsonSchema }) => delete jsonSchema.contentEncoding,
+  });
 }
 
 function toPaths(all: Routes): object {
@@ -133,29 +138,20 @@ const problemResponse = {
   content: { 'application/problem+json': { schema: { $ref: '#/components/schemas/Problem' } } },
 };
 
+const jobParameter = z.object({ id: z.string().describe('a job ID, or `last` for the newest job') });
+
 function listParameters(path: string, { pathParameters, query, headers }: Route): object[] {
   return [
-    ...toParameters(pathParameters ?? path, 'path'),
+    ...toParameters(path.includes('{id}') ? jobParameter : undefined, 'path'),
+    ...toParameters(pathParameters, 'path'),
     ...toParameters(query, 'query'),
     ...toParameters(headers, 'header'),
   ];
 }
 
-function toParameters(schema: z.ZodType | string | undefined, place: 'path' | 'query' | 'header'): object[] {
+function toParameters(schema: z.ZodType | undefined, place: 'path' | 'query' | 'header'): object[] {
   if (schema === undefined) return [];
-  if (typeof schema === 'string')
-    return schema.includes('{id}')
-      ? [
-          {
-            name: 'id',
-            in: place,
-            required: true,
-            schema: { type: 'string' },
-            description: 'a job ID, or `last` for the newest job',
-          },
-        ]
-      : [];
-  const { properties = {}, required = [] } = z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input' });
+  const { properties = {}, required = [] } = toSchema(schema);
   return Object.entries(properties).map(([name, property]) => ({
     name,
     in: place,

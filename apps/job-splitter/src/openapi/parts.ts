@@ -4,7 +4,7 @@ import type { z } from 'zod';
 export interface Route {
   readonly id: string;
   readonly summary: string;
-  /** Schema of the path parameters. If omitted, `{id}` is a job ID. */
+  /** Schema of the path parameters other than `{id}`, which is always a job ID. */
   readonly pathParameters?: z.ZodType;
   readonly query?: z.ZodType;
   readonly headers?: z.ZodType;

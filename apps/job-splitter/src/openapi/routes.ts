@@ -1,4 +1,4 @@
-import { digestSchema, outputFramesType, submissionKeyPattern } from '@das/contracts';
+import { digestSchema, jobStateSchema, outputFramesType, rowLimits, submissionKeyPattern } from '@das/contracts';
 import { z } from 'zod';
 import { lockRoutes } from './locks.js';
 import { memberRoutes } from './members.js';
@@ -88,8 +88,17 @@ const jobRoutes: Routes = {
   },
   'GET /v1/jobs': {
     id: 'listJobs',
-    summary: 'List jobs, newest first. With `view=row`, the jobs are short rows, and `state` is a list of groups.',
-    query: rowsQuery.partial().extend({ state: z.string().optional(), limit: listQuery.shape.limit }),
+    summary:
+      'List jobs, newest first. `once` and `sample` work only without `view=row`, `search` and `before` only with it. ' +
+      `A page has at most ${rowLimits.rowsMax} rows.`,
+    query: z.object({
+      ...rowsQuery.partial().shape,
+      ...listQuery.shape,
+      state: z
+        .string()
+        .optional()
+        .describe(`one of ${jobStateSchema.options.join(', ')}; with view=row, ${rowsQuery.shape.state.description}`),
+    }),
     responses: { 200: json('a page of jobs', 'JobList') },
   },
   'GET /v1/jobs/{id}': {
