@@ -69,7 +69,7 @@ export async function signIn(given: { token: string } | { ticket: string }): Pro
   void queries.invalidateQueries();
 }
 
-/** Ends the session on all nodes. Then loads the page again, so that the tab keeps no data. @throws RequestError. */
+/** Terminates the session on all nodes. Then loads the page again, so that the tab keeps no data. @throws RequestError. */
 export async function signOut(): Promise<void> {
   await send('v1/session', { method: 'DELETE' });
   window.localStorage.removeItem(getSecretKey());

@@ -6,7 +6,7 @@ export const databaseUrlForm =
   `postgres://user:password@host:port/database, with up to ${hostsMax} host:port separated by commas, or one Unix socket: ` +
   'postgres://user:password@/database?host=/folder; write /, ? and # in the password as %2F, %3F and %23';
 
-const shape = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#]*)((?:[/?#].*)?)$/;
+const shape = /^(postgres(?:ql)?:\/\/(?:[^/?#]*@)?)([^/?#@]*)((?:[/?#].*)?)$/;
 
 /** One of the database servers in DAS_DATABASE_URL. */
 export interface DatabaseHost {
@@ -24,7 +24,7 @@ export interface DatabaseHost {
 export function parseHosts(text: string): DatabaseHost[] {
   const [, login = '', places = '', rest = ''] = shape.exec(text) ?? [];
   const socket = places === '' ? findSocketDirectory(rest) : undefined;
-  // A password with `/`, `?` or `#` ends the list of servers early. Messages would then show its parts as the server and the database.
+  // The parts of a password with `/`, `?` or `#` would be taken for the server and the database, and messages would show them.
   if (rest.replace(/[?&]\w+=[^&]*/g, '').includes('@')) throw new RangeError(`expected ${databaseUrlForm}`);
   if (socket !== undefined) return [{ url: text, where: socket }];
   const hosts = places.split(',').map((place) => ({ url: `${login}${place}${rest}`, where: addDefaultPort(place) }));

@@ -32,7 +32,7 @@ export function findNotes(timeline: ReportTimeline, report: Facts): ReportNote[]
 }
 
 function describeRunningItem({ oldest, itemMs, now }: ReportTimeline, { wallMs }: Facts): ReportNote[] {
-  // The step `main` is the whole job, so its duration says nothing new.
+  // The step `main` is the whole job, so its duration is the wall time.
   if (oldest === undefined || oldest.step === 'main') return [];
   const { node, ms, item } = oldest;
   const medianMs = item === undefined ? 0 : itemMs;

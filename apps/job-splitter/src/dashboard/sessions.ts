@@ -55,7 +55,7 @@ export class Sessions {
     return session;
   }
 
-  /** Ends a session on all nodes. @throws the faults of the store. */
+  /** Terminates a session on all nodes. @throws the faults of the store. */
   async end(session: Credential): Promise<void> {
     await this.#revoke(session);
     this.#remember(session, false);

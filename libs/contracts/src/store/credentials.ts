@@ -2,12 +2,12 @@ import { z } from 'zod';
 import { defineOperation } from '../operation.js';
 import { count } from '../values/ids.js';
 
-/* Tickets and sessions of browsers are signed, so nobody stores them. The store lists only those that have ended before they expired. */
+/* Tickets and sessions of browsers are signed, so no node stores them. The store lists only those that have ended before they expired. */
 
 const idSchema = z.string().regex(/^[\w-]{1,64}$/);
 const id = idSchema.describe('ID of a ticket or a session');
 
-/** Revokes a ticket or a session. Of all requests for one ID, only the first one and its repetitions get `isFirst`. */
+/** Revokes a ticket or a session. Only the first request for an ID and its repetitions get `isFirst`. */
 export const revokeCredential = defineOperation(
   'store.revoke-credential',
   z.object({
