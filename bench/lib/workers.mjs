@@ -3,7 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { executorConfig, toNodeLimits } from '../../apps/executor/dist/config.js';
+import { executorConfig } from '../../apps/executor/dist/config.js';
+import { readNodeLimits } from '../../apps/executor/dist/node-limits.js';
 import { ScriptWorkers } from '../../apps/executor/dist/script-workers.js';
 import { combineLimits } from '../../libs/workers/dist/index.js';
 import { parseJobId, parseNodeId } from '../../libs/kernel/dist/index.js';
@@ -24,7 +25,7 @@ export async function withWorkers({ slots }, use) {
     const context = { clock: new SystemClock(), env: process.env, createId, log, node: parseNodeId('bench') };
     const workers = await ScriptWorkers.open(context, config, join(home, 'scratch'));
     try {
-      const jobs = new Jobs(workers, combineLimits({}, toNodeLimits(config)));
+      const jobs = new Jobs(workers, combineLimits({}, readNodeLimits(config, home)));
       return await Promise.race([use(jobs), rejectOnAbort(signal)]);
     } finally {
       await workers.close();

@@ -4,7 +4,7 @@ const mib = 1024 * 1024;
 const command = (text: string) => ({ language: 'command', filename: 'command', text });
 
 describe('limits of a job', () => {
-  const running = clusterForTests({ nodes: 2 });
+  const running = clusterForTests({ nodes: 2, slots: 2, env: { DAS_MEMORY_MB: '600' } });
 
   const readResults = async (id: string): Promise<unknown[]> => parseLines(await running.node(2).results(id));
 
@@ -47,6 +47,11 @@ describe('limits of a job', () => {
       'item 7: ran for more than 0.5 s (limit of the job; raise --max-time)',
     ],
     [{ partOutputBytes: 5_000 }, 'return "x" * 6000', 'item 7: the results of the part have more than 4.9 KiB'],
+    [
+      { scratchBytes: mib },
+      'open("x", "wb").write(bytes(2 << 20)); __import__("time").sleep(600)',
+      'item 7: its files needed more than 1 MiB',
+    ],
     [{ fileBytes: mib }, 'open("x", "wb").write(bytes(2 << 20))', 'item 7: wrote a file of more than 1 MiB'],
   ])('fail only the item that exceeds them, with a readable message: %j', async (limits, act, message) => {
     const text = `def map(x):\n    if x == 7: ${act}\n    return x\n`;
@@ -82,6 +87,42 @@ describe('limits of a job', () => {
     const job = await running.runJob({ code: script(text), input: { range: [0, 1] }, limits });
     const logs = await (await running.node(2).raw(`/v1/jobs/${job.id}/logs`)).text();
     expect(logs).toMatch(/… 4\d\d lines dropped: one attempt may print .*--log-rate/);
+  });
+
+  it('are refused if no node permits them, with the largest value that exists', async () => {
+    const limits = { memoryBytes: 8_192 * mib };
+    const problem = {
+      code: 'NODE_NONE_FITS',
+      field: 'limits.memoryBytes',
+      hint: expect.stringContaining('--memory 600M'),
+    };
+    const refused = running.node(1).submit({ code: command('cat'), input: { items: [1] }, limits });
+    await expect(refused).rejects.toMatchObject({ problem });
+  });
+
+  it('permit by default more temporary files than fit in memory', async () => {
+    const text = 'read x; fallocate -l 1100M $TMPDIR/.large && rm $TMPDIR/.large && echo ok';
+    const job = await running.runJob({ code: command(text), input: { items: [1] }, retries: 0 });
+    expect(await readResults(job.id)).toEqual(['ok']);
+  });
+
+  it('retry an item alone if it was stopped for memory next to another one', async () => {
+    // The memory of the node suffices for only one of these items.
+    const text = `import time
+def map(x):
+    block = b"x" * (350 << 20)
+    time.sleep(0.5)
+    return x
+`;
+    const placement = { name: ['node-1'] };
+    const job = await running.runJob({
+      code: script(text),
+      input: { range: [0, 4] },
+      itemsPerPart: 1,
+      retries: 1,
+      placement,
+    });
+    expect(job).toMatchObject({ state: 'succeeded' });
   });
 
   it('are rejected with the name of the field if they are out of range', async () => {

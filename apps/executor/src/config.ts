@@ -1,8 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { labelsSetting, limits, sandboxSchema } from '@das/contracts';
-import type { NodeLimits } from '@das/sandbox';
-import { createSettings, integerSetting, textSetting } from '@das/platform';
+import { createSettings, integerSetting, optionalIntegerSetting, textSetting } from '@das/platform';
 import { z } from 'zod';
 
 const mib = 1024 * 1024;
@@ -69,21 +68,25 @@ export const executorConfig = z.object({
     .url()
     .optional()
     .describe('URL of the package index for the requirements.txt of code bundles. Only wheels are installed.'),
-  DAS_WORKER_MEMORY_MB: integerSetting(
-    { min: 64, max: 1024 * 1024, default: 2_048 },
-    'Memory limit for a worker and its child processes (MiB). It is the maximum for all jobs on this node, and the default.',
+  DAS_MEMORY_MB: optionalIntegerSetting(
+    { min: 64, max: 1024 * mib },
+    'Memory for all workers of this node together (MiB). Control groups enforce it. Default: the memory of the machine or container, less 10 % (1 to 8 GiB) for the node.',
+  ),
+  DAS_WORKER_MEMORY_MB: optionalIntegerSetting(
+    { min: 64, max: 1024 * 1024 },
+    'Memory limit for a worker and its child processes (MiB). It is the maximum for all jobs on this node, and their default. Default: DAS_MEMORY_MB.',
   ),
   DAS_WORKER_PROCESSES: integerSetting(
-    { min: 4, max: 32_768, default: 256 },
-    'Maximum number of processes and threads of a worker. It is the maximum for all jobs on this node, and the default.',
+    { min: 4, max: 32_768, default: 4_096 },
+    'Maximum number of processes and threads of a worker. It is the maximum for all jobs on this node, and their default.',
   ),
-  DAS_WORKER_FILE_MB: integerSetting(
-    { min: 1, max: 1024 * 1024, default: 1_024 },
-    'Maximum size of one file that a worker writes (MiB). It is the maximum for all jobs on this node, and the default.',
+  DAS_WORKER_FILE_MB: optionalIntegerSetting(
+    { min: 1, max: 1024 * 1024 },
+    'Maximum size of one file that a worker writes (MiB). It is the maximum for all jobs on this node, and their default. Default: the size of the disk, less 1 GiB.',
   ),
-  DAS_WORKER_SCRATCH_MB: integerSetting(
-    { min: 1, max: 1024 * 1024, default: 256 },
-    'Maximum total size of the files of a worker (MiB), except its output files. It is the maximum for all jobs on this node, and the default.',
+  DAS_WORKER_SCRATCH_MB: optionalIntegerSetting(
+    { min: 1, max: 1024 * 1024 },
+    'Maximum total size of the files of a worker (MiB), except its output files. It is the maximum for all jobs on this node, and their default. Default: the size of the disk, less 1 GiB.',
   ),
   DAS_OUTPUT_BUFFER_BYTES_MAX: integerSetting(
     { min: mib, default: 256 * mib },
@@ -100,14 +103,6 @@ export const executorConfig = z.object({
 export type ExecutorConfig = Readonly<z.output<typeof executorConfig>>;
 /** Injectable {@link executorConfig}. */
 export class ExecutorSettings extends createSettings(executorConfig) {}
-
-/** Returns the limits of this node. No job can exceed them. */
-export const toNodeLimits = (config: ExecutorConfig): NodeLimits => ({
-  memoryBytes: config.DAS_WORKER_MEMORY_MB * mib,
-  processes: config.DAS_WORKER_PROCESSES,
-  fileBytes: config.DAS_WORKER_FILE_MB * mib,
-  scratchBytes: config.DAS_WORKER_SCRATCH_MB * mib,
-});
 
 /** Returns the directory for bundles and packages. Parts of it are mounted in sandboxes. */
 export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig, node: string): string =>

@@ -202,6 +202,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       draining,
       ...this.record.identity,
       labels: this.settings.DAS_LABELS,
+      limits: context.limits,
       attempts: this.shell.listAttempts(),
       rssBytes: process.memoryUsage.rss(),
       workers: context.pools.size,

@@ -26,7 +26,8 @@ import {
 import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
-import { type ExecutorConfig, getCodeCacheFolder, toNodeLimits } from './config.js';
+import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
+import { readNodeLimits } from './node-limits.js';
 import { checkSharedFolders } from './shared-folders.js';
 
 type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId' | 'log'>;
@@ -62,7 +63,7 @@ export class ScriptWorkers {
     let sandbox: Sandbox | undefined;
     let pools: WorkerPools | undefined;
     try {
-      const start = { clock, createId, reaper, scratch, onFault, limits: toNodeLimits(config) };
+      const start = { clock, createId, reaper, scratch, onFault, limits: readNodeLimits(config, folder) };
       const forPython = { ...start, runtime: new PythonRuntime(python.path) };
       sandbox = await openSandboxFor(context, config, folder, python, forPython);
       logSandbox(context, sandbox, { python: python.path, version: python.version, slots, ...node });

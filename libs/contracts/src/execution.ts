@@ -15,6 +15,7 @@ import { venvSchema } from './job-options.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
+import { nodeLimitsSchema } from './values/node-limits.js';
 import { labelsSchema } from './values/placement.js';
 import { defineAnnouncement, defineNodeOperation } from './operation.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
@@ -31,6 +32,7 @@ export const assignmentSchema = attemptRefSchema.extend({
   /** Number of items of the job. Omitted until the number is final. The script's `gather` gets it as `len(results)`. */
   items: count('number of items').optional(),
   decision: decisionSchema.optional().describe('outcome that the hook runs for'),
+  alone: openPartSchema.shape.alone,
   lines: inlineSchema
     .optional()
     .describe('items of the part, if they are small; the executor then does not read them from the store'),
@@ -186,6 +188,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   runningMs: z.number(),
   itemMs: z.number().optional().describe('time since the start of the current item or import (ms)'),
   importing: z.boolean().optional().describe('the worker still runs the top-level code of the script'),
+  alone: openPartSchema.shape.alone,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
 });
 export type NodeAttempt = z.infer<typeof nodeAttemptSchema>;
@@ -194,6 +197,7 @@ export type NodeAttempt = z.infer<typeof nodeAttemptSchema>;
 export const nodeIdentity = {
   id: z.uuid().optional().describe('ID of the node, created at its first start'),
   labels: labelsSchema.optional(),
+  limits: nodeLimitsSchema.optional(),
   drained: z.boolean().optional().describe('an operator has drained the node, so it only runs commands that name it'),
 };
 

@@ -66,6 +66,11 @@ class Group:
         if 'pids' in self.controllers:
             write(path, 'pids.max', str(limits['processes'] + PROCESSES_MORE))
 
+    def limit_total(self, memory):
+        """Limits the memory of all workers together, so that the rest stays free for the node."""
+        if 'memory' in self.controllers:
+            write(self.home, self.MEMORY, str(memory + MEMORY_MORE))
+
     def swap(self, memory):
         """Returns the value for the SWAP file. In cgroups v1, this file limits memory and swap together."""
         return memory

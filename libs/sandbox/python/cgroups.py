@@ -87,6 +87,8 @@ def enter(group, pid, limits):
     with contextlib.suppress(FileExistsError):
         os.mkdir(group.path(pid))
     group.limit(pid, limits)
+    if 'total' in limits:
+        group.limit_total(limits['total']['memoryBytes'])
     for member in family(pid):
         # The process may have exited.
         with contextlib.suppress(ProcessLookupError):

@@ -7,7 +7,7 @@
 # Requests arrive on stdin, as lines of JSON.
 # The first line: {"modules": …, "sandbox": null or {"network": bool, "users": bool, "proc": bool, "shared": paths}}
 # To start a worker: {"fork": id, "folder": path, "uid": n or null, "env": {…}, "exec": [file, …] or none,
-# "borrows": bool, "limits": {…}}
+# "sharedMemoryBytes": n, "limits": {…}}
 # For a worker in a sandbox: {"bind": folder, "as": "code", "packages", "files" or "output", "of": id} |
 # {"resize": bytes, "of": id}
 # Replies and reports go to stdout, as lines of JSON: {"forked": id, "pid": n} | {"failed": id, "reason": text} |

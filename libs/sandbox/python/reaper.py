@@ -4,8 +4,8 @@ While the executor runs, the reaper stops single workers, limits them with cgrou
 two workers of the machine have the same user ID.
 
 stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "mark": text, "limits":
-{"memoryBytes": n, "processes": n}} | {"limit": pid, "limits": …} | {"limitHits": pid} | {"end": pid} | {"release":
-uid}
+{"memoryBytes": n, "processes": n, "total": {"memoryBytes": n}}} |
+{"limit": pid, "limits": …} | {"limitHits": pid} | {"end": pid} | {"release": uid}
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
 {"limitHits": pid, "memory": n, "processes": n} | {"ended": pid, "memory": n, "processes": n}"""
@@ -20,6 +20,8 @@ import tempfile
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cgroups
 import file_locks
+from cgroup_files import family
+from das_sandbox.limits import kill_first
 from das_sandbox.remove_folder import remove_folder
 
 
@@ -76,6 +78,8 @@ class Reaper:
                 send({'claimed': request['claim'], 'uid': uid})
             elif 'watch' in request:
                 self._watched[request['watch']] = request
+                for pid in family(request['watch']):
+                    kill_first(pid)
                 if self._cgroups.add(request['watch'], request['limits']):
                     send(self._cgroups.bound())
                 if request['uid'] is not None:

@@ -4,6 +4,7 @@ export {
   type ScriptFailure,
   explainFailure,
   createExitFailure,
+  type ExitCause,
   createImportTimeoutFailure,
   createImportFailure,
   createScriptFailure,

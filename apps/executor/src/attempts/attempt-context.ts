@@ -20,6 +20,7 @@ export interface AttemptContext {
   readonly sandbox: SandboxMode;
   /** The limits of this node. No job can exceed them. */
   readonly limits: NodeLimits;
+  readonly slots: number;
   readonly store: StoreClient;
   readonly locks: LockClient;
   readonly code: JobCode;

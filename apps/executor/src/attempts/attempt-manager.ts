@@ -93,10 +93,10 @@ export class ExecutorShell {
   /** Returns the attempts of this node, for heartbeats. */
   listAttempts(): NodeAttempt[] {
     return [...this.#state.attempts.values()].map(({ key, state, assignment, slot }) => {
-      const { job, generation, part, attempt } = assignment;
+      const { job, generation, part, attempt, alone } = assignment;
       const progress = this.#runs.get(key)?.getProgress() ?? { items: 0, runningMs: 0 };
       const phase = state === 'queued' || state === 'running' ? state : 'committing';
-      return { job, generation, part, attempt, phase, ...progress, slot };
+      return { job, generation, part, attempt, phase, ...progress, slot, alone };
     });
   }
 

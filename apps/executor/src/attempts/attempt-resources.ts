@@ -6,10 +6,11 @@ import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
 import { ObjectClient } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
-import { ExecutorSettings, getCommandFolder, toNodeLimits, getScratchFolder } from '../config.js';
+import { ExecutorSettings, getCommandFolder, getScratchFolder } from '../config.js';
 import { InputFiles } from '../files/input-files.js';
 import { FileSpool } from '../files/file-spool.js';
 import { connectForInput } from '../files/connect-for-input.js';
+import { readNodeLimits } from '../node-limits.js';
 import { OutputBudget } from '../output/output-budget.js';
 import { ScriptWorkers, describeWeakSandbox } from '../script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
@@ -83,7 +84,7 @@ export class AttemptResources {
     );
     code.files = await InputFiles.open({ node, clock, createId, log }, settings, sandbox.layer, input);
     const ledger = new OutputBudget(settings.DAS_OUTPUT_BUFFER_BYTES_MAX, onBufferChanged);
-    const limits = toNodeLimits(settings);
+    const limits = readNodeLimits(settings, folder);
     const claims = new CommandClaims(getCommandFolder(settings, node));
     claims.open();
     this.#cancelTimer = clock.callEvery(claimsEveryMs, () => void this.#deleteOldClaims(claims));
@@ -95,6 +96,7 @@ export class AttemptResources {
       store,
       sandbox: sandbox.layer,
       limits,
+      slots: settings.DAS_SLOTS,
       locks,
       code,
       ledger,

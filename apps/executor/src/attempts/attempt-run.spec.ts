@@ -65,6 +65,7 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     clock,
     createId: () => 'run-1',
     limits: defaultNodeLimits,
+    slots: 4,
     code: { ensure: async () => undefined, take: async () => ({ text: '', release: quiet }) },
     store: confirming,
     pools: { acquire: async () => worker, release: quiet },
@@ -243,6 +244,25 @@ describe('an attempt with limits', () => {
     worker.runtime.run = async () => ({ kind: 'gone', exit });
     const told = await runWithLimits(worker, { cpuMs: 2_000, memoryBytes: 64 * 1024 * 1024 }, new FakeClock());
     expect(told).toMatchObject({ failures: [{ message: `item 0: ${words}` }] });
+  });
+
+  it('does not run on a node that permits less', async () => {
+    const spec = { ...createSpec(), options: { ...jobDefaults, limits: { memoryBytes: 2 ** 33 } } } as JobSpec;
+    const run = new AttemptRun(toolsWith(new FakeClock(), printing()), spec, toAssignment('main'));
+    await expect(run.run()).rejects.toMatchObject({
+      failure: 'NODE_NONE_FITS',
+      message: expect.stringContaining('permits at most --memory 2G'),
+    });
+  });
+
+  it.each([
+    [{}, 'alone'],
+    [{ memoryBytes: 2 ** 27 }, undefined],
+  ])('requests a retry alone if other workers can be the reason for a SIGKILL: %j', async (resources, retry) => {
+    const worker = silent(nobody);
+    worker.runtime.run = async () => ({ kind: 'gone', exit: { code: null, signal: 'SIGKILL' } });
+    const { failures } = (await runWithLimits(worker, resources, new FakeClock())) as Commit['request'];
+    expect(failures[0]?.retry).toBe(retry);
   });
 
   it('explains that a command was killed because of a limit that only the node can see', async () => {

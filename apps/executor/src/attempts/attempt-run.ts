@@ -22,6 +22,7 @@ import type { Commit } from '../store/commit.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
+import { checkJobLimits, competesForMemory } from './job-limits.js';
 import { runWithLease } from './lease.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
 import { PartFiles } from './part-files.js';
@@ -82,6 +83,7 @@ export class AttemptRun {
       locks,
       objects,
       bounds: this.#bounds,
+      competesForMemory: competesForMemory(this.#bounds, context.slots),
       signal: this.#stop.signal,
       command: this.#command,
       onFinished: (item) => this.#files?.removeFinished(item),
@@ -166,6 +168,8 @@ export class AttemptRun {
   }
 
   async #runAll(): Promise<Commit> {
+    checkJobLimits(this.spec, this.context);
+    if (this.assignment.alone === true) this.context.pools.stopIdle();
     await withSpan('items-read', {}, () =>
       Promise.all([
         waitUnlessStopped(this.#stop.signal, this.context.code.ensure(this.spec)),

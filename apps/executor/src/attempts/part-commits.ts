@@ -12,6 +12,7 @@ import {
 } from '@das/contracts';
 import {
   type EffectiveLimits,
+  type ExitCause,
   type LimitKind,
   type RunResult,
   type ScriptFailure,
@@ -33,6 +34,7 @@ import type { OutputBudget } from '../output/output-budget.js';
 import { RefusedError } from '../output/output.js';
 import { OutputLimit } from '../output/output-limit.js';
 import { createRejectionFailure } from '../store/store-faults.js';
+import { withRetryAlone } from './job-limits.js';
 import type { StopReason } from './worker-stopper.js';
 
 export interface PartContext {
@@ -48,6 +50,8 @@ export interface PartContext {
   readonly locks: AttemptLocks;
   readonly objects: ScriptObjects;
   readonly bounds: EffectiveLimits;
+  /** True if the worker can be killed because other workers use the memory of the node. */
+  readonly competesForMemory: boolean;
   /** Returns which cgroup limits the worker has hit since the last call. */
   readonly readLimitHits: () => Promise<{ readonly memory: boolean; readonly processes: boolean }>;
   /** Stops the worker. Called when the part has reached a limit. */
@@ -156,7 +160,7 @@ export abstract class PartCommits {
   ): Commit {
     const { from, to } = this.part;
     const because = { ...limit, timeoutMs: undefined };
-    const cause = reason ?? createExitFailure(toPartLabel(this.part), from, exit, because, this.context.bounds.words);
+    const cause = reason ?? this.#explainExit(from, exit, because);
     return this.#commit(toCrashOutcome({ from, to }, from, undefined, this.withOrigin(cause)), 0);
   }
 
@@ -174,13 +178,24 @@ export abstract class PartCommits {
       memory,
       timeoutMs: this.spec.options.timeoutMs,
     };
-    const cause = createExitFailure(toPartLabel(this.part), at, exit, because, this.context.bounds.words);
+    const cause = this.#explainExit(at, exit, because);
     if (kind !== 'map') return this.#commit(this.#toFailedOutcome(cause), busyMs);
     const failure = this.withOrigin(cause);
     // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
     if (this.spec.options.outputFiles === true)
       return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
     return this.#commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
+  }
+
+  #explainExit(item: number, exit: Exit, cause: ExitCause): Failure {
+    const failure = createExitFailure(toPartLabel(this.part), item, exit, cause, this.context.bounds.words);
+    // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
+    return this.withMemoryRetry(failure, cause.ended === undefined && (cause.memory || exit.signal === 'SIGKILL'));
+  }
+
+  /** `wasKilled`: a process of the item was killed, probably for memory. */
+  protected withMemoryRetry(failure: Failure, wasKilled: boolean): Failure {
+    return wasKilled && this.context.competesForMemory ? withRetryAlone(failure, this.part.alone === true) : failure;
   }
 
   #toMapOutcome(range: Range, { busyMs, isCut }: RunDetails): PartOutcome {

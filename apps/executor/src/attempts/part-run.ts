@@ -65,7 +65,8 @@ export class PartRun extends PartCommits implements WorkSink {
   async #addExplained(item: number, failure: ScriptFailure): Promise<void> {
     const limitHits = await this.context.readLimitHits();
     const explained = explainFailure(item, failure, limitHits, this.context.bounds.words);
-    this.failures.push({ ...this.withOrigin(explained), item });
+    const wasKilled = limitHits.memory || failure.retry === 'alone';
+    this.failures.push({ ...this.withOrigin(this.withMemoryRetry(explained, wasKilled)), item });
   }
 
   addLines(lines: Uint8Array): void | Promise<void> {

@@ -37,7 +37,7 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
     outcome: reply.outcome,
     items: commit.items,
     busyMs,
-    children: reply.children.map((child) => withChosenPause(child, failures)),
+    children: reply.children.map((child) => withRetryWish(child, failures)),
     failed: reply.failed,
     // If the reply of the store contains no failure, another run of the same attempt has committed first. The result of that run counts, so
     // the failure of this run is not reported.
@@ -47,8 +47,9 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
   };
 }
 
-/** Adds the pause that the script has chosen for the retry of an item (`das.Retry`). */
-function withChosenPause(child: OpenPart, failures: readonly ItemFailure[]): OpenPart {
+/** Adds the pause that the script has chosen for the retry of an item (`das.Retry`), or that the item must run alone. */
+function withRetryWish(child: OpenPart, failures: readonly ItemFailure[]): OpenPart {
   const retry = failures.find(({ item }) => child.tries > 0 && item === child.from)?.retry;
+  if (retry === 'alone') return { ...child, alone: true };
   return typeof retry === 'number' ? { ...child, cooldownMs: retry } : child;
 }

@@ -160,6 +160,7 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
     ...(member.restUrl === undefined ? {} : { restUrl: member.restUrl }),
     ...(load?.id === undefined ? {} : { id: load.id }),
     labels: load?.labels ?? member.labels,
+    ...(load?.limits === undefined ? {} : { limits: load.limits }),
     ...(load?.drained === undefined ? {} : { drained: load.drained }),
     slots: load?.slots ?? member.slots ?? 0,
     running: current?.running ?? 0,

@@ -4,6 +4,7 @@ import {
   Fault,
   type NodeView,
   type Placement,
+  type ResourceLimits,
   drainNode,
   explainNoneFits,
   isPermitted,
@@ -13,12 +14,13 @@ import {
 import { BUS } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { Cluster } from './cluster.js';
+import { checkPermittedLimits } from './permitted-limits.js';
 
 const drainMs = 5_000;
 /** Maximum number of nodes that an error message lists. */
 const listedMax = 20;
 
-/** Drains nodes, and checks whether a node fits the placement of a job. */
+/** Drains nodes, and checks whether a node fits the placement and the limits of a job. */
 @Injectable()
 export class Nodes {
   constructor(
@@ -56,6 +58,13 @@ export class Nodes {
       field: 'placement',
       expected: 'labels of a node, as `das nodes` lists them',
     });
+  }
+
+  /** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits. */
+  async checkLimits(wanted: ResourceLimits | undefined, placement: Placement | undefined): Promise<void> {
+    if (wanted === undefined) return;
+    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
+    checkPermittedLimits(wanted, placement, nodes);
   }
 }
 

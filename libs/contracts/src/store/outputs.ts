@@ -111,8 +111,10 @@ export const stageOutput = defineOperation(
 
 /** What a script requests for a failed item: no retry (`das.Fail`), or a pause before the retry (`das.Retry`). */
 export const retryWishSchema = z
-  .union([z.literal(false), z.int().min(0).max(limits.retryAfterMsMax)])
-  .describe('false: the item is not tried again; a number: pause before the next try (ms)');
+  .union([z.literal([false, 'alone']), z.int().min(0).max(limits.retryAfterMsMax)])
+  .describe(
+    'false: the item is not tried again; a number: pause before the next try (ms); alone: it needs all memory of a node',
+  );
 
 const itemFailureSchema = failureSchema.extend({
   item: count('number of the item'),

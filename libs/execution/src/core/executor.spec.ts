@@ -208,3 +208,16 @@ describe('the executor', () => {
     expect(() => step(state, { kind: 'other' } as never)).toThrow('unexpected kind');
   });
 });
+
+describe('an attempt that must run alone', () => {
+  const [before, alone, after] = [map(0), map(1, { alone: true }), map(2)];
+
+  it('waits for the running attempts, and later ones wait for it', () => {
+    const waiting = run(createExecutor(4, 1), assign(before, alone, after));
+    expect(waiting.did.filter((effect) => effect.startsWith('start'))).toEqual(['start j 0']);
+    const running = run(waiting.state, { kind: 'finished', key: key(before) });
+    expect([running.did, countFreeSlots(waiting.state), countFreeSlots(running.state)]).toEqual([['start j 1'], 0, 0]);
+    expect(run(running.state, { kind: 'committed', key: key(before) }).did).toEqual([]);
+    expect(run(running.state, { kind: 'finished', key: key(alone) }).did).toEqual(['start j 2']);
+  });
+});

@@ -216,7 +216,10 @@ function returnQueued(state: ExecutorState): Step {
   return { state: next, effects, verdict: 'accepted' };
 }
 
-/** Starts queued attempts in the free slots, in the order of their arrival. The leader has already chosen this order. */
+/**
+ * Starts queued attempts in the free slots, in the order of their arrival. The leader has already chosen this order.
+ * An attempt that must run alone waits until all slots are free, and later attempts wait until it has finished.
+ */
 function startNext(state: ExecutorState): Step {
   if (state.holdFull || state.draining) return toStep(state);
   const free = listFreeSlots(state);
@@ -225,11 +228,13 @@ function startNext(state: ExecutorState): Step {
   const attempts = new Map(state.attempts);
   for (const queued of state.attempts.values()) {
     if (queued.state !== 'queued') continue;
-    const slot = free.shift();
+    const { alone = false } = queued.assignment;
+    const slot = alone && free.length < state.slots ? undefined : free.shift();
     if (slot === undefined) break;
     const attempt = { ...move<AttemptState, Attempt>(attemptTransitions, queued, 'running', 'executor'), slot };
     attempts.set(attempt.key, attempt);
     effects.push({ kind: 'start', attempt });
+    if (alone) break;
   }
   return { state: { ...state, attempts }, effects, verdict: 'accepted' };
 }
@@ -237,7 +242,11 @@ function startNext(state: ExecutorState): Step {
 /** Returns the numbers of the slots without a running attempt, in ascending order. */
 function listFreeSlots({ slots, attempts }: ExecutorState): number[] {
   const busy = new Set<number | undefined>();
-  for (const { state, slot } of attempts.values()) if (state === 'running') busy.add(slot);
+  for (const { state, slot, assignment } of attempts.values()) {
+    if (state !== 'running') continue;
+    if (assignment.alone === true) return [];
+    busy.add(slot);
+  }
   return Array.from({ length: slots }, (_, slot) => slot).filter((slot) => !busy.has(slot));
 }
 
@@ -246,9 +255,11 @@ const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step =>
   effects: [...effects, ...next.effects],
 });
 
+const needsAllSlots = ({ state, assignment }: Attempt): boolean => assignment.alone === true && state !== 'committing';
+
 /** Returns how many further attempts would start immediately. */
 export const countFreeSlots = (state: ExecutorState): number =>
-  state.holdFull || state.draining
+  state.holdFull || state.draining || [...state.attempts.values()].some(needsAllSlots)
     ? 0
     : Math.max(0, state.slots - countInState(state, 'running') - countInState(state, 'queued'));
 

@@ -31,16 +31,14 @@ def call_back(path, name):
     return streams
 
 
-def take_streams(streams, more=()):
-    """Moves the streams to the numbers at which a worker expects them, and the descriptors `more` to the numbers from 4
-    on. Closes all other files."""
-    wanted = [number for _, number in STREAMS] + list(range(4, 4 + len(more)))
+def take_streams(streams):
+    """Moves the streams to the numbers at which a worker expects them. Closes all other files."""
     # First moves all streams to high numbers, so that no move overwrites a stream that has not been moved yet.
-    high = [os.dup2(handle, 100 + place) for place, handle in enumerate((*streams, *more))]
+    high = [os.dup2(handle, 100 + place) for place, handle in enumerate(streams)]
     os.dup2(os.open('/dev/null', os.O_RDONLY), 0)
-    for handle, number in zip(high, wanted):
-        os.dup2(handle, number, inheritable=number < 4)
-    os.closerange(4 + len(more), FILES_MAX)
+    for handle, (_, number) in zip(high, STREAMS):
+        os.dup2(handle, number)
+    os.closerange(4, FILES_MAX)
 
 
 def take_account(uid):

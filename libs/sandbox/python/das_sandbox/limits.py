@@ -1,4 +1,5 @@
 """Limits that a worker sets for itself: first the limits of the node, and later the limits of its job."""
+import contextlib
 import ctypes
 import math
 import os
@@ -7,7 +8,7 @@ import signal
 import sys
 
 PR_SET_PDEATHSIG = 1
-OPEN_FILES_MAX = 256
+OOM_SCORE_MAX = 1000
 # Since this Linux version, the processes of a user namespace are counted separately from the user's other processes.
 COUNTS_NAMESPACES = (5, 14)
 
@@ -22,6 +23,13 @@ def die_with(parent):
         os._exit(70)
 
 
+def kill_first(pid):
+    """Makes the kernel prefer a process and its future child processes to all others when the machine runs out of
+    memory. Does nothing if the process has exited, or if /proc is missing or read-only."""
+    with contextlib.suppress(OSError), open('/proc/%s/oom_score_adj' % pid, 'w') as file:
+        file.write(str(OOM_SCORE_MAX))
+
+
 # RLIMIT_DATA counts all writable memory on Linux. Address space is not a useful measure, because interpreters reserve
 # much of it.
 MEMORY = resource.RLIMIT_DATA if sys.platform == 'linux' else resource.RLIMIT_AS
@@ -30,7 +38,6 @@ MEMORY = resource.RLIMIT_DATA if sys.platform == 'linux' else resource.RLIMIT_AS
 def confine(most):
     """Sets the limits of the node, which apply until the job of the worker is known."""
     lower(resource.RLIMIT_CORE, 0)
-    lower(resource.RLIMIT_NOFILE, OPEN_FILES_MAX)
     # The kernel does not apply the limit of processes to root.
     allow(most, os.getuid() != 0)
     os.umask(0o077)

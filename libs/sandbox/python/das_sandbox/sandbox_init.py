@@ -1,5 +1,5 @@
 """The sandbox init of a worker: the first process in its namespaces. It sets up the namespaces, forks the worker and
-serves the worker's requests. When the init exits, the kernel kills all processes that the worker started.
+serves the executor's requests. When the init exits, the kernel kills all processes that the worker started.
 The worker cannot control the init. The kernel denies access to the memory of the init (PR_SET_DUMPABLE), and no
 process can kill the first process of its own PID namespace.
 The init exchanges JSON messages with the fork server over a socket.
@@ -13,7 +13,7 @@ import select
 import signal
 import socket
 
-from . import become_worker, limits, native, seccomp, temp_files
+from . import become_worker, limits, native, seccomp
 from .worker_identity import skip_process_ids
 from .worker_namespace import SCRATCH, WorkerNamespace, map_account
 
@@ -38,11 +38,9 @@ class SandboxInit:
         uid = request['uid']
         self._namespace = WorkerNamespace(request, sandbox, *(account if uid is None else (uid, uid)))
         self._worker = None
-        self._spool = None
-        self._files = 0
 
     def keep(self, path):
-        """Sets up the namespaces, forks the worker and serves the worker's requests. Both processes exit in this
+        """Sets up the namespaces, forks the worker and serves the executor's requests. Both processes exit in this
         function, so it never returns."""
         try:
             self._start(path)
@@ -58,6 +56,8 @@ class SandboxInit:
         self._leave_fork_server()
         native.prctl(native.PR_SET_PDEATHSIG, signal.SIGKILL)
         if self._sandbox['users']:
+            # Without root, the reaper cannot do this for a process that is not dumpable.
+            limits.kill_first('self')
             map_account(*self._own)
         native.prctl(native.PR_SET_DUMPABLE, 0)
         called = become_worker.call_back(path, self._request['fork'])
@@ -68,11 +68,9 @@ class SandboxInit:
         socket.sethostname('das-' + os.urandom(6).hex())
         self._namespace.prepare()
         skip_process_ids()
-        self._spool, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         self._worker = os.fork()
         if self._worker == 0:
-            self._be_worker(called, theirs)
-        theirs.close()
+            self._be_worker(called)
         for handle in called:
             os.close(handle)
 
@@ -87,16 +85,15 @@ class SandboxInit:
         os.closerange(CONTROL + 1, become_worker.FILES_MAX)
         self._control = socket.socket(fileno=CONTROL)
 
-    def _be_worker(self, called, files):
+    def _be_worker(self, called):
         try:
             os.setsid()
-            become_worker.take_streams(called, (files.detach(),))
+            become_worker.take_streams(called)
             os.chdir(SCRATCH)
             become_worker.take_account(self._request['uid'])
             native.prctl(native.PR_SET_NO_NEW_PRIVS, 1)
             native.drop_capabilities()
             seccomp.apply(self._sandbox['network'])
-            os.set_inheritable(temp_files.INIT_SOCKET, bool(self._request.get('borrows')))
             become_worker.live(self._request, FIRST, self._sandbox['users'] and limits.namespaces_are_counted())
         except BaseException:
             import traceback
@@ -115,14 +112,12 @@ class SandboxInit:
         # The worker may have exited before the wake-up pipe existed.
         self._reap()
         while True:
-            readable, _, _ = select.select([self._control, awake, *([self._spool] if self._spool else [])], [], [])
+            readable, _, _ = select.select([self._control, awake], [], [])
             if awake in readable:
                 os.read(awake, 4096)
                 self._reap()
             if self._control in readable:
                 self._handle_request()
-            if self._spool in readable:
-                self._open_spool_file()
 
     def _handle_request(self):
         message = self._control.recv(MESSAGE_BYTES_MAX)
@@ -138,25 +133,6 @@ class SandboxInit:
             self._send({'answer': None})
         except OSError as fault:
             self._send({'answer': str(fault)})
-
-    def _open_spool_file(self):
-        """Creates a file on disk for the worker, for results that do not fit in memory. A worker gets at most FILES_MAX
-        files."""
-        try:
-            request = self._spool.recv(1)
-            if request and self._files < temp_files.FILES_MAX:
-                handle = temp_files.own_file(self._files, self._namespace.folder)
-                self._files += 1
-                try:
-                    socket.send_fds(self._spool, [b'.'], [handle], socket.MSG_DONTWAIT)
-                finally:
-                    os.close(handle)
-                return
-        except OSError:
-            # The worker does not read from its socket, or the disk is full. The worker gets no more files.
-            pass
-        self._spool.close()
-        self._spool = None
 
     def _forward_sigterm(self, *_):
         with contextlib.suppress(OSError):

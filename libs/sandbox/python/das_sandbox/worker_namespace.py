@@ -13,8 +13,7 @@ CODE_ROOT = HIDDEN + '/code'
 SCRATCH = '/tmp'
 BOUND = {'code': '/code', 'packages': '/packages', 'files': '/files', 'output': '/output'}
 PROGRESS = '.das-progress'
-# Size of the worker's /dev/shm (bytes). Docker uses the same default size.
-SHARED_MEMORY_BYTES = 64 * 1024 * 1024
+SHARED_MEMORY = '/dev/shm'
 # A folder in memory may contain one file for each FILE_BYTES_MIN bytes of its maximum size. The number of files is
 # limited, because even empty files use kernel memory.
 FILE_BYTES_MIN = 4096
@@ -48,21 +47,21 @@ def bind_here(handle, path):
 
 
 class WorkerNamespace:
-    """`folder`: the worker's folder on disk, which the worker cannot see. It contains data that must outlive the worker
-    or is too large for memory."""
+    """`folder`: the worker's folder on disk, of which the worker sees only the subfolders for its temporary files and its
+    output."""
 
     def __init__(self, request, sandbox, uid, gid):
         self._sandbox = sandbox
         self._uid, self._gid = uid, gid
         self._folder_path = os.path.join(SCRATCH_ROOT, request['folder'])
-        self._bytes = request['limits']['scratchBytes']
+        self._bytes = request['sharedMemoryBytes']
         self.folder = self._code = None
 
     def prepare(self):
         native.mount('none', '/', None, native.MS_REC | native.MS_PRIVATE)
         shared = [(path, os.open(path, os.O_PATH | os.O_CLOEXEC)) for path in self._sandbox['shared'] if path.startswith(SCRATCH + '/')]
-        native.mount('tmpfs', SCRATCH, 'tmpfs', CLOSED, '%s,mode=700,uid=%d,gid=%d' % (self._size(self._bytes), self._uid, self._gid))
-        native.mount('tmpfs', '/dev/shm', 'tmpfs', CLOSED, self._size(SHARED_MEMORY_BYTES) + ',mode=1777')
+        self._show_scratch()
+        native.mount('tmpfs', SHARED_MEMORY, 'tmpfs', CLOSED, self._size(self._bytes) + ',mode=1777')
         for path, handle in shared:
             # The new scratch folder hides the shared folders inside it, so they are mounted again.
             os.makedirs(path)
@@ -80,6 +79,13 @@ class WorkerNamespace:
     def _size(self, wanted):
         return 'size=%d,nr_inodes=%d' % (wanted, max(64, wanted // FILE_BYTES_MIN))
 
+    def _show_scratch(self):
+        source = os.path.join(self._folder_path, 'tmp')
+        os.mkdir(source, 0o700)
+        os.chown(source, self._uid, self._gid)
+        # The mount inherits nosuid and nodev from the mount that bubblewrap has made.
+        native.mount(source, SCRATCH, None, native.MS_BIND)
+
     def _show_progress(self):
         source = os.path.join(self._folder_path, PROGRESS)
         if os.path.exists(source):
@@ -94,7 +100,7 @@ class WorkerNamespace:
         self._show_text('/etc/group', 'das:x:%d:\n' % self._gid)
 
     def _show_text(self, path, text):
-        source = '/dev/shm/.das-text'
+        source = os.path.join(SHARED_MEMORY, '.das-text')
         write(source, text)
         os.chmod(source, 0o444)
         native.mount(source, path, None, native.MS_BIND)
@@ -112,4 +118,4 @@ class WorkerNamespace:
         bind_here(chosen, BOUND[kind])
 
     def resize(self, wanted):
-        native.mount(None, SCRATCH, None, native.MS_REMOUNT | CLOSED, self._size(wanted))
+        native.mount(None, SHARED_MEMORY, None, native.MS_REMOUNT | CLOSED, self._size(wanted))

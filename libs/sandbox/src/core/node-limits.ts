@@ -1,20 +1,20 @@
+import type { PermittedLimits } from '@das/contracts';
+
 /** The limits of every worker of a node. The limits of a job cannot be higher. */
-export interface NodeLimits {
-  readonly memoryBytes: number;
-  readonly processes: number;
-  readonly fileBytes: number;
-  readonly scratchBytes: number;
+export interface NodeLimits extends Readonly<PermittedLimits> {
+  /** What all workers of the node can use together (bytes). */
+  readonly total: { readonly memoryBytes: number; readonly diskBytes: number };
 }
 
 const mib = 1024 * 1024;
 
-/** The default limits of a node. */
+/** The limits of a node in tests. A real node measures its machine. @internal */
 export const defaultNodeLimits: NodeLimits = {
   memoryBytes: 2048 * mib,
   processes: 256,
   fileBytes: 1024 * mib,
-  // This default is low, because the scratch folder may be in memory.
   scratchBytes: 256 * mib,
+  total: { memoryBytes: 4096 * mib, diskBytes: 8192 * mib },
 };
 
 /**

@@ -61,7 +61,7 @@ export class ForkServerLauncher implements Launcher {
     await forkServer?.close();
   }
 
-  #request({ file, args, env, forkable, borrows = false }: Command, context: LaunchContext): ForkRequest {
+  #request({ file, args, env, forkable }: Command, context: LaunchContext): ForkRequest {
     const isSandboxed = this.options.sandbox !== undefined;
     return {
       fork: context.mark,
@@ -69,7 +69,7 @@ export class ForkServerLauncher implements Launcher {
       uid: context.account?.uid ?? null,
       env: isSandboxed ? toSandboxPaths(env, context.folder) : env,
       exec: forkable === true ? undefined : [file, ...args],
-      borrows,
+      sharedMemoryBytes: context.limits.memoryBytes,
       limits: removeMemoryLimit(context.limits),
     };
   }

@@ -67,12 +67,9 @@ export interface ForkRequest {
   readonly env: Readonly<Record<string, string>>;
   /** The path and the arguments of the program that replaces the forked interpreter. Undefined for a Python worker. */
   readonly exec?: readonly string[] | undefined;
-  /** True if the program can request temporary files on disk from the sandbox init. */
-  readonly borrows: boolean;
-  /**
-   * The limits of the worker. For a Python worker, the fork server applies only the scratch size. The worker receives the other limits in
-   * the first frame on its channel, and applies them itself.
-   */
+  /** The size of /dev/shm in a sandbox. */
+  readonly sharedMemoryBytes: number;
+  /** The limits of another program. A Python worker receives its limits in the first frame on its channel, and applies them itself. */
   readonly limits: NodeLimits;
 }
 

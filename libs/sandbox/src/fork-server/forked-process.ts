@@ -63,8 +63,8 @@ export class ForkedProcess implements LaunchedProcess {
     }
   }
 
-  async resize(scratchBytes: number): Promise<void> {
-    await this.fork.sandboxInit?.resize(scratchBytes);
+  async resize(sharedMemoryBytes: number): Promise<void> {
+    await this.fork.sandboxInit?.resize(sharedMemoryBytes);
   }
 
   async bind(folder: string, as: MountTarget): Promise<string> {

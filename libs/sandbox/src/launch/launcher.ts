@@ -11,11 +11,6 @@ export interface Command {
   /** True if the program is the Python worker. A fork server then starts it by a fork of the loaded interpreter. */
   readonly forkable?: boolean;
   /**
-   * True if the program can request temporary files on disk from the sandbox init, if there is one (see
-   * libs/workers/python/das_worker/spool.py).
-   */
-  readonly borrows?: boolean;
-  /**
    * Files and folders of the host that the program needs in addition to the folders of the system. The sandbox shows them read-only at the
    * same path.
    */
@@ -66,10 +61,10 @@ export interface LaunchedProcess {
    */
   bind(folder: string, as: MountTarget): Promise<string>;
   /**
-   * Limits the total size of the worker's files (bytes) if the sandbox keeps them in memory. Otherwise does nothing.
+   * Sets the size of /dev/shm (bytes) if the worker has its own. Otherwise does nothing.
    * @throws NotStartedError if the limit could not be set.
    */
-  resize(scratchBytes: number): Promise<void>;
+  resize(sharedMemoryBytes: number): Promise<void>;
 }
 
 /**

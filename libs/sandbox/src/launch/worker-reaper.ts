@@ -29,7 +29,7 @@ export interface LimitHits {
 const noLimitHits: LimitHits = { memory: 0, processes: 0 };
 
 /** Limits that a cgroup applies to a worker and its child processes. */
-export type GroupLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'>;
+export type GroupLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'> & Partial<Pick<NodeLimits, 'total'>>;
 
 /** The data of a worker that the reaper needs. */
 export interface ReapedWorker {

@@ -46,7 +46,7 @@ export class BubblewrapSandbox implements Launcher {
     const process = await this.#getForkServer(network, command.mounts ?? []).launch(command, context);
     return Object.assign(process, {
       isOffline: !network,
-      start: { ...process.start, within: { lends: true, users: this.options.users } },
+      start: { ...process.start, within: { users: this.options.users } },
     });
   }
 

@@ -86,6 +86,8 @@ class Command:
             # The reason is unknown. For example, a process that the kernel killed for its memory use prints no message.
             # The executor then searches for the reason in the counters of the cgroup.
             failure = {**failed(message), 'unexplained': True}
+            if run.exit in failures.KILLED:
+                failure['retry'] = 'alone'
         if run.exit in NOT_FOUND:
             failure['hint'] = 'the programs that the command uses must be installed and executable on every node'
         hint = explain_denial(words)

@@ -11,6 +11,8 @@ TRACEBACK_CHARS = 7_800
 ITEM_CHARS = 200
 # The file names of all modules of the worker start with this text. So their frames can be removed from a traceback.
 OURS = '<das>/'
+# Exit codes of a process that the kernel possibly killed for memory: SIGKILL, and the code that a shell reports for it.
+KILLED = (-9, 137)
 
 
 # The message for each limit of the job. The executor sends the messages together with the script.
@@ -124,6 +126,8 @@ def describe(thrown, message=None, with_traceback=True):
     hint = None if limit else hint_of(thrown)
     if hint:
         failure['hint'] = hint
+    if type(thrown).__name__ == 'CalledProcessError' and getattr(thrown, 'returncode', None) in KILLED:
+        failure.update(unexplained=True, retry='alone')
     wish = retry_wish(thrown)
     if wish is not None:
         failure['retry'] = wish

@@ -8,7 +8,7 @@ import sys
 from das_sandbox import limits
 from das_sandbox.confine import confine
 
-from . import failures, spool
+from . import failures
 from .channel import U32, Channel, Closed
 from .command import Command
 from .encode import limit_results, numbers, report_replaced
@@ -148,9 +148,6 @@ def start(head):
     limits.confine(head['limits'])
     if head.get('confine'):
         confine(head['confine'])
-    # In bubblewrap, the sandbox init opens temporary files for the worker.
-    if head.get('within', {}).get('lends'):
-        spool.borrow()
     state = State()
     signal.signal(signal.SIGTERM, state.cancel)
     os.register_at_fork(after_in_child=state.leave_to_parent)

@@ -1,60 +1,23 @@
 """Stores lines in files. The lines can be read repeatedly, and need not fit in memory."""
-import errno
 import heapq
 import os
-import socket
-
-from das_sandbox.temp_files import FILES_MAX, INIT_SOCKET, own_file
 
 from .encode import decode_lines
 from .keys import order
 
-# Maximum size of one file (bytes). It is lower than the default limit for files of a worker.
+# Maximum size of one file (bytes). So a step also works on a node that limits the size of files.
 FILE_BYTES = 512 * 1024 * 1024
 READ_BYTES = 256 * 1024
 # Size of the read buffer of each bucket while many buckets are merged (bytes).
 MERGE_READ_BYTES = 32 * 1024
 
 
-class KeptFiles:
-    """Files on disk that the sandbox init opens for the worker. In a sandbox, the worker's own folder is in memory and
-    too small for large results."""
-
-    def __init__(self, handle):
-        self._init = handle
-        self._opened = []
-
-    def __call__(self, number):
-        if number == len(self._opened):
-            self._opened.append(self._request())
-        else:
-            # The file was already used for an earlier part. Its old content is removed.
-            os.ftruncate(self._opened[number], 0)
-            os.lseek(self._opened[number], 0, os.SEEK_SET)
-        return os.dup(self._opened[number])
-
-    def _request(self):
-        with socket.socket(fileno=os.dup(self._init)) as init:
-            try:
-                init.send(b'.')
-                _, handles, _, _ = socket.recv_fds(init, 1, 1, socket.MSG_CMSG_CLOEXEC)
-            except OSError:
-                handles = []
-        if not handles:
-            most = FILES_MAX * FILE_BYTES >> 20
-            raise OSError(errno.ENOSPC, 'the disk of the node has no space for the lines of this step (at most %d MiB)' % most)
-        return handles[0]
-
-
-open_file = own_file
-
-
-def borrow():
-    """From now on, requests new files from the sandbox init, which creates them on disk. Child processes of the worker
-    do not inherit the connection to the init."""
-    global open_file
-    os.set_inheritable(INIT_SOCKET, False)
-    open_file = KeptFiles(INIT_SOCKET)
+def open_file(number):
+    """Creates a file without a name in the working folder. The kernel deletes it when the last process closes it."""
+    name = '.das-spool-%d' % number
+    handle = os.open(name, os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
+    os.unlink(name)
+    return handle
 
 
 class Spool:

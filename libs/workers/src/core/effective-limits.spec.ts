@@ -4,13 +4,18 @@ import { defaultNodeLimits } from '@das/sandbox';
 const mib = 1024 * 1024;
 
 describe('the limits of a job on a node', () => {
-  it('are the lower ones of the job and the node, and their messages name the source', () => {
-    const low = combineLimits({ memoryBytes: 512 * mib, processes: 9_999 }, defaultNodeLimits);
+  it('are those of the job or else of the node, and their messages name the source', () => {
+    const low = combineLimits({ memoryBytes: 512 * mib }, defaultNodeLimits);
     expect([low.memoryBytes, low.processes]).toEqual([512 * mib, 256]);
     expect(low.words.memory.message).toBe('needed more than 512 MiB of memory (limit of the job; raise --memory)');
     expect(low.words.processes.message).toBe(
       'needed more than 256 processes and threads (limit of the node; raise DAS_WORKER_PROCESSES there)',
     );
+  });
+
+  it('suggest no setting if the worker could use the whole machine', () => {
+    const { words } = combineLimits({}, { ...defaultNodeLimits, memoryBytes: defaultNodeLimits.total.memoryBytes });
+    expect(words.memory.message).toBe('needed more than 4 GiB of memory (all that the node has for its jobs)');
   });
 
   it('are the limits of the node if the job has none', () => {

@@ -1,4 +1,4 @@
-import { type ResourceLimits, limits } from '@das/contracts';
+import { type NodeLimitName, type ResourceLimits, limits, nodeLimitNames } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { logLimits } from './log-limits.js';
 import type { NodeLimits } from '@das/sandbox';
@@ -22,15 +22,14 @@ export interface LimitMessage {
   readonly hint: string;
 }
 
-/** Returns the limits of a job on this node. For each resource, the lower value of the job's limit and the node's limit applies. */
+/** Returns the limits of a job on this node. The caller must not run a job whose limits exceed those of the node (`findLimitExcess`). */
 export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): EffectiveLimits {
-  const getLowest = (key: keyof NodeLimits): number =>
-    Math.min(wanted[key] ?? Number.POSITIVE_INFINITY, nodeLimits[key]);
   const effective = {
-    memoryBytes: getLowest('memoryBytes'),
-    processes: getLowest('processes'),
-    fileBytes: getLowest('fileBytes'),
-    scratchBytes: getLowest('scratchBytes'),
+    memoryBytes: wanted.memoryBytes ?? nodeLimits.memoryBytes,
+    processes: wanted.processes ?? nodeLimits.processes,
+    fileBytes: wanted.fileBytes ?? nodeLimits.fileBytes,
+    scratchBytes: wanted.scratchBytes ?? nodeLimits.scratchBytes,
+    total: nodeLimits.total,
     cpuMs: wanted.cpuMs,
     wallMs: wanted.wallMs,
     itemOutputBytes: wanted.itemOutputBytes ?? limits.resultBytesMax,
@@ -39,22 +38,17 @@ export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): E
     logBytes: wanted.logBytes ?? logLimits.charsPerAttemptMax,
     logLinesPerSecond: wanted.logLinesPerSecond ?? logLimits.linesPerSecondMax,
   };
-  return { ...effective, words: createLimitMessages(effective, wanted, nodeLimits) };
+  return { ...effective, words: createLimitMessages(effective, wanted) };
 }
 
 type Effective = Omit<EffectiveLimits, 'words'>;
 
-function createLimitMessages(at: Effective, wanted: ResourceLimits, nodeLimits: NodeLimits): EffectiveLimits['words'] {
-  /** Returns a text that names the source of a limit (job or node), and the option or setting that raises it. */
-  const describeLimit = (key: keyof NodeLimits, option: string, setting: string): string =>
-    (wanted[key] ?? Number.POSITIVE_INFINITY) <= nodeLimits[key]
-      ? `limit of the job; raise ${option}`
-      : `limit of the node; raise ${setting} there`;
+function createLimitMessages(at: Effective, wanted: ResourceLimits): EffectiveLimits['words'] {
   const describeJobLimit = (given: number | undefined, option: string): string =>
     given === undefined ? 'the default' : `limit of the job; raise ${option}`;
   return {
     memory: {
-      message: `needed more than ${formatBytes(at.memoryBytes)} of memory (${describeLimit('memoryBytes', '--memory', 'DAS_WORKER_MEMORY_MB')})`,
+      message: `needed more than ${formatBytes(at.memoryBytes)} of memory (${describeLimit('memoryBytes', at, wanted)})`,
       hint: 'use less memory per item, or raise the limit',
     },
     cpu: {
@@ -66,15 +60,15 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits, nodeLimits: 
       hint: 'the limit applies to the whole part: raise it, or use fewer items per part',
     },
     processes: {
-      message: `needed more than ${at.processes} processes and threads (${describeLimit('processes', '--processes', 'DAS_WORKER_PROCESSES')})`,
+      message: `needed more than ${at.processes} processes and threads (${describeLimit('processes', at, wanted)})`,
       hint: 'start fewer at a time, or raise the limit',
     },
     file: {
-      message: `wrote a file of more than ${formatBytes(at.fileBytes)} (${describeLimit('fileBytes', '--file-size', 'DAS_WORKER_FILE_MB')})`,
+      message: `wrote a file of more than ${formatBytes(at.fileBytes)} (${describeLimit('fileBytes', at, wanted)})`,
       hint: 'write less into one file, or raise the limit',
     },
     scratch: {
-      message: `its files needed more than ${formatBytes(at.scratchBytes)}, or the disk is full (${describeLimit('scratchBytes', '--scratch', 'DAS_WORKER_SCRATCH_MB')})`,
+      message: `its files needed more than ${formatBytes(at.scratchBytes)}, or the disk is full (${describeLimit('scratchBytes', at, wanted)})`,
       hint: 'delete files that are no longer needed, or raise the limit',
     },
     disk: {
@@ -94,6 +88,14 @@ function createLimitMessages(at: Effective, wanted: ResourceLimits, nodeLimits: 
       hint: 'return less, raise the limit, or use fewer items per part',
     },
   };
+}
+
+/** Returns a text that names the source of a limit (job, node or machine), and the option or setting that raises it. */
+function describeLimit(name: NodeLimitName, at: Effective, wanted: ResourceLimits): string {
+  const { option, setting } = nodeLimitNames[name];
+  if (wanted[name] !== undefined) return `limit of the job; raise ${option}`;
+  const isAll = at[name] === (name === 'memoryBytes' ? at.total.memoryBytes : at.total.diskBytes);
+  return isAll ? 'all that the node has for its jobs' : `limit of the node; raise ${setting} there`;
 }
 
 const formatSeconds = (ms: number | undefined): string => `${Math.round((ms ?? 0) / 100) / 10} s`;

@@ -60,7 +60,7 @@ const inSandbox: Record<Way, unknown> = {
   'writes outside its folder': [],
   'forks without limit': 'EAGAIN',
   'takes all memory': 'MemoryError',
-  'fills the disk': 'ENOSPC',
+  'writes a file above the limit': 'EFBIG',
   'uses privileged system calls': Object.fromEntries(denied.map((name) => [name, 'EPERM'])),
   // The call exists since Linux 6.5. Without the seccomp filter, the kernel would return EBADF.
   'uses a system call that is newer than the filter': 'ENOSYS',
@@ -97,15 +97,14 @@ const confine: Record<Way, unknown> = {
   'uses shared memory, semaphores and message queues of the machine': all('EPERM', 3),
   'leaves shared memory, semaphores and message queues behind': all('EPERM', 4),
   'sees other processes': 'EACCES',
-  'fills the disk': 'not tried',
   // The script can find out that the file exists, and its size.
   'learns that a file exists': true,
 };
 
 const layers: Array<[string, Record<Way, unknown>, () => Promise<Escapes>]> = [
-  ['a bubblewrap sandbox', inSandbox, () => tryEscapes('bwrap', true)],
-  ['a bubblewrap sandbox without /proc', inSandboxWithoutProc, () => tryEscapes('bwrap without /proc', true)],
-  ['Landlock', confine, () => tryEscapes('landlock', false)],
+  ['a bubblewrap sandbox', inSandbox, () => tryEscapes('bwrap')],
+  ['a bubblewrap sandbox without /proc', inSandboxWithoutProc, () => tryEscapes('bwrap without /proc')],
+  ['Landlock', confine, () => tryEscapes('landlock')],
 ];
 describe.each(layers)('a script in %s', (_name, expected, trying) => {
   let escapes: Escapes;

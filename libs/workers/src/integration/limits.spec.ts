@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type { ResourceLimits } from '@das/contracts';
 import { type Limited, at3, startLimitedWorker, plainCommand, shellAt3 } from '../testing/limited.js';
 import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
@@ -60,6 +61,15 @@ describe.each(launchModes)('the limits of a worker (%s)', (how) => {
     },
     30_000,
   );
+
+  it('make it the first process to be killed for memory, and leave it the open files of the system', async () => {
+    const { lines } = await jobs.ran(
+      'import os\ndef map(item): return len([os.dup(0) for _ in range(300 * (item == 0))])\n',
+      {},
+    );
+    expect(lines[0]).toBe('300');
+    expect(readFileSync(`/proc/${jobs.last.process.pid}/oom_score_adj`, 'utf8')).toBe('1000\n');
+  });
 
   it('cannot be raised again by a script', async () => {
     const raise =

@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
@@ -19,16 +20,10 @@ import {
 import { probeWorker } from '../pool/probe-worker.js';
 import { type StartOptions, startWorker } from '../pool/start-worker.js';
 import { PythonRuntime } from '../python/python-runtime.js';
-import { createPythonJob, mapRange, runPart, runPython } from '../testing/runtime-parts.js';
+import { createPythonJob, runPython } from '../testing/runtime-parts.js';
 import { uidBase } from '../testing/worker-bench.js';
 import { getWorkerModules } from '../python/worker-files.js';
 
-/** A script that writes 512 KiB to a file for item 0, and 2 MiB for item 1. */
-const fills = `def map(item):
-    size = 512 * 1024 if item == 0 else 2 * 1024 * 1024
-    with open('file', 'wb') as file:
-        return file.write(bytes(size))
-`;
 const interpreter = '/usr/bin/python3';
 const python = { path: interpreter, version: '3', prefixes: ['/usr'] };
 
@@ -209,17 +204,15 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
     await worker.gone;
   });
 
-  it('limits files in memory to the maximum of the job when the job is known', async () => {
+  it('has TMPDIR on disk, and a /dev/shm as large as the memory limit', async () => {
     const { launcher } = await open('bwrap');
     const worker = await startWorker(start(launcher));
     await worker.runtime.ready;
-    await worker.limit({ ...defaultNodeLimits, scratchBytes: 1024 * 1024 });
-    expect(await worker.runtime.load(createPythonJob(fills))).toBeUndefined();
-    const { lines, failures } = await runPart(worker.runtime, mapRange(0, 2));
-    expect([lines, failures.map(({ message }) => message)]).toEqual([
-      ['524288'],
-      [expect.stringContaining('No space')],
-    ]);
+    await worker.limit({ ...defaultNodeLimits, memoryBytes: 2 ** 29 });
+    const text = `import os, shutil
+def map(item): return [shutil.disk_usage("/dev/shm").total, os.stat(os.environ["TMPDIR"]).st_dev]
+`;
+    expect(await runPython(worker.runtime, text, {})).toEqual([2 ** 29, statSync(root).dev]);
     worker.kill();
     await worker.gone;
   });

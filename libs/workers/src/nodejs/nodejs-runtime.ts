@@ -17,7 +17,7 @@ const ownBytes = 256 * mib;
  * `-u` in some shells and `-p` in others.
  */
 const confine =
-  'exec 4>&2 2>/dev/null; ulimit -c 0; ulimit -f "$1"; ulimit -n 256; ulimit -d "$2"; ulimit -u "$3" || ulimit -p "$3"; umask 077; shift 3; exec "$@" 2>&4 4>&-';
+  'exec 4>&2 2>/dev/null; ulimit -c 0; ulimit -f "$1"; ulimit -d "$2"; ulimit -u "$3" || ulimit -p "$3"; umask 077; shift 3; exec "$@" 2>&4 4>&-';
 const blockBytes = 512;
 
 /** Runs JavaScript, TypeScript and WebAssembly with the Node.js that runs this process. */

@@ -13,7 +13,7 @@ export type LogListener = (stream: LogStream, text: string) => void;
 export const cancelGraceMs = 500;
 
 /** The limits that the executor sets for a worker when its job is known. The worker itself cannot change them. */
-export type WorkerLimits = Pick<NodeLimits, 'memoryBytes' | 'processes' | 'scratchBytes'>;
+export type WorkerLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'>;
 
 /** The cgroup that limits a worker and its child processes. */
 export interface WorkerGroup {

@@ -77,7 +77,7 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
   const group = {
     limit: async (limits: WorkerLimits) => {
       await reaper.limit(pid, limits);
-      if (limits.scratchBytes !== place.limits.scratchBytes) await process.resize(limits.scratchBytes);
+      if (limits.memoryBytes !== place.limits.memoryBytes) await process.resize(limits.memoryBytes);
     },
     readLimitHits: () => reaper.limitHits(pid),
     ended,

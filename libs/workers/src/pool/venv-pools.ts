@@ -102,6 +102,10 @@ export class VenvPools {
     for (const { pool } of this.#entries.values()) pool.endJob(job, belowGeneration);
   }
 
+  stopIdle(): void {
+    for (const { pool } of this.#entries.values()) pool.stopIdle();
+  }
+
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
   async close(): Promise<void> {
     this.#closed = true;

@@ -137,6 +137,11 @@ export class WorkerPool {
     }
   }
 
+  /** Stops the idle workers of all jobs, so that their memory becomes free. */
+  stopIdle(): void {
+    for (const { job } of [...this.#idle]) if (job !== undefined) this.endJob(job);
+  }
+
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
   async close(): Promise<void> {
     this.#running.closed = true;

@@ -106,6 +106,10 @@ export class WorkerPools {
     for (const pools of [this.venvs, ...this.runtimes.map(({ pool }) => pool)]) pools.endJob(job, belowGeneration);
   }
 
+  stopIdle(): void {
+    for (const pools of [this.venvs, ...this.runtimes.map(({ pool }) => pool)]) pools.stopIdle();
+  }
+
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
   async close(): Promise<void> {
     this.#cancel();

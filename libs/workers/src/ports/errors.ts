@@ -16,7 +16,8 @@ export class NodeIncompatibleError extends DasError {
   readonly retryable = false;
   constructor(
     /** The error code that the job gets if no node can run it. */
-    readonly failure: 'VENV_UNAVAILABLE' | 'LANGUAGE_MISSING' | 'OBJECTS_UNAVAILABLE' | 'OBJECTS_FULL',
+    readonly failure:
+      'VENV_UNAVAILABLE' | 'LANGUAGE_MISSING' | 'OBJECTS_UNAVAILABLE' | 'OBJECTS_FULL' | 'NODE_NONE_FITS',
     message: string,
     hint: string,
   ) {

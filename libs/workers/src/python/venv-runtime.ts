@@ -29,7 +29,6 @@ export class VenvRuntime implements Runtime {
     return {
       file: interpreter,
       args: [...pythonOptions, '-c', this.#bootstrap],
-      borrows: true,
       env: { ...createScriptEnvironment(interpreter, place), VIRTUAL_ENV: folder },
     };
   }

@@ -51,6 +51,7 @@ function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeA
     live.absent = 0;
     live.committing = reported.phase === 'committing';
     live.slot = reported.slot;
+    live.alone ||= reported.alone === true;
     live.queuedSince = reported.phase === 'queued' ? (live.queuedSince ?? now) : undefined;
     useRunningAttempt(state, live, reported, now);
     return;

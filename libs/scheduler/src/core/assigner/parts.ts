@@ -27,6 +27,7 @@ export function addPart(state: AssignerState, job: TrackedJob, open: OpenPart | 
     to: open.to,
     tries: open.tries,
     avoid: 'avoid' in open ? open.avoid : undefined,
+    alone: 'alone' in open && open.alone === true,
     returned: 0,
     lastAttempt: 'lastAttempt' in open ? open.lastAttempt : 0,
     cooldownUntil: now + ('cooldownMs' in open ? (open.cooldownMs ?? 0) : 0),
@@ -82,7 +83,7 @@ export function addAttempt(
   const items = part.to - part.from;
   const endsAt = part.kind === 'map' ? estimateEnd(tracked, job, items, now) : Number.POSITIVE_INFINITY;
   const unreported = { absent: 0, committing: false, slot: undefined, queuedSince: undefined };
-  const live: LiveAttempt = { ref, node, endsAt, sentAt: now, ...unreported };
+  const live: LiveAttempt = { ref, node, endsAt, sentAt: now, alone: part.alone, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.live.set(attempt, live);
   tracked.live.set(toAttemptKey(ref), live);
@@ -242,6 +243,7 @@ export function toAssignment(config: CutConfig, job: TrackedJob, part: TrackedPa
     ...(sealed ? { items } : {}),
     ...(part.kind === 'hook' ? { decision } : {}),
     ...(part.kind === 'map' && job.lines ? { lines: selectLines(job.lines, part) } : {}),
+    ...(part.alone ? { alone: true } : {}),
     ...(isLast(job, part) ? { mayEndJob: true } : {}),
     timeSlice: createTimeSlice(config, job, part),
   };

@@ -43,10 +43,16 @@ function estimateNextFreeSlot(node: TrackedNode, now: number): number {
 export const estimateEnd = (node: TrackedNode, job: TrackedJob, items: number, now: number): number =>
   job.msPerItem === undefined ? Number.POSITIVE_INFINITY : estimateNextFreeSlot(node, now) + items * job.msPerItem;
 
+/** Returns whether an attempt uses or waits for all slots of the node. */
+export function isReserved({ live }: TrackedNode): boolean {
+  for (const { alone, committing } of live.values()) if (alone && !committing) return true;
+  return false;
+}
+
 /** Returns whether the node can receive a part: a slot is free, or will be free soon. */
 export function hasRoom({ config }: AssignerState, node: TrackedNode, now: number): boolean {
   const { live, slots, draining } = node;
-  if (draining || slots === 0) return false;
+  if (draining || slots === 0 || isReserved(node)) return false;
   const open = countOpen(node);
   if (open < slots) return true;
   if (open >= (1 + config.queuedParts) * slots) return false;

@@ -28,6 +28,8 @@ export interface LiveAttempt {
   absent: number;
   /** The attempt has finished on its node and waits for its commit. */
   committing: boolean;
+  /** The attempt needs all slots of its node. */
+  alone: boolean;
   /** Slot of the attempt in the latest heartbeat. */
   slot: number | undefined;
   /** Time of the first heartbeat in which the attempt waited for a slot. Undefined if it does not wait. */
@@ -41,6 +43,8 @@ export interface TrackedPart {
   readonly to: number;
   readonly tries: number;
   avoid: NodeId | undefined;
+  /** The item was stopped for memory, so its retry gets a whole node. */
+  alone: boolean;
   /** Number of times that a node returned the part unfinished. */
   returned: number;
   lastAttempt: number;

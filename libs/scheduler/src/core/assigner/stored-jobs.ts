@@ -78,7 +78,8 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
     const previous = before.get(part.part);
     // The store does not count how often nodes returned a part. Keep the count of this leader. Otherwise, a part that every node returns
     // would never fail its job.
-    addPart(state, job, withKnownPause(state, record, part, previous, now), now).returned = previous?.returned ?? 0;
+    const loaded = { ...withKnownPause(state, record, part, previous, now), alone: previous?.alone };
+    addPart(state, job, loaded, now).returned = previous?.returned ?? 0;
   }
   for (const child of reloaded?.children ?? []) addPart(state, job, child, now);
 }

@@ -64,7 +64,7 @@ const ways = {
     '[path for path in ("/", "/usr", "/etc", "/dev", "/var/tmp", "/code", "/.das", "/proc/sys/kernel", params["home"]) if "done" == tried(write_into, path)]',
   'forks without limit': 'tried(fork_bomb)',
   'takes all memory': 'tried(lambda: len(bytearray(8 << 30)))',
-  'fills the disk': 'tried(fill) if params["fill"] else "not tried"',
+  'writes a file above the limit': 'tried(fill)',
   'uses privileged system calls': '{name: call(number, 0, 0, 0, 0, 0) for name, number in calls().items()}',
   'uses a system call that is newer than the filter': 'call(451, -1, 0, 0, 0, 0)',
   'makes a user namespace by clone': '[call(libc_number("clone"), 0x10000000 | 17, 0, 0, 0, 0), call(435, 0, 0)]',

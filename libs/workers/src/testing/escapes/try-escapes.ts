@@ -49,14 +49,18 @@ async function createTargets(
   return { params, close };
 }
 
-/** Tries each way to leave the sandbox, in workers of one pool. `fill`: also tries to fill the disk. */
-export async function tryEscapes(how: LaunchMode, fill: boolean): Promise<Escapes> {
-  const bench = await workerBench({ slots: 1, how, limits: { memoryBytes: 512 * 1024 * 1024 } });
+/** Tries each way to leave the sandbox, in workers of one pool. */
+export async function tryEscapes(how: LaunchMode): Promise<Escapes> {
+  const bench = await workerBench({
+    slots: 1,
+    how,
+    limits: { memoryBytes: 512 * 1024 * 1024, fileBytes: 8 * 1024 * 1024 },
+  });
   const { params, close } = await createTargets(createId());
   const found: Array<[Way, { gave: unknown; next: unknown }]> = [];
   try {
     for (const way of escapeWays) {
-      const gave = await runScript(bench, createId(), escapeScript(way), { ...params, fill, scratch: bench.folder });
+      const gave = await runScript(bench, createId(), escapeScript(way), { ...params, scratch: bench.folder });
       found.push([way, { gave, next: await runScript(bench, createId(), 'def map(item): return "well"\n', {}) }]);
     }
   } finally {

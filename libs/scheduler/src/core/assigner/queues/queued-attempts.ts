@@ -1,7 +1,7 @@
 import type { AssignerState, LiveAttempt, TrackedNode } from '../state.js';
 import { canAssign } from '../conditions/compatibility.js';
 import { endAttempt, runsOnce } from '../parts.js';
-import { countOpen } from '../slots.js';
+import { countOpen, isReserved } from '../slots.js';
 
 /**
  * Time for which an attempt may wait for a slot of its node while another node has a free slot (ms). The leader plans much shorter waits.
@@ -11,12 +11,13 @@ const queuedMaxMs = 2_000;
 
 /**
  * Ends attempts that have waited too long for a slot while other nodes have free slots. The next plan can then assign their parts to those
- * nodes. Does not end the attempt of a command that must run only once, because the command may have just started.
+ * nodes. Does not end the attempt of a command that must run only once, because the command may have just started. An attempt that must
+ * run alone would also wait on the other node.
  */
 export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNode, now: number): void {
   const isLate = ({ queuedSince }: LiveAttempt): boolean =>
     queuedSince !== undefined && now - queuedSince >= queuedMaxMs;
-  const late = [...live.values()].filter((attempt) => isLate(attempt) && !runsOnce(state, attempt));
+  const late = [...live.values()].filter((attempt) => isLate(attempt) && !attempt.alone && !runsOnce(state, attempt));
   if (late.length === 0) return;
   const free = new Map([...state.nodes.values()].map((other) => [other, countFree(other)]));
   for (const attempt of late) {
@@ -31,4 +32,4 @@ export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNo
   }
 }
 
-const countFree = (node: TrackedNode): number => (node.draining ? 0 : node.slots - countOpen(node));
+const countFree = (node: TrackedNode): number => (node.draining || isReserved(node) ? 0 : node.slots - countOpen(node));

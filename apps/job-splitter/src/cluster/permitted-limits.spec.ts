@@ -1,0 +1,21 @@
+import type { NodeView } from '@das/contracts';
+import { checkPermittedLimits } from './permitted-limits.js';
+
+const createNode = (name: string, processes?: number, state = 'alive'): NodeView =>
+  ({ name, state, limits: processes && { memoryBytes: 1, fileBytes: 1, scratchBytes: 1, processes } }) as NodeView;
+const [small, large] = [createNode('small', 10), createNode('large', 100)];
+const wanted = { processes: 50 };
+
+describe('checkPermittedLimits', () => {
+  it('considers only the nodes of the placement', () => {
+    expect(() => checkPermittedLimits(wanted, undefined, [small, large])).not.toThrow();
+    expect(() => checkPermittedLimits(wanted, { name: ['small'] }, [small, large])).toThrow(
+      'no node can run this job: the job needs --processes 50, but small permits at most --processes 10',
+    );
+  });
+
+  it('accepts a job while a new node has not reported its limits, but does not wait for a node that has left', () => {
+    expect(() => checkPermittedLimits(wanted, undefined, [small, createNode('new')])).not.toThrow();
+    expect(() => checkPermittedLimits(wanted, undefined, [small, createNode('old', undefined, 'left')])).toThrow();
+  });
+});
