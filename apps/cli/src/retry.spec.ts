@@ -41,7 +41,7 @@ describe('das retry last', () => {
     expect(await stub.das(['retry', 'last'])).toMatchObject({ code: 0, out: '1\n2\n3\n' });
   });
 
-  it('says so if there is no such job', async () => {
+  it('reports an error if there is no such job', async () => {
     listing();
     expect(await stub.das(['retry', 'last'])).toMatchObject({
       code: 2,

@@ -1,9 +1,10 @@
 import type { ServerResponse } from 'node:http';
+import type * as basics from '@das/platform/basics';
 import { StubCluster, newEndedEvent, sse, view } from './testing/stub-cluster.js';
 
 // The tests need not wait for the real time before a note.
 jest.mock('@das/platform/basics', () => {
-  const real = jest.requireActual<typeof import('@das/platform/basics')>('@das/platform/basics');
+  const real = jest.requireActual<typeof basics>('@das/platform/basics');
   return { ...real, sleep: ((clock, _, signal) => real.sleep(clock, 1, signal)) satisfies typeof real.sleep };
 });
 
@@ -42,7 +43,7 @@ describe('a command that waits', () => {
     ['events -f j-1', events, end],
   ];
 
-  it.each(commands)('says once that all slots are busy: das %s', async (words, route, body) => {
+  it.each(commands)('reports once that all slots are busy: das %s', async (words, route, body) => {
     const notes = await waitIn(words, route, body, [], () => view('running', { items, waiting }));
     expect(notes).toEqual(['note: waiting: All 2 slots are busy.']);
   });
@@ -51,7 +52,7 @@ describe('a command that waits', () => {
     ['run job.py --range 0:3', events, end],
     ['run job.py --range 0:3', 'POST /v1/jobs', JSON.stringify(view('running'))],
     ['exec -- x', 'POST /v1/jobs', JSON.stringify(view('running'))],
-  ])('says once that NATS is unavailable: das %s, during %s', async (words, route, body) => {
+  ])('reports once that NATS is unavailable: das %s, during %s', async (words, route, body) => {
     const notes = await waitIn(words, route, body, ['bus: not connected'], () => view('running'));
     expect(notes).toEqual(['note: waiting: The node has no connection to NATS.']);
   });
@@ -60,7 +61,7 @@ describe('a command that waits', () => {
   it.each([
     ['an item runs', () => ({ items, running: [{ step: 'map', item: 1, part: 'map:0-3', node: 'node-1', ms: 1 }] })],
     ['items finish', () => ({ items: { ...items, committed: ++committed } })],
-  ])('says nothing while %s, although the job could use more slots', async (_, more) => {
+  ])('prints no note while %s, although the job could use more slots', async (_, more) => {
     expect(
       await waitIn('run job.py --range 0:3', events, end, [], () => view('running', { waiting, ...more() })),
     ).toEqual([]);

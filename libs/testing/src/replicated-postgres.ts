@@ -56,7 +56,7 @@ export class ReplicatedPostgres {
   }
 
   /**
-   * Ends the wait of all commits that wait for the standby. These commits become visible on the primary, although the standby does not have
+   * Interrupts the wait of all commits that wait for the standby. These commits become visible on the primary, although the standby does not have
    * them. Resolves with their number.
    */
   async interruptCommits(how: 'cancel' | 'terminate'): Promise<number> {

@@ -79,7 +79,8 @@ describe('a node whose response pauses', () => {
     };
     const url = await serve((request, response) => {
       if (request.url === '/results') (following = response).write('1\n');
-      else (probes.push(response), respond());
+      else probes.push(response);
+      respond();
     });
     const slower = await serve(() => ((comparisons += 1), respond()));
     const client = createClient([url, slower], () => text !== '', notes);

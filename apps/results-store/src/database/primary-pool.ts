@@ -61,7 +61,8 @@ export class PrimaryPool extends pg.Pool {
   ) {
     // The old primary may return as a standby, which would reply with outdated rows. The types of the driver do not declare that the pool
     // awaits `onConnect`.
-    super({ ...settings, onConnect: readTimeline as (client: ClientBase) => void });
+    const checkPrimary = readTimeline as (client: ClientBase) => void;
+    super({ ...settings, onConnect: checkPrimary });
     this.options.stream = this.#sockets.create;
     const probe = {
       ...settings,

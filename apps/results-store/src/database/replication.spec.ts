@@ -104,7 +104,7 @@ describe('after the standby was promoted', () => {
     };
   }
 
-  it('the store ends its statements to a silent primary, and continues with the new one', async () => {
+  it('the store aborts its statements to a silent primary, and continues with the new one', async () => {
     using link = await startLink();
     const cutOff = await testStore(link.url);
     try {

@@ -76,7 +76,8 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
 /** Explains that all slots are busy. Slots are divided among the jobs in proportion to their priorities. */
 function explainSlots({ record, liveAttempts }: TrackedJob, { slots, priorities }: WaitingContext): Waiting {
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
-  const text = `All ${count(slots, 'slot')} are busy. This job has ${liveAttempts}; its priority gives it ${share} of ${slots}.`;
+  const all = slots === 1 ? 'The only slot is' : `All ${slots} slots are`;
+  const text = `${all} busy. This job has ${liveAttempts}; its priority gives it ${share} of ${slots}.`;
   return { code: 'slots', text };
 }
 
