@@ -67,7 +67,7 @@ export const projects = {
 
 /**
  * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `contracts`, it
- * imports only types and one pure function, so that it contains no schemas.
+ * imports only types and pure functions, so that it contains no schemas.
  */
 export const page = {
   project: 'apps/dashboard',

@@ -1,8 +1,14 @@
-// Writes docs/configuration.md and docs/errors.md. Their content comes from the schemas of the settings and from the error catalogue. With
-// `--check`, writes nothing and fails if the files are outdated.
+// Writes docs/configuration.md, docs/options.md and docs/errors.md. Their content comes from the schemas and from the error catalogue.
+// With `--check`, writes nothing and fails if the files are outdated.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errorCodes } from '../libs/contracts/dist/index.js';
+import {
+  errorCodes,
+  formatOptionUsage,
+  optionFields,
+  optionGroups,
+  optionNeeds,
+} from '../libs/contracts/dist/index.js';
 import { commonConfig } from '../libs/platform/dist/index.js';
 import { z } from 'zod';
 
@@ -94,6 +100,33 @@ example \`OTEL_EXPORTER_OTLP_HEADERS\`, \`OTEL_TRACES_SAMPLER\`, \`OTEL_RESOURCE
 exceptions: each service keeps its own \`service.name\`, the protocol is \`http/json\` or \`http/protobuf\`, and traces use W3C headers only.
 `;
 
+function formatOptionGroup([group, heading]) {
+  const rows = optionFields
+    .filter((field) => field.group === group)
+    .map((field) => {
+      const { path, help, fallback, range, choices, needs } = field;
+      const meaning = needs === undefined ? help : `${help}. Only for ${optionNeeds[needs]}`;
+      const cells = [
+        `\`${formatOptionUsage(field)}\``,
+        `\`${path}\``,
+        meaning,
+        fallback,
+        range ?? choices?.join(', ') ?? '',
+      ];
+      return `| ${cells.map(escapeCell).join(' | ')} |`;
+    });
+  return `## ${heading}\n\n| flag | field | meaning | default | values |\n| --- | --- | --- | --- | --- |\n${rows.join('\n')}\n`;
+}
+
+const options = `# Options of a job
+
+Each option is a flag of \`das run\`, \`das sync\` and \`das retry\`, a field in the form of the web page, and a field of a submission over REST
+and NATS. In a submission, times are milliseconds and sizes are bytes. A job is refused if one of its options would have no effect. A retry
+keeps every option that it does not change. \`das run --help\` also lists the flags that name local files. \`node tools/generate-docs.mjs\`
+generates this page from \`libs/contracts/src/job-options.ts\`.
+
+${Object.entries(optionGroups).map(formatOptionGroup).join('\n')}`;
+
 const codes = Object.entries(errorCodes).map(
   ([code, { status, retryable, title }]) =>
     `| <a id="${code}"></a>\`${code}\` | ${status} | ${retryable ? 'yes' : 'no'} | ${title} |`,
@@ -133,6 +166,7 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 let outdated = 0;
 for (const [path, text] of [
   ['docs/configuration.md', configuration],
+  ['docs/options.md', options],
   ['docs/errors.md', errors],
 ]) {
   const file = join(root, path);

@@ -89,12 +89,13 @@ describePage('the web page below a path of a proxy', () => {
   });
 
   it('runs the failed items of a job again with a corrected script, with the keyboard alone', async () => {
-    const body = { name: 'score', code: script(broken), input: { range: [0, 8] }, retries: 0 };
+    const body = { name: 'score', code: script(broken), input: { range: [0, 8] }, retries: 0, timeoutMs: 90_000 };
     const { id } = await running.node(1).submit(body);
     await running.waitForEnd(id);
     await page.goto(`${proxy.url}/#/jobs/${id}`);
     await activate(page, 'Fix and retry');
     await page.getByRole('heading', { name: 'Change score' }).waitFor();
+    expect(await page.getByRole('textbox', { name: /^--timeout/ }).inputValue()).toBe('90s');
     await activate(page, 'Try 10 items');
     await page.getByText('ValueError: no four').first().waitFor();
     await tabTo(page.getByRole('textbox', { name: 'Script', exact: true }));
@@ -104,6 +105,7 @@ describePage('the web page below a path of a proxy', () => {
     await page.getByRole('status').getByText('Succeeded').waitFor();
     const retried = /j-\w+$/.exec(page.url())?.[0] ?? '';
     expect(await running.node(1).view(retried)).toMatchObject({ retryOf: id, items: { committed: 8 } });
+    expect(await running.node(1).json(`/v1/jobs/${retried}/submission`)).toMatchObject({ timeoutMs: 90_000 });
   });
 
   it('runs a command on each node and stops it; its output survives a reload', async () => {

@@ -47,6 +47,7 @@ describe('das retry', () => {
       `def map(n):\n    ${before}yield n % 3, n\ndef reduce(key, values):\n    return sum(values)\n`;
     const job = await running.runJob({ code: script(text(isBad)), input: { range: [0, 999] }, retries: 0 });
     await expect(retry(job.id, { code: square() })).rejects.toMatchObject({ status: 400, problem: { field: 'code' } });
+    await expect(retry(job.id, { buckets: 1 })).rejects.toMatchObject({ status: 400, problem: { field: 'buckets' } });
     const fixed = await retry(job.id, { code: script(text(called)) });
     await running.waitForEnd(fixed.id);
     expect(await running.node(2).results(fixed.id)).toBe(

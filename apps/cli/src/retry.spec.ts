@@ -1,6 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createHash } from 'node:crypto';
+import type { Origin, Submission } from '@das/contracts';
+import { createTestFolder } from '@das/testing/folder';
 import { StubCluster, view } from './testing/stub-cluster.js';
 
 describe('das retry of a job that writes files', () => {
@@ -47,5 +49,63 @@ describe('das retry last', () => {
       code: 2,
       err: expect.stringContaining('no job to retry'),
     });
+  });
+});
+
+describe('das retry of a job that das run submitted', () => {
+  const stub = StubCluster.forTests();
+  const write = (name: string, text: string): void => writeFileSync(join(stub.cwd, name), text);
+  const readSpec = (at: number) =>
+    JSON.parse(/\r\n\r\n(.*)\r\n/.exec(stub.uploads.at(at) ?? '')?.[1] ?? '') as Submission;
+
+  /** Submits a job, and lets the cluster return its submission with the given changes of its origin. */
+  async function submit(words: string[], change: (origin: Origin) => Partial<Origin> = () => ({})): Promise<void> {
+    write('items.txt', 'a\n');
+    write('ref.txt', 'ref');
+    expect((await stub.das(['run', 'job.py', '--input', 'items.txt', ...words])).code).toBe(0);
+    const { origin } = readSpec(0) as { origin: Origin };
+    stub.routes['POST /v1/jobs/j-1/retry'] = stub.routes['POST /v1/jobs']!;
+    stub.routes['GET /v1/jobs/j-1/submission'] = (_, response) =>
+      response.end(JSON.stringify({ origin: { ...origin, ...change(origin) } }));
+  }
+
+  it('writes the result to the file of the old job, unless --output is given', async () => {
+    await submit(['--output', 'out.json']);
+    write('out.json', 'old');
+    expect((await stub.das(['retry', 'j-1', '--output', '-'])).out).toBe('1\n2\n3\n');
+    const { out, err } = await stub.das(['retry', 'j-1']);
+    expect([out, readFileSync(join(stub.cwd, 'out.json'), 'utf8')]).toEqual(['', '1\n2\n3\n']);
+    expect(err).toContain('the old job has --output');
+    expect(readSpec(-1).origin?.output).toBe(join(stub.cwd, 'out.json'));
+  });
+
+  it('does not use the paths of another machine, and says so', async () => {
+    await submit(['--output', 'out.json'], () => ({ client: 'other' }));
+    const { out, err } = await stub.das(['retry', 'j-1']);
+    expect([out, err]).toEqual(['1\n2\n3\n', expect.stringContaining('out.json of the old job is not used')]);
+  });
+
+  it('does not let the cluster choose a hidden file, or a file outside the current folder', async () => {
+    const outside = join(createTestFolder(), 'thesis.txt');
+    writeFileSync(outside, 'mine');
+    for (const output of [outside, join(stub.cwd, '.profile')]) {
+      await submit([], () => ({ output }));
+      expect(await stub.das(['retry', 'j-1'])).toMatchObject({
+        code: 2,
+        err: expect.stringContaining('give --output'),
+      });
+    }
+    expect(readFileSync(outside, 'utf8')).toBe('mine');
+  });
+
+  it('names the local files that have changed, except those that it reads again', async () => {
+    const listChanged = async (...words: string[]) =>
+      (await stub.das(['retry', 'j-1', ...words])).err.match(/\S+(?= has changed)/g);
+    await submit(['--include', 'ref.txt']);
+    expect(await listChanged()).toBeNull();
+    await submit([], ({ sources }) => ({ sources: sources.map((source) => ({ ...source, readAt: 0 })) }));
+    expect(await listChanged()).toEqual(['job.py', 'ref.txt', 'items.txt']);
+    expect(await listChanged('--script', 'job.py')).toEqual(['items.txt']);
+    expect(stub.uploads.at(-1)).toContain('"entry":"job.py"');
   });
 });

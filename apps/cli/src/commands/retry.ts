@@ -1,11 +1,14 @@
-import type { JobView } from '@das/contracts';
+import { resolve } from 'node:path';
+import type { JobView, Origin, Submission } from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import type { Client } from '../client/client.js';
 import { submitJob } from '../client/submit.js';
+import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
-import { createCodeParts } from '../input/code.js';
-import { resolveProgram } from '../input/program.js';
+import { createCodeParts, isArchive, isFolder } from '../input/code.js';
+import { createOrigin, describeChanges, isOwn, recallOutputs } from '../input/origin.js';
+import { type Program, checkScriptArguments, isCommand, resolveProgram } from '../input/program.js';
 import { checkOutput } from '../output/destination.js';
 import { checkOutputFolder } from '../output/output-folder.js';
 import { type RunOptions, createSpec, runJob } from './run.js';
@@ -16,25 +19,34 @@ export interface RetryOptions extends RunOptions {
 }
 
 /**
- * `das retry ID`: runs the items that failed or never ran, and prints the complete result. The items and all other settings come from the
- * old job.
+ * `das retry ID`: runs the items that failed or never ran, and prints the complete result. The items and all options that are not given
+ * come from the old job.
  */
-export async function retry(context: Context<RetryOptions>, given: string): Promise<void> {
+export async function retry(given: Context<RetryOptions>, id: string): Promise<void> {
+  checkCodeFlags(given.options);
+  const changes = await createSpec(given);
+  const reader = await given.createClient();
+  const job = await withWaitNotes({ client: reader }, findJob(reader, id));
+  const old = await reader.get<Submission>(`/v1/jobs/${job.id}/submission`);
+  const recalled = { ...(await recallOutputs(given, old.origin)), ...(await recallIncludes(given, old)) };
+  const context = { ...given, options: { ...given.options, ...recalled } };
   const { options, world } = context;
-  const { params, ...spec } = await createSpec(context);
-  const hasParams = options.param !== undefined || options.paramJson !== undefined;
-  const items = { items: options.all === true ? 'all' : 'failed', ...(hasParams && { params }) };
-  const isNew = options.script !== undefined || options.command !== undefined;
-  const words = options.script === undefined ? [] : [options.script];
-  const program = isNew ? await resolveProgram(words, options, world) : undefined;
+  const program = await resolveNewCode(context, old);
+  if (program === undefined && old.command === undefined) checkScriptArguments(job.name, [], options);
   await checkOutput(options.output, world);
   await checkOutputFolder(options, world);
+  const kept = listKeptSources(old, program);
+  for (const note of await describeChanges(kept)) context.note(note);
+  const spec = {
+    ...changes,
+    items: options.all === true ? 'all' : 'failed',
+    origin: createOrigin(context, options.script, kept),
+  };
   await runJob(context, async (client, interrupt) => {
-    const old = await interrupt.waitFor(findJob(client, given));
     const sent = program && (await interrupt.waitFor(createCodeParts(client, program.code)));
     const parts = {
-      path: `/v1/jobs/${old.id}/retry`,
-      spec: { ...spec, ...items, ...program?.spec, ...sent?.spec },
+      path: `/v1/jobs/${job.id}/retry`,
+      spec: { ...spec, ...program?.spec, ...sent?.spec },
       code: sent?.code,
       input: undefined,
     };
@@ -53,4 +65,53 @@ async function findJob(client: Client, given: string): Promise<JobView> {
   throw new UsageError('there is no job to retry; `last` skips the commands of `das exec`', {
     hint: 'start a job with das run SCRIPT',
   });
+}
+
+/** @throws UsageError if a flag describes new code, but the retry has none. */
+function checkCodeFlags(options: RetryOptions): void {
+  const name = (['include', 'entry', 'language'] as const).find((flag) => options[flag] !== undefined);
+  if (name === undefined || options.script !== undefined || options.command !== undefined) return;
+  throw new UsageError(`--${name} describes new code, but the retry uses the code of the old job`, {
+    field: `--${name}`,
+    hint: 'also give --script or --command',
+  });
+}
+
+/** A corrected script gets the `--include` of the old script. For a corrected command, the cluster keeps the included files. */
+async function recallIncludes(
+  { options, world }: Context<RetryOptions>,
+  { origin, command }: Submission,
+): Promise<Pick<RetryOptions, 'include'>> {
+  const { script, include } = options;
+  if (script === undefined || include !== undefined || command !== undefined || !isOwn(origin)) return {};
+  const paths = origin.sources.filter(({ role }) => role === 'include').map(({ path }) => path);
+  return paths.length === 0 || isArchive(script) || (await isFolder(resolve(world.cwd, script)))
+    ? {}
+    : { include: paths };
+}
+
+async function resolveNewCode(
+  { options, world, note }: Context<RetryOptions>,
+  old: Submission,
+): Promise<Program | undefined> {
+  if (options.script === undefined && options.command === undefined) return undefined;
+  const found = await resolveProgram(options.script === undefined ? [] : [options.script], options, world);
+  const program = old.command?.run === 'file' ? (found.fallback ?? found) : found;
+  for (const remark of program.code.remarks ?? []) note(remark);
+  if (old.code?.bundle !== undefined && program.code.bundle === undefined && !keepsFiles(old, program))
+    note('the old job has several files, but the new code has only one; --include adds files');
+  return program;
+}
+
+const keepsFiles = (old: Submission, program: Program): boolean =>
+  old.command !== undefined && isCommand(program) && program.code.bundle === undefined;
+
+/** Returns the local files of the old job that the retry does not read again. */
+function listKeptSources(old: Submission, program: Program | undefined): Origin['sources'] {
+  const isKept = {
+    input: true,
+    script: program === undefined,
+    include: program === undefined || keepsFiles(old, program),
+  };
+  return isOwn(old.origin) ? old.origin.sources.filter(({ role }) => isKept[role]) : [];
 }

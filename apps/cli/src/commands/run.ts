@@ -9,6 +9,7 @@ import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
+import { createOrigin } from '../input/origin.js';
 import { type CommandOptions, resolveProgram } from '../input/program.js';
 import { parseFormat } from '../input/input.js';
 import { separateScript } from '../input/separate-script.js';
@@ -43,7 +44,8 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const { world, options } = context;
   const program = await resolveProgram(words, options, world);
   for (const remark of program.code.remarks ?? []) context.note(remark);
-  const spec = await createSpec(context);
+  const script = options.command === undefined ? words[0] : undefined;
+  const spec = { ...(await createSpec(context)), origin: createOrigin(context, script) };
   const upload = await openRunInput(context, program);
   await checkOutput(options.output, world);
   await checkOutputFolder(options, world);
@@ -62,9 +64,7 @@ export async function runJob(
   try {
     const job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
-    for (const note of job.notes ?? []) context.note(note);
-    const mixed = formatMixedResults(job);
-    if (mixed !== undefined) context.note(`${mixed}; \`das retry ${job.id} --all\` runs all items again`);
+    for (const note of listNotes(job, options)) context.note(note);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
     if (options.json !== true) world.err(`job ${job.id}`);
     if (job.input !== undefined) world.err(formatInput(job, options.json === true));
@@ -76,6 +76,22 @@ export async function runJob(
     removeListener();
     interrupt.close();
   }
+}
+
+/** Returns what the user must know about a job that was just accepted. */
+function listNotes(job: JobView, { detach, output, outputDir }: RunOptions): string[] {
+  const mixed = formatMixedResults(job);
+  const downloads = [
+    ...(output === undefined ? [] : [['das', 'results', job.id, '--output', output]]),
+    ...(outputDir === undefined ? [] : [['das', 'files', job.id, '--output-dir', outputDir]]),
+  ];
+  return [
+    ...(job.notes ?? []),
+    ...(mixed === undefined ? [] : [`${mixed}; \`das retry ${job.id} --all\` runs all items again`]),
+    ...(detach === true
+      ? downloads.map((words) => `--detach downloads nothing; after the job has ended, run: ${formatShellWords(words)}`)
+      : []),
+  ];
 }
 
 async function watch(

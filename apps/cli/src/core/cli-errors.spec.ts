@@ -1,11 +1,12 @@
 import { toCliError } from './cli-errors.js';
 
 describe('an API error on the command line', () => {
-  it('names the option instead of the field', () => {
-    const detail = 'the submission: itemsPerPart: Too small: expected number to be >=1';
-    expect(toCliError({ code: 'REQUEST_INVALID', detail, field: 'itemsPerPart' })).toMatchObject({
-      detail: '--items-per-part: Too small: expected number to be >=1',
-      field: '--items-per-part',
+  it('names the option instead of the field, and its range in the units of the command line', () => {
+    const detail = 'the submission: deadlineMs: Too small: expected number to be >=1000';
+    expect(toCliError({ code: 'REQUEST_INVALID', detail, field: 'deadlineMs' })).toMatchObject({
+      detail: '--deadline: the value is out of range',
+      field: '--deadline',
+      expected: '1s to 30d',
     });
   });
 

@@ -28,7 +28,7 @@ export type ErrorText = Partial<Problem> & Pick<Problem, 'detail'>;
 
 /** Replaces the field names and hints of the REST API with names of options and hints for the command line. */
 export function toCliError(error: ErrorText): ErrorText {
-  const { field, detail, hint, ...rest } = error;
+  const { field, detail, hint, ...rest } = withRange(error);
   const option = field === undefined ? undefined : options[field];
   const help = hints[error.code ?? ''] ?? (hint !== undefined && restHint.test(hint) ? undefined : hint);
   return {
@@ -38,6 +38,13 @@ export function toCliError(error: ErrorText): ErrorText {
     ...(field === undefined ? {} : { field: option ?? field }),
     ...(help === undefined ? {} : { hint: help }),
   };
+}
+
+/** The API states the bounds of a value in milliseconds and bytes. This function states them as the user would type them. */
+function withRange(error: ErrorText): ErrorText {
+  const range = optionFields.find(({ path }) => path === error.field)?.range;
+  if (range === undefined || !/: Too (?:small|big): /.test(error.detail)) return error;
+  return { ...error, detail: `${error.field}: the value is out of range`, expected: range };
 }
 
 /** Matches the beginning of an error message about a field, for example `the submission: retries: `. */

@@ -132,7 +132,8 @@ function toCommandSpec(
   return { code: { language: 'command' }, command: { run, ...(words.length > 0 && { words }), ...given } };
 }
 
-function checkScriptArguments(script: string, more: readonly string[], options: CommandOptions): void {
+/** @throws UsageError if a script with functions gets arguments, or an option for commands. */
+export function checkScriptArguments(script: string, more: readonly string[], options: CommandOptions): void {
   const only = findCommandOption(options);
   if (only !== undefined)
     throw new UsageError(`${only} can only be used with commands, but ${script} is a script with functions`, {

@@ -3,7 +3,9 @@ import { useQuery } from '@tanstack/react-query';
 import { send, useSupport } from '../api.js';
 import { formatBytes, formatCount } from '../format.js';
 import { type Fact, Facts } from '../ui/facts.js';
-import { createDraft, toCommandLine, toInputKind } from '../submit/draft.js';
+import { toCommandLine } from '../submit/command-line.js';
+import { createDraft, toInputKind } from '../submit/draft.js';
+import { fieldsQuery } from '../submit/fields-query.js';
 import { CommandLine, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
@@ -31,7 +33,7 @@ export function CodeTab({ job }: { readonly job: JobView }) {
       </Panel>
       <Panel title="Input and limits">
         <Facts facts={[...describeCode(job), ...describeOptions(data)]} className={styles.facts} />
-        {data?.code?.text !== undefined && <SameCommand job={job} submission={data} />}
+        {data !== undefined && <SameCommand job={job} submission={data} />}
         {job.items.total > 0 && <Items job={job} />}
       </Panel>
     </div>
@@ -50,11 +52,13 @@ function Code({ text }: { readonly text: string }) {
 
 /** The command line that submits the same job again. If the items of the job were uploaded, the new job uses the stored items. */
 function SameCommand({ job, submission }: { readonly job: JobView; readonly submission: Submission }) {
-  const draft = createDraft(submission, { id: job.id, name: job.name, failed: 0 });
+  const { data: fields } = useQuery(fieldsQuery);
+  if (fields === undefined) return null;
+  const draft = createDraft(submission, fields, { id: job.id, name: job.name, failed: 0 });
   return (
     <div className={styles.section}>
       <h3>Command line for the same job</h3>
-      <CommandLine text={toCommandLine(draft, toInputKind(draft, job.functions), [])} />
+      <CommandLine text={toCommandLine(draft, fields, toInputKind(draft, job.functions), [])} />
     </div>
   );
 }
@@ -98,12 +102,15 @@ function describeCode({ code, functions, venv, sandboxes = [], items, generation
 /** Lists the parameters, the limits and the other options of the submission. */
 function describeOptions(submission: Submission | undefined): Fact[] {
   if (submission === undefined) return [];
-  const { code: _, command: __, input: ___, name: ____, params, limits = {}, placement = {}, ...options } = submission;
+  const { params, limits = {}, placement = {} } = submission;
+  const omitted = ['code', 'command', 'input', 'name', 'origin', 'params', 'limits', 'placement'];
   const toFacts = (prefix: string, values: object): Fact[] =>
     Object.entries(values)
       .filter(([, value]) => value !== undefined && value !== false)
       .map(([name, value]) => [`${prefix}${name}`, typeof value === 'string' ? value : JSON.stringify(value)]);
-  const rules = toFacts('', options).map(([name, value]): Fact => [toWords(name), value]);
+  const rules = toFacts('', submission).flatMap(([name, value]): Fact[] =>
+    omitted.includes(name) ? [] : [[toWords(name), value]],
+  );
   return [...toFacts('Parameter ', params), ...rules, ...toFacts('Limit ', limits), ...toFacts('Label ', placement)];
 }
 

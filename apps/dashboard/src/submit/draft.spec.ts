@@ -1,7 +1,8 @@
-import type { Functions, Submission } from '@das/contracts';
-import { type Draft, findRaisingLine, createDraft, toCommandLine, toInputKind, toSpec } from './draft.js';
-import { toInputFormat } from './input-format.js';
+import { type Functions, type Submission, optionFields as fields, submissionSchema } from '@das/contracts';
+import { toCommandLine } from './command-line.js';
+import { type Draft, findRaisingLine, createDraft, toInputKind, toSpec } from './draft.js';
 import { firstDraft } from './examples.js';
+import { toInputFormat } from './input-format.js';
 
 const draft = (changes: Partial<Draft> = {}): Draft => ({ ...firstDraft, filename: 'a.py', ...changes });
 const functions = (...names: string[]) => Object.fromEntries(names.map((name) => [name, true])) as unknown as Functions;
@@ -16,33 +17,34 @@ describe('the draft of a job', () => {
   });
 
   it('becomes a submission, also for a program', () => {
-    expect(toSpec(draft({ tolerate: '1.5 %' }))).toMatchObject({
+    const spec = (changes: Partial<Draft>) => toSpec(draft(changes), fields);
+    expect(spec({ options: { tolerate: '1.5 %', 'limits.memoryBytes': '1G' } })).toMatchObject({
       code: { filename: 'a.py' },
       tolerate: '1.5%',
-      retries: 2,
+      limits: { memoryBytes: 2 ** 30 },
     });
-    expect(toSpec(draft({ kind: 'command', text: 'sort' })).code).toEqual({ language: 'command', text: 'sort' });
-    expect(toSpec(draft({ kind: 'command', text: '#!/bin/sh' }))).toMatchObject({ command: { run: 'file' } });
+    expect(spec({ kind: 'command', text: 'sort' })['code']).toEqual({ language: 'command', text: 'sort' });
+    expect(spec({ kind: 'command', text: '#!/bin/sh' })).toMatchObject({ command: { run: 'file' } });
   });
 
   it('has a command line that submits the same job', () => {
     const line = (changes: Partial<Draft>, input = changes.input ?? 'numbers', files: string[] = []) =>
-      toCommandLine(draft(changes), input, files);
+      toCommandLine(draft(changes), fields, input, files);
     expect(line({ to: '9' })).toBe('das run a.py --range 0:9');
-    expect(line({ input: 'files', tolerate: '5 %', network: true }, 'files', ['my towns.csv'])).toBe(
-      `das run a.py --input 'my towns.csv' --tolerate 5% --network`,
+    expect(line({ input: 'files', options: { tolerate: '5%', network: 'true' } }, 'files', ['my towns.csv'])).toBe(
+      `das run a.py --input 'my towns.csv' --network --tolerate 5%`,
     );
     expect(line({ kind: 'command', text: `tr a 'b'`, input: 'lines' })).toBe(
       `das run --command 'tr a '\\''b'\\''' --input items.txt`,
     );
-    expect(line({ input: 'job', source, isOnlyFailed: true, priority: '5' })).toBe(
+    expect(line({ input: 'job', source, isOnlyFailed: true, options: { priority: '5' } })).toBe(
       'das retry j-1 --script a.py --priority 5',
     );
   });
 
   it('has the same format on the command line and in the submission', () => {
     const format = { format: 'csv', delimiter: ';', header: 'no-header' } as const;
-    expect(toCommandLine(draft({ format }), 'files', ['a'])).toContain(
+    expect(toCommandLine(draft({ format }), fields, 'files', ['a'])).toContain(
       `--input a --format csv --delimiter ';' --no-header`,
     );
     expect(toInputFormat(format)).toEqual({ format: 'csv', delimiter: ';', header: false });
@@ -51,10 +53,55 @@ describe('the draft of a job', () => {
 
   it('starts with the code and the failed items of another job', () => {
     const submission = { code: { filename: 'b.ts', text: 'x' }, input: { range: [3, 9] }, params: {}, tolerate: '5%' };
-    const copy = createDraft(submission as unknown as Submission, source);
-    expect(copy).toMatchObject({ kind: 'typescript', input: 'job', isOnlyFailed: true, from: '3', tolerate: '5%' });
-    expect(createDraft(submission as unknown as Submission, { ...source, failed: 0 }).input).toBe('numbers');
+    const copy = createDraft(submission as unknown as Submission, fields, source);
+    expect(copy).toMatchObject({
+      kind: 'typescript',
+      input: 'job',
+      isOnlyFailed: true,
+      from: '3',
+      options: { tolerate: '5%' },
+    });
+    expect(createDraft(submission as unknown as Submission, fields, { ...source, failed: 0 }).input).toBe('numbers');
   });
+});
+
+describe('the clone of a job', () => {
+  const digest = 'a'.repeat(64);
+  const options = { timeoutMs: 90_000, outputFiles: true, placement: { gpu: [], zone: ['a', 'b'] }, objects: [digest] };
+  const program = { language: 'command', filename: 'count.sh', text: 'wc "$1"', bundle: digest };
+  const command = { run: 'file', words: ['-l'], perItem: true, results: 'json' };
+  const parse = (value: object) => submissionSchema.parse(value);
+  const clone = (given: object, changes: Partial<Draft> = {}) => ({
+    ...createDraft(parse(given), fields, source),
+    ...changes,
+  });
+
+  it.each([
+    [
+      'a script',
+      { code: { language: 'python', filename: 'a.py', text: 'x' }, limits: { cpuMs: 1_500 }, params: { k: 1 } },
+    ],
+    ['a bundle', { code: { language: 'javascript', filename: 'folder', entry: 'main.mjs', bundle: digest } }],
+    ['a program with files', { code: program, command }],
+    ['a command of words', { code: { ...program, text: 'wc -l' }, command: { run: 'words', words: ['wc', '-l'] } }],
+  ])('keeps the whole submission of %s', (_, code) =>
+    expect(parse(toSpec(clone({ ...options, ...code }), fields))).toEqual(parse({ ...options, ...code })),
+  );
+
+  it('changes only the edited fields', () => {
+    const given = { ...options, code: program, command };
+    const { timeoutMs: _, ...others } = clone(given).options;
+    expect(parse(toSpec(clone(given, { text: 'cat', options: others }), fields))).toEqual(
+      parse({ ...given, code: { ...program, text: 'cat' }, timeoutMs: undefined }),
+    );
+  });
+
+  it('has a command line with all of its options', () =>
+    expect(
+      toCommandLine(clone({ ...options, code: program, command, params: { id: '5' } }), fields, 'numbers', []),
+    ).toBe(
+      `das run ./count.sh --include FILE… --range 0:1000 --param 'id="5"' --output-dir DIR --timeout 90s --label gpu --label zone=a,b --per-item --output-format json -- -l`,
+    ));
 });
 
 it('finds the line that raised an error', () => {

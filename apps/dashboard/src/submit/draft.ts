@@ -1,5 +1,13 @@
-import type { Functions, Submission } from '@das/contracts';
-import { type FormatDraft, detectedFormat, toFormatWords } from './input-format.js';
+import {
+  type CommandSpec,
+  type Functions,
+  type OptionField,
+  type Submission,
+  buildOptions,
+  formatOptions,
+  parseOption,
+} from '@das/contracts';
+import { type FormatDraft, detectedFormat } from './input-format.js';
 
 export type Kind = 'python' | 'javascript' | 'typescript' | 'command';
 
@@ -32,14 +40,24 @@ export interface Draft {
   /** Whether each file is one item. Otherwise the items are the lines or rows of the files. */
   readonly isEachFile: boolean;
   readonly format: FormatDraft;
-  readonly tolerate: string;
-  readonly retries: string;
-  readonly priority: string;
-  readonly network: boolean;
+  /** The texts of the options by their paths in a submission. An option without a text has its default value. */
+  readonly options: Readonly<Record<string, string>>;
   readonly params: Readonly<Record<string, unknown>>;
   /** The earlier job from which this draft was created. */
   readonly source?: { readonly id: string; readonly name: string; readonly failed: number } | undefined;
+  /** The submission of that job, without the options that the form shows. */
+  readonly original?: Original | undefined;
   readonly isOnlyFailed: boolean;
+}
+
+type Code = Partial<NonNullable<Submission['code']>>;
+type Command = Pick<CommandSpec, 'run' | 'words'>;
+
+interface Original {
+  readonly kind: Kind;
+  readonly code: Code;
+  readonly command?: Command | undefined;
+  readonly others: object;
 }
 
 /**
@@ -52,56 +70,41 @@ export function toInputKind({ kind, input, source }: Draft, functions: Functions
   return kind !== 'command' && functions?.main === true && !functions.map ? 'none' : input;
 }
 
-type Spec = Omit<Submission, 'params' | 'code' | 'command'> & Record<string, unknown>;
+/** Returns the options that the form shows for a draft. */
+export const selectFields = (fields: readonly OptionField[], { kind }: Draft): readonly OptionField[] =>
+  fields.filter(({ path }) => kind === 'command' || !path.startsWith('command.'));
 
 /** Returns the submission without its input. */
-export function toSpec({ kind, filename, text, tolerate, retries, priority, network, params }: Draft): Spec {
-  const isProgram = text.startsWith('#!');
-  const code = kind === 'command' ? { language: kind, text, ...(isProgram && { filename }) } : { filename, text };
+export function toSpec(draft: Draft, fields: readonly OptionField[]): Record<string, unknown> {
+  const values = selectFields(fields, draft).flatMap((field) => {
+    const text = draft.options[field.path];
+    // An invalid text is sent as it is, so that the cluster refuses it.
+    return text === undefined ? [] : [[field.path, parseOption(field, text) ?? text] as const];
+  });
+  const options = buildOptions(values);
+  const { code, command } = toCode(draft);
   return {
+    ...draft.original?.others,
+    ...options,
     code,
-    ...(kind === 'command' && isProgram && { command: { run: 'file' } }),
-    ...(Object.keys(params).length > 0 && { params }),
-    tolerate: tolerate.trim().endsWith('%') ? tolerate.replaceAll(' ', '') : Number(tolerate),
-    retries: Number(retries),
-    priority: Number(priority),
-    network,
+    command: command && { ...command, ...(options['command'] as object | undefined) },
+    params: draft.params,
   };
 }
 
-/** Returns the command line that submits the same job. */
-export function toCommandLine(draft: Draft, input: InputKind, files: readonly string[]): string {
-  const { kind, filename, text, source } = draft;
-  const isRetry = input === 'job' && source !== undefined;
-  const script =
-    kind !== 'command' ? quote(filename) : text.startsWith('#!') ? `./${quote(filename)}` : `--command ${quote(text)}`;
-  const start = isRetry
-    ? `das retry ${source.id} ${kind === 'command' ? '' : '--script '}${script}`
-    : `das run ${script}`;
-  return [start, ...toInputWords(draft, input, files), ...toRuleWords(draft)].join(' ');
+/** Returns the code of a draft. An edited command keeps the files of the original, and an edited program also keeps its arguments. */
+export function toCode({ kind, filename, text, original }: Draft): { code: Code; command?: Command | undefined } {
+  const old = original?.kind === kind ? original : undefined;
+  if (text === (old?.code.text ?? '') && old !== undefined)
+    return { code: { ...old.code, filename }, command: old.command };
+  if (kind !== 'command') return { code: { filename, text } };
+  const isProgram = text.startsWith('#!') || old?.command?.run === 'file';
+  const run = isProgram ? 'file' : 'shell';
+  return {
+    code: { ...old?.code, language: kind, text, ...(isProgram && { filename }) },
+    command: { ...old?.command, run, words: run === old?.command?.run ? old.command.words : [] },
+  };
 }
-
-function toInputWords(draft: Draft, input: InputKind, files: readonly string[]): string[] {
-  const names = files.length === 0 ? ['FILE'] : files.length > 3 ? ['FILE…'] : files.map(quote);
-  if (input === 'numbers') return [`--range ${draft.from}:${draft.to}`];
-  const format = toFormatWords(draft.format).map(quote);
-  if (input === 'lines') return ['--input items.txt', ...format];
-  if (input === 'files') return draft.isEachFile ? ['--files', ...names] : ['--input', ...names, ...format];
-  return input === 'job' && !draft.isOnlyFailed ? ['--all'] : [];
-}
-
-const toRuleWords = ({ tolerate, retries, priority, network, params }: Draft): string[] => [
-  ...Object.entries(params).map(([name, value]) => `--param ${quote(`${name}=${toParamText(value)}`)}`),
-  ...(Number.parseFloat(tolerate) === 0 ? [] : [`--tolerate ${tolerate.replaceAll(' ', '')}`]),
-  ...(retries === defaults.retries ? [] : [`--retries ${retries}`]),
-  ...(priority === defaults.priority ? [] : [`--priority ${priority}`]),
-  ...(network ? ['--network'] : []),
-];
-
-const toParamText = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
-
-/** Quotes a word for a shell, if necessary. */
-const quote = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);
 
 export const defaults = {
   input: 'numbers',
@@ -111,42 +114,56 @@ export const defaults = {
   isEachFile: false,
   format: detectedFormat,
   isOnlyFailed: false,
-  tolerate: '0',
-  retries: '2',
-  priority: '100',
-  network: false,
+  options: {},
   params: {},
   source: undefined,
+  original: undefined,
 } as const satisfies Partial<Draft>;
 
-/** Creates a draft with the code and the options of an earlier job. */
-export function createDraft(submission: Submission, source: NonNullable<Draft['source']>): Draft {
-  const { code, input, tolerate = 0, retries = 2, priority = 100, network = false, params } = submission;
-  const filename = code?.filename ?? 'job.py';
+/** Returns an object without the fields at the given paths. */
+const omit = <T extends object>(object: T, paths: readonly string[], prefix = ''): T =>
+  Object.fromEntries(Object.entries(object).filter(([key]) => !paths.includes(prefix + key))) as T;
+
+/** Creates a draft with the whole submission of an earlier job. */
+export function createDraft(
+  submission: Submission,
+  fields: readonly OptionField[],
+  source: NonNullable<Draft['source']>,
+): Draft {
+  // The copy of a trial is a normal job, and the local files of `origin` do not belong to the page.
+  const { code = { filename: 'job.py' }, command, input, params, sample: _, origin: __, ...options } = submission;
+  const { filename, language, text = '' } = code;
+  const kind = findKind(code.entry ?? filename, language);
+  const paths = fields.map(({ path }) => path);
+  const texts = Object.entries(formatOptions(fields, submission));
+  const isDefault = (path: string, given: string) => fields.some((one) => one.path === path && one.fallback === given);
   const range = input !== undefined && 'range' in input ? input.range : undefined;
   const hasFailed = source.failed > 0;
   return {
     ...defaults,
-    kind: findKind(filename, code?.language),
+    kind,
     filename,
-    text: code?.text ?? '',
+    text,
     input: range === undefined || hasFailed ? 'job' : 'numbers',
     isOnlyFailed: hasFailed,
     ...(range !== undefined && { from: String(range[0]), to: String(range[1]) }),
-    tolerate: String(tolerate),
-    retries: String(retries),
-    priority: String(priority),
-    network,
+    options: Object.fromEntries(texts.filter(([path, given]) => !isDefault(path, given))),
+    original: {
+      kind,
+      code,
+      command: command && omit(command, paths, 'command.'),
+      others: omit(options, [...paths, 'limits']),
+    },
     params,
     source,
   };
 }
 
-/** Returns the language of a script. The extension of the file name determines it, unless `language` is `command`. */
+/** Returns the language of a script. The extension of the file name determines it, unless `language` contradicts it. */
 export function findKind(filename: string, language?: string): Kind {
   if (language === 'command') return 'command';
   if (/\.[cm]?ts$/.test(filename)) return 'typescript';
-  return /\.[cm]?js$/.test(filename) ? 'javascript' : 'python';
+  return language === 'javascript' || /\.[cm]?js$/.test(filename) ? 'javascript' : 'python';
 }
 
 export const isScript = (filename: string): boolean => /\.(?:py|[cm]?[jt]s|sh)$/.test(filename);

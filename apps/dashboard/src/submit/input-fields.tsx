@@ -3,7 +3,6 @@ import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import type { Draft, InputKind } from './draft.js';
 import { FormatFields } from './format-fields.js';
-import { NumberField } from './options.js';
 import styles from './submit.module.css';
 
 export interface InputProps {
@@ -134,3 +133,21 @@ function FileFields({ draft, change, files, setFiles }: Omit<InputProps, 'input'
     </>
   );
 }
+
+interface NumberProps {
+  readonly value: string;
+  readonly label: string;
+  readonly onChange: (value: string) => void;
+}
+
+const NumberField = ({ value, label, onChange }: NumberProps) => (
+  <input
+    type="number"
+    className={ui.field}
+    value={value}
+    step={1}
+    aria-label={label}
+    required
+    onChange={({ target }) => onChange(target.value)}
+  />
+);

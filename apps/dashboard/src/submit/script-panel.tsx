@@ -4,7 +4,7 @@ import { ErrorBoundary } from '../ui/error-boundary.js';
 import { Button, Loading } from '../ui/panel.js';
 import { StateShape } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
-import { type Draft, type Kind, kinds } from './draft.js';
+import { type Draft, type Kind, kinds, toCode } from './draft.js';
 import type EditorView from './editor.js';
 import type { Marked } from './editor.js';
 import { examples, toDraft } from './examples.js';
@@ -104,6 +104,8 @@ function Editor(props: ComponentProps<typeof EditorView>) {
 
 function Check({ draft, inspection }: Pick<Props, 'draft' | 'inspection'>) {
   const { data, error, isChecked } = inspection;
+  if (toCode(draft).code.entry !== undefined)
+    return <span>The files of the old job run unchanged. A script that you enter here replaces all of them.</span>;
   if (draft.text.trim() === '') return <span>The script is empty.</span>;
   if (!isChecked) return <span>The program reads items as lines, and writes a line for each result.</span>;
   if (error !== null) return <span>{error.message}</span>;

@@ -1,4 +1,4 @@
-import type { JobView } from '@das/contracts';
+import type { JobView, OptionField } from '@das/contracts';
 import { post, send } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
 import { type Draft, type InputKind, toSpec } from './draft.js';
@@ -12,12 +12,17 @@ const trialWaitMs = 3_000;
 const uploadsMax = 4;
 
 /** Submits a job with its input. If the call is repeated after an error, the cluster still creates only one job. @throws RequestError. */
-export function startJob(draft: Draft, input: InputKind, files: readonly File[]): Promise<JobView> {
+export function startJob(
+  draft: Draft,
+  fields: readonly OptionField[],
+  input: InputKind,
+  files: readonly File[],
+): Promise<JobView> {
   return submitOnce(describeContent('job', draft, input, files), async (header) => {
-    const spec = toSpec(draft);
+    const spec = toSpec(draft, fields);
     if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header });
-    const body = { ...spec, items: draft.isOnlyFailed ? 'failed' : 'all' };
-    return (await (await post(`v1/jobs/${draft.source.id}/retry`, body, header)).json()) as JobView;
+    const body = { ...spec, input: { job: draft.source.id, retry: draft.isOnlyFailed ? 'failed' : 'all' } };
+    return (await (await post('v1/jobs', body, header)).json()) as JobView;
   });
 }
 
@@ -25,9 +30,14 @@ export function startJob(draft: Draft, input: InputKind, files: readonly File[])
  * Runs the first items as a trial. Resolves when the trial has ended, or after {@link trialWaitMs} if it is still running.
  * @throws RequestError.
  */
-export function startTrial(draft: Draft, input: InputKind, files: readonly File[]): Promise<JobView> {
+export function startTrial(
+  draft: Draft,
+  fields: readonly OptionField[],
+  input: InputKind,
+  files: readonly File[],
+): Promise<JobView> {
   return submitOnce(describeContent('trial', draft, input, files), async (header) => {
-    const spec = { ...toSpec(draft), sample: trialItems };
+    const spec = { ...toSpec(draft, fields), sample: trialItems };
     const query = `?wait=${trialWaitMs}ms`;
     if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header, query });
     const items = new File([await readItems(draft.source, draft.isOnlyFailed)], 'items.ndjson');

@@ -1,3 +1,4 @@
+import type { OptionField } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
 import { type SyntheticEvent, useEffect, useEffectEvent, useRef } from 'react';
 import { RequestError } from '../api.js';
@@ -20,30 +21,31 @@ import { useInspection } from './use-inspection.js';
  * another job.
  */
 export function SubmitPage({ query }: { readonly query: URLSearchParams }) {
-  const { draft, change, isLoading, error, refetch } = useDraft(query.get('from'));
+  const { draft, change, fields, error, refetch } = useDraft(query.get('from'));
   useEffect(() => {
     document.title = 'Submit a job · DAS Node';
   }, []);
-  if (isLoading) return <Loading />;
   if (error !== null) return <Failed error={error} retry={() => void refetch()} />;
-  return <SubmitForm draft={draft} change={change} />;
+  if (fields === undefined) return <Loading />;
+  return <SubmitForm draft={draft} fields={fields} change={change} />;
 }
 
 interface FormProps {
   readonly draft: Draft;
+  readonly fields: readonly OptionField[];
   readonly change: (changes: Partial<Draft>) => void;
 }
 
-function SubmitForm({ draft, change }: FormProps) {
+function SubmitForm({ draft, fields, change }: FormProps) {
   const { files, setFiles, notice, take, drop } = useFiles(change);
   const inspection = useInspection(draft);
   const input = toInputKind(draft, inspection.data?.functions);
   const form = useRef<HTMLFormElement>(null);
   const submission = useMutation({
-    mutationFn: () => startJob(draft, input, files),
+    mutationFn: () => startJob(draft, fields, input, files),
     onSuccess: ({ id }) => (window.location.hash = `/jobs/${id}`),
   });
-  const started = useMutation({ mutationFn: () => startTrial(draft, input, files) });
+  const started = useMutation({ mutationFn: () => startTrial(draft, fields, input, files) });
   const trial = useTrial(started.data);
   const { reset } = started;
   // When the user opens another script, the results of the last trial are removed, because they belong to the previous script.
@@ -89,6 +91,7 @@ function SubmitForm({ draft, change }: FormProps) {
           input={input}
           files={files}
           setFiles={setFiles}
+          fields={fields}
           schema={inspection.data?.params}
         />
       </div>

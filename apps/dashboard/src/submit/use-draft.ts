@@ -1,10 +1,11 @@
 import type { JobView, Submission } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useState } from 'react';
-import { get } from '../api.js';
+import { get, queries } from '../api.js';
 import { hasEnded } from '../job/use-job.js';
 import { type Draft, defaults, createDraft } from './draft.js';
 import { firstDraft } from './examples.js';
+import { fieldsQuery } from './fields-query.js';
 
 const key = 'das-draft';
 
@@ -28,10 +29,14 @@ function save(draft: Draft): void {
   }
 }
 
-/** Returns the draft, which survives a reload. If `from` is the ID of a job, the draft starts with the code and the input of that job. */
+/**
+ * Returns the draft, which survives a reload, and the options that a job can have. If `from` is the ID of a job, the draft starts with the
+ * submission of that job.
+ */
 export function useDraft(from: string | null) {
   const [draft, setDraft] = useState(load);
   useEffect(() => save(draft), [draft]);
+  const fields = useQuery(fieldsQuery);
   const isNeeded = from !== null && draft.source?.id !== from;
   const { data, error, refetch } = useQuery({
     queryKey: ['submission', from],
@@ -39,7 +44,8 @@ export function useDraft(from: string | null) {
       const path = `v1/jobs/${encodeURIComponent(from ?? '')}`;
       const [submission, job] = await Promise.all([get<Submission>(`${path}/submission`), get<JobView>(path)]);
       const isOpen = !hasEnded(job);
-      const copy = createDraft(submission, { id: job.id, name: job.name, failed: isOpen ? 0 : job.items.failed });
+      const source = { id: job.id, name: job.name, failed: isOpen ? 0 : job.items.failed };
+      const copy = createDraft(submission, await queries.ensureQueryData(fieldsQuery), source);
       // The items of another job can be used only after that job has ended. If it is still running and its script does not need these
       // items, the draft gets the default input.
       return isOpen && (job.functions.split || !job.functions.map) ? { ...copy, input: defaults.input } : copy;
@@ -51,5 +57,12 @@ export function useDraft(from: string | null) {
     if (isNeeded && data !== undefined) setDraft(data);
   }, [isNeeded, data]);
   const change = useCallback((changes: Partial<Draft>) => setDraft((before) => ({ ...before, ...changes })), []);
-  return { draft, change, isLoading: isNeeded && error === null, error: isNeeded ? error : null, refetch };
+  return {
+    draft,
+    change,
+    // Undefined until the draft is complete.
+    fields: isNeeded ? undefined : fields.data,
+    error: fields.error ?? (isNeeded ? error : null),
+    refetch: fields.isError ? fields.refetch : refetch,
+  };
 }

@@ -22,8 +22,8 @@ export const optionNeeds = {
   python: 'Python scripts',
   command: 'commands and programs with items',
   lines: 'commands and programs whose items are not files',
-  native: 'scripts, commands and programs, not to WebAssembly modules',
-  repeatable: 'jobs that are not a command that runs once',
+  native: 'code other than WebAssembly modules',
+  repeatable: 'jobs other than commands that run once (das exec)',
   outputFiles: 'jobs that keep their files (--output-dir)',
 } as const;
 export type OptionNeed = keyof typeof optionNeeds;

@@ -13,7 +13,8 @@ export const originSchema = z
       .array(
         z.strictObject({
           role: z.enum(['script', 'include', 'input']),
-          path: pathSchema.describe('absolute path or pattern'),
+          folder: pathSchema.describe('folder to which the path is relative'),
+          path: z.string().max(4_096).describe('path or pattern, as the user gave it'),
           readAt: z.number().describe('clock of the client (ms since 1970)'),
         }),
       )

@@ -1,6 +1,6 @@
 import { type OpenPart, limits, formatPartId } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { takeFittingParts, pages } from './reply-pages.js';
+import { takeFittingJson, takeFittingParts, pages } from './reply-pages.js';
 
 const part = (name: string, attempts: number): OpenPart => {
   const node = parseNodeId(name);
@@ -35,3 +35,5 @@ describe('a page of open parts', () => {
     if (page.length < pages.openPartsMax) expect(bytes).toBeGreaterThan(limits.pageBytesMax / 2);
   });
 });
+
+it('measures a page in bytes, not in characters', () => expect(takeFittingJson(['€€€', '€€€'], 20)).toHaveLength(1));

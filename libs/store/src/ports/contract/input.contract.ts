@@ -51,6 +51,12 @@ export function inputRules(given: NewScenario): void {
       expect(await s.drainEvents()).toEqual(['running 1', 'running 1', 'splitting 1', 'submitted 1', 'running 1']);
     });
 
+    it('refuses a job whose specification is too large, counted in bytes', async () => {
+      const spec = createJobSpec({ params: { text: 'é'.repeat(limits.storedSpecBytesMax / 2) } });
+      await expect(s.store.createJob({ spec, codeText }, none)).rejects.toMatchObject({ code: 'PAYLOAD_TOO_LARGE' });
+      expect((await s.store.getJob({ job: spec.job })).job).toBeUndefined();
+    });
+
     it('assigns the only part of a new job to the node that received the job', async () => {
       const term = await s.lead();
       const create = async (change: Parameters<typeof createJobSpec>[0]) => {

@@ -1,0 +1,121 @@
+import { stat } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { dirname, relative, resolve } from 'node:path';
+import { isOutside } from '@das/bundles';
+import { type Origin, limits } from '@das/contracts';
+import type { Context } from '../context.js';
+import { UsageError } from '../core/parse.js';
+import { findCodeFiles } from './code.js';
+import { findFiles } from './find-files.js';
+import { findIncludedFiles } from './include.js';
+
+/* A job stores which local files it came from and where its result goes, so that `das retry` can continue with them. */
+
+type Source = Origin['sources'][number];
+
+interface Outputs {
+  readonly output?: string;
+  readonly outputDir?: string;
+}
+
+interface LocalOptions extends Outputs {
+  readonly include?: readonly string[];
+  readonly input?: readonly string[];
+  readonly files?: readonly string[];
+}
+
+const getClient = (): string => `${process.getuid?.() ?? ''}@${hostname()}`;
+
+/** Returns whether this user has submitted the job on this machine. */
+export const isOwn = (origin: Origin | undefined): origin is Origin => origin?.client === getClient();
+
+/** Returns the origin of a new job. `script` is undefined for a command. A retry passes the sources of the old job that it keeps. */
+export function createOrigin(
+  { options, world: { cwd }, clock }: Pick<Context, 'world' | 'clock'> & { readonly options: LocalOptions },
+  script: string | undefined,
+  kept: readonly Source[] = [],
+): Origin {
+  const { output, outputDir, include = [], input = [], files = [] } = options;
+  const readAt = clock.now();
+  const list = (role: Source['role'], paths: readonly string[], folder = cwd): Source[] =>
+    paths.filter((path) => path !== '-').map((path) => ({ role, folder, path, readAt }));
+  const sources = [
+    ...list('script', script === undefined ? [] : [script]),
+    ...list('include', include, script && dirname(resolve(cwd, script))),
+    ...kept,
+    ...list('input', [...input, ...files]),
+  ];
+  return {
+    client: getClient(),
+    output: output === undefined || output === '-' ? undefined : resolve(cwd, output),
+    outputDir: outputDir === undefined ? undefined : resolve(cwd, outputDir),
+    sources: sources.slice(0, limits.originSourcesMax),
+  };
+}
+
+/**
+ * Returns the values of `--output` and `--output-dir` that a retry takes from the old job.
+ * @throws UsageError if the user must confirm a path.
+ */
+export async function recallOutputs(
+  { options, world: { cwd }, note }: Pick<Context, 'world' | 'note'> & { readonly options: Outputs },
+  origin: Origin | undefined,
+): Promise<Outputs> {
+  const recalled: Record<string, string> = {};
+  for (const [key, flag] of [
+    ['output', '--output'],
+    ['outputDir', '--output-dir'],
+  ] as const) {
+    const path = origin?.[key];
+    if (path === undefined || options[key] !== undefined) continue;
+    if (!isOwn(origin)) {
+      note(`${flag} ${path} of the old job is not used, because it belongs to another machine or user`);
+      continue;
+    }
+    await checkRecalledPath(flag, path, cwd);
+    recalled[key] = path;
+    note(`the old job has ${flag} ${path}, and so does the retry`);
+  }
+  return recalled;
+}
+
+/** The path comes from the cluster. So it must not lead to a hidden file such as .bashrc, or replace a file outside the current folder. */
+async function checkRecalledPath(flag: string, path: string, cwd: string): Promise<void> {
+  const short = relative(cwd, resolve(cwd, path));
+  const isHidden = short.split('/').some((name) => name.startsWith('.') && name !== '..');
+  if (!isHidden && !(isOutside(short) && (await stat(path).catch(() => undefined))?.isFile() === true)) return;
+  throw new UsageError(
+    `the old job has ${flag} ${path}, which is ${isHidden ? 'hidden' : 'a file outside this folder'}`,
+    {
+      field: flag,
+      hint: `to write there, give ${flag} with this path again`,
+    },
+  );
+}
+
+const advice: Readonly<Record<Source['role'], string>> = {
+  script: 'the old code; give --script to use the new code',
+  include: 'the old files; give --include with --script or --command to use the new files',
+  input: 'the old items; use das run for the new items',
+};
+
+/** Returns a note for each source that has changed since it was read. */
+export async function describeChanges(sources: readonly Source[]): Promise<string[]> {
+  const notes: string[] = [];
+  for (const source of sources)
+    if (await hasChanged(source).catch(() => true))
+      notes.push(`${source.path} has changed since it was submitted, but the retry uses ${advice[source.role]}`);
+  return notes;
+}
+
+/** Compares the time of the last status change, because a file that replaces another one can have an old modification time. */
+async function hasChanged(source: Source): Promise<boolean> {
+  for (const path of await listPaths(source)) if (Math.floor((await stat(path)).ctimeMs) > source.readAt) return true;
+  return false;
+}
+
+async function listPaths({ role, folder, path }: Source): Promise<(string | Buffer)[]> {
+  if (role === 'input') return (await findFiles(path, folder, '--input')).files.map((file) => file.path);
+  const found = role === 'script' ? findCodeFiles(path, {}, { cwd: folder }) : findIncludedFiles(folder, [path]);
+  return (await found).map(({ full }) => full);
+}

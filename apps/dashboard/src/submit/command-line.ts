@@ -1,0 +1,56 @@
+import { type OptionField, toOptionArguments } from '@das/contracts';
+import { type Draft, type InputKind, selectFields, toCode } from './draft.js';
+import { toFormatWords } from './input-format.js';
+
+/** Returns the command line that submits the same job. */
+export function toCommandLine(
+  draft: Draft,
+  fields: readonly OptionField[],
+  input: InputKind,
+  files: readonly string[],
+): string {
+  const old = input === 'job' ? draft.source?.id : undefined;
+  const [first, last] = old === undefined ? toRunWords(draft) : [['retry', old, ...toRetryWords(draft)], []];
+  const params = Object.entries(draft.params).flatMap(([name, value]) => ['--param', `${name}=${toParamText(value)}`]);
+  const options = toOptionArguments(selectFields(fields, draft), draft.options);
+  return ['das', ...first, ...toInputWords(draft, input, files), ...params, ...options, ...last].map(quote).join(' ');
+}
+
+/** Returns the words before the options, and the words after them. */
+function toRunWords(draft: Draft): [string[], string[]] {
+  const { code, command } = toCode(draft);
+  const { filename, text } = draft;
+  if (command === undefined)
+    return [['run', filename, ...(code.entry === undefined ? [] : ['--entry', code.entry])], []];
+  const include = code.bundle === undefined ? [] : ['--include', 'FILE…'];
+  const rest = command.words.length === 0 ? [] : ['--', ...command.words];
+  if (command.run === 'file') return [['run', `./${filename}`, ...include], rest];
+  return command.run === 'words'
+    ? [
+        ['run', ...include],
+        ['--command', ...rest],
+      ]
+    : [['run', '--command', text, ...include], []];
+}
+
+function toRetryWords(draft: Draft): string[] {
+  const { kind, filename, text, original } = draft;
+  if (kind === original?.kind && text === (original.code.text ?? '')) return [];
+  return toCode(draft).command?.run === 'shell' ? ['--command', text] : ['--script', filename];
+}
+
+function toInputWords(draft: Draft, input: InputKind, files: readonly string[]): string[] {
+  const names = files.length === 0 ? ['FILE'] : files.length > 3 ? ['FILE…'] : files;
+  if (input === 'numbers') return ['--range', `${draft.from}:${draft.to}`];
+  const format = toFormatWords(draft.format);
+  if (input === 'lines') return ['--input', 'items.txt', ...format];
+  if (input === 'files') return draft.isEachFile ? ['--files', ...names] : ['--input', ...names, ...format];
+  return input === 'job' && !draft.isOnlyFailed ? ['--all'] : [];
+}
+
+/** `--param` reads its value as JSON if possible. So a text that could be JSON needs quotes. */
+const toParamText = (value: unknown): string =>
+  typeof value === 'string' && !/^\s*(?:[-\d"[{]|true|false|null)/.test(value) ? value : JSON.stringify(value);
+
+/** Quotes a word for a shell, if necessary. */
+const quote = (word: string): string => (/^[\w@%+=:,./…-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);

@@ -1,0 +1,58 @@
+import { type JobView, jobsRetry, jobsSubmit } from '@das/contracts';
+import { natsServer } from '@das/testing';
+import { testApi } from '../testing/test-api.js';
+
+const map = { code: { text: 'def map(item): return item' }, input: { range: [0, 2] } };
+
+describe('the checks of a submission', () => {
+  const api = testApi(natsServer());
+  const post = (path: string, body: object) => api.rest.post(path).send(body);
+
+  async function endJob(submission: object): Promise<string> {
+    const { id } = (await post('/v1/jobs', submission)).body as JobView;
+    await api.rest.delete(`/v1/jobs/${id}`);
+    return id;
+  }
+
+  it.each([
+    ['large parameters', { params: { a: 'x'.repeat(2_096_252) } }, { field: 'params' }],
+    ['a label that no node has', { placement: { gpu: [] } }, { detail: expect.stringContaining('gpu') }],
+    ['an unknown field', { limits: { memory: 1 } }, { field: 'limits.memory' }],
+    ['an option without effect', { buckets: 3 }, { field: 'buckets' }],
+  ])('refuse a retry with %s', async (_, changes, problem) => {
+    expect((await post(`/v1/jobs/${await endJob(map)}/retry`, changes)).body).toMatchObject(problem);
+    expect((await api.rest.get('/v1/jobs')).status).toBe(200);
+  });
+
+  it('let a retry keep the options that it does not change', async () => {
+    const job = await endJob({ ...map, retries: 7, priority: 5, limits: { cpuMs: 1_000, wallMs: 100 } });
+    const { id } = await api.ask<JobView>(jobsRetry.subject, { job, limits: { wallMs: 200 } });
+    expect((await api.rest.get(`/v1/jobs/${id}/submission`)).body).toMatchObject({
+      retries: 7,
+      priority: 5,
+      limits: { cpuMs: 1_000, wallMs: 200 },
+    });
+  });
+
+  const once = { command: { words: ['true'], once: true } };
+  const main = { code: { text: 'def main(params): pass' } };
+  const command = { ...map, code: { language: 'command', text: 'cat' } };
+  const wasm = { ...map, code: { language: 'wasm', text: 'def map(' } };
+  it.each([
+    ['retries', { ...once, retries: 2 }],
+    ['limits.logBytes', { ...once, limits: { logBytes: 1 } }],
+    ['command.results', { command: { ...once.command, results: 'json' } }],
+    ['command.graceMs', { ...command, command: { graceMs: 1 } }],
+    ['command.items', { ...command, command: { items: 'json' }, input: { files: [{ name: 'a', text: '' }] } }],
+    ['strictJson', { ...command, strictJson: true }],
+    ['tolerate', { ...main, tolerate: 1 }],
+    ['itemsPerPart', { ...main, itemsPerPart: 1 }],
+    ['limits.outputFileBytes', { ...map, limits: { outputFileBytes: 1 } }],
+    ['outputFiles', { ...wasm, outputFiles: true }],
+    ['retires', { ...map, retires: 1 }],
+    ['job', { ...map, job: 'j-1' }],
+  ])('refuse %s over REST and NATS if it would have no effect', async (field, submission) => {
+    const problems = [(await post('/v1/jobs', submission)).body, await api.ask(jobsSubmit.subject, submission)];
+    expect(problems).toMatchObject([{ field }, { field }]);
+  });
+});

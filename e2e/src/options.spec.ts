@@ -1,0 +1,276 @@
+import { execFileSync } from 'node:child_process';
+import { chmodSync, existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import {
+  type JobView,
+  type OptionField,
+  type OptionUnit,
+  type Submission,
+  getOption,
+  optionFields,
+} from '@das/contracts';
+import { createTestFolder } from '@das/testing/folder';
+import { runCli } from '../../apps/cli/src/cli.js';
+import { buildProgram } from '../../apps/cli/src/program.js';
+import type { World } from '../../apps/cli/src/world.js';
+import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
+import { clusterForTests, writeFiles } from './harness.js';
+
+/*
+ * Passes every option of `das run` to every kind of job: it arrives, or it is refused. The options come from the definition of the command.
+ * An option of the schema needs no change here. A flag that the command line handles itself fails until it has a case in this file.
+ * `das` runs in the process of the test, because a start of the program takes longer than a submission.
+ */
+
+const folder = createTestFolder();
+const venv = join(folder, 'venv');
+beforeAll(() => {
+  chmodSync(folder, 0o755);
+  execFileSync('/usr/bin/python3', ['-m', 'venv', '--without-pip', venv]);
+});
+const running = clusterForTests({ nodes: 1, env: { DAS_LABELS: 'zone=a', DAS_SCRIPT_READ_PATHS: venv } });
+
+const scriptText = 'def map(item):\n    open("made.txt", "w").write("new")\n    return item\n';
+const reduceText = `${scriptText.replace('return item', 'yield item, 1')}def reduce(key, values): return 1\ndef gather(results): return 1\n`;
+const shellText = 'echo new > made.txt; cat';
+const kinds = {
+  script: ['job.py'],
+  bundle: ['folder'],
+  program: ['program.sh'],
+  command: ['--command', shellText],
+};
+type Kind = keyof typeof kinds;
+const [scripts, commands] = [
+  ['script', 'bundle'],
+  ['program', 'command'],
+] as const;
+
+beforeAll(() =>
+  writeFiles(folder, {
+    'job.py': scriptText,
+    'folder/main.py': reduceText,
+    'folder/other.py': reduceText,
+    'program.sh': shellText,
+    'items.txt': '1\n',
+    'rows.txt': 'a|b\nx|y\n',
+    'numbers.csv': '1,2\n3,4\n',
+    'ref.txt': 'included\n',
+    'params.json': '{"k": 7}',
+  }),
+);
+
+async function das(...words: readonly string[]) {
+  const printed = { out: '', err: '' };
+  const world: World = {
+    env: { DAS_URL: running.node(1).url, DAS_TOKEN_FILE: running.cluster.tokenFile },
+    cwd: folder,
+    stdin: Readable.from([]),
+    piped: false,
+    terminal: false,
+    out: async (data) => void (printed.out += Buffer.from(data).toString()),
+    write: async () => undefined,
+    err: (line) => void (printed.err += `${line}\n`),
+    onInterrupt: () => () => undefined,
+  };
+  return { code: await runCli(words, world), ...printed };
+}
+
+const post = (path: string, body: object): Promise<JobView> =>
+  running
+    .node(1)
+    .json(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+
+/** What the cluster has stored about a job. */
+type Stored = Submission & { readonly items: string };
+
+/** Ends a job, so that it can be retried. Returns what it has stored, without the local paths. */
+async function end(id: string): Promise<Stored> {
+  const node = running.node(1);
+  const [{ origin: _, ...submission }, items] = await Promise.all([
+    node.json<Submission>(`/v1/jobs/${id}/submission`),
+    node.raw(`/v1/jobs/${id}/items`).then((response) => response.text()),
+    node.cancel(id),
+  ]);
+  return { ...submission, items };
+}
+
+interface Case {
+  readonly words: readonly string[];
+  readonly check: (stored: Stored) => void;
+  /** The kinds of jobs that refuse the option. All other kinds must accept it. */
+  readonly refusedBy?: readonly Kind[] | undefined;
+  /** The option describes the items or the code. A retry refuses it, unless it gets new code. */
+  readonly isFixed?: boolean;
+}
+
+const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
+  switch: ['out', true],
+  text: [venv, venv],
+  count: ['37', 37],
+  duration: ['9m', 540_000],
+  size: ['48M', 48 * 2 ** 20],
+  share: ['7%', '7%'],
+  labels: ['zone=a,b', { zone: ['a', 'b'] }],
+};
+
+function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField): Case {
+  const choice = choices?.at(-1);
+  const sample = flag === '--item-output' ? (['3M', 3 * 2 ** 20] as const) : samples[unit];
+  const [text, value] = choice === undefined ? sample : [choice, choice];
+  const given = unit === 'switch' && placeholder === undefined ? [flag] : [flag, text];
+  const refusals = { python: commands, command: scripts, lines: scripts, reduce: ['script', ...commands] };
+  return {
+    words: needs === 'outputFiles' ? [...given, '--output-dir', 'out'] : given,
+    check: (stored) => expect(getOption(stored, path)).toEqual(value),
+    refusedBy: (refusals as Record<string, readonly Kind[]>)[needs ?? ''],
+  };
+}
+
+const has = (expected: object) => (stored: Stored) => expect(stored).toMatchObject(expected);
+const hasItems = (items: unknown, ...words: string[]): Case => ({ words, check: has({ items }), isFixed: true });
+
+const cases: Record<string, Case> = {
+  ...Object.fromEntries(optionFields.map((field) => [field.flag, toCase(field)])),
+  '--node': { words: ['--node', 'node-1'], check: has({ placement: { name: ['node-1'] } }) },
+  '--param': { words: ['--param', 'k=7'], check: has({ params: { k: 7 } }) },
+  '--param-json': { words: ['--param-json', 'params.json'], check: has({ params: { k: 7 } }) },
+  '--input': hasItems('"a|b"\n"x|y"\n', '--input', 'rows.txt'),
+  '--files': hasItems(expect.stringContaining('"name":"ref.txt"'), '--files', 'ref.txt'),
+  '--range': hasItems('4\n5\n', '--range', '4:6'),
+  '--format': hasItems('"1"\n', '--input', 'items.txt', '--format', 'lines'),
+  '--delimiter': hasItems('{"a":"x","b":"y"}\n', '--input', 'rows.txt', '--delimiter', '|'),
+  '--header': hasItems('{"1":"3","2":"4"}\n', '--input', 'numbers.csv', '--header'),
+  '--no-header': hasItems('["1","2"]\n["3","4"]\n', '--input', 'numbers.csv', '--no-header'),
+  '--include': {
+    words: ['--include', 'ref.txt'],
+    check: has({ code: { bundle: expect.any(String) } }),
+    refusedBy: ['bundle'],
+    isFixed: true,
+  },
+  '--entry': {
+    words: ['--entry', 'other.py'],
+    check: has({ code: { entry: 'other.py' } }),
+    refusedBy: ['script', ...commands],
+    isFixed: true,
+  },
+};
+/** These flags have their own tests below. `--command` is a kind of job. */
+const others = ['--command', '--language', '--detach', '--output', '--overwrite'];
+
+it('has a case for every option of das run', () => {
+  const run = buildProgram({} as World, '0').commands.find((command) => command.name() === 'run');
+  expect(run?.options.map(({ long }) => long).sort()).toEqual([...Object.keys(cases), ...others].sort());
+});
+
+describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) => {
+  const run = (...words: readonly string[]) => {
+    const hasInput = words.some((word) => ['--input', '--files', '--range'].includes(word));
+    return das('run', ...code, ...words, ...(hasInput ? [] : ['--input', 'items.txt']));
+  };
+
+  describe('on a drained node, where no job starts,', () => {
+    let plain: string;
+    beforeAll(async () => {
+      await das('node', 'drain', 'node-1');
+      await end((plain = (await run('--detach')).out.trim()));
+    });
+    afterAll(() => das('node', 'resume', 'node-1'));
+
+    it.each(Object.entries(cases))('gets or refuses %s, also as a retry and as a clone', async (flag, one) => {
+      const refusal = { code: 2, err: expect.stringContaining(flag) };
+      const isRefused = one.refusedBy?.includes(kind) === true;
+      const changed = await das('retry', plain, '--detach', ...one.words);
+      if (isRefused || one.isFixed === true) expect(changed).toMatchObject(one.isFixed ? { code: 2 } : refusal);
+      else one.check(await end(getId(changed)));
+
+      const submitted = await run('--detach', ...one.words);
+      if (isRefused) return expect(submitted).toMatchObject(refusal);
+      const id = getId(submitted);
+      const stored = await end(id);
+      one.check(stored);
+      expect(await end(getId(await das('retry', id, '--detach')))).toEqual(stored);
+      const { items: _, ...submission } = stored;
+      const draft = createDraft(submission, optionFields, { id, name: kind, failed: 0 });
+      const clone = await post('/v1/jobs', { ...toSpec(draft, optionFields), input: { job: id, retry: 'all' } });
+      expect(await end(clone.id)).toEqual(stored);
+    });
+
+    it('gets or refuses --language', async () => {
+      const { code: exitCode, err } = await run('--detach', '--language', 'javascript');
+      // The code is no JavaScript, so the cluster refuses it if the option arrives.
+      const reason = { script: /line 1/, bundle: /\.js/, program: /line 1/, command: /--language cannot/ }[kind];
+      expect([exitCode, err]).toEqual([2, expect.stringMatching(reason)]);
+    });
+  });
+
+  it('writes to --output and --output-dir, also as a retry, and replaces files only with --overwrite', async () => {
+    const [output, made] = [join(folder, `${kind}.out`), join(folder, kind, 'made.txt')];
+    const { err } = await run('--output', output, '--output-dir', kind);
+    expect([await readFile(output, 'utf8'), await readFile(made, 'utf8')]).toEqual([
+      '1\n',
+      expect.stringMatching(/^new/),
+    ]);
+    await writeFiles(folder, { [`${kind}.out`]: 'old', [`${kind}/made.txt`]: 'old' });
+    const retried = await das('retry', /j-\w+/.exec(err)?.[0] ?? '', '--all', '--overwrite');
+    expect(retried).toMatchObject({ code: 0, out: '' });
+    expect([await readFile(output, 'utf8'), await readFile(made, 'utf8')]).toEqual([
+      '1\n',
+      expect.stringMatching(/^new/),
+    ]);
+  });
+});
+
+function getId({ code, out, err }: Awaited<ReturnType<typeof das>>): string {
+  expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('error') });
+  return out.trim();
+}
+
+describe('the files of --include', () => {
+  const include = ['--include', 'ref.txt', '--range', '0:1'];
+
+  it('arrive for a command, for a program next to its file, and in the folder of an item', async () => {
+    await writeFiles(folder, { 'next.sh': 'cat "$(dirname "$0")/ref.txt"' });
+    for (const code of [['--command', 'cat ref.txt'], ['next.sh'], ['--command', '--', 'cat', 'ref.txt']])
+      expect(await das('run', ...include, ...code)).toMatchObject({ code: 0, out: 'included\n' });
+    await das('run', ...include, '--command', 'cp ref.txt copy.txt', '--output-dir', 'copies');
+    expect(['copy.txt', 'ref.txt'].map((name) => existsSync(join(folder, 'copies', name)))).toEqual([true, false]);
+  });
+
+  it('stay with a corrected command', async () => {
+    await das('run', ...include, '--retries', '0', '--command', 'exit 1');
+    expect(await das('retry', 'last', '--command', 'cat ref.txt')).toMatchObject({ code: 0, out: 'included\n' });
+  });
+
+  it.each(Object.entries(kinds))('must exist for a %s', async (_, code) =>
+    expect(await das('run', ...code, '--include', 'missing.txt', '--range', '0:1')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('--include'),
+    }),
+  );
+});
+
+describe('a retry of the failed items', () => {
+  const failSecond = ['--command', 'test {} = 0 && echo {}', '--range', '0:2', '--retries', '0'];
+
+  it('keeps the objects of the job, and refuses one that is not stored', async () => {
+    const { sha256 } = await running.node(1).json<{ sha256: string }>('/v1/objects', { method: 'POST', body: 'data' });
+    const code = { text: 'def main(params): raise ValueError()' };
+    const { id } = await running.runJob({ code, retries: 0, objects: [sha256] });
+    expect((await end((await post(`/v1/jobs/${id}/retry`, {})).id)).objects).toEqual([sha256]);
+    const refused = post(`/v1/jobs/${id}/retry`, { objects: ['a'.repeat(64)] });
+    await expect(refused).rejects.toMatchObject({ problem: { code: 'OBJECT_NOT_FOUND' } });
+  });
+
+  it('keeps the format of the results, and says how many come from other code or parameters', async () => {
+    expect((await das('run', ...failSecond, '--output-format', 'json')).code).toBe(1);
+    const refused = await das('retry', 'last', '--output-format', 'text');
+    expect(refused).toMatchObject({ code: 2, err: expect.stringMatching(/--output-format: .*json results[^]*--all/) });
+    expect((await das('retry', 'last')).err).not.toContain('come from');
+    expect((await das('retry', 'last', '--param', 'k=100')).err).toContain('1 item come from other parameters;');
+    const { out, err } = await das('retry', 'last', '--command', 'echo {}', '--json');
+    expect([out, err]).toEqual(['0\n1\n', expect.stringContaining('1 item come from other code or other parameters')]);
+    expect((await das('retry', 'last', '--all')).err).not.toContain('come from');
+  });
+});
