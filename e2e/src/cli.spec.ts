@@ -177,7 +177,7 @@ describe('das up --detach', () => {
     expect(log).toMatch(/^\d{4}-\S+Z {2}starting …\n\d{4}-\S+Z {2}error: /);
   });
 
-  it('starts one node, passes on LD_LIBRARY_PATH, says why the sandbox is weaker, and remembers its settings', async () => {
+  it('starts one node, passes on LD_LIBRARY_PATH, warns of a weaker sandbox, and remembers its settings', async () => {
     const place = createTestFolder();
     await chmod(place, 0o755);
     // Like a program from `module load`, this interpreter starts only with its libraries.

@@ -65,7 +65,7 @@ whenFull('raft without a majority', () => {
     for (const name of [leader, second]) await running.cluster.getNode(name).kill('SIGKILL');
     const blocked = await until(
       'the node reports why there is no leader',
-      async () => (await rest.leader()).noLeaderReason,
+      async () => /^no leader: .*/.exec((await rest.leader()).noLeaderReason ?? '')?.[0],
     );
     expect(blocked).toContain('no leader: 2 of 3 voters (node-1, node-2, node-3) are needed, 1 agreed');
     for (const name of [leader, second]) expect(blocked).toContain(`${name} does not answer`);

@@ -108,6 +108,8 @@ describe('the membership service', () => {
 
   it('uses and reports another port if it is started twice on a machine, and the first process stays a member', async () => {
     const { address } = await world.stats(b);
+    // The second process starts only because the first one does not reply on the bus.
+    await world.disconnect(b);
     await world.start(b, { DAS_GOSSIP_KEYRING_FILE: keyring });
     await world.pass(12_000);
     expect(

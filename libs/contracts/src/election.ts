@@ -127,7 +127,7 @@ export const getLeader = defineNodeOperation(
       .max(4000)
       .optional()
       .describe(
-        'how the settings of this node conflict with those of another node: their voters differ, or they have the same name',
+        'how the settings of this node conflict with another node: their voters differ, or they have the same name',
       ),
   }),
 );

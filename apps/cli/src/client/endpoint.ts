@@ -48,7 +48,7 @@ export function resolveHomes(options: GlobalOptions, world: Pick<World, 'env' | 
 }
 
 /**
- * Returns the home in which a client finds its cluster: that of `das join` if its node runs on this machine, otherwise that of `das up`.
+ * Returns the home in which a client finds its cluster: the home of `das join` if its node runs here, otherwise the home of `das up`.
  * @throws HomeAccessError.
  */
 export function resolveHome(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): string {

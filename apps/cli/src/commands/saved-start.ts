@@ -31,14 +31,15 @@ export async function recallStart<Options extends StartOptions>(
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */
 export async function saveStart(
-  { options, world, note }: Context<StartOptions & SavedStart['options']>,
+  context: Context<StartOptions & SavedStart['options']>,
   command: Command,
   home: string,
 ): Promise<void> {
+  const { options, world } = context;
   const { nodes, name, bind, split } = options;
   const start = { options: { nodes, name, bind, split: split || undefined }, settings: selectSettings(world.env) };
   await updateHomeRecord(home, { [command]: start }).catch((thrown: unknown) =>
-    note(`the options cannot be saved for the next start: ${getErrorMessage(thrown)}`),
+    context.note(`the options cannot be saved for the next start: ${getErrorMessage(thrown)}`),
   );
 }
 

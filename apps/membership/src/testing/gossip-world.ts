@@ -129,6 +129,11 @@ export class GossipWorld implements GossipNetwork {
   /** Simulates a SIGKILL: the node stops sending on the network and on the bus. */
   async crash(node: NodeId): Promise<void> {
     await this.cut(node);
+    await this.disconnect(node);
+  }
+
+  /** Closes the connection of the node to the bus. Its gossip continues. */
+  async disconnect(node: NodeId): Promise<void> {
     await this.#running.get(node)?.bus.close();
   }
 

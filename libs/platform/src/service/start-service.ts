@@ -145,7 +145,7 @@ async function start(input: StartContext): Promise<RunningService> {
 }
 
 /**
- * Time for a running service with the same node name to reply (ms). Usually there is none, and NATS reports that at once. Only the open
+ * Time for a running service with the same node name to reply (ms). If no such service exists, NATS reports that at once. Only the open
  * connection of a machine that has crashed causes this delay.
  */
 const namesakeReplyMs = 1_000;

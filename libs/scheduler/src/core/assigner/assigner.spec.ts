@@ -219,10 +219,11 @@ describe('lost nodes and messages', () => {
     cluster.load(createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } }));
     const old = cluster.listAttempts(node);
     cluster.wait(4_000).do({ kind: 'nodeLost', node, reason: 'dead' });
-    const beat = () => cluster.wait(1_000).sendHeartbeat(node, 1, [...old, ...cluster.listAttempts(node)]).drops;
-    expect([beat(), beat(), beat(), beat()].flat()).toEqual([]);
+    const sendHeartbeat = () =>
+      cluster.wait(1_000).sendHeartbeat(node, 1, [...old, ...cluster.listAttempts(node)]).drops;
+    expect([sendHeartbeat(), sendHeartbeat(), sendHeartbeat(), sendHeartbeat()].flat()).toEqual([]);
     cluster.finish({ ...cluster.listAttempts(node)[0]!, node });
-    expect([beat(), beat(), beat()].flat()).toMatchObject([{ attempts: [{ attempt: 1 }] }]);
+    expect([sendHeartbeat(), sendHeartbeat(), sendHeartbeat()].flat()).toMatchObject([{ attempts: [{ attempt: 1 }] }]);
   });
 
   it('terminates the attempts of a lost node that are loaded later, until its next heartbeat', () => {
