@@ -185,7 +185,7 @@ export const nodeViewSchema = z.object({
     .describe(
       'resources that control groups limit for a worker together with its child processes; other limits apply to each process separately',
     ),
-  warning: z.string().optional().describe('problem with output that is not committed yet, and how to fix it'),
+  warning: z.string().optional().describe('why workers do not start, or why output is not committed yet'),
   version: z.string(),
   cpu: z.number().optional().describe('share of the processor time of the machine that is in use'),
   memoryBytes: z.number().optional().describe('memory of the machine that is in use (bytes)'),

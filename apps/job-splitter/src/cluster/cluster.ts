@@ -153,6 +153,7 @@ export const isAvailable = ({ state }: Pick<Member, 'state'>): boolean => state 
 /** Combines a member with the latest heartbeat of its executor. After a node has failed or left, this heartbeat no longer shows its load. */
 function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId | undefined): NodeView {
   const current = isAvailable(member) ? load : undefined;
+  const warning = load?.workerFault ?? load?.pendingOutput?.warning;
   return {
     name: member.node,
     state: member.state,
@@ -169,7 +170,7 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
     ...(load?.sandbox === undefined ? {} : { sandbox: load.sandbox }),
     ...(load?.sandboxWarning === undefined ? {} : { sandboxWarning: load.sandboxWarning }),
     ...(load?.cgroupLimits === undefined ? {} : { cgroupLimits: load.cgroupLimits }),
-    ...(load?.pendingOutput?.warning === undefined ? {} : { warning: load.pendingOutput.warning }),
+    ...(warning === undefined ? {} : { warning }),
     version: member.version ?? '',
     ...toMachineView(current),
     ...(member.startedAt === undefined ? {} : { startedAt: member.startedAt }),

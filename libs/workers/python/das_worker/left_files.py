@@ -8,12 +8,13 @@ class LeftFiles:
         self._known = set(os.listdir(self._folder))
 
     def find(self):
-        """Returns the name of one new file or folder, or None. Hidden files, temporary files and the links to the files
-        of a bundle do not count."""
+        """Returns the name of one new file or folder, or None. Hidden files, temporary files, empty folders and the
+        links to the files of a bundle do not count."""
         try:
             with os.scandir(self._folder) as entries:
                 for entry in entries:
-                    if not (entry.name in self._known or entry.name.startswith(('.', 'tmp')) or entry.is_symlink()):
+                    is_new = not (entry.name in self._known or entry.name.startswith(('.', 'tmp')) or entry.is_symlink())
+                    if is_new and (entry.is_file() or entry.is_dir() and os.listdir(entry.path)):
                         return os.fsencode(entry.name).decode('utf-8', 'replace')
         except OSError:
             pass

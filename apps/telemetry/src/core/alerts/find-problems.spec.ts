@@ -52,6 +52,7 @@ describe('findProblems', () => {
       { countAttempts: () => ({ all: 10, failed: 10 }), nodes: [{ ...status, drained: true }] },
       [],
     ],
+    ['workers that do not start', { nodes: [{ ...status, workerFault: 'no user ID' }] }, ['WORKERS_FAIL node-1']],
     ['little memory', withMachine({ memoryBytes: 7.8 * GiB }), ['MEMORY_FULL node-1']],
     ['a nearly full disk', withMachine({ diskBytes: 4 * GiB, diskAllBytes: 100 * GiB }), ['DISK_FULL node-1']],
     ['a large disk with much space', withMachine({ diskBytes: 90 * GiB, diskAllBytes: 1_000 * GiB }), []],
