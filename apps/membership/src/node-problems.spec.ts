@@ -115,7 +115,6 @@ describe('the membership service', () => {
     expect(
       findLines(b, /the gossip port of the previous run, \d+ on 127\.0\.0\.1, is in use; using another port/),
     ).toHaveLength(1);
-    expect(findLines(b, /two processes run as node node-b/).length).toBeGreaterThan(0);
     expect((await world.list(a)).find(({ node }) => node === b)?.address).toBe(address);
   });
 

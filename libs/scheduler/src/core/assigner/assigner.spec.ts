@@ -216,7 +216,7 @@ describe('lost nodes and messages', () => {
   it('lets the running attempt of a node that returns continue until its part is committed', () => {
     const cluster = Scenario.withNode(1);
     const node = parseNodeId('node-1');
-    cluster.load(createJobRecord('j', 16, { spec: { limits: limitsWith({ itemsPerPart: 16 }) } }));
+    cluster.load(createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } }));
     const old = cluster.listAttempts(node);
     cluster.wait(4_000).do({ kind: 'nodeLost', node, reason: 'dead' });
     const sendHeartbeat = () =>
