@@ -32,7 +32,7 @@ describe('the format of an input', () => {
     [{ a: 'x,y,z\nu,v,w\n', b: 'text\n' }, ['x,y,z', 'u,v,w', 'text']],
   ])('is the same for all files: %j', async (files, items) => expect((await readFiles(files)).items).toEqual(items));
 
-  it('is text if a number would change, and the description says so', async () =>
+  it('is text if a number would change, and the description gives the reason', async () =>
     expect(await readFiles({ v: '1.9\n1.10\n' })).toEqual({
       items: ['1.9', '1.10'],
       summary: 'lines of v; they are text, because 1.10 would change as a number (--format ndjson reads numbers)',

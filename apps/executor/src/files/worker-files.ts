@@ -54,7 +54,7 @@ export class WorkerFiles {
       if (!canLink || !(await link(path, file).then(isTrue, isFalse))) {
         await this.cache.space.use(bytes, () => copyFile(path, file, constants.COPYFILE_FICLONE));
         await chmod(file, executable ? 0o555 : 0o444);
-        if (modifiedMs !== undefined) await utimes(file, new Date(modifiedMs), new Date(modifiedMs));
+        if (modifiedMs !== undefined) await utimes(file, toFileTime(modifiedMs), toFileTime(modifiedMs));
       }
       return remove;
     } catch (error) {
@@ -77,13 +77,16 @@ function claimTime(path: string, modifiedMs: number): boolean {
   const { mtimeMs, birthtimeMs } = statSync(path);
   if (mtimeMs < birthtimeMs || modifiedMs >= birthtimeMs) return Math.round(mtimeMs) === modifiedMs;
   try {
-    utimesSync(path, new Date(modifiedMs), new Date(modifiedMs));
+    utimesSync(path, toFileTime(modifiedMs), toFileTime(modifiedMs));
     return true;
   } catch {
     // The file can be a link to an object storage that belongs to another user.
     return false;
   }
 }
+
+/** Returns a time for `utimes`. It is a text, because `utimes` replaces a negative number with the current time. */
+const toFileTime = (ms: number): string => String(ms / 1000);
 
 const isTrue = (): boolean => true;
 const isFalse = (): boolean => false;

@@ -41,7 +41,7 @@ const address = /\w@\w|\w:\/\//;
 const missingValue = /^(n\/?a|nan|null|none|-|)$/i;
 
 /**
- * Returns a field of the first row that looks like data instead of a name. Returns undefined if there is none, or if a word above a number
+ * Returns a field of the first row that looks like data instead of a name. Returns undefined if no field does, or if a word above a number
  * shows that the row contains names.
  */
 export function findDataField(first: readonly string[], second: readonly string[] = []): string | undefined {

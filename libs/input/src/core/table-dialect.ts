@@ -2,7 +2,7 @@ import type { Refusal } from './choose-format.js';
 import { findDeclaredDelimiter, findDelimiters } from './csv-head.js';
 import { type FileHead, type InputFormat, listLines } from './detect-format.js';
 
-/** What the user has said about an input. */
+/** The options that describe the format of an input. */
 export interface FormatOptions {
   readonly format: InputFormat | 'auto';
   /** The character between the fields of a table. `tab` and `\t` stand for a tab, which is hard to type. */

@@ -63,7 +63,7 @@ describe('a file', () => {
     expect(await cut('a\n1\n', 'x', { format: 'csv' })).toEqual(['{"a":"1"}']);
   });
 
-  it('has the same items if its source pauses, and keeps the upload alive meanwhile', async () => {
+  it('has the same items if its source pauses, and keeps the upload alive during the pause', async () => {
     const clock = new FakeClock();
     let resume = (): void => undefined;
     const resumed = new Promise<void>((resolve) => (resume = resolve));

@@ -1,7 +1,7 @@
 import { limits } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 
-/** Waits for the promise and returns its value. Meanwhile, yields empty lists, because the store deletes an upload without activity. */
+/** Waits for the promise and returns its value. Yields empty lists during the wait, because the store deletes an upload without activity. */
 export async function* keepAliveUntil<T extends object>(
   promise: Promise<T>,
   clock: Clock,
