@@ -108,6 +108,25 @@ describePage('the web page below a path of a proxy', () => {
     expect(await running.node(1).json(`/v1/jobs/${retried}/submission`)).toMatchObject({ timeoutMs: 90_000 });
   });
 
+  it('tries a script with the files of another job, and with a table without a header', async () => {
+    const input = { files: [{ name: 'a.txt', text: 'x' }] };
+    const code = script('def map(file):\n    raise ValueError("in " + open(file).read())\n');
+    const { id } = await running.node(1).submit({ name: 'files', code, input, retries: 0 });
+    await running.waitForEnd(id);
+    await page.goto(`${proxy.url}/#/jobs/${id}`);
+    await activate(page, 'Fix and retry');
+    await page.getByRole('heading', { name: 'Change files' }).waitFor();
+    await activate(page, 'Try 10 items');
+    await page.getByText('ValueError: in x').first().waitFor();
+    await type('def map(row):\n    return "+".join(row)\n');
+    await page.getByRole('button', { name: 'Lines' }).click();
+    await page.getByRole('textbox', { name: 'Lines' }).fill('101,5.5');
+    await page.getByRole('combobox', { name: /^Format/ }).selectOption('csv');
+    await page.getByRole('combobox', { name: 'First row' }).selectOption('no-header');
+    await page.getByRole('button', { name: 'Try 10 items' }).click();
+    await page.getByText('101+5.5').waitFor();
+  });
+
   it('runs a command on each node and stops it; its output survives a reload', async () => {
     await page.getByRole('link', { name: 'Commands' }).click();
     await page.getByLabel('Where it runs').selectOption('On each node (2)');

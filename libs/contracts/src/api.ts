@@ -83,7 +83,7 @@ export const submissionSchema = z
             format: z.enum(['auto', 'ndjson', 'json', 'csv', 'lines', 'files']),
             delimiter: z
               .string()
-              .regex(/^(tab|\\t|[^"\r\n])$/, 'expected one character other than a quote, or tab')
+              .regex(/^(tab|\\t|[^"\r\n])$/, 'one character other than a quote, or tab')
               .optional()
               .describe('for csv and auto: the character between the fields of a table, or `tab` (default: detected)'),
             header: z
@@ -142,6 +142,7 @@ export const jobViewSchema = z.object({
   venv: venvSchema.optional(),
   placement: placementSchema.optional(),
   functions: functionsSchema,
+  inputFiles: z.boolean().optional().describe('whether each item is a file'),
   items: z.object({ total: z.number(), final: z.boolean(), committed: z.number(), failed: z.number() }),
   input: z
     .string()

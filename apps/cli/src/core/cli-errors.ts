@@ -10,6 +10,8 @@ const options: Readonly<Record<string, string>> = {
   'command.graceMs': '--grace',
   'command.words': '--command',
   input: '--input',
+  'input.delimiter': '--delimiter',
+  'input.header': '--header or --no-header',
   'input.range': '--range',
   limit: '--limit',
   params: '--param',

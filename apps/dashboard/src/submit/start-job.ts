@@ -1,5 +1,5 @@
 import type { JobView, OptionField } from '@das/contracts';
-import { post, send } from '../api.js';
+import { get, post, send } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
 import { type Draft, type InputKind, toSpec } from './draft.js';
 import { toInputFormat } from './input-format.js';
@@ -41,7 +41,8 @@ export function startTrial(
     const query = `?wait=${trialWaitMs}ms`;
     if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header, query });
     const items = new File([await readItems(draft.source, draft.isOnlyFailed)], 'items.ndjson');
-    return sendFiles({ ...spec, input: { format: 'ndjson' } }, [items], header, query);
+    const { inputFiles } = await get<JobView>(`v1/jobs/${draft.source.id}`);
+    return sendFiles({ ...spec, input: { format: inputFiles === true ? 'files' : 'ndjson' } }, [items], header, query);
   });
 }
 

@@ -28,6 +28,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(spec.options.venv === undefined ? {} : { venv: spec.options.venv }),
     ...(spec.options.placement === undefined ? {} : { placement: spec.options.placement }),
     functions: spec.functions,
+    ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     items: {
       total: record.items,
       final: record.sealed,

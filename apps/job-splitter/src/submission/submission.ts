@@ -46,6 +46,7 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
 
 function findHint(path: readonly PropertyKey[] | undefined): string | undefined {
   if (path?.[0] === 'code') return 'send the script as code.text, or as the part `code` of a multipart request';
+  if (path?.[1] === 'delimiter') return 'name one character, such as ; or |, or the word tab';
   if (path?.[0] === 'input')
     return '{"items":[…]}, {"range":[from,to]} or {"format":"auto"|"ndjson"|"json"|"csv"|"lines"} with the part `input`';
   return undefined;
