@@ -20,7 +20,7 @@ export interface Refusal {
   readonly hint: string;
 }
 
-export const isBlank = ({ head, isWhole }: FileHead): boolean => isWhole && head.trim() === '';
+const isBlank = ({ head, isWhole }: FileHead): boolean => isWhole && head.trim() === '';
 
 /** Chooses the format of an input from its first files. Prefers a format that fits all of them. */
 export function chooseFormat(first: readonly FileHead[]): Choice {
