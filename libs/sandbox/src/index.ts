@@ -1,4 +1,4 @@
-export { type NodeLimits, defaultNodeLimits } from './core/node-limits.js';
+export { type NodeLimits, testNodeLimits } from './core/node-limits.js';
 export { type Exit } from './core/exit.js';
 export { InterpreterMissingError, NoSandboxError, NotStartedError } from './launch/errors.js';
 export type { Command, LaunchedProcess, Launcher, LaunchContext } from './launch/launcher.js';

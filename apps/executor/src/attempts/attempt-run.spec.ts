@@ -1,7 +1,7 @@
 import { StoppedError } from '@das/store-client';
 import { type Assignment, type JobSpec, type PartKind, commitPart, jobDefaults } from '@das/contracts';
 import type { LogListener, PooledWorker, RunResult } from '@das/workers';
-import { defaultNodeLimits } from '@das/sandbox';
+import { testNodeLimits } from '@das/sandbox';
 import { parseJobId } from '@das/kernel';
 import { type EventLog, MemoryEventLog } from '@das/messaging';
 import { FakeClock, flushPromises } from '@das/testing';
@@ -64,7 +64,7 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     node,
     clock,
     createId: () => 'run-1',
-    limits: defaultNodeLimits,
+    limits: testNodeLimits,
     slots: 4,
     code: { ensure: async () => undefined, take: async () => ({ text: '', release: quiet }) },
     store: confirming,

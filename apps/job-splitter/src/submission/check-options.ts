@@ -31,6 +31,8 @@ export function checkOptions(submission: Submission, { language, functions, inpu
     command: isCommand,
     lines: isCommand && !(input.kind === 'blocks' && input.files === true),
     native: language !== 'wasm',
+    // Node.js cannot lower the limits of its own process, and a worker starts before its job is known.
+    processLimits: language !== 'javascript' && language !== 'wasm',
     repeatable: submission.command?.once !== true,
     outputFiles: submission.outputFiles === true,
   };

@@ -23,6 +23,7 @@ export const optionNeeds = {
   command: 'commands and programs with items',
   lines: 'commands and programs whose items are not files',
   native: 'code other than WebAssembly modules',
+  processLimits: 'Python scripts, commands and programs',
   repeatable: 'jobs other than commands that run once (das exec)',
   outputFiles: 'jobs that keep their files (--output-dir)',
 } as const;

@@ -25,6 +25,7 @@ export const resourceLimitsSchema = z
       unit: 'duration',
       help: 'CPU time limit for each process of a part, rounded to seconds',
       fallback: 'none',
+      needs: 'processLimits',
     }),
     wallMs: defineLimit(100, 24 * hourMs, {
       flag: '--max-time',
@@ -43,6 +44,7 @@ export const resourceLimitsSchema = z
       unit: 'size',
       help: 'size limit for each written file',
       fallback: "the node's limit",
+      needs: 'processLimits',
     }),
     scratchBytes: defineLimit(mib, 1024 * gib, {
       flag: '--scratch',

@@ -9,7 +9,7 @@ export interface NodeLimits extends Readonly<PermittedLimits> {
 const mib = 1024 * 1024;
 
 /** The limits of a node in tests. A real node measures its machine. @internal */
-export const defaultNodeLimits: NodeLimits = {
+export const testNodeLimits: NodeLimits = {
   memoryBytes: 2048 * mib,
   processes: 256,
   fileBytes: 1024 * mib,

@@ -5,7 +5,7 @@ import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createTestFolder } from '@das/testing/folder';
 import { FakeClock, flushPromises, isRunning } from '@das/testing';
-import { defaultNodeLimits } from '../core/node-limits.js';
+import { testNodeLimits } from '../core/node-limits.js';
 import { NotStartedError } from '../launch/errors.js';
 import { compileModules, readSandboxModules } from '../launch/program-files.js';
 import type { LaunchedProcess } from '../launch/launcher.js';
@@ -44,7 +44,7 @@ describe('the fork server', () => {
     const context = {
       folder: join(root, 'w-1'),
       mark: `mark-${(marks += 1)}`,
-      limits: defaultNodeLimits,
+      limits: testNodeLimits,
       account: undefined,
     };
     return forkServer.launch({ file: python, args: [], env: { LANG: 'C.UTF-8' }, forkable: true }, context);

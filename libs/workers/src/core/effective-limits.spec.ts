@@ -1,11 +1,11 @@
 import { combineLimits } from './effective-limits.js';
-import { defaultNodeLimits } from '@das/sandbox';
+import { testNodeLimits } from '@das/sandbox';
 
 const mib = 1024 * 1024;
 
 describe('the limits of a job on a node', () => {
   it('are those of the job or else of the node, and their messages name the source', () => {
-    const low = combineLimits({ memoryBytes: 512 * mib }, defaultNodeLimits);
+    const low = combineLimits({ memoryBytes: 512 * mib }, testNodeLimits);
     expect([low.memoryBytes, low.processes]).toEqual([512 * mib, 256]);
     expect(low.words.memory.message).toBe('needed more than 512 MiB of memory (limit of the job; raise --memory)');
     expect(low.words.processes.message).toBe(
@@ -14,13 +14,13 @@ describe('the limits of a job on a node', () => {
   });
 
   it('suggest no setting if the worker could use the whole machine', () => {
-    const { words } = combineLimits({}, { ...defaultNodeLimits, memoryBytes: defaultNodeLimits.total.memoryBytes });
+    const { words } = combineLimits({}, { ...testNodeLimits, memoryBytes: testNodeLimits.total.memoryBytes });
     expect(words.memory.message).toBe('needed more than 4 GiB of memory (all that the node has for its jobs)');
   });
 
   it('are the limits of the node if the job has none', () => {
-    const bounds = combineLimits({}, defaultNodeLimits);
-    expect(bounds).toMatchObject({ ...defaultNodeLimits, itemOutputBytes: 16 * mib, logBytes: 1_000_000 });
+    const bounds = combineLimits({}, testNodeLimits);
+    expect(bounds).toMatchObject({ ...testNodeLimits, itemOutputBytes: 16 * mib, logBytes: 1_000_000 });
     expect([bounds.cpuMs, bounds.wallMs, bounds.partOutputBytes]).toEqual([undefined, undefined, undefined]);
   });
 });

@@ -7,7 +7,7 @@ import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
 import { SystemClock, createId } from '@das/platform';
 import {
-  defaultNodeLimits,
+  testNodeLimits,
   WorkerReaper,
   Scratch,
   type Launcher,
@@ -53,7 +53,7 @@ describe('the sandbox of a node', () => {
     createId,
     reaper,
     launcher,
-    limits: defaultNodeLimits,
+    limits: testNodeLimits,
     runtime: new PythonRuntime(interpreter),
     scratch: new Scratch(root),
     onFault: (error) => {
@@ -208,7 +208,7 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
     const { launcher } = await open('bwrap');
     const worker = await startWorker(start(launcher));
     await worker.runtime.ready;
-    await worker.limit({ ...defaultNodeLimits, memoryBytes: 2 ** 29 });
+    await worker.limit({ ...testNodeLimits, memoryBytes: 2 ** 29 });
     const text = `import os, shutil
 def map(item): return [shutil.disk_usage("/dev/shm").total, os.stat(os.environ["TMPDIR"]).st_dev]
 `;
@@ -225,7 +225,7 @@ def map(item): return [shutil.disk_usage("/dev/shm").total, os.stat(os.environ["
     const place: LaunchContext = {
       folder,
       mark: 'w1',
-      limits: defaultNodeLimits,
+      limits: testNodeLimits,
       account: uid === null ? undefined : { uid, gid: uid },
     };
     // SIGPIPE must stop `yes`, which then has exit code 141 (128 + 13). Python ignores this signal. A program that Python starts must not

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
 import { SystemClock, createId } from '@das/platform';
-import { defaultNodeLimits, WorkerReaper, Scratch, NotStartedError, type Sandbox, openSandbox } from '@das/sandbox';
+import { testNodeLimits, WorkerReaper, Scratch, NotStartedError, type Sandbox, openSandbox } from '@das/sandbox';
 import { probeWorker } from '../pool/probe-worker.js';
 import { VenvPools } from '../pool/venv-pools.js';
 import { WorkerPool } from '../pool/worker-pool.js';
@@ -42,7 +42,7 @@ describe.each(['bwrap', 'landlock', 'none'] as const)('virtual environments in t
       createId,
       reaper,
       runtime,
-      limits: defaultNodeLimits,
+      limits: testNodeLimits,
       scratch,
       onFault: () => undefined,
     });

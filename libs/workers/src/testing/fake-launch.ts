@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { PassThrough } from 'node:stream';
 import type { Clock } from '@das/kernel';
-import { defaultNodeLimits, type Exit, Scratch, type LaunchedProcess } from '@das/sandbox';
+import { testNodeLimits, type Exit, Scratch, type LaunchedProcess } from '@das/sandbox';
 import type { StartOptions } from '../pool/start-worker.js';
 import { WorkerExitedError } from '../ports/errors.js';
 import type { Runtime, RuntimeWorker, WorkerStateFile } from '../ports/runtime.js';
@@ -73,7 +73,7 @@ export async function fakeStart(
     clock,
     did,
     faults,
-    limits: defaultNodeLimits,
+    limits: testNodeLimits,
     scratch: new Scratch(root),
     createId: () => `m${(marks += 1)}`,
     onFault: (error) => void faults.push(error),

@@ -1,7 +1,7 @@
 import type { ScriptJob } from '../ports/runtime.js';
 import type { CommandSpec, ResourceLimits } from '@das/contracts';
 import { combineLimits } from '../core/effective-limits.js';
-import { defaultNodeLimits } from '@das/sandbox';
+import { testNodeLimits } from '@das/sandbox';
 import type { PooledWorker } from '../pool/pooled-worker.js';
 import { type ReceivedOutput, mapRange, runPart } from './runtime-parts.js';
 import { type LaunchMode, workerBench } from './worker-bench.js';
@@ -27,7 +27,7 @@ export async function startLimitedWorker(how: LaunchMode): Promise<Limited> {
     close: () => bench.close(),
     ran: async (text, resources, command) => {
       last = await bench.pool.acquire({ job: `job-${(jobs += 1)}`, generation: 1 });
-      const limits = combineLimits(resources, defaultNodeLimits);
+      const limits = combineLimits(resources, testNodeLimits);
       await last.limit(limits);
       const language = command === undefined ? 'python' : 'command';
       const job: ScriptJob = { job: 'j', node: 'n', language, filename: 'job.py', text, params: {}, limits, command };

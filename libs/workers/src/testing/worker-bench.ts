@@ -6,7 +6,7 @@ import type { Clock } from '@das/kernel';
 import { SystemClock, createId } from '@das/platform';
 import {
   type NodeLimits,
-  defaultNodeLimits,
+  testNodeLimits,
   DirectLauncher,
   WorkerReaper,
   getProbeUid,
@@ -72,7 +72,7 @@ export async function workerBench(more: BenchOptions = {}): Promise<WorkerBench>
     createId,
     reaper,
     slots: more.slots ?? 1,
-    limits: { ...defaultNodeLimits, ...more.limits },
+    limits: { ...testNodeLimits, ...more.limits },
     runtime: more.runtime ?? new PythonRuntime(python.path),
     launcher,
     scratch: new Scratch(folder),
