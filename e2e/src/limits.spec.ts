@@ -107,17 +107,18 @@ describe('limits of a job', () => {
   });
 
   it('retry an item alone if it was stopped for memory next to another one', async () => {
-    // The memory of the node suffices for only one of these items.
+    // The node has no memory for both items. An ordinary retry would start while item 0 still runs.
     const text = `import time
 def map(x):
-    block = b"x" * (350 << 20)
-    time.sleep(0.5)
+    time.sleep(0.5 * x)
+    block = b"x" * ((200, 500)[x] << 20)
+    time.sleep(3 * (1 - x))
     return x
 `;
     const placement = { name: ['node-1'] };
     const job = await running.runJob({
       code: script(text),
-      input: { range: [0, 4] },
+      input: { range: [0, 2] },
       itemsPerPart: 1,
       retries: 1,
       placement,

@@ -49,7 +49,7 @@ import { Sessions } from '../dashboard/sessions.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
 import { Submitter } from '../submission/submitter.js';
 import { REST_TOKEN, TokenCheck, loadRestToken } from './token-check.js';
-import { Heartbeats } from '../cluster/heartbeats.js';
+import { Heartbeats } from '../heartbeats.js';
 import { Timelines } from '../dashboard/timelines.js';
 import { WaitingReasons } from '../jobs/waiting-reasons.js';
 import { Uploads } from '../submission/input/uploads.js';

@@ -1,7 +1,7 @@
 import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateAwayPeriods } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { StoredTimeline } from '@das/store';
-import type { KnownHeartbeat } from '../cluster/heartbeats.js';
+import type { KnownHeartbeat } from '../heartbeats.js';
 import { heartbeatAgeMsMax } from '../jobs/running-items.js';
 
 /** Adds the running attempts of the latest heartbeats to a timeline from the store. */

@@ -4,7 +4,7 @@ import { type Cancel, type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { StoredTimeline } from '@das/store';
-import { Heartbeats } from '../cluster/heartbeats.js';
+import { Heartbeats } from '../heartbeats.js';
 import { JobStoreClient } from '../job-store-client.js';
 import { listRunningItems } from '../jobs/running-items.js';
 import type { ReportTimeline } from './report-notes.js';

@@ -13,7 +13,7 @@ import {
 } from '@das/contracts';
 import type { JobId, PartId, Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
-import { Heartbeats } from '../cluster/heartbeats.js';
+import { Heartbeats } from '../heartbeats.js';
 import { apiLimits } from '../config.js';
 import { JobStoreClient, type JobWithCounts, createUnknownJobFault } from '../job-store-client.js';
 import type { JobEndSignal } from './job-end-signals.js';

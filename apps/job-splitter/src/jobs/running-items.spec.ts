@@ -1,5 +1,5 @@
 import { parseJobId } from '@das/kernel';
-import type { KnownHeartbeat } from '../cluster/heartbeats.js';
+import type { KnownHeartbeat } from '../heartbeats.js';
 import { listRunningItems } from './running-items.js';
 
 const job = parseJobId('j-1');

@@ -1,6 +1,6 @@
 import { type NodeAttempt, type RunningItem, parsePartId } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import type { KnownHeartbeat } from '../cluster/heartbeats.js';
+import type { KnownHeartbeat } from '../heartbeats.js';
 
 /** Maximum age of a heartbeat (ms). An older one is ignored, because its node is possibly lost. */
 export const heartbeatAgeMsMax = 5_000;
