@@ -37,7 +37,7 @@ const describeOrigin = (file: OutputFile): string => `${file.item === undefined 
 export class DownloadPlan {
   /** The files that are missing or must be replaced, by their local paths. */
   readonly missing = new Map<string, OutputFile>();
-  /** `files`, `bytes`: what the folder will contain. `refused`: the number of files that are never downloaded. */
+  /** `files`, `bytes`: the files that the folder will contain. `refused`: the number of files that are never downloaded. */
   readonly counts = { files: 0, bytes: 0, refused: 0 };
   /** The local paths that are needed, each with the first file that needs it. */
   readonly #paths = new Map<string, { readonly file: OutputFile; readonly isFolder: boolean }>();
@@ -67,7 +67,7 @@ export class DownloadPlan {
     this.missing.set(target, file);
   }
 
-  /** Reserves a local path for a file or for one of its folders. Returns the size of the existing file, or undefined if there is none. */
+  /** Reserves a local path for a file or for one of its folders. Returns the size of the existing file, or undefined if the path is free. */
   async #claim(path: string, file: OutputFile, isFolder: boolean): Promise<number | undefined> {
     const other = this.#paths.get(path);
     if (other?.isFolder === true && isFolder) return undefined;

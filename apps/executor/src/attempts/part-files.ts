@@ -7,7 +7,7 @@ import type { Commit } from '../store/commit.js';
 import type { AttemptContext } from './attempt-context.js';
 import type { PartRun } from './part-run.js';
 
-/** Stores the files that the script has written in one part, and tells the user about files that are not returned. */
+/** Stores the files that the script has written in one part, and reports files that are not returned. */
 export class PartFiles {
   readonly #notes: Promise<void>[] = [];
 

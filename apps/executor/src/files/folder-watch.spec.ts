@@ -1,16 +1,18 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { linkSync, mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { ExceededLimit } from '@das/workers';
+import { measureDeletedFiles } from './deleted-files.js';
 import { FolderWatch, checkMs } from './folder-watch.js';
 import { type FolderUsage, measureFolder, measureReserve } from './measure-folder.js';
 
 const mib = 2 ** 20;
 
 describe('the watch of the folder of a worker', () => {
-  type Reading = Partial<FolderUsage> & { readonly reserve?: number };
+  type Reading = Partial<FolderUsage> & { readonly reserve?: number; readonly deletedBytes?: number };
   /** Shows each reading to the watch for one second. Returns the first reason for which the worker is stopped. */
   async function watch(...readings: readonly Reading[]): Promise<ExceededLimit | undefined> {
     const clock = new FakeClock();
@@ -18,11 +20,13 @@ describe('the watch of the folder of a worker', () => {
     let now: Reading = {};
     const worker = {
       place: { folder: '', account: undefined },
+      process: { pid: 1 },
       items: { from: 3, to: 6 },
       stopAtLimit: (exceeded: ExceededLimit) => void stops.push(exceeded),
     };
     const disk = {
-      measureFolder: async () => ({ totalBytes: 0, scratchBytes: 0, outputBytes: new Map(), ...now }),
+      measureFolder: async () => ({ isComplete: true, totalBytes: 0, scratchBytes: 0, outputBytes: new Map(), ...now }),
+      measureDeletedFiles: async () => now.deletedBytes ?? 0,
       measureReserve: async () => now.reserve ?? 5,
     };
     new FolderWatch(worker, { scratchBytes: 10, outputFileBytes: 20 }, clock, disk).start();
@@ -44,8 +48,11 @@ describe('the watch of the folder of a worker', () => {
     expect(await watch(large, { totalBytes: 60 * mib, reserve: 0.9 })).toEqual({ limit: 'disk' });
   });
 
-  it('stops any worker if the last part of the reserve shrinks, because files can be hidden', async () => {
-    expect(await watch({ reserve: 0.2 }, { reserve: 0.1 })).toEqual({ limit: 'disk' });
+  it('stops a worker that hides files in the reserve, and no worker if another program fills the disk', async () => {
+    expect(await watch({ isComplete: false })).toBeUndefined();
+    expect(await watch({ reserve: 0.9, isComplete: false })).toEqual({ limit: 'disk' });
+    expect(await watch({ reserve: 0.9, deletedBytes: 2 * mib })).toEqual({ limit: 'disk' });
+    expect(await watch({ reserve: 0.9 }, { reserve: 0.2 }, { reserve: 0 })).toBeUndefined();
   });
 });
 
@@ -60,8 +67,19 @@ describe('the measurement of a folder', () => {
     writeFileSync(join(folder, 'sparse'), '');
     truncateSync(join(folder, 'sparse'), 100 * mib);
     execFileSync('mkfifo', [join(folder, 'pipe')]);
-    const { scratchBytes, outputBytes } = await measureFolder(folder);
-    expect([Math.round(scratchBytes / mib), [...outputBytes]]).toEqual([1, [['7', 3]]]);
+    const { scratchBytes, outputBytes, isComplete } = await measureFolder(folder);
+    expect([Math.round(scratchBytes / mib), [...outputBytes], isComplete]).toEqual([1, [['7', 3]], false]);
+  });
+
+  it('finds deleted files that a descendant of the worker keeps open', async () => {
+    const folder = createTestFolder();
+    const hide = `(exec 3> f; rm f; head -c ${mib} /dev/urandom >&3; echo; read line); :`;
+    const child = spawn('sh', ['-c', hide], { cwd: folder });
+    await once(child.stdout, 'data');
+    const bytes = await measureDeletedFiles(child.pid ?? 0, folder);
+    child.stdin.end();
+    await once(child, 'exit');
+    expect(Math.round(bytes / mib)).toBe(1);
   });
 
   (process.getuid?.() === 0 ? it : it.skip)('notices that a disk lacks bytes or inodes', async () => {

@@ -1,5 +1,6 @@
 import type { Cancel, Clock } from '@das/kernel';
 import type { EffectiveLimits, ExceededLimit, PooledWorker } from '@das/workers';
+import { measureDeletedFiles } from './deleted-files.js';
 import { type FolderUsage, measureFolder, measureReserve } from './measure-folder.js';
 
 /** Interval at which the free space is read (ms). A fast disk fills a third of the node's reserve in this time. */
@@ -10,20 +11,18 @@ const pauseMsMin = 400;
 const pauseFactor = 20;
 /** A worker whose folder is smaller is not the reason for a full disk (bytes). */
 const harmlessBytes = 2 ** 20;
-/** If less than this share of the reserve is left and it still shrinks by `step`, all workers on the disk are stopped. */
-const lastReserve = { share: 0.25, step: 0.01 };
 
-type WatchedWorker = Pick<PooledWorker, 'place' | 'items' | 'stopAtLimit'>;
+type WatchedWorker = Pick<PooledWorker, 'place' | 'items' | 'stopAtLimit'> & {
+  readonly process: { readonly pid: number };
+};
 type FolderLimits = Pick<EffectiveLimits, 'scratchBytes' | 'outputFileBytes'>;
 
 /**
  * Stops a worker whose files on disk exceed the limits of its job, or use the disk space that the node keeps for itself. The kernel has no
- * quota for a folder, so the folder is measured repeatedly. A script can exceed a limit by what it writes between two measurements.
+ * quota for a folder, so the folder is measured repeatedly. A script can exceed a limit between two measurements.
  */
 export class FolderWatch {
   #reserve = Infinity;
-  /** The reserve at the time when it fell below `lastReserve.share`. */
-  #lowReserve: number | undefined;
   #totalBytes = 0;
   #dueMs: number;
   #isReading = false;
@@ -33,7 +32,7 @@ export class FolderWatch {
     private readonly worker: WatchedWorker,
     private readonly limits: FolderLimits,
     private readonly clock: Clock,
-    private readonly disk = { measureFolder, measureReserve },
+    private readonly disk = { measureFolder, measureReserve, measureDeletedFiles },
   ) {
     this.#dueMs = clock.monotonic() + pauseMsMin;
   }
@@ -46,23 +45,22 @@ export class FolderWatch {
   async #checkReserve(): Promise<void> {
     if (this.#isReading) return;
     this.#isReading = true;
-    const reserve = (this.#reserve = await this.disk.measureReserve(this.worker.place.folder));
+    this.#reserve = await this.disk.measureReserve(this.worker.place.folder);
     this.#isReading = false;
-    const low = (this.#lowReserve = reserve < lastReserve.share ? (this.#lowReserve ?? reserve) : undefined);
-    // A script can hide files from the measurement, for example by deleting them while they are open. So any worker can be the cause.
-    if (low !== undefined && reserve < low - lastReserve.step) this.worker.stopAtLimit({ limit: 'disk' });
-    else if (!this.#isMeasuring && (reserve < 1 || this.clock.monotonic() >= this.#dueMs)) await this.#checkFolder();
+    if (!this.#isMeasuring && (this.#reserve < 1 || this.clock.monotonic() >= this.#dueMs)) await this.#checkFolder();
   }
 
   async #checkFolder(): Promise<void> {
     this.#isMeasuring = true;
-    const { items } = this.worker;
+    const { items, place, process } = this.worker;
     const startedMs = this.clock.monotonic();
-    const usage = await this.disk.measureFolder(this.worker.place.folder);
+    const usage = await this.disk.measureFolder(place.folder);
+    // This search reads many files in /proc, so it runs only if the disk is nearly full.
+    if (this.#reserve < 1) usage.totalBytes += await this.disk.measureDeletedFiles(process.pid, place.folder);
     const nowMs = this.clock.monotonic();
     this.#dueMs = nowMs + Math.max(pauseMsMin, pauseFactor * (nowMs - startedMs));
     this.#isMeasuring = false;
-    // Output files that were measured during an earlier part say nothing about the current one.
+    // Output files that were measured during an earlier part do not count for the current one.
     const exceeded = this.#findExceeded(usage, items === this.worker.items ? items : undefined);
     this.#totalBytes = usage.totalBytes;
     if (exceeded !== undefined) this.worker.stopAtLimit(exceeded);
@@ -75,7 +73,8 @@ export class FolderWatch {
         return { limit: 'outputFiles', item };
     }
     if (usage.scratchBytes > this.limits.scratchBytes) return { limit: 'scratch' };
-    const hasGrown = usage.totalBytes > Math.max(this.#totalBytes, harmlessBytes);
-    return this.#reserve < 1 && hasGrown ? { limit: 'disk' } : undefined;
+    // Other workers continue, because the database or another program can be the cause.
+    const mayHaveGrown = !usage.isComplete || usage.totalBytes > Math.max(this.#totalBytes, harmlessBytes);
+    return this.#reserve < 1 && mayHaveGrown ? { limit: 'disk' } : undefined;
   }
 }

@@ -1,11 +1,13 @@
 import type { Stats } from 'node:fs';
-import { lstat, opendir, statfs } from 'node:fs/promises';
+import { type FileHandle, lstat, opendir, statfs } from 'node:fs/promises';
 import { limits } from '@das/contracts';
 import { outputFolder } from './collect-files.js';
 import { depthMax, openFolder, toHandlePath } from './read-folder.js';
 
 /** The disk space that the folder of a worker uses (bytes). */
 export interface FolderUsage {
+  /** False if a subfolder cannot be read or is nested too deeply. Its files are not counted. */
+  isComplete: boolean;
   totalBytes: number;
   /** The space of everything except the output files. */
   scratchBytes: number;
@@ -15,19 +17,18 @@ export interface FolderUsage {
 
 /** Each file counts with at least this size, because even an empty file uses an inode (bytes). */
 const fileBytesMin = 4_096;
+/** Depth of the folder of an item, `output/N`. */
+const outputDepth = 2;
 const blockBytes = 512;
 /** Number of inodes that the node keeps free for itself. */
 const freeInodesMin = 10_000;
 /** On a small disk, the reserve is at most this share. */
 const reserveShareMax = 0.1;
 
-/**
- * Measures the folder of a worker while its script runs. Follows no link. Skips what cannot be read or is nested too deeply; only
- * {@link measureReserve} notices such files.
- */
+/** Measures the folder of a worker while its script runs. Follows no link. */
 export async function measureFolder(folder: string): Promise<FolderUsage> {
-  const usage: FolderUsage = { totalBytes: 0, scratchBytes: 0, outputBytes: new Map() };
-  await visitEntries(Buffer.from(folder), [], ([top, item], stats) => {
+  const usage: FolderUsage = { isComplete: true, totalBytes: 0, scratchBytes: 0, outputBytes: new Map() };
+  usage.isComplete = await visitEntries(Buffer.from(folder), [], ([top, item], stats) => {
     const usedBytes = stats.blocks * blockBytes;
     const bytes = Math.max(fileBytesMin, stats.isFile() ? usedBytes / Math.max(1, stats.nlink) : usedBytes);
     usage.totalBytes += bytes;
@@ -38,28 +39,40 @@ export async function measureFolder(folder: string): Promise<FolderUsage> {
   return usage;
 }
 
+/** Returns whether all entries were visited. */
 async function visitEntries(
   path: Buffer,
   parents: readonly string[],
   visit: (names: readonly string[], stats: Stats) => void,
-): Promise<void> {
-  const folder = await openFolder(path).catch(() => undefined);
-  if (folder === undefined) return;
+): Promise<boolean> {
+  if (parents.length > depthMax + outputDepth) return false;
+  let folder: FileHandle | undefined;
+  let isComplete = true;
   try {
+    folder = await openFolder(path);
+    if (folder === undefined) return true;
     const here = toHandlePath(folder);
     // With this encoding, each character is one byte, so names that are not UTF-8 stay intact.
     for await (const { name } of await opendir(here, { encoding: 'latin1' })) {
       const entry = Buffer.concat([here, Buffer.from(name, 'latin1')]);
-      const stats = await lstat(entry).catch(() => undefined);
+      const stats = await lstat(entry).catch(ignoreMissing);
       if (stats === undefined) continue;
       visit([...parents, name], stats);
-      if (stats.isDirectory() && parents.length <= depthMax) await visitEntries(entry, [...parents, name], visit);
+      if (stats.isDirectory() && !(await visitEntries(entry, [...parents, name], visit))) isComplete = false;
     }
-  } catch {
-    // The script has deleted the folder, or has made it unreadable.
+    return isComplete;
+  } catch (error) {
+    return isMissing(error);
   } finally {
-    await folder.close();
+    await folder?.close();
   }
+}
+
+/** The script can delete an entry at any time. */
+const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT';
+
+function ignoreMissing(error: unknown): undefined {
+  if (!isMissing(error)) throw error;
 }
 
 /**
