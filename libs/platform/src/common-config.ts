@@ -4,7 +4,14 @@ import { z } from 'zod';
 import { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
 import { ConfigError, type Env, loadConfig } from './config.js';
 
-const natsUrls = /^(nats|tls):\/\/[^\s,]+(,(nats|tls):\/\/[^\s,]+)*$/;
+const natsUrls = z
+  .string()
+  .regex(
+    /^(nats|tls):\/\/[^\s,]+(,(nats|tls):\/\/[^\s,]+)*$/,
+    'expected nats://host:port or tls://host:port, or several separated by commas',
+  )
+  // The client library would ignore credentials in the URL, and messages would show them.
+  .refine((urls) => !urls.includes('@'), 'expected no user, password or token in the URL; set DAS_NATS_TOKEN instead');
 
 /** Settings of all services. */
 export const commonConfig = z.object({
@@ -18,18 +25,12 @@ export const commonConfig = z.object({
     .default('.das')
     .describe('Data directory of the node: scratch space, logs, and the servers that it starts.'),
   DAS_TRANSPORT: z.enum(['nats']).default('nats').describe('Message bus between services.'),
-  DAS_NATS_URL: z
-    .string()
-    .regex(natsUrls, 'expected nats://host:port or tls://host:port, or several separated by commas')
-    // The client library would ignore credentials in the URL, and messages would show them.
-    .refine((urls) => !urls.includes('@'), 'expected no user, password or token in the URL; set DAS_NATS_TOKEN instead')
+  DAS_NATS_URL: natsUrls
     .default('nats://127.0.0.1:4222')
     .describe(
       'URL of the NATS server, or URLs of several servers of one cluster, separated by commas, the nearest first. Events and logs require JetStream; with three or more servers, they have three replicas. tls:// requires TLS.',
     ),
-  DAS_NATS_FALLBACK_URL: z
-    .string()
-    .regex(natsUrls, 'expected nats://host:port or tls://host:port, or several separated by commas')
+  DAS_NATS_FALLBACK_URL: natsUrls
     .optional()
     .describe(
       'Further URLs of the same NATS cluster, which are tried after DAS_NATS_URL. They do not change the number of replicas. `das up` and `das join` set it to the servers that NATS has announced.',

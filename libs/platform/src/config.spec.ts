@@ -69,6 +69,7 @@ describe('loadCommonConfig', () => {
     [{ DAS_NODE: 'a.b' }, 'DAS_NODE'],
     [{ DAS_NATS_URL: 'http://x' }, 'DAS_NATS_URL'],
     [{ DAS_NATS_URL: 'nats://user:hush@x' }, 'DAS_NATS_URL'],
+    [{ DAS_NATS_FALLBACK_URL: 'nats://user:hush@x' }, 'DAS_NATS_FALLBACK_URL'],
     [{ DAS_LOG_LEVEL: 'loud' }, 'DAS_LOG_LEVEL'],
     [{ DAS_HEALTH_PORT: '70000' }, 'DAS_HEALTH_PORT'],
     [{ DAS_TRANSPORT: 'pigeon' }, 'DAS_TRANSPORT'],
