@@ -118,19 +118,22 @@ def map(item):
     limit = lambda which: resource.getrlimit(which)[0]
     open("mine", "w").close()
     return {
-        "env": sorted(os.environ), "home": os.environ["HOME"] == os.getcwd(), "mode": oct(os.stat("mine").st_mode & 0o777),
+        "env": sorted(name for name in os.environ if not name.endswith("_THREADS")), "threads": os.environ["OMP_NUM_THREADS"],
+        "home": os.environ["HOME"] == os.getcwd(), "mode": oct(os.stat("mine").st_mode & 0o777),
         "folder": oct(os.stat(".").st_mode & 0o777), "uid": os.getuid(), "gid": os.getgid(), "groups": os.getgroups(),
-        "limits": [limit(resource.RLIMIT_CORE), limit(resource.RLIMIT_FSIZE), limit(resource.RLIMIT_NOFILE), limit(resource.RLIMIT_DATA)],
+        "limits": [limit(resource.RLIMIT_CORE), limit(resource.RLIMIT_FSIZE), limit(resource.RLIMIT_NOFILE) > 256, limit(resource.RLIMIT_DATA)],
         "main": __name__, "stdin": os.read(0, 1).decode(), "das": [das.part, das.attempt, das.node],
     }
 `;
     const seen = await ask<Record<string, unknown>>(await loadWorker('a', script));
+    const java = how === 'landlock' ? ['JAVA_TOOL_OPTIONS'] : [];
     expect(seen).toMatchObject({
-      env: ['DAS_WORKER', 'HOME', 'LANG', 'PATH', 'PYTHONHASHSEED', 'TMPDIR'],
+      env: ['DAS_WORKER', 'HOME', ...java, 'LANG', 'PATH', 'PYTHONHASHSEED', 'TMPDIR'],
+      threads: '1',
       home: true,
       mode: '0o600',
       folder: '0o700',
-      limits: [0, 2 ** 30, 256, 2_048 * 1024 * 1024],
+      limits: [0, 2 ** 30, true, 2_048 * 1024 * 1024],
       main: 'das_job',
       stdin: '',
       das: ['map:0-1', 1, 'n'],
