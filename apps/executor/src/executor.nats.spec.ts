@@ -429,6 +429,13 @@ describe('the executor over NATS', () => {
       expect(commit.done).toEqual([{ from: 0, to: 1 }]);
     });
 
+    it('gathers results although the script has changed to a read-only folder', async () => {
+      const job = parseJobId('changes-folder');
+      store.output(job, { kind: 'map', bucket: 0, from: 0, text: '1\n2\n' });
+      const text = 'import os\nos.chdir("/usr")\ndef map(i): return i\ndef gather(results): return sum(results)\n';
+      expect(getOutput(await run(text, { job, kind: 'gather', functions: ['map', 'gather'] }))).toBe('3\n');
+    });
+
     it('runs main with the trace context of the job', async () => {
       const text =
         'import os, das\ndef main(params): return [os.environ["TRACEPARENT"], das.traceparent, das.node, das.part]\n';

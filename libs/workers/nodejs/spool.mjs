@@ -3,7 +3,9 @@ import { closeSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
 import { decodeLines, linesOf, newline } from './encode.mjs';
 import { compare } from './keys.mjs';
 
-/** Maximum size of one file (bytes). It is lower than the default limit for files of a worker. */
+/** The worker's own folder. The script may later change to a read-only one. */
+const folder = process.cwd();
+/** Maximum size of one file (bytes). So a step also works on a node that limits the size of files. */
 const fileBytes = 512 * 1024 * 1024;
 const readBytes = 256 * 1024;
 /** Size of the read buffer of each bucket while many buckets are merged (bytes). */
@@ -28,7 +30,7 @@ export class Spool {
   }
 
   #open() {
-    const name = `.das-spool-${this.#files.length}`;
+    const name = `${folder}/.das-spool-${this.#files.length}`;
     this.#files.push(openSync(name, 'w+', 0o600));
     // Deletes the name of the file. The kernel deletes the file itself when the worker exits.
     unlinkSync(name);
