@@ -76,14 +76,10 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   /** Exits without an orderly stop, so that the node counts as unavailable if it cannot start again. */
   #exitIfBroken(): void {
     const { startFailures } = this.resources.context.pools;
-    if (
-      !needsRestart(
-        startFailures,
-        this.shell.listAttempts().some(({ runningMs }) => runningMs > 0),
-      )
-    )
-      return;
-    this.log.error({ err: startFailures?.error }, 'no worker has started for a minute; the node exits to be restarted');
+    if (startFailures === undefined) return;
+    const hasRunningItems = this.shell.listAttempts().some(({ runningMs }) => runningMs > 0);
+    if (!needsRestart(startFailures, hasRunningItems)) return;
+    this.log.error({ err: startFailures.error }, 'no worker has started for a minute; the node exits to be restarted');
     process.exit(exitFailed);
   }
 

@@ -16,7 +16,7 @@ export function describeStartFailures(failures: StartFailures | undefined): stri
  * Returns whether the node must exit, so that its supervisor starts it again with a new reaper and a new sandbox. Items that still run in
  * older workers finish first. A restart does not help if the disk is full: it would only stop the other services of the node.
  */
-export function needsRestart(failures: StartFailures | undefined, hasRunningItems: boolean): boolean {
-  if (failures === undefined || failures.forMs < restartAfterMs || hasRunningItems) return false;
+export function needsRestart(failures: StartFailures, hasRunningItems: boolean): boolean {
+  if (failures.forMs < restartAfterMs || hasRunningItems) return false;
   return !/ENOSPC|EDQUOT/.test(failures.error.message);
 }
