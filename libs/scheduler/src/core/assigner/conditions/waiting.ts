@@ -1,7 +1,7 @@
 import { type Waiting, explainNoneFits, isPermitted } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
 import { awayMs, canAssign, isStorageAway } from './compatibility.js';
-import { hasRoom, hasRoomFor } from '../slots.js';
+import { hasRoom, hasRoomFor, isReserved } from '../slots.js';
 import { canCut, hasWork, findNextPending } from '../queues/ready-jobs.js';
 import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
 import { isHalted } from '../failed-items.js';
@@ -70,7 +70,9 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (!nodes.some((node) => canAssign(job, node, now))) return explainPlacement(state, job, now, epochMs);
   if (nodes.some((node) => canAssign(job, node, now) && hasRoomFor(node, job) && hasRoom(state, node, now)))
     return undefined;
-  return explainSlots(job, context);
+  const reserved = nodes.find((node) => canAssign(job, node, now) && isReserved(node));
+  if (reserved === undefined) return explainSlots(job, context);
+  return { code: 'slots', text: `An item was stopped for memory, and its retry needs all slots of ${reserved.node}.` };
 }
 
 /** Explains that all slots are busy. Slots are divided among the jobs in proportion to their priorities. */

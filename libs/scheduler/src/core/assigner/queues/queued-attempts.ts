@@ -12,20 +12,21 @@ const queuedMaxMs = 2_000;
 /**
  * Ends attempts that have waited too long for a slot while other nodes have free slots. The next plan can then assign their parts to those
  * nodes. Does not end the attempt of a command that must run only once, because the command may have just started. An attempt that must
- * run alone would also wait on the other node.
+ * run alone moves only to an empty node.
  */
 export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNode, now: number): void {
   const isLate = ({ queuedSince }: LiveAttempt): boolean =>
     queuedSince !== undefined && now - queuedSince >= queuedMaxMs;
-  const late = [...live.values()].filter((attempt) => isLate(attempt) && !attempt.alone && !runsOnce(state, attempt));
+  const late = [...live.values()].filter((attempt) => isLate(attempt) && !runsOnce(state, attempt));
   if (late.length === 0) return;
   const free = new Map([...state.nodes.values()].map((other) => [other, countFree(other)]));
   for (const attempt of late) {
     const job = state.jobs.get(attempt.ref.job);
     const part = job?.parts.get(attempt.ref.part);
-    const target = [...free].find(([other, slots]) => slots > 0 && job !== undefined && canAssign(job, other, now));
+    const countNeeded = ({ slots }: TrackedNode): number => Math.max(1, attempt.alone ? slots : 1);
+    const target = [...free].find(([other, slots]) => slots >= countNeeded(other) && job && canAssign(job, other, now));
     if (part === undefined || target === undefined) continue;
-    free.set(target[0], target[1] - 1);
+    free.set(target[0], target[1] - countNeeded(target[0]));
     part.avoid = node;
     state.stops.push({ node, attempts: [attempt.ref] });
     endAttempt(state, attempt, 'it waited for a slot while another node had a free one', now);
