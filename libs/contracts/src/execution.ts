@@ -188,6 +188,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   runningMs: z.number(),
   itemMs: z.number().optional().describe('time since the start of the current item or import (ms)'),
   importing: z.boolean().optional().describe('the worker still runs the top-level code of the script'),
+  usesLocks: z.boolean().optional().describe('the script has requested a lock'),
   alone: openPartSchema.shape.alone,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
 });

@@ -8,6 +8,8 @@ import { type NodeId, assertNever } from '@das/kernel';
  * releases them.
  */
 export class AttemptLocks {
+  /** True after the first request. */
+  isUsed = false;
   readonly #holder: LockHolder;
   #last: Promise<unknown> = Promise.resolve();
   #wait = new AbortController();
@@ -33,6 +35,7 @@ export class AttemptLocks {
    * of the script still waits for a lock, cancels the earlier request.
    */
   ask(call: ScriptLockRequest): Promise<ScriptLockReply> {
+    this.isUsed = true;
     this.#wait.abort();
     const wait = new AbortController();
     this.#wait = wait;

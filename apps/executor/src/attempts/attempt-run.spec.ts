@@ -288,6 +288,18 @@ describe('an attempt with limits', () => {
 });
 
 describe('an attempt', () => {
+  it('tells the leader and the store that it has requested a lock, also if the request was refused', async () => {
+    const worker = printing();
+    worker.runtime.run = async (_, sink) => {
+      await sink.lock({ op: 'acquire', name: 'stock', ttlMs: 1_000, waitMs: 0 });
+      return { kind: 'ended', items: 0 };
+    };
+    const locks = { acquire: async () => ({ outcome: 'staleAttempt' }) };
+    const tools = toolsWith(new FakeClock(), worker, { locks } as never);
+    const run = new AttemptRun(tools, createSpec(), toAssignment('main'));
+    expect([(await run.run()).request.usesLocks, run.getProgress().usesLocks]).toEqual([true, true]);
+  });
+
   it('commits after its log lines are stored, or after a short wait if the event log is unavailable', async () => {
     const clock = new FakeClock();
     const did: string[] = [];

@@ -42,6 +42,7 @@ export class AttemptRun {
   readonly #input = new AbortController();
   readonly #pages: ItemPages | undefined;
   readonly #part: PartRun;
+  readonly #locks: AttemptLocks;
   /** The input files. Undefined if the items of the job are not files. */
   #files: FilePages | undefined;
   #worker: PooledWorker | undefined;
@@ -71,7 +72,7 @@ export class AttemptRun {
     const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
-    const locks = new AttemptLocks(context.locks, node, assignment, this.#input.signal);
+    this.#locks = new AttemptLocks(context.locks, node, assignment, this.#input.signal);
     const open = (sha256: string): Promise<OpenedObject> => this.#openObject(sha256);
     const objects = new ScriptObjects(assignment.job, context.objects, open, context.clock, this.#input.signal);
     this.#part = new PartRun(spec, assignment, {
@@ -80,7 +81,7 @@ export class AttemptRun {
       sandbox,
       store,
       ledger,
-      locks,
+      locks: this.#locks,
       objects,
       bounds: this.#bounds,
       competesForMemory: competesForMemory(this.#bounds, context.slots),
@@ -119,7 +120,8 @@ export class AttemptRun {
 
   /** Returns the progress of the attempt, for heartbeats. */
   getProgress(): AttemptProgress {
-    return this.#progress.read(this.#worker, this.context.clock.monotonic());
+    const progress = this.#progress.read(this.#worker, this.context.clock.monotonic());
+    return this.#locks.isUsed ? { ...progress, usesLocks: true } : progress;
   }
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */

@@ -234,6 +234,7 @@ export abstract class PartCommits {
       failures: outcome.failures.map((failure) => this.#withFileName(failure)),
       unfinished: [...outcome.unfinished],
       busyMs,
+      ...(this.context.locks.isUsed && { usesLocks: true }),
       ...(this.part.mayEndJob === true ? { mayEndJob: true } : {}),
     };
   }

@@ -1,7 +1,7 @@
 import type { Assignment, NodeAttempt } from '@das/contracts';
 import type { PooledWorker } from '@das/workers';
 
-export type AttemptProgress = Pick<NodeAttempt, 'items' | 'runningMs' | 'itemMs' | 'importing'>;
+export type AttemptProgress = Pick<NodeAttempt, 'items' | 'runningMs' | 'itemMs' | 'importing' | 'usesLocks'>;
 
 /** Measures the progress of one attempt. Workers do not record when an item starts, so that time is as exact as the interval of the reads. */
 export class ProgressMeter {

@@ -144,6 +144,7 @@ export const commitPart = defineOperation(
     sealed: z.object({ items: count('number of items') }).optional(),
     busyMs: z.number().min(0),
     timing: attemptTimingSchema.optional().describe('omitted by nodes of an earlier version'),
+    usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may commit'),
     mayEndJob: z
       .boolean()
       .optional()

@@ -66,6 +66,8 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   if (part && attempt?.state === 'committed') return decideRepeat(job, part, request);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   if (!part || !attempt || !mayCommit(part, number)) return { outcome: 'staleAttempt' };
+  // The locks of an attempt end with it. So its script has run without a lock, or has failed only because it could not get one.
+  if (request.usesLocks === true && attempt.state !== 'live') return { outcome: 'staleAttempt' };
   checkCommit(part, request);
   if (request.sealed && request.sealed.items !== job.items) return judgeItems(job.items, request.sealed.items);
   return settle(job, part, endAttempts(part, number, now), request);

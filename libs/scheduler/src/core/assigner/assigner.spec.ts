@@ -226,6 +226,18 @@ describe('lost nodes and messages', () => {
     expect([sendHeartbeat(), sendHeartbeat(), sendHeartbeat()].flat()).toMatchObject([{ attempts: [{ attempt: 1 }] }]);
   });
 
+  it('stops an attempt of a node that returns if the attempt uses locks', () => {
+    const cluster = Scenario.withNode(1);
+    const node = parseNodeId('node-1');
+    cluster.load(createJobRecord('j', 16, { spec: { options: optionsWith({ itemsPerPart: 16 }) } }));
+    const old = cluster.listAttempts(node).map((attempt) => ({ ...attempt, usesLocks: true }));
+    cluster.wait(4_000).do({ kind: 'nodeLost', node, reason: 'dead' });
+    const drops = [1, 2, 3].flatMap(
+      () => cluster.wait(1_000).sendHeartbeat(node, 1, [...old, ...cluster.listAttempts(node)]).drops,
+    );
+    expect(drops).toMatchObject([{ attempts: [{ attempt: 1 }] }]);
+  });
+
   it('terminates the attempts of a lost node that are loaded later, until its next heartbeat', () => {
     const cluster = Scenario.withNode(1);
     cluster.do({ kind: 'nodeLost', node: node2, reason: 'dead' });

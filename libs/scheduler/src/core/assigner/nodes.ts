@@ -101,13 +101,14 @@ function findUnknownAttempts(
 
 /**
  * Returns whether the store may accept the commit of an attempt that the leader has ended. A node that was considered lost can return with
- * an attempt that has run for hours. This attempt continues next to its replacement, and the first commit counts.
+ * an attempt that has run for hours. This attempt continues next to its replacement, and the first commit counts. An attempt that uses
+ * locks does not continue, because it has lost them.
  */
 function mayStillCount(
   { jobs }: AssignerState,
-  { job: id, generation, part: name, attempt, phase }: NodeAttempt,
+  { job: id, generation, part: name, attempt, phase, usesLocks }: NodeAttempt,
 ): boolean {
-  if (phase !== 'running') return phase === 'committing';
+  if (phase !== 'running' || usesLocks === true) return phase === 'committing';
   const job = jobs.get(id);
   const part = job?.record.generation === generation ? job.parts.get(name) : undefined;
   return part !== undefined && attempt <= part.lastAttempt && mayOverlap(part.kind);

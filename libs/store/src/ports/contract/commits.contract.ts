@@ -33,6 +33,16 @@ export function commitRules(given: NewScenario): void {
       expect(await s.open(job)).toEqual([part]);
     });
 
+    it('rejects the output of an attempt that has lost its locks together with its node', async () => {
+      const [job, part] = await s.start();
+      const ended = [{ job, generation: 1, part, attempt: 1, reason: 'its node was lost', end: 'nodeLost' as const }];
+      await s.store.savePlan({ leaderRef: s.leaderRef(), parts: [], cuts: [], attempts: [], ended });
+      await s.save(job, { attempts: [[part, 2]] });
+      const locking = { more: { usesLocks: true } };
+      expect(await s.commit(job, part, locking, 1)).toMatchObject({ outcome: 'staleAttempt' });
+      expect(await s.commit(job, part, locking, 2)).toMatchObject({ outcome: 'committed' });
+    });
+
     it('accepts the output of an attempt whose node was lost and has returned, while the part is open', async () => {
       const [job, part] = await s.start();
       const attempt = { job, generation: 1, part, attempt: 1 };
