@@ -288,7 +288,7 @@ describe('an attempt with limits', () => {
 });
 
 describe('an attempt', () => {
-  it('tells the leader and the store that it has requested a lock, also if the request was refused', async () => {
+  it('reports to the leader and the store that it has requested a lock, also if the request was refused', async () => {
     const worker = printing();
     worker.runtime.run = async (_, sink) => {
       await sink.lock({ op: 'acquire', name: 'stock', ttlMs: 1_000, waitMs: 0 });
