@@ -107,13 +107,13 @@ describe('limits of a job', () => {
   });
 
   it('retry an item alone if it was stopped for memory next to another one', async () => {
-    // The node has no memory for both items. An ordinary retry would start while item 0 still runs.
-    const text = `import time
+    // The first try of item 1 ends like a process that the kernel kills. An ordinary retry would start while item 0 still runs.
+    const text = `import das, os, time
 def map(x):
-    time.sleep(0.5 * x)
-    block = b"x" * ((200, 500)[x] << 20)
-    time.sleep(3 * (1 - x))
-    return x
+    if das.part == "map:1-2": os.kill(os.getpid(), 9)
+    start = time.monotonic()
+    time.sleep(2 * (1 - x))
+    return [start, time.monotonic()]
 `;
     const placement = { name: ['node-1'] };
     const job = await running.runJob({
@@ -123,7 +123,8 @@ def map(x):
       retries: 1,
       placement,
     });
-    expect(job).toMatchObject({ state: 'succeeded' });
+    const [first, second] = (await readResults(job.id)) as [number, number][];
+    expect(second![0]).toBeGreaterThan(first![1]);
   });
 
   it('are rejected with the name of the field if they are out of range', async () => {

@@ -62,6 +62,8 @@ suite(`cgroups${canMake ? '' : ' (cannot be created on this machine)'}`, () => {
         });
         const { pid } = jobs.last.process;
         expect(readLimit(pid, 'memory.limit_in_bytes', 'memory.max')).toBe(144 * mib);
+        // The parent group limits all workers of the node together.
+        expect(readLimit(pid, '../memory.limit_in_bytes', '../memory.max')).toBe(4112 * mib);
         expect(readLimit(pid, 'pids.max')).toBe(104);
         expect((await jobs.last.readLimitHits()).memory).toBe(true);
         // The second call does not report limits that the first call has reported.
