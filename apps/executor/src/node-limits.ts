@@ -28,7 +28,7 @@ export function readNodeLimits(config: LimitSettings, folder: string): NodeLimit
   mkdirSync(folder, { recursive: true });
   const { blocks, bsize } = statfsSync(folder);
   return toNodeLimits(config, {
-    // The second value is the limit of the container or the service. It is 0 or undefined if there is none.
+    // The second value is the limit of the container or the service. Without a limit, it is 0 or undefined.
     memoryBytes: Math.min(totalmem(), process.constrainedMemory() || Infinity),
     diskBytes: blocks * bsize || unknownDiskBytes,
     processLimits: process.platform === 'linux' ? readFileSync('/proc/self/limits', 'utf8') : '',

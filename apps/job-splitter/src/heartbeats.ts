@@ -34,7 +34,7 @@ export class Heartbeats implements OnApplicationBootstrap, OnApplicationShutdown
     this.#cancel();
   }
 
-  /** Returns the heartbeats, including those of nodes that are lost. */
+  /** Returns the heartbeats. The list includes lost nodes. */
   list(): KnownHeartbeat[] {
     const now = this.clock.monotonic();
     return [...this.#latest.values()].map(({ heartbeat, at }) => ({ heartbeat, ageMs: now - at }));

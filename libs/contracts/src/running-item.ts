@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { partKindSchema } from './job.js';
 import { nodeIdSchema, partIdSchema } from './values/ids.js';
 
-/** What one slot does for a job, according to the latest heartbeat of its node. */
+/** The item or step that one slot runs for a job, according to the latest heartbeat of its node. */
 export const runningItemSchema = z.object({
   step: z.enum([...partKindSchema.options, 'import']).describe('`import` is the top-level code of the script'),
   item: z.int().optional().describe('number of the item, for `map`'),

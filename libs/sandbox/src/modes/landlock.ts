@@ -80,7 +80,7 @@ async function createEmptyFolder(path: string): Promise<string> {
   return path;
 }
 
-/** Tells Java the folder of the worker. Java ignores HOME and TMPDIR, and Landlock denies /etc/passwd and /tmp. */
+/** Passes the folder of the worker to Java. Java ignores HOME and TMPDIR, and Landlock denies /etc/passwd and /tmp. */
 const withJavaFolders = (command: Command, { folder }: LaunchContext): Command => ({
   ...command,
   env: { ...command.env, JAVA_TOOL_OPTIONS: `"-Djava.io.tmpdir=${folder}" "-Duser.home=${folder}"` },
