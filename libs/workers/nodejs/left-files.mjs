@@ -4,7 +4,8 @@ import { join } from 'node:path';
 
 export class LeftFiles {
   #folder = process.cwd();
-  #known = new Set(readdirSync(this.#folder));
+  // The user account of the worker possibly cannot access the folder by its absolute path.
+  #known = new Set(readdirSync('.'));
 
   /** Returns the name of one new file or folder, or undefined. Hidden files, temporary files, empty folders and links do not count. */
   find() {

@@ -5,7 +5,8 @@ import os
 class LeftFiles:
     def __init__(self):
         self._folder = os.getcwd()
-        self._known = set(os.listdir(self._folder))
+        # The user account of the worker possibly cannot access the folder by its absolute path.
+        self._known = set(os.listdir('.'))
 
     def find(self):
         """Returns the name of one new file or folder, or None. Hidden files, temporary files, empty folders and the
