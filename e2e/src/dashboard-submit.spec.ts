@@ -108,6 +108,21 @@ describePage('the web page below a path of a proxy', () => {
     expect(await running.node(1).json(`/v1/jobs/${retried}/submission`)).toMatchObject({ timeoutMs: 90_000 });
   });
 
+  it('keeps all digits of a parameter in a clone, also after a reload', async () => {
+    const params = '"params":{"seed":12345678901234567891}';
+    const body = `{"name":"seeded","code":${JSON.stringify(script(broken))},"input":{"range":[0,1]},${params}}`;
+    const headers = { 'content-type': 'application/json' };
+    const { id } = await running.node(1).json<{ id: string }>('/v1/jobs', { method: 'POST', body, headers });
+    await running.waitForEnd(id);
+    await page.goto(`${proxy.url}/#/submit?from=${id}`);
+    await page.getByRole('heading', { name: 'Change seeded' }).waitFor();
+    await page.reload();
+    await page.getByRole('textbox', { name: 'Script', exact: true }).press('Control+Enter');
+    await page.getByRole('status').getByText('Succeeded').waitFor();
+    const clone = /j-\w+$/.exec(page.url())?.[0] ?? '';
+    expect(await (await running.node(1).raw(`/v1/jobs/${clone}/submission`)).text()).toContain(params);
+  });
+
   it('tries a script with the files of another job, and with a table without a header', async () => {
     const input = { files: [{ name: 'a.txt', text: 'x' }] };
     const code = script('def map(file):\n    raise ValueError("in " + open(file).read())\n');

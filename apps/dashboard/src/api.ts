@@ -1,6 +1,7 @@
-import type { Problem, SessionView, SignedIn } from '@das/contracts';
+import type { Problem, SessionView, SignedIn, Submission } from '@das/contracts';
 import { QueryClient, useQuery } from '@tanstack/react-query';
 import { endSentence } from './format.js';
+import { parseExactJson } from './exact-json.js';
 
 /** The error of a request: a problem document, or the reason why no response arrived. */
 export class RequestError extends Error {
@@ -53,6 +54,11 @@ export async function send(
 /** Gets JSON. The response is not validated here, because the API validates its responses. */
 export async function get<T>(path: string): Promise<T> {
   return (await (await send(path)).json()) as T;
+}
+
+/** Gets the submission of a job. Its parameters keep all digits. */
+export async function getSubmission(job: string): Promise<Submission> {
+  return parseExactJson(await (await send(`v1/jobs/${encodeURIComponent(job)}/submission`)).text()) as Submission;
 }
 
 export const post = (path: string, body: unknown, headers: object = {}): Promise<Response> =>

@@ -1,7 +1,7 @@
-import type { JobRow, JobView, Submission } from '@das/contracts';
+import type { JobRow, JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
-import { get, queries, useSupport } from '../api.js';
+import { get, getSubmission, queries, useSupport } from '../api.js';
 import { useLiveJob, watch } from '../live/connection.js';
 
 /** Returns whether a job has ended. An ended job never changes its state. */
@@ -36,7 +36,7 @@ export function useSubmission(id: string, isNeeded = true) {
   const isSupported = useSupport('GET /v1/jobs/{id}/submission');
   return useQuery({
     queryKey: ['submission', id, 'view'],
-    queryFn: () => get<Submission>(`v1/jobs/${id}/submission`),
+    queryFn: () => getSubmission(id),
     enabled: isSupported && isNeeded,
     staleTime: Infinity,
   });

@@ -1,3 +1,4 @@
+import { parseExactJson } from '../exact-json.js';
 import ui from '../ui/ui.module.css';
 import type { Draft } from './draft.js';
 import styles from './submit.module.css';
@@ -95,7 +96,7 @@ function parse(text: string, type = 'string'): unknown {
   if (text === '') return undefined;
   if (type === 'string') return text;
   try {
-    return JSON.parse(text);
+    return parseExactJson(text);
   } catch {
     return text;
   }

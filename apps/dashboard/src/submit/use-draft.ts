@@ -1,7 +1,8 @@
-import type { JobView, Submission } from '@das/contracts';
+import type { JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useState } from 'react';
-import { get, queries } from '../api.js';
+import { get, getSubmission, queries } from '../api.js';
+import { parseExactJson } from '../exact-json.js';
 import { hasEnded } from '../job/use-job.js';
 import { type Draft, defaults, createDraft } from './draft.js';
 import { firstDraft } from './examples.js';
@@ -11,7 +12,7 @@ const key = 'das-draft';
 
 function load(): Draft {
   try {
-    return { ...firstDraft, ...(JSON.parse(window.sessionStorage.getItem(key) ?? '{}') as Partial<Draft>) };
+    return { ...firstDraft, ...(parseExactJson(window.sessionStorage.getItem(key) ?? '{}') as Partial<Draft>) };
   } catch {
     return firstDraft;
   }
@@ -42,7 +43,7 @@ export function useDraft(from: string | null) {
     queryKey: ['submission', from],
     queryFn: async () => {
       const path = `v1/jobs/${encodeURIComponent(from ?? '')}`;
-      const [submission, job] = await Promise.all([get<Submission>(`${path}/submission`), get<JobView>(path)]);
+      const [submission, job] = await Promise.all([getSubmission(from ?? ''), get<JobView>(path)]);
       const isOpen = !hasEnded(job);
       const source = { id: job.id, name: job.name, failed: isOpen ? 0 : job.items.failed };
       const copy = createDraft(submission, await queries.ensureQueryData(fieldsQuery), source);
