@@ -19,6 +19,7 @@ const stored = (change: Partial<StoredRow> = {}): StoredRow => ({
 const context = (change: Partial<RowContext> = {}): RowContext => ({
   slots: 2,
   rate: undefined,
+  oldestMs: 0,
   now: 10_000,
   freeSlots: 0,
   ...change,
@@ -30,6 +31,11 @@ describe('toRow', () => {
     expect(toRow(stored(), context())).toMatchObject({ state: 'running', rate: 25, leftMs: 30_000 });
     expect(toRow(stored(), context({ rate: 75 }))).toMatchObject({ rate: 75, leftMs: 10_000 });
     expect(toRow(stored({ sealed: false }), context())).not.toHaveProperty('leftMs');
+  });
+
+  it('estimates nothing while an item has been running for longer than the estimate', () => {
+    const estimate = (rate: number, oldestMs: number) => toRow(stored(), context({ rate, oldestMs })).leftMs;
+    expect([estimate(75, 9_000), estimate(75, 60_000), estimate(750, 2_000)]).toEqual([10_000, undefined, 1_000]);
   });
 
   it.each<[string, Partial<StoredRow>, Partial<RowContext>]>([

@@ -2,12 +2,17 @@ import { type JobRow, type StoredRow, type Waiting, rowLimits } from '@das/contr
 import { formatBytes } from '@das/kernel';
 import { toJobGroup } from '@das/store';
 
+/** The smallest estimate that the page shows (ms). */
+const estimateMsMin = 5_000;
+
 /** Facts about a running job that its row in the store does not contain. */
 export interface RowContext {
   /** Slots that the job uses now. */
   readonly slots: number;
   /** Items per second; undefined if it is not measured. */
   readonly rate: number | undefined;
+  /** Time for which the oldest running item has been running (ms); 0 if no item runs. */
+  readonly oldestMs: number;
   /** Current time on the database's clock (ms). */
   readonly now: number;
   /** Slots of the cluster that run no attempt. */
@@ -22,8 +27,7 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
   const wallMs = Math.max(0, (finishedAt ?? context.now) - createdAt);
   // If the current speed was not measured, use the average speed since the submission.
   const rate = context.rate ?? (wallMs > 0 ? (1_000 * done) / wallMs : 0);
-  const left = items - done - failed;
-  const leftMs = state === 'running' && job.sealed && rate > 0 && done > 0 ? (1_000 * left) / rate : undefined;
+  const leftMs = state === 'running' ? estimateLeftMs(job, rate, context.oldestMs) : undefined;
   const row = {
     id: job.job,
     name: job.name,
@@ -39,6 +43,17 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
     ...(leftMs === undefined ? {} : { leftMs: Math.round(leftMs) }),
   };
   return { ...row, summary: summarize(job, row, context).slice(0, rowLimits.summaryChars) };
+}
+
+/** Returns undefined if an item has already run for longer than the estimate. The speed of the other items says nothing about its end. */
+function estimateLeftMs(
+  { sealed, items, committed, failed }: StoredRow,
+  rate: number,
+  oldestMs: number,
+): number | undefined {
+  if (!sealed || rate === 0 || committed === 0) return undefined;
+  const leftMs = (1_000 * (items - committed - failed)) / rate;
+  return oldestMs > Math.max(leftMs, estimateMsMin) ? undefined : leftMs;
 }
 
 function summarize(job: StoredRow, row: Omit<JobRow, 'summary'>, context: RowContext): string {
@@ -94,7 +109,7 @@ const formatCount = (value: number): string =>
 /** Rounds an estimate, because its last digits are not accurate. */
 function formatEstimate(ms: number): string {
   const seconds = ms / 1_000;
-  if (seconds < 55) return `${Math.max(5, Math.ceil(seconds / 5) * 5)} s`;
+  if (seconds < 55) return `${Math.max(estimateMsMin / 1_000, Math.ceil(seconds / 5) * 5)} s`;
   if (seconds < 3_300) return `${Math.max(1, Math.round(seconds / 60))} min`;
   return seconds < 172_800 ? `${Math.round(seconds / 3_600)} h` : `${Math.round(seconds / 86_400)} d`;
 }

@@ -9,6 +9,7 @@ const createState = (bus: object, monotonic: () => number): LiveState =>
     {} as never,
     { read: async () => ({ nodes: [] }) } as never,
     { find: () => ({}) } as never,
+    { list: () => [] } as never,
   );
 
 it('the state of the web page contains a job that has just ended, without reading the ended jobs every second', async () => {

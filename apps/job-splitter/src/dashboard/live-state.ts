@@ -22,6 +22,8 @@ import type { Clock, JobId } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
 import { Cluster, type LeaderView, isAvailable } from '../cluster/cluster.js';
+import { Heartbeats } from '../heartbeats.js';
+import { listRunningItems } from '../jobs/running-items.js';
 import { WaitingReasons } from '../jobs/waiting-reasons.js';
 import { toJobChanges } from './job-changes.js';
 import { toRow } from './job-row.js';
@@ -98,6 +100,7 @@ export class LiveState implements OnApplicationBootstrap {
     @Inject(EVENT_LOG) private readonly events: EventLog,
     private readonly clusterView: Cluster,
     private readonly reasons: WaitingReasons,
+    private readonly heartbeats: Heartbeats,
   ) {
     const toAgeMax = (): number => sharedMs;
     this.#getSlots = shareResult(clock, toAgeMax, () => this.#readSlots());
@@ -195,9 +198,11 @@ export class LiveState implements OnApplicationBootstrap {
   }
 
   #toRow(row: StoredRow, { jobs, all, busy }: Slots, now: number) {
+    const [oldest] = jobs.has(row.job) ? listRunningItems(row.job, this.heartbeats.list()) : [];
     return toRow(row, {
       slots: jobs.get(row.job) ?? 0,
       rate: this.#rates.getRate(row.job),
+      oldestMs: oldest?.ms ?? 0,
       now,
       freeSlots: all - busy,
       ...this.reasons.find(row.job, row.state),
