@@ -47,7 +47,7 @@ export function installPackages(
       .on('data', (text: string) => (output = `${output}${text}`.slice(-messageCharsMax * 4)));
     const finish = (failure: string | undefined): void => {
       cancel();
-      resolve(failure === undefined ? undefined : cleanMessage(failure));
+      resolve(failure === undefined ? undefined : cleanMessage(failure, indexUrl));
     };
     const cancel = clock.callAfter(pipMs, () => {
       if (child.pid !== undefined) killGroup(child.pid);
@@ -76,5 +76,13 @@ function killGroup(pid: number): void {
   }
 }
 
-/** Removes passwords from the message, and keeps only its last part. */
-const cleanMessage = (output: string): string => redactUrls(output).trim().slice(-messageCharsMax);
+/**
+ * Removes secrets from the message, and keeps only its last part. Some indexes have a token in their path. pip also prints paths without
+ * their host, so each long word of the path is hidden wherever it occurs.
+ */
+function cleanMessage(output: string, indexUrl: string | undefined): string {
+  const { pathname = '', search = '' } = indexUrl === undefined ? {} : new URL(indexUrl);
+  const words: string[] = `${pathname}${search}`.match(/[\w-]{8,}/g) ?? [];
+  const shown = redactUrls(output).replaceAll(/[\w-]{8,}/g, (word) => (words.includes(word) ? '…' : word));
+  return shown.trim().slice(-messageCharsMax);
+}
