@@ -3,7 +3,7 @@ import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
-import { type Ended, type StartOptions, openShell, startProgram } from './command-line.js';
+import { type Ended, type StartOptions, openShell, startProgram, withoutWaitNotes } from './command-line.js';
 import { dasProgram, lines, repository, sleepy, clusterForTests, until, parseLines } from './harness.js';
 
 const folder = createTestFolder();
@@ -34,7 +34,7 @@ describe('das run', () => {
     expect(stderr).toMatch(/succeeded in .*: 50,000 items\n$/);
     expect(stderr).not.toMatch(/error|warning|EPIPE/i);
     const whole = await shell('das results last | wc -l');
-    expect([whole.stdout.trim(), whole.stderr]).toEqual(['50000', '']);
+    expect([whole.stdout.trim(), withoutWaitNotes(whole.stderr)]).toEqual(['50000', '']);
   });
 
   it('reads NDJSON from stdin, lines from a text file, and files from a folder', async () => {
@@ -172,7 +172,7 @@ describe('das up --detach', () => {
   it('prints the complete reason of a failed start, and logs it with a timestamp', async () => {
     const nowhere = { DAS_DATABASE_URL: 'postgres://das:x@127.0.0.1:9/das', DAS_CONNECT_TIMEOUT_MS: '200' };
     const { code, stderr } = await das(['--home', 'failing', 'up', '--detach', '--nodes', '1'], '', nowhere);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/^error: the cluster did not start: .*127\.0\.0\.1:9/)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/^error: the cluster did not start: .*127\.0\.0\.1:9/m)]);
     const log = await readFile(join(folder, 'failing/log/supervisor.log'), 'utf8');
     expect(log).toMatch(/^\d{4}-\S+Z {2}starting …\n\d{4}-\S+Z {2}error: /);
   });
@@ -195,7 +195,7 @@ describe('das up --detach', () => {
       expect(first.stderr).toContain('warning: scripts run in the weaker sandbox landlock (DAS_SANDBOX=landlock)');
       await own(['down']);
       const second = await own(['up', '--detach'], { ...loaded, DAS_SANDBOX: '' });
-      expect(second.stderr).toMatch(/^note: as at the last start: .*DAS_PYTHON=/);
+      expect(second.stderr).toMatch(/^note: as at the last start: .*DAS_PYTHON=/m);
       expect((await own(['exec', '--', 'sh', '-c', 'cat "$LD_LIBRARY_PATH/lib.so"'])).stdout).toBe('found\n');
       const { postgres } = (await readState(join(place, 'home')))!;
       expect(await readFile(`/proc/${postgres?.process?.pid}/environ`, 'utf8')).toContain('LD_LIBRARY_PATH=');

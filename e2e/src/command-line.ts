@@ -23,6 +23,9 @@ export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
+/** Removes the notes that a command prints if it waits for 3 s, which can always happen on a busy machine. */
+export const withoutWaitNotes = (stderr: string): string => stderr.replaceAll(/^note: (\S+: )?waiting: .*\n/gm, '');
+
 /** Starts a program in `folder`. If the program is or starts `das`, the command connects to the cluster. */
 export function startProgram(
   running: TestCluster,

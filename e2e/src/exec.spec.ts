@@ -4,7 +4,7 @@ import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import type { JobView } from '@das/contracts';
-import { startLine } from './command-line.js';
+import { startLine, withoutWaitNotes } from './command-line.js';
 import { dasProgram, repository, clusterForTests, until } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
 import { findProcesses } from './processes.js';
@@ -31,7 +31,7 @@ describe('a command that runs once', () => {
     line: string,
   ): { child: ChildProcess; out(): string; ended: Promise<[number | null, string, string]> } => {
     const { child, stdout: out, ended } = startLine(running, folder, line);
-    return { child, out, ended: ended.then(({ code, stdout, stderr }) => [code, stdout, stderr]) };
+    return { child, out, ended: ended.then(({ code, stdout, stderr }) => [code, stdout, withoutWaitNotes(stderr)]) };
   };
   const submit = (words: readonly string[], node?: string, more: object = {}): Promise<JobView> =>
     running
