@@ -1,4 +1,5 @@
-// Writes docs/configuration.md, docs/options.md and docs/errors.md. Their content comes from the schemas and from the error catalogue.
+// Writes docs/configuration.md, docs/options.md, docs/errors.md and the list of settings for the command line. Their content comes from the
+// schemas and from the error catalogue.
 // With `--check`, writes nothing and fails if the files are outdated.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -91,7 +92,7 @@ The command line also reads these variables:
 - \`DAS_TOKEN\` or \`DAS_TOKEN_FILE\`: the token of the cluster. Default: the file \`token\` in \`DAS_HOME\`.
 
 \`das up\` and \`das join\` pass their environment to the nodes that they start. The home saves the variables \`DAS_…\` and \`OTEL_…\` for
-the next start ([details](operation.md#home-of-a-cluster)).
+the next start ([details](operation.md#home-of-a-cluster)). A variable \`DAS_…\` that this page does not list causes a warning.
 
 ${formatSections()}
 Traces, metrics and logs use OpenTelemetry. If \`OTEL_EXPORTER_OTLP_ENDPOINT\` is set, the services send them to this address over
@@ -163,15 +164,23 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 | \`JOB_RESTARTED\` | A later attempt of \`split\` returned different items, so the job restarted from zero. Clients that follow the results receive this code. |
 `;
 
+const names = [...configuration.matchAll(/^\| `(DAS_\w+)`/gm)].map(([, name]) => name);
+const settingNames = `// \`node tools/generate-docs.mjs\` generates this file, because the command line must not import the schemas of the services.
+
+/** The names of all settings. */
+export const settingNames: readonly string[] = ${JSON.stringify(names.sort())};
+`;
+
 let outdated = 0;
 for (const [path, text] of [
   ['docs/configuration.md', configuration],
   ['docs/options.md', options],
   ['docs/errors.md', errors],
+  ['apps/cli/src/core/setting-names.ts', settingNames],
 ]) {
   const file = join(root, path);
   const { format } = await import('prettier');
-  const expected = await format(text, { parser: 'markdown', printWidth: 120 });
+  const expected = await format(text, { filepath: file, printWidth: 120, singleQuote: path.endsWith('.ts') });
   if (!process.argv.includes('--check')) writeFileSync(file, expected);
   else if (readFileSync(file, 'utf8') !== expected) {
     outdated += 1;

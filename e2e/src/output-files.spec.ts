@@ -115,7 +115,7 @@ describe('the files that a script writes', () => {
       '--output-dir',
       'own',
     );
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir 'own' --overwrite/)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir own --overwrite/)]);
     expect((await das('files', 'last', '--output-dir', 'own', '--overwrite')).code).toBe(0);
     expect(await readFile(join(folder, 'own/0.txt'), 'utf8')).toBe('new\n');
   });

@@ -155,6 +155,8 @@ describe('das', () => {
     ],
     [['run', 'job.py', '--input', 'job.json', '--format', 'files'], /use --files instead of --input/],
     [['join', 'nowhere', '--token', 'x'.repeat(20)], /host:port/],
+    [['join', 'nats://to/ken@h:1', '--token', 'x'.repeat(20)], /^error: "nats:\/\/…@h:1" is not[^]*--token/],
+    [['join', 'token@h:1', '--token', 'x'.repeat(20)], /^error: "…@h:1" is not/],
   ])('rejects %p with exit code 2 and the reason', async (args, reason) => {
     writeFileSync(join(cwd, 'job.json'), '[1]');
     const { code, out, err } = await das(args);

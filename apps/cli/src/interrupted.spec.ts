@@ -93,7 +93,7 @@ describe('an interrupted das run', () => {
     const { code, err } = await das(['run', 'job.py', '--range', '0:3', '--output-dir', 'out']);
     expect([code, err.split('\n').at(-2)]).toEqual([
       130,
-      "stopped the download; `das files j-1 --output-dir 'out'` continues with the incomplete files (.das-*.part)",
+      'stopped the download; `das files j-1 --output-dir out` continues with the incomplete files (.das-*.part)',
     ]);
   });
 

@@ -57,13 +57,19 @@ describe('a command that waits', () => {
     expect(notes).toEqual(['note: waiting: The node has no connection to NATS.']);
   });
 
+  const broken = 'executor: workers do not start';
+  it('reports that its node cannot start workers', async () => {
+    const notes = await waitIn('run job.py --range 0:3', events, end, [broken], () => view('running', { items }));
+    expect(notes).toEqual([`note: waiting: ${broken}`]);
+  });
+
   let committed = 0;
   it.each([
     ['an item runs', () => ({ items, running: [{ step: 'map', item: 1, part: 'map:0-3', node: 'node-1', ms: 1 }] })],
     ['items finish', () => ({ items: { ...items, committed: ++committed } })],
-  ])('prints no note while %s, although the job could use more slots', async (_, more) => {
+  ])('prints no note while %s, although the job could use more slots and one node is broken', async (_, more) => {
     expect(
-      await waitIn('run job.py --range 0:3', events, end, [], () => view('running', { waiting, ...more() })),
+      await waitIn('run job.py --range 0:3', events, end, [broken], () => view('running', { waiting, ...more() })),
     ).toEqual([]);
   });
 });

@@ -8,6 +8,7 @@ export { deleteOldest } from './oldest.js';
 export { formatBytes } from './size.js';
 export { formatDuration } from './duration.js';
 export { isNestedDeeper } from './json-depth.js';
+export { isSimilar } from './similar.js';
 export { redactUrls, trimTrailingSlashes } from './url.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
 export { DasError, InvalidTransitionError, assertNever, getErrorMessage } from './errors.js';

@@ -97,7 +97,7 @@ describe('the download of output files', () => {
     paths = ['new', 'a.bin'];
     await expect(download()).rejects.toThrow('exit 1');
     expect([readFileSync(join(folder, 'a.bin'), 'utf8'), starts]).toEqual(['mine', []]);
-    expect(errors[1]).toContain(`das files j --output-dir '.' --overwrite`);
+    expect(errors[1]).toContain(`das files j --output-dir . --overwrite`);
     await download(true);
     expect(readFileSync(join(folder, 'a.bin')).equals(content)).toBe(true);
   });

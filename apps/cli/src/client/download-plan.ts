@@ -2,6 +2,7 @@ import { lstat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { hashFile, isOutside } from '@das/bundles';
 import type { OutputFile } from '@das/contracts';
+import { formatShellWords } from '../core/format.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { toOutputError } from '../world.js';
 
@@ -101,7 +102,7 @@ export class DownloadPlan {
   }
 
   #formatCommand(folder: string): string {
-    return `das files ${this.destination.job} --output-dir '${folder}'`;
+    return formatShellWords(['das', 'files', this.destination.job, '--output-dir', folder]);
   }
 
   #quote(path: string): string {

@@ -9,7 +9,7 @@ const explainAfterMs = 3_000;
 const askMs = 6_000;
 
 const readinessSchema = z.object({ reasons: z.array(z.string()) });
-/** Texts for the reasons of `/health/ready`, by their first word. */
+/** Texts for the reasons of `/health/ready` that stop every command, by their first word. */
 const outages: ReadonlyMap<string, string> = new Map([
   ['bus', 'The node has no connection to NATS.'],
   ['store', 'The database is unavailable.'],
@@ -69,17 +69,19 @@ class WaitNotes {
     const [outage] = readinessSchema.parse(await this.#ask('/health/ready')).reasons;
     if (outage === undefined) return this.#explainJob();
     const [code = ''] = outage.split(':');
-    return { code, text: outages.get(code) ?? outage };
+    const text = outages.get(code);
+    // Any other problem concerns only this node, so the job may run on other nodes.
+    return text === undefined ? this.#explainJob({ code, text: outage }) : { code, text };
   }
 
-  async #explainJob(): Promise<Reason | undefined> {
+  async #explainJob(problem?: Reason): Promise<Reason | undefined> {
     if (this.wait.job === undefined || this.#hasCommandStarted) return undefined;
     const { items, running = [], waiting, command } = (await this.#ask(`/v1/jobs/${this.wait.job}`)) as JobView;
     const before = this.#finishedItems;
     this.#finishedItems = items.committed + items.failed;
     this.#hasCommandStarted = command?.startedAt !== undefined;
     // A job that runs also has the field `waiting` if it could use more slots.
-    return running.length === 0 && this.#finishedItems === before ? waiting : undefined;
+    return running.length === 0 && this.#finishedItems === before ? (problem ?? waiting) : undefined;
   }
 
   /** Asks only the current node, once. Retries would delay the note. */

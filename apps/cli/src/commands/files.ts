@@ -1,7 +1,7 @@
 import type { JobView, OutputFile } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
-import { formatCount, formatTable } from '../core/format.js';
+import { formatCount, formatShellWords, formatTable } from '../core/format.js';
 import { downloadFiles, listFiles } from '../client/download-files.js';
 import { formatOrigin } from '../client/download-plan.js';
 import { ExitError, NoClusterError, exitCodes } from '../errors.js';
@@ -36,7 +36,7 @@ export async function saveFiles(context: Context<FilesOptions>, job: string, fol
   const { cwd, err, onInterrupt } = context.world;
   const client = await context.createClient();
   const stop = new AbortController();
-  const next = `das files ${job} --output-dir '${folder}'`;
+  const next = formatShellWords(['das', 'files', job, '--output-dir', folder]);
   const continues = `\`${next}\` continues with the incomplete files (.das-*.part)`;
   // The first interrupt stops the download and removes this listener. So the next interrupt terminates the process.
   const removeListener = onInterrupt(() => {

@@ -34,6 +34,15 @@ describe('the options and settings of a start', () => {
     expect(await start({})).toEqual([{ nodes: '5', split: true }, { DAS_SLOTS: '1' }]);
   });
 
+  it('cause a warning and are not saved if their name is unknown', async () => {
+    await start({ reset: true }, { DAS_SLOT: '1', DAS_COLOUR: 'red', DAS_NODE_PROGRAM: 'node.js', DAS_EMPTY: '' });
+    expect(await start({})).toEqual([{}, {}]);
+    expect(notes).toEqual([
+      'warning: DAS_SLOT is not a setting and has no effect; did you mean DAS_SLOTS?',
+      'warning: DAS_COLOUR is not a setting and has no effect; docs/configuration.md lists every setting',
+    ]);
+  });
+
   it('are forgotten after --reset', async () => {
     await start({ reset: true });
     expect([await start({}), notes]).toEqual([[{}, {}], []]);

@@ -2,7 +2,7 @@ import { getErrorMessage } from '@das/kernel';
 import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { type Homes, resolveOwnHome } from '../client/endpoint.js';
 import type { Context } from '../context.js';
-import { listRecalled, selectSettings } from '../core/saved-start.js';
+import { describeUnknownSettings, listRecalled, selectSettings } from '../core/saved-start.js';
 import type { StartOptions } from './up-options.js';
 
 type Command = keyof Homes;
@@ -12,13 +12,17 @@ const withSettings = <Given extends Context>(context: Given, settings: SavedStar
   world: { ...context.world, env: { ...settings, ...context.world.env } },
 });
 
-/** Adds the options and settings of the last start in `home`, unless the user gives others, and prints a note about them. */
+/**
+ * Adds the options and settings of the last start in `home`, unless the user gives others, and prints a note about them.
+ * Warns of unknown settings.
+ */
 export async function recallStart<Options extends StartOptions>(
   context: Context<Options>,
   command: Command,
   home: string,
 ): Promise<Context<Options>> {
   const { options, world } = context;
+  for (const warning of describeUnknownSettings(world.env)) world.err(`warning: ${warning}`);
   const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];
   if (saved === undefined) return context;
   const recalled = listRecalled(saved, { options, settings: world.env });

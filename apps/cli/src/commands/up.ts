@@ -145,10 +145,11 @@ function parseNatsUrl(address: string): string {
   const [, scheme = 'nats', host] = /^(?:(nats|tls):\/\/)?([^\s/,@]+:\d{1,5})$/.exec(address) ?? [];
   if (host !== undefined && URL.canParse(`${scheme}://${host}`)) return `${scheme}://${host}`;
   throw createValueError(
-    address,
+    // The text before an `@` is a token or a password.
+    address.replace(/^(\w+:\/\/)?.*@/s, '$1…@'),
     'the address of a cluster',
     'ADDRESS',
-    'host:port of the NATS server, or tls://host:port if it uses TLS',
+    'host:port of the NATS server, or tls://host:port if it uses TLS; the token belongs in --token',
     '`das up --bind ADDR` prints the complete command',
   );
 }

@@ -1,3 +1,6 @@
+import { isSimilar } from '@das/kernel';
+import { settingNames } from './setting-names.js';
+
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** The options and the settings of a start, by name. */
@@ -6,17 +9,29 @@ interface Start<Options> {
   readonly settings: Env;
 }
 
-/** Variables that describe one call of `das` and not the nodes. The token has its own file in the home. */
-const unsaved = /^DAS_(HOME|URL|NODE|NODE_PROGRAM|TOKEN|TOKEN_FILE|IGNORED_SIGNALS)$/;
+/** Settings that describe one call of `das` and not the nodes. The token has its own file in the home. */
+const unsaved = /^DAS_(HOME|URL|NODE|TOKEN|TOKEN_FILE)$/;
+/** Variables that the launcher of `das` sets. */
+const internal = /^DAS_(NODE_PROGRAM|IGNORED_SIGNALS)$/;
 const secret = /TOKEN|PASSWORD|SECRET|KEY$|HEADERS$|WEBHOOK$/;
 
 /** Returns the variables that a home saves for its next start. An empty variable counts as not set. */
 export const selectSettings = (env: Env): Record<string, string> =>
   Object.fromEntries(
     Object.entries(env).flatMap(([name, value]) =>
-      value && /^(DAS|OTEL)_/.test(name) && !unsaved.test(name) ? [[name, value]] : [],
+      value && (settingNames.includes(name) || name.startsWith('OTEL_')) && !unsaved.test(name) ? [[name, value]] : [],
     ),
   );
+
+/** Returns a message for each variable that looks like a setting, but that no service reads. */
+export function describeUnknownSettings(env: Env): string[] {
+  return Object.entries(env).flatMap(([name, value]) => {
+    if (!value || !name.startsWith('DAS_') || settingNames.includes(name) || internal.test(name)) return [];
+    const similar = settingNames.find((known) => isSimilar(name, known));
+    const hint = similar === undefined ? 'docs/configuration.md lists every setting' : `did you mean ${similar}?`;
+    return `${name} is not a setting and has no effect; ${hint}`;
+  });
+}
 
 /** Returns the saved options and settings that the user has not given again, as the user would type them. Hides secrets. */
 export function listRecalled(saved: Start<object>, given: Start<object>): string[] {

@@ -1,5 +1,6 @@
 import { Fault, type InspectedParams } from '@das/contracts';
 import { toPlainJson } from '@das/input';
+import { isSimilar } from '@das/kernel';
 import { z } from 'zod';
 
 const scalar = z.union([z.string(), z.number(), z.boolean()]);
@@ -97,14 +98,4 @@ function createUnknownFault(name: string, known: readonly string[]): Fault {
     field: `params.${name}`,
     expected: known.length === 0 ? 'no parameters' : known.join(', '),
   });
-}
-
-/** Returns whether two names differ in only one character, or only in the order of two neighboring characters. */
-function isSimilar(one: string, other: string): boolean {
-  const [a, b] = [one.toLowerCase(), other.toLowerCase()];
-  const start = [...a].findIndex((letter, i) => letter !== b[i]);
-  if (start < 0) return b.length - a.length <= 1;
-  const [restA, restB] = [a.slice(start), b.slice(start)];
-  const isExchanged = restA[0] === restB[1] && restA[1] === restB[0] && restA.slice(2) === restB.slice(2);
-  return isExchanged || restA.slice(1) === restB.slice(1) || restA.slice(1) === restB || restA === restB.slice(1);
 }
