@@ -18,7 +18,7 @@ describe('the checks of a submission', () => {
     ['large parameters', { params: { a: 'x'.repeat(2_096_252) } }, { field: 'params' }],
     ['a label that no node has', { placement: { gpu: [] } }, { detail: expect.stringContaining('gpu') }],
     ['an unknown field', { limits: { memory: 1 } }, { field: 'limits.memory' }],
-    ['an option without effect', { buckets: 3 }, { field: 'buckets' }],
+    ['an option without effect', { buckets: 3 }, { field: 'buckets', hint: expect.stringContaining('a new job') }],
   ])('refuse a retry with %s', async (_, changes, problem) => {
     expect((await post(`/v1/jobs/${await endJob(map)}/retry`, changes)).body).toMatchObject(problem);
     expect((await api.rest.get('/v1/jobs')).status).toBe(200);

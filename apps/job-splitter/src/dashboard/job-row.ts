@@ -45,7 +45,7 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
   return { ...row, summary: summarize(job, row, context).slice(0, rowLimits.summaryChars) };
 }
 
-/** Returns undefined if an item has already run for longer than the estimate. The speed of the other items says nothing about its end. */
+/** Returns undefined if an item has already run for longer than the estimate. The speed of the other items does not predict its end. */
 function estimateLeftMs(
   { sealed, items, committed, failed }: StoredRow,
   rate: number,
