@@ -162,7 +162,8 @@ function createCoreBlock([project, { das }]) {
 }
 
 /** Matches the values that the web page may import from `contracts`. Their files must not create schemas. */
-const pageValues = '^updateAwayPeriods$';
+const pageValues =
+  '^(updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments)$';
 
 /** Returns the rules of the web page. */
 function createPageBlock({ project, npm }) {
@@ -170,7 +171,7 @@ function createPageBlock({ project, npm }) {
     regex: '^@das/',
     allowTypeImports: true,
     allowImportNamePattern: pageValues,
-    message: 'The page may import only types and updateAwayPeriods from contracts, not schemas.',
+    message: 'The page may import only types and a few pure functions from contracts, not schemas.',
   };
   const allowed = { das: ['contracts'], npm, node: false };
   return {

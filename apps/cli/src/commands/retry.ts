@@ -90,16 +90,14 @@ async function recallIncludes(
     : { include: paths };
 }
 
-async function resolveNewCode(
-  { options, world, note }: Context<RetryOptions>,
-  old: Submission,
-): Promise<Program | undefined> {
+async function resolveNewCode(context: Context<RetryOptions>, old: Submission): Promise<Program | undefined> {
+  const { options, world } = context;
   if (options.script === undefined && options.command === undefined) return undefined;
   const found = await resolveProgram(options.script === undefined ? [] : [options.script], options, world);
   const program = old.command?.run === 'file' ? (found.fallback ?? found) : found;
-  for (const remark of program.code.remarks ?? []) note(remark);
+  for (const remark of program.code.remarks ?? []) context.note(remark);
   if (old.code?.bundle !== undefined && program.code.bundle === undefined && !keepsFiles(old, program))
-    note('the old job has several files, but the new code has only one; --include adds files');
+    context.note('the old job has several files, but the new code has only one; --include adds files');
   return program;
 }
 

@@ -6,7 +6,7 @@ import { UsageError } from '../core/parse.js';
 import { escapeParentheses } from './match-pattern.js';
 
 /**
- * Returns the files of `--include`, which must be below the script's folder. The ignore rules of that folder apply to folders and patterns,
+ * Returns the files of `--include`, which must be below `root`. The ignore rules of that folder apply to folders and patterns,
  * but not to a file that the user names explicitly.
  * @throws UsageError if a path matches no file or is outside the folder.
  */
@@ -33,10 +33,10 @@ export async function findIncludedFiles(root: string, wanted: readonly string[])
 function resolveBelow(root: string, given: string): string {
   const path = posix.normalize(relative(root, resolve(root, given)).split(sep).join('/'));
   if (!isOutside(path)) return path;
-  throw new UsageError(`${given} is outside the script's folder`, {
+  throw new UsageError(`${given} is outside the folder ${root}`, {
     field: '--include',
     expected: 'a path below that folder',
-    hint: 'run the folder that contains both: das run FOLDER --entry SCRIPT',
+    hint: 'copy it into that folder; for a script, you can also run a folder that contains both: das run FOLDER --entry SCRIPT',
   });
 }
 
@@ -50,6 +50,6 @@ const createFolderMatcher = (folder: string) => (path: string) => folder === '.'
 const createNoFileError = (given: string): UsageError =>
   new UsageError(`--include ${given} matches no file`, {
     field: '--include',
-    expected: "a file, folder or pattern below the script's folder",
+    expected: "a file, folder or pattern below the script's folder, or below the current folder for a command",
     hint: 'files that .dasignore or the default rules exclude are not included',
   });
