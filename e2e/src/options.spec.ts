@@ -82,10 +82,10 @@ const post = (path: string, body: object): Promise<JobView> =>
     .node(1)
     .json(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
 
-/** What the cluster has stored about a job. */
+/** The stored submission and the items of a job. */
 type Stored = Submission & { readonly items: string };
 
-/** Ends a job, so that it can be retried. Returns what it has stored, without the local paths. */
+/** Cancels a job, so that it can be retried. Returns what it has stored, without the local paths. */
 async function end(id: string): Promise<Stored> {
   const node = running.node(1);
   const [{ origin: _, ...submission }, items] = await Promise.all([

@@ -60,7 +60,7 @@ export const scriptFlags: Flags = {
   },
 };
 
-/** What an option does on the command line in addition to its effect on the job. */
+/** Additions to the help of options that also have an effect on the command line. */
 const additions: Readonly<Record<string, string>> = {
   '--label': ', written as K=V, K=V1,V2 or K; can be repeated',
   '--output-dir':

@@ -79,7 +79,7 @@ describe('das retry of a job that das run submitted', () => {
     expect(readSpec(-1).origin?.output).toBe(join(stub.cwd, 'out.json'));
   });
 
-  it('does not use the paths of another machine, and says so', async () => {
+  it('does not use the paths of another machine, and prints a note', async () => {
     await submit(['--output', 'out.json'], () => ({ client: 'other' }));
     const { out, err } = await stub.das(['retry', 'j-1']);
     expect([out, err]).toEqual(['1\n2\n3\n', expect.stringContaining('out.json of the old job is not used')]);

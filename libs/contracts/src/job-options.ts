@@ -177,7 +177,7 @@ export const jobOptionsSchema = z.strictObject({
 });
 export type JobOptions = z.infer<typeof jobOptionsSchema>;
 
-/** The options of a stored job: those of its submission, completed with {@link jobDefaults}. */
+/** The options of a stored job: the options of its submission, completed with {@link jobDefaults}. */
 export const storedOptionsSchema = jobOptionsSchema.required({
   retries: true,
   tolerate: true,

@@ -113,7 +113,7 @@ function checkKeptResults(old: JobSpec, now: JobSpec): void {
       `the finished items of job ${old.job} have ${before} results, but the others would have ${after} results`,
     );
   if (now.options.outputFiles === true && old.options.outputFiles !== true)
-    refuse('outputFiles', `job ${old.job} kept no files, so those of its finished items are missing`);
+    refuse('outputFiles', `job ${old.job} kept no files, so the files of its finished items are missing`);
   if (now.options.buckets !== old.options.buckets)
     refuse('buckets', `the results of job ${old.job} are already divided into ${old.options.buckets} buckets`);
 }

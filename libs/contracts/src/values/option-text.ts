@@ -115,13 +115,13 @@ const units = {
 export type OptionUnit = keyof typeof units;
 export const optionUnits: Readonly<Record<OptionUnit, Unit>> = units;
 
-/** What the declaration of an option adds to its schema. */
+/** The metadata of an option. */
 export interface OptionMeta {
   readonly flag: `--${string}`;
   readonly unit: OptionUnit;
   readonly group: OptionGroup;
   readonly help: string;
-  /** What applies if the option is not given. */
+  /** Describes the default. */
   readonly fallback: string;
   /** Replaces the placeholder of the unit. */
   readonly placeholder?: string | undefined;
