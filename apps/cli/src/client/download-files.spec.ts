@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { SystemClock } from '@das/platform/basics';
@@ -26,7 +26,7 @@ describe('the download of output files', () => {
     folder = createTestFolder();
     [starts, breakAfter, paths, errors] = [[], content.length, ['a.bin'], []];
     url = await startTestServer((request, response) => {
-      const files = paths.map((path, item) => ({ item, path, bytes: content.length, sha256 }));
+      const files = paths.map((path, item) => ({ item, path, bytes: content.length, sha256, executable: true }));
       if (!request.url?.startsWith('/v1/objects/')) return response.end(JSON.stringify({ files }));
       const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1]);
       starts.push(from);
@@ -76,11 +76,38 @@ describe('the download of output files', () => {
     '.git. /x',
     'GIT~1/x',
     '.das/token',
+    '.hg/hgrc',
+    '.ssh/authorized_keys',
     '%E9'.repeat(99),
   ])('refuses %j, also with --overwrite, and downloads the other files', async (path) => {
     paths = [path, '.gitignore'];
     expect(await download(true)).toMatchObject({ files: 1, refused: 1 });
     expect([readdirSync(folder), errors[0]]).toEqual([['.gitignore'], expect.stringContaining('was not downloaded')]);
+  });
+
+  it.each([
+    [['HEAD', 'config', 'objects/x', 'refs/x'], 'refs/x'],
+    [['a/Refs/x', 'a/head'], 'a/head'],
+    [['a/HEAD', 'a/commondir'], 'a/commondir'],
+  ])('does not let %j become a bare Git repository, whose settings can run programs', async (all, refused) => {
+    paths = all;
+    expect(await download(true)).toMatchObject({ refused: 1 });
+    expect([existsSync(join(folder, refused)), errors]).toEqual([false, [expect.stringContaining('Git repository')]]);
+  });
+
+  it('neither completes nor changes a bare Git repository that is on the disk', async () => {
+    mkdirSync(join(folder, 'half/refs'), { recursive: true });
+    mkdirSync(join(folder, 'backup/refs'), { recursive: true });
+    writeFileSync(join(folder, 'backup/HEAD'), '');
+    paths = ['half/HEAD', 'backup/hooks/post-receive', 'HEAD', 'other/refs/x'];
+    expect(await download(true)).toMatchObject({ files: 2, refused: 2 });
+  });
+
+  it('respects the umask for an executable file', async () => {
+    const umask = process.umask(0o077);
+    paths = ['private/tool'];
+    await download().finally(() => process.umask(umask));
+    expect(statSync(join(folder, 'private/tool')).mode & 0o777).toBe(0o700);
   });
 
   it.each(['data/x', 'data/new/x', 'data', 'broken'])('follows no link on the way to %s', async (path) => {

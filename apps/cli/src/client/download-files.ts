@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { type FileHandle, chmod, mkdir, open, rename, rm } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hashFile } from '@das/bundles';
 import type { FileList, OutputFile } from '@das/contracts';
@@ -63,7 +63,6 @@ async function downloadFile(client: Client, file: OutputFile, target: string, si
       await rm(part);
       throw new NoClusterError(`the download of ${file.path} was damaged; repeat the command`);
     }
-    if (file.executable === true) await chmod(part, 0o755);
     await rename(part, target);
   } catch (error) {
     throw (error as NodeJS.ErrnoException).syscall === undefined ? error : toOutputError(target, error);
@@ -73,11 +72,11 @@ async function downloadFile(client: Client, file: OutputFile, target: string, si
 /** Downloads the missing bytes of a file, and appends them to `part`. Switches to another node if the connection breaks. */
 async function fetchBytes(
   client: Client,
-  { sha256, bytes, path }: OutputFile,
+  { sha256, bytes, path, executable }: OutputFile,
   part: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const handle = await open(part, 'a+');
+  const handle = await open(part, 'a+', executable === true ? 0o777 : 0o666);
   try {
     let { size } = await handle.stat();
     if (size > bytes) await handle.truncate((size = 0));

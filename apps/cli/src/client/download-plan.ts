@@ -3,6 +3,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { hashFile, isOutside } from '@das/bundles';
 import type { OutputFile } from '@das/contracts';
 import { formatShellWords } from '../core/format.js';
+import { BareRepositories } from './bare-repositories.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { toOutputError } from '../world.js';
 
@@ -21,7 +22,7 @@ export interface FileDestination {
  * Folders whose content programs of the user execute or trust. Like Git, the pattern includes the other spellings that the file systems of
  * macOS and Windows accept.
  */
-const protectedName = /^(\.git|\.das|git~1|das~1)[. ]*$/i;
+const protectedName = /^(\.(git|hg|ssh|das)|(git|hg|ssh|das)~1)[. ]*$/i;
 const invisible = /\p{Cf}/gu;
 const nameBytesMax = 255;
 /** The limit of Linux is 4,095 bytes. The rest is needed for the name of the incomplete file. */
@@ -42,6 +43,7 @@ export class DownloadPlan {
   readonly counts = { files: 0, bytes: 0, refused: 0 };
   /** The local paths that are needed, each with the first file that needs it. */
   readonly #paths = new Map<string, { readonly file: OutputFile; readonly isFolder: boolean }>();
+  readonly #repositories = new BareRepositories();
 
   constructor(private readonly destination: FileDestination) {}
 
@@ -53,6 +55,8 @@ export class DownloadPlan {
       throw new Error(`the cluster sent an invalid path: ${file.path}`);
     const refusal = findRefusal(file.path, target);
     if (refusal !== undefined) return this.#refuse(file, refusal);
+    if (!this.#repositories.admit(root, file.path))
+      return this.#refuse(file, 'it would be part of a Git repository, which can run programs on this machine');
     const folders: string[] = [];
     for (let path = dirname(target); path !== root; path = dirname(path)) folders.unshift(path);
     for (const folder of folders) await this.#claim(folder, file, true);
@@ -114,7 +118,7 @@ export class DownloadPlan {
 function findRefusal(path: string, target: string): string | undefined {
   const names = path.split('/');
   if (names.some((name) => protectedName.test(name.replace(invisible, ''))))
-    return 'files in .git and .das can run programs on this machine';
+    return 'files in .git, .hg, .ssh and .das can run programs on this machine';
   const isLong =
     Buffer.byteLength(target) > pathBytesMax || names.some((name) => Buffer.byteLength(name) > nameBytesMax);
   return isLong ? 'its path is too long' : undefined;
