@@ -1,7 +1,8 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
+import { HomeAccessError } from './home/home-access.js';
 
 const portSchema = z.number().int().min(1).max(65_535);
 
@@ -23,16 +24,31 @@ export type HomeRecord = z.infer<typeof homeRecordSchema>;
 
 const getRecordFile = (home: string): string => join(home, 'home.json');
 
-/** Reads the settings in `<home>/home.json`. Returns an empty record if the file is missing or damaged. */
+const accessibleByOthers = 0o077;
+
+/**
+ * Reads the settings in `<home>/home.json`. Returns an empty record if the file is missing or damaged.
+ * @throws HomeAccessError if the file has saved settings, and permissions that {@link updateHomeRecord} never gives it. It may then come
+ * from a cloned repository, and settings can name programs or disable the sandbox.
+ */
 export async function readHomeRecord(home: string): Promise<HomeRecord> {
+  const file = getRecordFile(home);
+  const record = await parseRecord(file);
+  if ((record.up ?? record.join) === undefined || ((await stat(file)).mode & accessibleByOthers) === 0) return record;
+  throw new HomeAccessError(`${file} is not private, so its saved settings may come from another person`, {
+    hint: `delete the file; or check its settings, and run chmod 600 ${file}`,
+  });
+}
+
+async function parseRecord(file: string): Promise<HomeRecord> {
   try {
-    return homeRecordSchema.parse(JSON.parse(await readFile(getRecordFile(home), 'utf8')));
+    return homeRecordSchema.parse(JSON.parse(await readFile(file, 'utf8')));
   } catch {
     return { restPorts: {} };
   }
 }
 
-/** Changes the given settings and keeps all others. Does not write the file if nothing changes. @throws Error of the file system. */
+/** Changes the given settings and keeps all others. Does not write the file if nothing changes. @throws HomeAccessError; Error of the file system. */
 export async function updateHomeRecord(home: string, changes: Partial<HomeRecord>): Promise<void> {
   const old = await readHomeRecord(home);
   const record = { ...old, ...changes, restPorts: { ...old.restPorts, ...changes.restPorts } };
