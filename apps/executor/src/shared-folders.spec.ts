@@ -12,6 +12,7 @@ describe('the folders that scripts can read', () => {
     for (const folder of ['user/.das/log', 'user/data/in', 'other']) mkdirSync(join(root, folder), { recursive: true });
     symlinkSync(join(root, 'user'), join(root, 'link'));
     symlinkSync(join(root, 'user/.das'), join(root, 'other/home'));
+    symlinkSync('/etc/nsswitch.conf', join(root, 'public'));
   });
   afterEach(() => void jest.restoreAllMocks());
 
@@ -39,6 +40,7 @@ describe('the folders that scripts can read', () => {
     [{ DAS_SCRIPT_READ_PATHS: 'link/.das/log' }, /DAS_HOME/],
     [{ DAS_SCRIPT_READ_PATHS: 'other', DAS_TOKEN_FILE: 'other/token' }, /DAS_TOKEN_FILE/],
     [{ DAS_SCRIPT_READ_PATHS: 'other', DAS_SPOOL: 'other/spool' }, /DAS_SPOOL/],
+    [{ DAS_TOKEN_FILE: 'public' }, /^DAS_TOKEN_FILE: .* settings that every user may read/],
     [{ LD_LIBRARY_PATH: 'user' }, /^DAS_HOME: .* programs and libraries/],
     [{ DAS_SCRIPT_READ_PATHS: 'user/data/in', DAS_SCRIPT_WRITE_PATHS: 'user/data' }, /scripts could replace it/],
   ])('stop the start with %p', (paths, reason) => expect(start(paths)).rejects.toThrow(reason));

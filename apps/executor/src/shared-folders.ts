@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { ConfigError, type ConfigFault, type Env } from '@das/platform';
-import { isInsideFolder, systemPaths } from '@das/sandbox';
+import { isInsideFolder, listSystemSettings, systemPaths } from '@das/sandbox';
 import { type ExecutorConfig, getCodeCacheFolder, getScratchFolder, getSpoolFolder } from './config.js';
 
 /** A path, and the setting that names it. */
@@ -23,6 +23,7 @@ export function checkSharedFolders(config: ExecutorConfig, env: Env, node: strin
     ...shared.flatMap((folder) => checkHidesSecrets(folder, secrets)),
     ...shared.flatMap((folder) => checkNotReplaceable(folder, writable)),
     ...checkOutsidePrograms(secrets, [...systemPaths, ...programs]),
+    ...secrets.flatMap(checkOutsideSettings),
   ];
   if (faults.length > 0) throw new ConfigError(faults);
 }
@@ -75,6 +76,14 @@ function checkOutsidePrograms(secrets: readonly Setting[], programs: readonly st
     if (folder !== undefined) return [{ variable, message: `${problem}; choose a place outside of that folder` }];
   }
   return [];
+}
+
+/** The rules for /etc cannot recognize a file that contains only a token. */
+function checkOutsideSettings([variable, path]: Setting): ConfigFault[] {
+  const target = followLinks(resolve(path));
+  if (!listSystemSettings(false).some((shown) => isInsideFolder(target, shown.path))) return [];
+  const problem = `scripts can read ${target}, like all settings that every user may read`;
+  return [{ variable, message: `${problem}; run chmod o-rwx ${target}, or choose another place` }];
 }
 
 /** Returns true if `path` is in `folder`, as they are written or after their links are followed. */

@@ -24,3 +24,4 @@ export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
 export { LandlockSandbox } from './modes/landlock.js';
 export { createLibraryEnvironment } from './launch/library-path.js';
 export { isInsideFolder, systemPaths } from './modes/system-folders.js';
+export { listSystemSettings } from './modes/system-settings.js';

@@ -68,6 +68,7 @@ class SandboxInit:
         socket.sethostname('das-' + os.urandom(6).hex())
         self._namespace.prepare()
         skip_process_ids()
+        self._namespace.protect_processes()
         self._worker = os.fork()
         if self._worker == 0:
             self._be_worker(called)

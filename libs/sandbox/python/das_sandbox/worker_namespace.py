@@ -76,6 +76,12 @@ class WorkerNamespace:
         self._code = os.open(CODE_ROOT, os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)
         self._cover(HIDDEN)
 
+    def protect_processes(self):
+        """Makes /proc read-only. Otherwise a script could lower its `oom_score_adj`, and the kernel might kill the
+        database instead of the script when memory is exhausted."""
+        if self._sandbox['proc']:
+            native.mount(None, '/proc', None, native.MS_REMOUNT | native.MS_RDONLY | native.MS_NOEXEC | CLOSED)
+
     def _size(self, wanted):
         return 'size=%d,nr_inodes=%d' % (wanted, max(64, wanted // FILE_BYTES_MIN))
 

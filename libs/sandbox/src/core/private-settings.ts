@@ -14,10 +14,13 @@ const services = `das systemd init.d default sysconfig environment profile.d apt
 const hiddenNames = `${identifying} ${services}`.split(/\s+/);
 
 const secretName = /secret|passw|token|credential|private|^\.(env|git|netrc)|\.(env|key|keytab|p12|pfx)$/i;
+const secretKey = String.raw`[\w./:-]*(password|passwd|secret|token|(api|access|secret|gossip)[_-]?key|authorization)`;
 const secretTexts = [
   /-----BEGIN [A-Z ]*PRIVATE KEY-----/,
   // The following patterns skip comments, because distributions describe these settings there.
-  /^[ \t]*["']?[\w./:-]*(password|passwd|secret|token|(api|access|secret)[_-]?key|authorization)["']?[ \t]*[=:][ \t]*\S/im,
+  new RegExp(String.raw`^[ \t]*((export|-)[ \t]+|Environment=)?["']?${secretKey}["']?[ \t]*[=:][ \t]*\S`, 'im'),
+  // JSON can have all its keys in one line.
+  new RegExp(String.raw`[{,][ \t]*"${secretKey}"[ \t]*:[ \t]*"[^"]`, 'i'),
   /^[^#;\n]{0,300}(:\/\/[^/\s:@]+:[^/\s@]+@|authorization: )/im,
 ];
 

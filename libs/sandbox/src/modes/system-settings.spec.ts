@@ -28,6 +28,10 @@ describe('the settings that scripts may read', () => {
   it.each([
     'proxy_password = hunter2',
     '  "apiKey": "abc"',
+    'export DAS_TOKEN=abc',
+    '  - DAS_TOKEN=abc',
+    'Environment="DAS_GOSSIP_KEY=abc"',
+    '{"user":"me","password":"hunter2"}',
     'url = https://me:hunter2@example.org',
     '\textraHeader = Authorization: Bearer abc',
     '-----BEGIN RSA PRIVATE KEY-----',

@@ -159,6 +159,7 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
     const folder = join(codeRoot, 'f-1');
     await mkdir(folder);
     const worker = await startWorker(start((await open(choice)).launcher));
+    await worker.runtime.ready;
     const files = await worker.process.bind(folder, 'files');
     await writeFile(join(folder, 'late'), 'text');
     const text = 'def map(item, params): return open(params["files"] + "/late").read()\n';
@@ -244,6 +245,14 @@ def map(item): return [shutil.disk_usage("/dev/shm").total, os.stat(os.environ["
     expect(Number(seen[1])).toEqual(choice === 'bwrap' ? 1 : choice === 'landlock' ? 0 : expect.any(Number));
     expect(seen[2]).toBe('141');
   });
+
+  it.each(['bwrap', 'landlock'] as const)(
+    'keeps a worker the first process to be killed for memory (%s)',
+    async (choice) => {
+      const text = `import os\ndef map(item): return os.system('echo 0 > /proc/self/oom_score_adj') != 0\n`;
+      expect(await ask((await open(choice)).launcher, text)).toBe(true);
+    },
+  );
 
   it('works where /proc cannot be mounted', async () => {
     const shared = { readable: [codeRoot], writable: [] };
