@@ -16,6 +16,8 @@ ITEM_BYTES_MAX = 127 * 1024
 # Shells read a number with a leading zero as octal, and calculate with 64 bits.
 INTEGER = re.compile(r'(0|-?[1-9][0-9]{0,18})\Z')
 INTEGER_MAX = 2**63 - 1
+# Arithmetic runs programs only in the subscript of an array: a[$(program)]. Since bash 5.3, also a[${ program; }].
+SUBSTITUTION = re.compile(r'\$[({]|`')
 VARIABLE = re.compile(r'[A-Za-z_][A-Za-z0-9_]{0,99}\Z')
 # Python ignores or handles these signals, but programs expect the default action.
 DEFAULT_SIGNALS = [getattr(signal, name) for name in ('SIGPIPE', 'SIGXFSZ', 'SIGTERM', 'SIGINT', 'SIGHUP', 'SIGCHLD')]
@@ -77,6 +79,9 @@ def format_value(value, placeholder, is_file):
     """Returns the text for one occurrence of a placeholder. Raises BadItem if the shell would evaluate the value."""
     if placeholder['use'] == 'integer' and not (INTEGER.match(value) and abs(int(value)) <= INTEGER_MAX):
         reason = 'the shell uses {%s} as a number, so it must be an integer of at most 64 bits without leading zeros, but it is %r'
+        raise BadItem(reason % (placeholder['name'], value[:100]))
+    if placeholder.get('mayBeEvaluated') and SUBSTITUTION.search(value.partition('[')[2]):
+        reason = 'the shell calculates with values that may come from {%s}, so it could run a part of %r; calculate with expr instead'
         raise BadItem(reason % (placeholder['name'], value[:100]))
     return './' + value if is_file and placeholder['use'] == 'argument' and value.startswith('-') else value
 

@@ -10,6 +10,8 @@ export interface Placeholder {
    * - `integer`: the shell evaluates the value, so every other value could run a program.
    */
   readonly use: 'text' | 'argument' | 'integer';
+  /** True if the value may reach arithmetic through a variable or a command. It must then have no subscript that runs a program. */
+  readonly mayBeEvaluated?: boolean;
 }
 
 /** An argument of a program: fixed texts and placeholders, which the worker joins. */

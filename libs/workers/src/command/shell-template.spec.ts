@@ -107,6 +107,11 @@ describe('shell text with placeholders', () => {
     'v=10; echo ${v:0:{}}',
     'let v={}; echo $v',
     'declare -ri v={}; echo $v',
+    'declare "-i" v={}; echo $v',
+    'declare -a v={}; echo $v',
+    'builtin let v={}; echo $v',
+    'a=(0 1); [ -v "a[{}]" ] && echo 1',
+    'a=(1 2); unset "a[{}]"; echo ${a[@]}',
     'OPTIND={}; echo $OPTIND',
     'echo 1 >&{}',
   ])('accepts only integers where bash evaluates the item: %j', (source) => {
@@ -121,6 +126,8 @@ describe('shell text with placeholders', () => {
     ['echo {/}', 'text'],
     ['name={/}', 'text'],
     ['export name={/}', 'text'],
+    ['declare -a names=({/})', 'text'],
+    ['grep -v {/}', 'argument'],
   ])('knows whether the placeholder in %j begins an argument', (source, use) => {
     expect(listUses(source)).toEqual([use]);
   });

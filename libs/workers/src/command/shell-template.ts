@@ -28,12 +28,14 @@ export function compileShell(source: string): ShellTemplate {
   if (candidates.length > placeholdersMax)
     return { ...unchanged, fault: createFault(`the command has more than ${placeholdersMax} placeholders`) };
   // Each placeholder becomes a variable of its own. The parser then shows where the shell would expand it, and how.
-  const { expanded, literals, error } = findShellUses(replace(source, (_, at) => `\${${toMarker(at)}}`));
+  const { expanded, literals, evaluatesValues, error } = findShellUses(
+    replace(source, (_, at) => `\${${toMarker(at)}}`),
+  );
   const variables: Record<string, Placeholder> = {};
   const text = replace(source, (name, at) => {
     const use = expanded.get(toMarker(at));
     if (use === undefined) return `{${name}}`;
-    const variable = addVariable(variables, { name, use });
+    const variable = addVariable(variables, { name, use, mayBeEvaluated: evaluatesValues });
     // This form is one unchanged word outside of quotes, in double quotes, in a pattern and in a here-document.
     return use === 'integer' ? `\${${variable}}` : `\${${variable}+"$${variable}"}`;
   });

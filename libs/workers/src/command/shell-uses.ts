@@ -7,6 +7,8 @@ export interface ShellUses {
   readonly expanded: ReadonlyMap<string, Placeholder['use']>;
   /** The texts that the shell takes literally, for example in single quotes. Comments are omitted. */
   readonly literals: readonly string[];
+  /** True if the shell evaluates the value of a variable or the output of a command. Both can come from an item. */
+  readonly evaluatesValues: boolean;
   /** The first syntax error. If there is one, the other fields are not reliable. */
   readonly error: string | undefined;
 }
@@ -15,7 +17,7 @@ export interface ShellUses {
 const evaluatingTests: ReadonlySet<string> = new Set(['-eq', '-ne', '-lt', '-le', '-gt', '-ge', '-v']);
 /** Variables of bash that evaluate the values that are assigned to them. */
 const integerVariables: ReadonlySet<string> = new Set(['RANDOM', 'SRANDOM', 'SECONDS', 'OPTIND', 'HISTCMD']);
-const declarations: ReadonlySet<string> = new Set(['declare', 'local', 'typeset']);
+const declarations: ReadonlySet<string> = new Set(['declare', 'local', 'typeset', 'readonly']);
 
 /** Parses shell text without running it. */
 export function findShellUses(text: string): ShellUses {
@@ -37,7 +39,16 @@ export function findShellUses(text: string): ShellUses {
       expanded.set(node.parameter, isEvaluated ? 'integer' : (marked.get(node) ?? 'text'));
     else if (queue.length === length && 'text' in node) literals.push(node.text);
   }
-  return { expanded, literals, error };
+  const evaluatesValues = queue.some(
+    ([node, inherited]) => (inherited || marked.get(node) === 'integer') && isVariable(node),
+  );
+  return { expanded, literals, evaluatesValues, error };
+}
+
+/** Returns whether a node is more than a fixed number or an operator. */
+function isVariable(node: SyntaxNode): boolean {
+  const text = 'text' in node ? node.text : '';
+  return /[A-Za-z_$`]/.test(node.type === 'ArithmeticWord' ? node.value : text);
 }
 
 /** Returns the nodes directly below `node` whose values the shell evaluates after it has expanded them. */
@@ -52,7 +63,7 @@ function listEvaluated(node: SyntaxNode): ReadonlyArray<SyntaxNode | undefined> 
   if (node.type === 'TestUnary' && evaluatingTests.has(node.operator)) return [node.operand];
   // If the word after `>&` is not a number, bash expands it a second time.
   if (node.type === 'Redirect' && node.operator === '>&') return [node.target];
-  return node.type === 'Command' && evaluatesArguments(node) ? node.args : [];
+  return node.type === 'Command' ? listEvaluatedArguments(node) : [];
 }
 
 /** Returns the parts of the subscript in an element of an array, such as `[1]=x`. */
@@ -61,9 +72,19 @@ function listSubscriptParts(parts: ReadonlyArray<SyntaxNode & { readonly text: s
   return parts.slice(0, parts.findLastIndex(({ type, text }) => type === 'Literal' && /\]\+?=/.test(text)) + 1);
 }
 
-function evaluatesArguments({ name, args }: Command): boolean {
-  const isIntegerOption = ({ text }: Command['args'][number]): boolean => text.startsWith('-') && text.includes('i');
-  return name?.value === 'let' || (declarations.has(name?.value ?? '') && args.some(isIntegerOption));
+function listEvaluatedArguments({ name, args }: Command): readonly SyntaxNode[] {
+  const texts = [name?.value, ...args.map((argument) => (argument.type === 'Word' ? argument.value : undefined))];
+  const program = texts.find((text) => text !== 'builtin' && text !== 'command') ?? '';
+  const hasOption = (pattern: RegExp): boolean => texts.some((text) => pattern.test(text ?? ''));
+  if (program === 'let') return args;
+  if (program === 'unset') return args.filter(({ text }) => /[[$]/.test(text));
+  if (program === 'test' || program === '[') return args.filter((_, at) => texts[at] === '-v');
+  if (!declarations.has(program)) return [];
+  if (hasOption(/^-\w*[in]/)) return args;
+  // If the value for an array is not written in parentheses, bash looks for them in the expanded value.
+  const isExpandedAgain = (argument: Command['args'][number]): boolean =>
+    argument.text.includes('$') && !(argument.type === 'Assignment' && argument.value?.type === 'ArrayValue');
+  return hasOption(/^-\w*a/i) ? args.filter(isExpandedAgain) : [];
 }
 
 /** Returns the first part of each argument of a command. Looks into double quotes. */

@@ -113,6 +113,20 @@ describe('a command', () => {
     expect(messages(output)).toEqual(items.slice(0, -1).map((_, n) => [n, expect.stringContaining('an integer')]));
   });
 
+  it.each(['echo $(( $(basename {} .txt) + 1 ))', 'n={}; echo $((n + 1))', 'declare -i n; n={}; echo $((n + 1))'])(
+    'fails an item with a program in a subscript, because it can reach the arithmetic of %j',
+    async (text) => {
+      const output = await ran(text, toJsonItems('a[$(echo 0)]', 'a[`echo 0`]', '1'));
+      expect(output.lines).toEqual(['"2"']);
+      expect(messages(output)).toEqual([0, 1].map((n) => [n, expect.stringContaining('could run')]));
+    },
+  );
+
+  it('accepts such an item if the shell calculates only with fixed numbers', async () => {
+    const { lines } = await ran('v=({}); echo "${v[0]}${v[@]:1}"; : >&2', toJsonItems('a[$(b)]'));
+    expect(lines).toEqual(['"a[$(b)]"']);
+  });
+
   it('runs in bash, so that a pipeline can fail with its first program', async () => {
     const pipeline = 'set -o pipefail; (exit 3) | wc -l';
     for (const run of ['shell', 'file'] as const)
