@@ -12,17 +12,16 @@ from .channel import U32
 from .encode import check_result
 from .failures import Limit
 from .files import open_files
-from .hints import explain_denial
+from .hints import NO_MEMORY, explain_command
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full, slice_end
 from .piping import Run, how_it_ended
 from .program import FOLDER, BadItem, Program, environment, part_environment
 
-NOT_FOUND = (126, 127)
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file'}
 # Messages of the operating system for exceeded limits. Most commands print them, so they show which limit was exceeded.
 MESSAGES = (
-    (re.compile('cannot allocate memory|out of memory|memory exhausted|memoryerror|bad_alloc', re.I), 'memory'),
+    (NO_MEMORY, 'memory'),
     (re.compile('file too large|file size limit exceeded', re.I), 'file'),
     (re.compile('no space left on device|disk quota exceeded', re.I), 'scratch'),
     (re.compile('cannot fork|fork: retry|fork failed', re.I), 'processes'),
@@ -79,7 +78,8 @@ class Command:
 
     def failure_of(self, run):
         """Returns the failure of a run, with a message for the user."""
-        words = run.last_error_line()
+        lines = run.last_error_lines()
+        words = lines[-1] if lines else ''
         message = 'the command %s%s' % (how_it_ended(run.exit), ': ' + words if words else '')
         failure = failures.by_limit(self._limit_of(run, words), message)
         if failure is None:
@@ -88,11 +88,9 @@ class Command:
             failure = {**failed(message), 'unexplained': True}
             if run.exit in failures.KILLED:
                 failure['retry'] = 'alone'
-        if run.exit in NOT_FOUND:
-            failure['hint'] = 'the programs that the command uses must be installed and executable on every node'
-        hint = explain_denial(words)
-        if hint:
-            failure['hint'] = hint
+            hint = explain_command(run.exit, lines)
+            if hint:
+                failure['hint'] = failures.scrub(hint)
         return failure
 
     def _limit_of(self, run, words):
@@ -247,7 +245,15 @@ def logger(number):
     if number is None:
         return lambda piece: write_all(piece)
     label = b'item %d: ' % number
-    return lambda piece: write_all(b''.join(label + line for line in piece.splitlines(True)))
+    is_new_line = True
+
+    def log(piece):
+        # A program can write one line in several pieces.
+        nonlocal is_new_line
+        write_all((label if is_new_line else b'') + label.join(piece.splitlines(True)))
+        is_new_line = piece.endswith((b'\n', b'\r'))
+
+    return log
 
 
 def write_all(piece):

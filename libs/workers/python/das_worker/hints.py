@@ -22,6 +22,20 @@ FORBIDDEN = (
 READ_ONLY_INPUT = 'the folder of an input file is read-only: write to the working directory instead, for example to the path %s'
 # The second part are messages of xz, gzip and bzip2, which refuse to replace a file with several links.
 DENIED = re.compile('permission denied|read-only file system|hard link|other links?', re.I)
+MISSING_COMMAND = (
+    'the programs that the command uses must be installed and executable on every node; send your own with --include'
+)
+MISSING_FILE = 'a command starts in a new folder on a node: if it needs a file of your machine, send the file with --include'
+READ_ONLY_DATABASE = (
+    'the files of --files and --include are read-only, but SQLite writes next to a database in WAL mode: open a copy, which '
+    'you make with cat FILE > "$TMPDIR/copy.db"'
+)
+LACK_OF_MEMORY = 'the command also printed "%s": if the job has a limit, raise --memory'
+NO_MEMORY = re.compile(
+    r'cannot allocate memory|out of memory|memory exhausted|memoryerror|bad_alloc|errno=12\b|malloc .{0,30}failed', re.I
+)
+# The exit codes of a shell that cannot start a program.
+NOT_FOUND = (126, 127)
 # The folders with the files of the items, if the items of the job are files.
 input_folders = ()
 
@@ -64,9 +78,16 @@ def explain_file(thrown, starts_process):
     return MISSING_ELSEWHERE if os.path.isabs(path) else MISSING_BESIDE % path[:200]
 
 
-def explain_denial(message):
-    """Returns a hint if a command could not write next to its input file. `message`: the last line that the command
-    wrote to stderr."""
-    if any(folder in message for folder in input_folders) and DENIED.search(message):
+def explain_command(exit_code, lines):
+    """Returns a hint for a command that has failed, or None. `lines`: the last lines that it wrote to stderr."""
+    last = lines[-1] if lines else ''
+    if any(folder in last for folder in input_folders) and DENIED.search(last):
         return READ_ONLY_INPUT % '{//}/{/}.out'
-    return None
+    if exit_code in NOT_FOUND:
+        return MISSING_COMMAND
+    if 'No such file or directory' in last:
+        return MISSING_FILE
+    if 'readonly database' in last or 'unable to open database file' in last:
+        return READ_ONLY_DATABASE
+    # Many programs print the cause first, and then its consequences.
+    return next((LACK_OF_MEMORY % line[:200] for line in lines if NO_MEMORY.search(line)), None)

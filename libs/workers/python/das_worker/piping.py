@@ -141,10 +141,9 @@ class Run:
                 os.close(handle)
         self._in = self._out = self._err = self._pidfd = None
 
-    def last_error_line(self):
-        """Returns the last line that the command wrote to stderr."""
-        lines = [line for line in self.tail.decode('utf-8', 'replace').splitlines() if line.strip()]
-        return lines[-1].strip()[:500] if lines else ''
+    def last_error_lines(self):
+        """Returns the last lines that the command wrote to stderr, except empty ones."""
+        return [line.strip()[:500] for line in self.tail.decode('utf-8', 'replace').splitlines() if line.strip()]
 
 
 def how_it_ended(exit_code):

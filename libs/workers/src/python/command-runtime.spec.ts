@@ -177,6 +177,24 @@ describe('a command', () => {
     });
   });
 
+  it.each([
+    ['cat ref.txt', '--include'],
+    ['./tool.sh', '--include'],
+    ['echo "Error: attempt to write a readonly database (8)" >&2; exit 8', '$TMPDIR'],
+    [`echo "os::commit_memory failed; error='Not enough space' (errno=12)" >&2; exit 1`, '--memory'],
+    ['printf "Out of memory!\\npanic: at line 1\\n" >&2; exit 12', '--memory'],
+    ['printf "x264: malloc of size 9 failed\\nError while opening encoder\\n" >&2; exit 1', '--memory'],
+  ])('gets a hint for a common failure: %s', async (text, hint) =>
+    expect((await ran(text, mapRange(0, 1))).failures[0]?.hint).toContain(hint),
+  );
+
+  it('gets the number of its item once in each line of the log, even if it writes a line in pieces', async () => {
+    const script = await load(`head -c 100000 /dev/zero | tr '\\0' a >&2; printf '\\nb\\n' >&2`, { perItem: true });
+    await runPart(script.worker, mapRange(0, 1));
+    while (!script.prints().includes('b\n')) await new Promise(setImmediate);
+    expect(script.prints().replace(/a+/, 'a')).toBe('item 0: a\nitem 0: b\n');
+  });
+
   it('has no access to the channel between worker and executor', async () => {
     const { lines } = await ran(`ls /proc/self/fd | tr '\\n' ' '; echo`, mapRange(0, 1), { perItem: true });
     expect(lines[0]).toMatch(/^"0 1 2 3 "?/);
