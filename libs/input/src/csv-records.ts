@@ -16,8 +16,9 @@ interface RawRecord {
 }
 
 const tooLong = 'is too long for an item, or has a quoted field without an end';
+const otherLength = 'does not have as many fields as the first row';
 const reasons: Readonly<Record<string, string>> = {
-  CSV_RECORD_INCONSISTENT_FIELDS_LENGTH: 'does not have as many fields as the first row',
+  CSV_RECORD_INCONSISTENT_FIELDS_LENGTH: otherLength,
   CSV_QUOTE_NOT_CLOSED: 'has a quoted field without an end',
   CSV_MAX_RECORD_SIZE: tooLong,
 };
@@ -34,11 +35,14 @@ export async function* readRecords(
   const rows: string[][] = [];
   /** The position of the parser after the last row, and the size of the chunks that have completed no row since then. */
   let last = { lines: options.hasDeclaration ? 1 : 0, emptyLines: 0, openBytes: 0 };
+  /** The parser counts a Windows line end inside a quoted field as two lines. */
+  let surplusLines = 0;
   const createError = (reason: string): InputError =>
-    createRowError(options, last.lines + 1 + parser.info.empty_lines - last.emptyLines, reason);
+    createRowError(options, last.lines - surplusLines + 1 + parser.info.empty_lines - last.emptyLines, reason);
   const takeRow = (row: RawRecord): null => {
     if (options.hasQuotes && hasBrokenQuote(row)) throw createError('has text after the end of a quoted field');
     rows.push(row.record);
+    if (parser.info.lines > last.lines + 1) surplusLines += row.record.join().split('\r\n').length - 1;
     last = { lines: parser.info.lines, emptyLines: parser.info.empty_lines, openBytes: 0 };
     return null;
   };
@@ -95,9 +99,10 @@ function hasBrokenQuote({ record, raw }: RawRecord): boolean {
 
 function createRowError({ name, hasQuotes }: RecordOptions, line: number, reason: string): InputError {
   const dialect = hasQuotes ? 'name the --delimiter' : 'use --format csv --delimiter tab if fields are quoted';
+  const title = line === 2 && reason === otherLength ? 'if line 1 is a title, remove it; otherwise ' : '';
   return new InputError(`${name}, line ${line} ${reason}`, {
     line,
-    expected: 'rows with the same number of fields as the first row',
-    hint: `correct the row, ${dialect}, or use --format lines to get each line as text`,
+    expected: reason === otherLength ? 'rows with the same number of fields as the first row' : 'a row of CSV',
+    hint: `${title}correct the row, ${dialect}, or use --format lines to get each line as text`,
   });
 }

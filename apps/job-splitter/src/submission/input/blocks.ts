@@ -127,7 +127,7 @@ export class BlockCutter {
         expected: 'text encoded in UTF-8',
         line: this.#line,
         text: shown,
-        hint: 'convert the input, for example: iconv -f latin1 -t utf-8',
+        hint: 'convert the file and keep its extension, for example: iconv -f latin1 -t utf-8 old.csv > new.csv',
       });
     }
   }
