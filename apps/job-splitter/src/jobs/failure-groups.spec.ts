@@ -44,6 +44,28 @@ describe('failures', () => {
     expect(group(thrown('job.js:1:2'), thrown('job.js:1:2'), thrown('job.js:7:2'))).toHaveLength(2);
   });
 
+  it('of a command are grouped by exit code and reason, without the names and numbers in it', () => {
+    const ended = (code: number, words: string, itemText = 'x') => ({
+      code: 'COMMAND_FAILED',
+      message: `the command ended with exit code ${code}: ${words}`,
+      itemText,
+    });
+    const groups = group(
+      ended(1, '/files/0/a b.mp4: Invalid data found'),
+      ended(1, '/files/1/c.mp4: Invalid data found'),
+      ended(1, 'write(): Input/output error'),
+      ended(2, 'write(): Input/output error'),
+      ended(1, "no customer Ann Lee in `a b' at line 7 of /x/a.db", 'Ann Lee'),
+      ended(1, "no customer e in `c' at line 12 of b.db", 'e'),
+    );
+    expect(groups.map(([, , items, first]) => [items, first])).toEqual([
+      [2, 0],
+      [2, 4],
+      [1, 2],
+      [1, 3],
+    ]);
+  });
+
   it('of a step come first, and report when and where they happened', () => {
     const groups = new FailureGroups();
     groups.add(part(4, python(3)));

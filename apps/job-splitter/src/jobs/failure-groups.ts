@@ -14,13 +14,14 @@ export const countFailed = ({ kind, from, to }: PartView): number => (kind === '
 
 /** Returns the ID of the group to which a failure belongs. */
 export function toGroupId({ kind, failure }: FailedPart): string {
-  const key = [kind, failure.code, findException(failure), findRaisingLine(failure.traceback)].join('\n');
+  const reason = findException(failure) ?? findCommandReason(failure);
+  const key = [kind, failure.code, reason, findRaisingLine(failure.traceback)].join('\n');
   return createHash('sha256').update(key).digest('hex').slice(0, 12);
 }
 
 /**
- * Groups failures with the same code, exception and raising line. So the memory depends on the number of different failures, not on the
- * number of failed items.
+ * Groups failures with the same code, exception and raising line, or with the same exit code and reason of a command. So the memory depends
+ * on the number of different failures, not on the number of failed items.
  */
 export class FailureGroups {
   readonly #groups = new Map<string, FailureGroup>();
@@ -56,6 +57,19 @@ function describeFirst({ part, failure, attempts }: FailedPart): FailureGroup['f
 /** Returns the name of the exception from a message such as `ValueError: no`. */
 const findException = ({ code, message }: Failure): string | undefined =>
   code === 'ITEM_RAISED' ? /^([A-Za-z_][\w.]*)(?::|$)/.exec(message)?.[1] : undefined;
+
+/**
+ * Returns how a command ended, and its reason without the words that differ between items: the item, quoted text, paths and numbers.
+ * Programs write the reason last, as in `cat: a.txt: No such file or directory`.
+ */
+function findCommandReason({ code, message, itemText = '' }: Failure): string | undefined {
+  if (code !== 'COMMAND_FAILED') return undefined;
+  const [end = '', ...said] = message.split(': ');
+  const itemWords = new Set(itemText.split(' '));
+  const words = (said.at(-1) ?? '').replace(/[`'"].{0,500}['"]/, '').split(' ');
+  const common = words.filter((word) => !itemWords.has(word) && !/[\d/]|\.\w/.test(word));
+  return [/exit code \d+|SIG\w+/.exec(end)?.[0], ...common].join(' ');
+}
 
 /**
  * Returns the position in the code that raised the exception. It is the last one in a Python traceback, and the first one in a JavaScript

@@ -142,7 +142,7 @@ const jobRoutes: Routes = {
   },
   'GET /v1/jobs/{id}/failures': {
     id: 'listFailures',
-    summary: 'List why items failed: one group for each code, exception and raising line.',
+    summary: 'List why items failed: one group for each code, exception and raising line, or reason of a command.',
     query: failuresQuery,
     responses: {
       200: {
