@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createHash } from 'node:crypto';
 import type { Origin, Submission } from '@das/contracts';
@@ -22,6 +22,20 @@ describe('das retry of a job that writes files', () => {
   it('downloads the files with --output-dir', async () => {
     const { code, out } = await stub.das(['retry', 'j-1', '--output-dir', 'out']);
     expect([code, out, readFileSync(join(stub.cwd, 'out', 'a.txt'), 'utf8')]).toEqual([0, '', 'text']);
+  });
+
+  it('names das failures if only files are downloaded, because no result shows the tolerated failures', async () => {
+    const job = view('succeeded', { outputFiles: true, items: { committed: 2, failed: 1, total: 3, final: true } });
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(job));
+    expect((await stub.das(['retry', 'j-1', '--output-dir', 'out'])).err).toContain('das failures j-1');
+  });
+
+  it('is followed by das results, which names the files', async () =>
+    expect((await stub.das(['results', 'j-1'])).err).toContain('das files j-1 --output-dir DIR'));
+
+  it('is followed by das files, which says that the files of a running job are incomplete', async () => {
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(JSON.stringify(view('running')));
+    expect((await stub.das(['files', 'j-1', '--output-dir', 'out'])).err).toContain('job j-1 is running');
   });
 
   it('says how to download the files without --output-dir', async () => {
@@ -96,6 +110,41 @@ describe('das retry of a job that das run submitted', () => {
       });
     }
     expect(readFileSync(outside, 'utf8')).toBe('mine');
+  });
+
+  /** Submits a command that includes ref.txt, and lets the cluster return its submission. */
+  async function submitCommand(...command: string[]): Promise<void> {
+    for (const name of ['ref.txt', 'more.txt']) write(name, name);
+    await stub.das(['run', '--range', '0:3', '--include', 'ref.txt', '--command', ...command]);
+    const old = readSpec(0);
+    stub.routes['POST /v1/jobs/j-1/retry'] = stub.routes['POST /v1/jobs']!;
+    stub.routes['GET /v1/jobs/j-1/submission'] = (_, response) =>
+      response.end(JSON.stringify({ ...old, code: { ...old.code, bundle: 'old' } }));
+  }
+
+  it.each([[['cat {}']], [['--', 'cat', '{}']]])('adds the files of --include to the command %j', async (command) => {
+    await submitCommand(...command);
+    expect((await stub.das(['retry', 'j-1', '--include', 'more.txt'])).code).toBe(0);
+    expect(readSpec(-1)).toMatchObject({
+      code: { text: 'cat {}' },
+      command: readSpec(0).command,
+      origin: { sources: [{ path: 'ref.txt' }, { path: 'more.txt' }] },
+    });
+  });
+
+  it('names the included files that new code no longer gets', async () => {
+    await submitCommand('cat {}');
+    const { err } = await stub.das(['retry', 'j-1', '--command', 'wc {}', '--include', 'more.txt']);
+    expect(err).toContain('the old job has --include ref.txt, but the retry does not');
+  });
+
+  it('names what the ignore rules exclude from an included folder', async () => {
+    for (const name of ['repo/.git', 'repo/__pycache__', 'venv']) mkdirSync(join(stub.cwd, name), { recursive: true });
+    write('repo/a.txt', 'a');
+    for (const code of [['job.py'], ['--command', 'cat']]) {
+      const { err } = await stub.das(['run', '--range', '0:3', '--include', 'repo', ...code]);
+      expect(err).toContain('--include skips repo/.git, because');
+    }
   });
 
   it('names the local files that have changed, except those that it reads again', async () => {

@@ -105,10 +105,11 @@ describe('a client of several nodes', () => {
     const ended = withJobHint(
       'j-1',
       followJob(client, 'j-1', () => undefined),
+      ['das files j-1 --output-dir out'],
     );
     await expect(ended).rejects.toMatchObject({
       message: expect.stringContaining('lost the connection to the cluster: no node responded for 30 s'),
-      details: { hint: expect.stringContaining('job j-1 is not lost') },
+      details: { hint: expect.stringMatching(/job j-1 is not lost.*`das files j-1 --output-dir out`/) },
     });
     expect(notes).toEqual(['no node responds (connection refused); retrying for up to 30 s']);
   });

@@ -141,11 +141,15 @@ export async function* readWithFailover(
   throw new NoClusterError(`the response to ${path} was interrupted ${stallsMax} times at byte ${returned}`);
 }
 
-/** Returns the result of `work`. If no node responds, adds the hint that the job still exists, unless the error already has a hint. */
-export async function withJobHint<T>(id: string, work: Promise<T>): Promise<T> {
+/**
+ * Returns the result of `work`. If no node responds, adds the hint that the job still exists, unless the error already has a hint.
+ * `downloads` are the commands that fetch the output that the user has requested.
+ */
+export async function withJobHint<T>(id: string, work: Promise<T>, downloads: readonly string[] = []): Promise<T> {
   return work.catch((thrown: unknown) => {
     if (!(thrown instanceof NoClusterError) || thrown.details.hint !== undefined) throw thrown;
-    const hint = `job ${id} is not lost; when a node responds again, use \`das job ${id}\` or \`das results ${id}\``;
+    const next = (downloads.length === 0 ? [`das results ${id}`] : downloads).join('` and `');
+    const hint = `job ${id} is not lost; when a node responds again, use \`das job ${id}\` or \`${next}\``;
     throw new NoClusterError(thrown.message, { hint });
   });
 }

@@ -58,6 +58,7 @@ export async function exec(context: Context<ExecOptions>, _: string, words: read
     const given = createSpec(context.options, words);
     const client = await context.createClient();
     const files = await openFiles(context, words);
+    for (const remark of files?.remarks ?? []) context.note(remark);
     const command = { ...given.command, ...(await sendStdin(context, client)) };
     const spec = { ...given, command, files };
     const code =

@@ -1,4 +1,4 @@
-import type { JobView, OutputFile } from '@das/contracts';
+import { type JobView, type OutputFile, isJobEnded } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatCount, formatShellWords, formatTable } from '../core/format.js';
@@ -19,6 +19,8 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
   await checkOutputFolder(options, world);
   const client = await context.createClient();
   const job = await client.get<JobView>(`/v1/jobs/${encodeURIComponent(id)}`);
+  if (!isJobEnded(job.state))
+    context.note(`job ${job.id} is ${job.state}, so files may be missing; repeat this command after its end`);
   if (options.outputDir !== undefined) return saveFiles(context, job.id, options.outputDir);
   const found: OutputFile[] = [];
   for await (const file of listFiles(client, job.id)) {
@@ -26,9 +28,19 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
     else found.push(file);
   }
   if (options.json === true) return;
-  if (found.length === 0) return context.note(`job ${job.id} has no files; submit it with --output-dir to keep them`);
+  const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';
+  if (found.length === 0) return context.note(`job ${job.id} has no files${advice}`);
   const rows = found.map((file) => [formatOrigin(file), file.path, file.bytes]);
   await world.out(`${formatTable(['item', 'path', 'bytes'], rows)}\n`);
+}
+
+/** Returns the command that downloads the files of a job, with a placeholder for the folder. */
+export const formatDownloadCommand = ({ id }: JobView): string => `das files ${id} --output-dir DIR`;
+
+/** Tells a user who gets only the result that the job also keeps files. */
+export function noteFiles(context: Pick<Context, 'note'>, job: JobView): void {
+  if (job.outputFiles === true)
+    context.note(`download the files of the job, if it wrote any: ${formatDownloadCommand(job)}`);
 }
 
 /** Downloads the files of a job and reports their number. @throws ExitError if a file was refused. */

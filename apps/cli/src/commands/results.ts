@@ -11,6 +11,7 @@ import { type Destination, openDestination } from '../output/destination.js';
 import { formatOutcome } from '../output/job.js';
 import { NullResults } from '../output/null-results.js';
 import { OutputError } from '../world.js';
+import { noteFiles } from './files.js';
 
 export interface ResultsOptions extends GlobalOptions {
   readonly follow?: boolean;
@@ -38,6 +39,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
       ? copy(context, job, output, (write, signal) => copyFollowed(context, client, job, write, signal))
       : waitForEnd(context, client, job).then((ended) => copyResults(context, client, ended, output));
   await withJobHint(job.id, withWaitNotes({ client, job: job.id }, copying));
+  noteFiles(context, job);
 }
 
 async function waitForEnd(context: Context, client: Client, job: JobView): Promise<JobView> {

@@ -23,12 +23,13 @@ export interface RetryOptions extends RunOptions {
  * come from the old job.
  */
 export async function retry(given: Context<RetryOptions>, id: string): Promise<void> {
-  checkCodeFlags(given.options);
   const changes = await createSpec(given);
   const reader = await given.createClient();
   const job = await withWaitNotes({ client: reader }, findJob(reader, id));
   const old = await reader.get<Submission>(`/v1/jobs/${job.id}/submission`);
-  const recalled = { ...(await recallOutputs(given, old.origin)), ...(await recallIncludes(given, old)) };
+  const command = recallCommand(given, old);
+  checkCodeFlags({ ...given.options, ...command });
+  const recalled = { ...(await recallOutputs(given, old.origin)), ...(await recallIncludes(given, old)), ...command };
   const context = { ...given, options: { ...given.options, ...recalled } };
   const { options, world } = context;
   const program = await resolveNewCode(context, old);
@@ -77,14 +78,33 @@ function checkCodeFlags(options: RetryOptions): void {
   });
 }
 
+const listIncludes = ({ origin }: Submission): Origin['sources'] =>
+  isOwn(origin) ? origin.sources.filter(({ role }) => role === 'include') : [];
+
+/**
+ * `--include` without new code adds files to the command of the old job. The files form one bundle, so the old ones are read again. This is
+ * possible only in the folder from which they came.
+ */
+function recallCommand(
+  { options, world }: Context<RetryOptions>,
+  old: Submission,
+): Pick<RetryOptions, 'command' | 'include'> {
+  const { script, command, include } = options;
+  if (include === undefined || (script ?? command) !== undefined) return {};
+  const text = old.command?.run === 'words' ? true : old.command?.run === 'shell' ? old.code?.text : undefined;
+  const paths = listIncludes(old).flatMap(({ folder, path }) => (folder === world.cwd ? [path] : []));
+  if (text === undefined || (old.code?.bundle !== undefined && paths.length === 0)) return {};
+  return { command: text, include: [...new Set([...paths, ...include])] };
+}
+
 /** A corrected script gets the `--include` of the old script. For a corrected command, the cluster keeps the included files. */
 async function recallIncludes(
   { options, world }: Context<RetryOptions>,
-  { origin, command }: Submission,
+  old: Submission,
 ): Promise<Pick<RetryOptions, 'include'>> {
   const { script, include } = options;
-  if (script === undefined || include !== undefined || command !== undefined || !isOwn(origin)) return {};
-  const paths = origin.sources.filter(({ role }) => role === 'include').map(({ path }) => path);
+  if (script === undefined || include !== undefined || old.command !== undefined) return {};
+  const paths = listIncludes(old).map(({ path }) => path);
   return paths.length === 0 || isArchive(script) || (await isFolder(resolve(world.cwd, script)))
     ? {}
     : { include: paths };
@@ -93,11 +113,15 @@ async function recallIncludes(
 async function resolveNewCode(context: Context<RetryOptions>, old: Submission): Promise<Program | undefined> {
   const { options, world } = context;
   if (options.script === undefined && options.command === undefined) return undefined;
-  const found = await resolveProgram(options.script === undefined ? [] : [options.script], options, world);
+  const oldWords = options.command === true ? (old.command?.words ?? []) : [];
+  const found = await resolveProgram(options.script === undefined ? oldWords : [options.script], options, world);
   const program = old.command?.run === 'file' ? (found.fallback ?? found) : found;
   for (const remark of program.code.remarks ?? []) context.note(remark);
   if (old.code?.bundle !== undefined && program.code.bundle === undefined && !keepsFiles(old, program))
     context.note('the old job has several files, but the new code has only one; --include adds files');
+  for (const { path } of listIncludes(old))
+    if (options.include?.includes(path) === false)
+      context.note(`the old job has --include ${path}, but the retry does not`);
   return program;
 }
 

@@ -20,7 +20,7 @@ import { createProgressView } from '../output/progress.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { checkOutput } from '../output/destination.js';
 import { checkOutputFolder } from '../output/output-folder.js';
-import { saveFiles } from './files.js';
+import { formatDownloadCommand, noteFiles, saveFiles } from './files.js';
 import { copyResults } from './results.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { type InputOptions, checkFormatFlags, openRunInput, submitRun } from './submit-run.js';
@@ -68,28 +68,33 @@ export async function runJob(
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
     if (options.json !== true) world.err(`job ${job.id}`);
     if (job.input !== undefined) world.err(formatInput(job, options.json === true));
-    const ended = await withJobHint(job.id, watch(context, client, job, interrupt));
+    const downloads = listDownloads(job, options);
+    const ended = await withJobHint(job.id, watch(context, client, job, interrupt), downloads);
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
     removeListener();
-    await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled));
+    await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), downloads);
   } finally {
     removeListener();
     interrupt.close();
   }
 }
 
+/** Returns the commands that download the output of a job to the places that the options name. */
+const listDownloads = ({ id }: JobView, { output, outputDir }: RunOptions): string[] => [
+  ...(output === undefined ? [] : [formatShellWords(['das', 'results', id, '--output', output])]),
+  ...(outputDir === undefined ? [] : [formatShellWords(['das', 'files', id, '--output-dir', outputDir])]),
+];
+
 /** Returns what the user must know about a job that was just accepted. */
-function listNotes(job: JobView, { detach, output, outputDir }: RunOptions): string[] {
+function listNotes(job: JobView, options: RunOptions): string[] {
   const mixed = formatMixedResults(job);
-  const downloads = [
-    ...(output === undefined ? [] : [['das', 'results', job.id, '--output', output]]),
-    ...(outputDir === undefined ? [] : [['das', 'files', job.id, '--output-dir', outputDir]]),
-  ];
   return [
     ...(job.notes ?? []),
     ...(mixed === undefined ? [] : [`${mixed}; \`das retry ${job.id} --all\` runs all items again`]),
-    ...(detach === true
-      ? downloads.map((words) => `--detach downloads nothing; after the job has ended, run: ${formatShellWords(words)}`)
+    ...(options.detach === true
+      ? listDownloads(job, options).map(
+          (command) => `--detach downloads nothing; after the job has ended, run: ${command}`,
+        )
       : []),
   ];
 }
@@ -131,9 +136,10 @@ async function finish(context: Context<RunOptions>, client: Client, job: JobView
   if (options.json === true) world.err(JSON.stringify(job));
   else for (const line of formatOutcome(job)) world.err(line);
   if (job.state === 'succeeded') {
-    if (options.outputDir !== undefined) await saveFiles(context, job.id, options.outputDir);
-    else if (job.outputFiles === true)
-      context.note(`download the files of the job, if it wrote any: ${downloadCommand(job)}`);
+    if (job.items.failed > 0 && options.json !== true)
+      context.note(`to see which items failed and why, run: das failures ${job.id}`);
+    if (options.outputDir === undefined) noteFiles(context, job);
+    else await saveFiles(context, job.id, options.outputDir);
     if (options.outputDir !== undefined && options.output === undefined) return;
     return copyResults(context, client, job, options.output);
   }
@@ -159,11 +165,9 @@ async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Pro
 /** Returns the commands with which the user can examine or retry a failed job. */
 function listNextCommands(job: JobView): string[] {
   const { id, items, outputFiles } = job;
-  const about = [...(outputFiles === true ? [downloadCommand(job)] : []), `das job ${id}`, `das logs ${id}`];
+  const about = [...(outputFiles === true ? [formatDownloadCommand(job)] : []), `das job ${id}`, `das logs ${id}`];
   return items.failed > 0 ? [`das failures ${id}`, `das results ${id} --partial`, `das retry ${id}`, ...about] : about;
 }
-
-const downloadCommand = ({ id }: JobView): string => `das files ${id} --output-dir DIR`;
 
 /** Returns the fields of the submission that the options specify. @throws UsageError. */
 export async function createSpec({ options, world }: Context<RunOptions>): Promise<Record<string, unknown>> {

@@ -48,21 +48,24 @@ export async function openBundle(given: string, options: CodeOptions, { cwd }: P
   const whole = await isFolder(path);
   const include = options.include ?? [];
   const entry = whole || isArchive(path) ? options.entry : basename(path);
+  const remarks: string[] = [];
+  const note = (text: string): void => void remarks.push(text);
   const bundle = await withUsageError(given, async () => {
     if (!whole && isArchive(path)) return readArchive(await readArchiveBytes(path, given));
-    return createBundle(await readFiles(whole ? await listFolder(path) : await withScript(path, given, include)));
+    return createBundle(await readFiles(whole ? await listFolder(path) : await withScript(path, given, include, note)));
   });
-  const remarks = findCaseConflicts(bundle.files.map((file) => file.path)).map(
-    ([a, b]) => `${a} and ${b} are the same file on case-insensitive file systems`,
-  );
+  for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
+    note(`${a} and ${b} are the same file on case-insensitive file systems`);
   return { filename: basename(path), bundle, remarks, ...(entry !== undefined && { entry }) };
 }
 
 /** Adds the files of `--include` to a command or a program. All files must be below `folder`. @throws UsageError. */
 export async function withIncludedFiles(code: Code, folder: string, { include }: CodeOptions): Promise<Code> {
   if (include === undefined) return code;
-  const read = async (): Promise<Bundle> => createBundle(await readFiles(await findIncludedFiles(folder, include)));
-  return { ...code, bundle: await withUsageError('--include', read, '--include'), language: 'command' };
+  const remarks: string[] = [];
+  const read = async (): Promise<Bundle> =>
+    createBundle(await readFiles(await findIncludedFiles(folder, include, (text) => remarks.push(text))));
+  return { ...code, bundle: await withUsageError('--include', read, '--include'), language: 'command', remarks };
 }
 
 /** Returns whether `path` is an existing folder. */
@@ -103,12 +106,17 @@ async function readArchiveBytes(path: string, shown: string): Promise<Uint8Array
   return readFileBytes(path, shown, 'SCRIPT');
 }
 
-async function withScript(path: string, shown: string, include: readonly string[]): Promise<readonly FoundFile[]> {
+async function withScript(
+  path: string,
+  shown: string,
+  include: readonly string[],
+  note?: (text: string) => void,
+): Promise<readonly FoundFile[]> {
   await access(path, constants.R_OK).catch((thrown: NodeJS.ErrnoException) => {
     throw createUnreadableFileError(shown, 'SCRIPT', thrown);
   });
   const files = new Map([[basename(path), { path: basename(path), full: path }]]);
-  for (const file of await findIncludedFiles(dirname(path), include)) files.set(file.path, file);
+  for (const file of await findIncludedFiles(dirname(path), include, note)) files.set(file.path, file);
   return [...files.values()];
 }
 

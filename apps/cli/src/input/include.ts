@@ -7,10 +7,15 @@ import { escapeParentheses } from './match-pattern.js';
 
 /**
  * Returns the files of `--include`, which must be below `root`. The ignore rules of that folder apply to folders and patterns,
- * but not to a file that the user names explicitly.
+ * but not to a file that the user names explicitly. `note` receives a message about the files that these rules exclude.
  * @throws UsageError if a path matches no file or is outside the folder.
  */
-export async function findIncludedFiles(root: string, wanted: readonly string[]): Promise<FoundFile[]> {
+export async function findIncludedFiles(
+  root: string,
+  wanted: readonly string[],
+  note?: (text: string) => void,
+): Promise<FoundFile[]> {
+  const ignored: string[] = [];
   const found: FoundFile[] = [];
   let all: readonly FoundFile[] | undefined;
   for (const given of wanted) {
@@ -21,13 +26,25 @@ export async function findIncludedFiles(root: string, wanted: readonly string[])
       continue;
     }
     if (kind === undefined && !isDynamicPattern(path)) throw createNoFileError(given);
-    all ??= await listFolder(root);
+    all ??= await listFolder(root, (path) => ignored.push(path));
     const matches = kind === undefined ? await createPatternMatcher(root, path) : createFolderMatcher(path);
     const files = all.filter((file) => matches(file.path));
     if (files.length === 0) throw createNoFileError(given);
     for (const file of files) found.push(file);
+    const skipped = ignored.filter((path) => matches(path) && !unimportant.test(path));
+    if (skipped.length > 0) note?.(describeSkipped(skipped));
   }
   return found;
+}
+
+/** Excluded files that no job misses. */
+const unimportant = /(^|\/)(__pycache__|\.DS_Store|\.das|\.dasignore)$|\.py[co]$/;
+/** Maximum number of excluded files that a note names. */
+const skippedShownMax = 5;
+
+function describeSkipped(paths: readonly string[]): string {
+  const names = `${paths.slice(0, skippedShownMax).join(', ')}${paths.length > skippedShownMax ? ', …' : ''}`;
+  return `--include skips ${names}, because of .dasignore or the default rules; a line !NAME in .dasignore includes a file or folder`;
 }
 
 function resolveBelow(root: string, given: string): string {

@@ -95,7 +95,7 @@ async function checkRecalledPath(flag: string, path: string, cwd: string): Promi
 
 const advice: Readonly<Record<Source['role'], string>> = {
   script: 'the old code; give --script to use the new code',
-  include: 'the old files; give --include with --script or --command to use the new files',
+  include: 'the old files; to use the new files, give --include, and for a script also --script',
   input: 'the old items; use das run for the new items',
 };
 

@@ -18,12 +18,13 @@ export interface FoundFile {
 }
 
 /**
- * Lists the files of a folder in any order. Omits the files that its {@link ignoreFile} excludes.
+ * Lists the files of a folder in any order. Omits the files that its {@link ignoreFile} excludes. Calls `onIgnored` with the
+ * path of each excluded file or folder.
  * @throws InvalidBundleError; file system errors.
  */
-export async function listFolder(root: string): Promise<FoundFile[]> {
+export async function listFolder(root: string, onIgnored?: (path: string) => void): Promise<FoundFile[]> {
   const text = await readFile(join(root, ignoreFile), 'utf8').catch(() => undefined);
-  const walk = new Walk(root, await realpath(root), parseIgnoreFile(text));
+  const walk = new Walk(root, await realpath(root), parseIgnoreFile(text), onIgnored);
   await walk.readFolder('', 0);
   return walk.found;
 }
@@ -36,6 +37,7 @@ class Walk {
     private readonly root: string,
     private readonly real: string,
     private readonly rules: Ignore,
+    private readonly onIgnored?: (path: string) => void,
   ) {}
 
   async readFolder(below: string, depth: number): Promise<void> {
@@ -44,8 +46,8 @@ class Walk {
       if ((this.#names += 1) > namesMax)
         throw new InvalidBundleError(`${this.root} has more than ${namesMax} names`, 'a smaller folder');
       const path = below === '' ? entry.name : `${below}/${entry.name}`;
-      if (this.rules.ignores(entry.isDirectory() ? `${path}/` : path)) continue;
-      if (entry.isDirectory()) await this.readFolder(path, depth + 1);
+      if (this.rules.ignores(entry.isDirectory() ? `${path}/` : path)) this.onIgnored?.(path);
+      else if (entry.isDirectory()) await this.readFolder(path, depth + 1);
       else if (entry.isSymbolicLink()) await this.#link(path);
       else if (entry.isFile()) this.#add(path);
       else
