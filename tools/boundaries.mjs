@@ -150,7 +150,8 @@ export const folders = {
   },
   'apps/executor': {
     commands: ['output', 'store'],
-    attempts: ['commands', 'output', 'code', 'store', 'files'],
+    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms'],
+    terms: [],
     files: [],
     output: ['store'],
     code: ['store', 'files'],

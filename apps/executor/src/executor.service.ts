@@ -16,7 +16,7 @@ import { MachineMonitor } from './machine-monitor.js';
 import { NodeRecord } from './node-record.js';
 import { OutputSpool } from './output/output-spool.js';
 import { describeStartFailures, needsRestart } from './start-watch.js';
-import { TermGuard } from './attempts/term-guard.js';
+import { TermGuard } from './terms/term-guard.js';
 
 const heartbeatMs = 1_000;
 /** Time that running attempts have to finish after the service is asked to stop (ms). */

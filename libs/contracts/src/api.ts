@@ -26,7 +26,7 @@ import { languages } from './values/language.js';
 import { nodeIdentity } from './execution.js';
 import { fileItemSchema } from './objects.js';
 import { limits } from './values/limits.js';
-import { outputStreams } from './output-frames.js';
+import { outputStreams } from './values/output-frames.js';
 import { placementSchema } from './values/placement.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';

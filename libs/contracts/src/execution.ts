@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { pendingOutputSchema } from './pending-output.js';
+import { pendingOutputSchema } from './values/pending-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import {
   decisionSchema,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { nodeIdentity } from './execution.js';
-import { pendingOutputSchema } from './pending-output.js';
+import { pendingOutputSchema } from './values/pending-output.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { defineAnnouncement, defineNodeOperation, defineOperation } from './operation.js';

@@ -12,8 +12,8 @@ import {
   getTokenFile,
   writeState,
 } from './cluster-state.js';
-import { ensureKeyrings } from './gossip-keyring.js';
-import { type HomeRecord, readHomeRecord, updateHomeRecord } from './home-record.js';
+import { ensureKeyrings } from './home/gossip-keyring.js';
+import { type HomeRecord, readHomeRecord, updateHomeRecord } from './home/home-record.js';
 import { HomeWatch } from './home-watch.js';
 import { chooseNatsPort, chooseRestPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
@@ -26,7 +26,7 @@ import { identify } from './process-identity.js';
 import { type Server, type WatchOptions, WatchedServer } from './server-watch.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
 import { ensureToken } from './token.js';
-import { removeUnusedFolders } from './unused-folders.js';
+import { removeUnusedFolders } from './home/unused-folders.js';
 
 /** A cluster of nodes on this machine, including the servers that the cluster started. */
 export interface Cluster {

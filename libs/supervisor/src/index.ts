@@ -1,6 +1,6 @@
 export { type PostgresOptions, type PostgresServer, startPostgres } from './postgres/postgres.js';
 export { type NatsServer, type NatsServerOptions, startNatsServer } from './nats/nats.js';
-export { getKeyringFile } from './gossip-keyring.js';
+export { getKeyringFile } from './home/gossip-keyring.js';
 export { findNatsServer } from './nats/binary.js';
 export { freePort } from './nats/probe.js';
 export { type Cluster, StartAbortedError, startCluster } from './cluster.js';
@@ -26,4 +26,4 @@ export { type ProcessIdentity, identify, isAlive, signalProcess } from './proces
 export { type Server } from './server-watch.js';
 export { checkToken } from './token.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './disk-space.js';
-export { type SavedStart, readHomeRecord, updateHomeRecord } from './home-record.js';
+export { type SavedStart, readHomeRecord, updateHomeRecord } from './home/home-record.js';

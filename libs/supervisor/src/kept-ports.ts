@@ -1,6 +1,6 @@
 import { StartError } from '@das/platform/basics';
 import type { ClusterOptions } from './cluster-options.js';
-import type { HomeRecord } from './home-record.js';
+import type { HomeRecord } from './home/home-record.js';
 import { isPortFree } from './nats/probe.js';
 
 type Options = Pick<ClusterOptions, 'bind' | 'natsPort' | 'port' | 'nodes' | 'note'>;

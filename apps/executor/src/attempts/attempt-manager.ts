@@ -31,7 +31,7 @@ import { AttemptReporter } from './attempt-reporter.js';
 import { RefusedError } from '../output/output.js';
 import type { OutputSpool } from '../output/output-spool.js';
 import { isJobEndedFault, toIncompatibility } from '../store/store-faults.js';
-import type { TermGuard } from './term-guard.js';
+import type { TermGuard } from '../terms/term-guard.js';
 
 /** Maximum number of queued attempts that fetch their first page of items in advance (at most 1 MiB each). */
 const preparedMax = 16;

@@ -2,7 +2,7 @@ import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { createNodeEnvironment } from './cluster-options.js';
+import { createNodeEnvironment } from '../cluster-options.js';
 import { ensureKeyrings, getKeyringFile } from './gossip-keyring.js';
 
 describe('ensureKeyrings', () => {

@@ -2,7 +2,7 @@ import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
-import { HomeAccessError } from './home/home-access.js';
+import { HomeAccessError } from './home-access.js';
 
 const portSchema = z.number().int().min(1).max(65_535);
 
