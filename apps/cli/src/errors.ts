@@ -1,6 +1,6 @@
 import type { Problem } from '@das/contracts';
 import { DasError, getErrorMessage } from '@das/kernel';
-import { type ErrorText, toCliError } from './core/cli-errors.js';
+import { type ErrorText, type FieldFlag, toCliError } from './core/cli-errors.js';
 import { UsageError } from './core/parse.js';
 import { OutputClosedError, OutputError } from './world.js';
 
@@ -91,10 +91,10 @@ export function toExitCode(thrown: unknown): number {
 }
 
 /** Returns the lines for standard error: `error: …`, then details and a hint. The lines never contain a stack trace. */
-export function formatError(thrown: unknown, json: boolean): string[] {
+export function formatError(thrown: unknown, json: boolean, own?: readonly FieldFlag[]): string[] {
   if (thrown instanceof ExitError || thrown instanceof OutputClosedError) return [];
   if (json) return [JSON.stringify({ error: toErrorText(thrown) })];
-  const { detail, field, expected, hint, line, text } = toCliError(toErrorText(thrown));
+  const { detail, field, expected, hint, line, text } = toCliError(toErrorText(thrown), own);
   const help = { field, expected, line, text, hint };
   const lines = Object.entries(help).filter(([, value]) => value !== undefined);
   return [`error: ${detail}`, ...lines.map(([name, value]) => `  ${name}: ${String(value)}`)];

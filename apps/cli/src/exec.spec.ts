@@ -18,6 +18,21 @@ describe('das exec', () => {
     expect(await endWith('failed', { signal: 'SIGTERM' }, failed)).toEqual([143, '']);
   });
 
+  it('names its own flag if the cluster refuses a value', async () => {
+    const problem = {
+      status: 400,
+      code: 'REQUEST_INVALID',
+      field: 'limits.partOutputBytes',
+      detail: 'too small',
+      title: 'Invalid',
+      type: 'about:blank',
+      retryable: false,
+    };
+    stub.routes['POST /v1/jobs'] = (_, response) => void response.writeHead(400).end(JSON.stringify(problem));
+    const { err } = await stub.das(['exec', '--output-size', '0', '--', 'x']);
+    expect(err).toContain('field: --output-size');
+  });
+
   it('reports the nodes on which the command failed', async () => {
     const nodes = [{ name: 'node-1', id: 'a', state: 'alive', labels: {} }];
     stub.routes['GET /v1/nodes'] = (_, response) => void response.end(JSON.stringify({ nodes }));

@@ -66,7 +66,7 @@ export async function exec(context: Context<ExecOptions>, _: string, words: read
     if (code !== 0) throw new ExitError(code);
   } catch (thrown) {
     if (thrown instanceof ExitError || thrown instanceof OutputClosedError) throw thrown;
-    for (const line of formatError(thrown, context.options.json === true)) context.world.err(line);
+    for (const line of formatError(thrown, context.options.json === true, ownFields)) context.world.err(line);
     throw new ExitError(exitCodes.notRun);
   }
 }

@@ -1,5 +1,11 @@
 import { type Problem, optionFields } from '@das/contracts';
 
+/** A field of the REST API, and the flag that sets it. */
+export interface FieldFlag {
+  readonly path: string;
+  readonly flag: string;
+}
+
 /** Fields of the REST API, and the options that set them. */
 const options: Readonly<Record<string, string>> = {
   ...Object.fromEntries(optionFields.map(({ path, flag }) => [path, flag])),
@@ -7,7 +13,6 @@ const options: Readonly<Record<string, string>> = {
   'code.language': 'SCRIPT',
   'code.text': 'SCRIPT',
   command: '--command',
-  'command.graceMs': '--grace',
   'command.words': '--command',
   input: '--input',
   'input.delimiter': '--delimiter',
@@ -28,10 +33,13 @@ const restHint = /\/openapi\.json|\/v1\/|multipart|\?follow/;
 /** The parts of an error that the command line prints: a complete problem document of the API, or some of its fields. */
 export type ErrorText = Partial<Problem> & Pick<Problem, 'detail'>;
 
-/** Replaces the field names and hints of the REST API with names of options and hints for the command line. */
-export function toCliError(error: ErrorText): ErrorText {
+/**
+ * Replaces the field names and hints of the REST API with names of options and hints for the command line. `own` lists the flags that only
+ * the current command has.
+ */
+export function toCliError(error: ErrorText, own: readonly FieldFlag[] = []): ErrorText {
   const { field, detail, hint, ...rest } = withRange(error);
-  const option = field === undefined ? undefined : options[field];
+  const option = field === undefined ? undefined : (own.find(({ path }) => path === field)?.flag ?? options[field]);
   const help = hints[error.code ?? ''] ?? (hint !== undefined && restHint.test(hint) ? undefined : hint);
   return {
     ...rest,
