@@ -71,6 +71,14 @@ describe('the measurement of a folder', () => {
     expect([Math.round(scratchBytes / mib), [...outputBytes], isComplete]).toEqual([1, [['7', 3]], false]);
   });
 
+  it('counts files next to the folders of the items as scratch files', async () => {
+    const folder = createTestFolder();
+    mkdirSync(join(folder, 'output/other'), { recursive: true });
+    for (const name of ['8', 'other/a']) writeFileSync(join(folder, 'output', name), Buffer.alloc(mib, 1));
+    const { scratchBytes, outputBytes } = await measureFolder(folder);
+    expect([Math.round(scratchBytes / mib), [...outputBytes]]).toEqual([2, []]);
+  });
+
   it('finds deleted files that a descendant of the worker keeps open', async () => {
     const folder = createTestFolder();
     const hide = `(exec 3> f; rm f; head -c ${mib} /dev/urandom >&3; echo; read line); :`;

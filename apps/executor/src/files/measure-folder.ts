@@ -28,12 +28,13 @@ const reserveShareMax = 0.1;
 /** Measures the folder of a worker while its script runs. Follows no link. */
 export async function measureFolder(folder: string): Promise<FolderUsage> {
   const usage: FolderUsage = { isComplete: true, totalBytes: 0, scratchBytes: 0, outputBytes: new Map() };
-  usage.isComplete = await visitEntries(Buffer.from(folder), [], ([top, item], stats) => {
+  usage.isComplete = await visitEntries(Buffer.from(folder), [], ([top, item = '', inner], stats) => {
     const usedBytes = stats.blocks * blockBytes;
     const bytes = Math.max(fileBytesMin, stats.isFile() ? usedBytes / Math.max(1, stats.nlink) : usedBytes);
     usage.totalBytes += bytes;
-    if (top !== outputFolder) usage.scratchBytes += bytes;
-    else if (item !== undefined && stats.isFile())
+    const isOutput = top === outputFolder && /^\d+$/.test(item) && (inner !== undefined || stats.isDirectory());
+    if (!isOutput) usage.scratchBytes += bytes;
+    else if (stats.isFile())
       usage.outputBytes.set(item, (usage.outputBytes.get(item) ?? 0) + Math.min(usedBytes, stats.size));
   });
   return usage;
