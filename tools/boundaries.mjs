@@ -77,7 +77,18 @@ export const page = {
 /** Additional imports that tests may use: test fixtures, and the libraries whose contract suites they run. */
 export const inTests = {
   das: ['testing', 'kernel', 'contracts', 'messaging', 'platform', 'store', 'supervisor'],
-  npm: [...common, ...bus, ...tracing, ...database, '@jest/globals', 'fast-check', 'supertest', 'tar', 'fflate'],
+  npm: [
+    ...common,
+    ...bus,
+    ...tracing,
+    ...database,
+    '@jest/globals',
+    'fast-check',
+    'supertest',
+    '@readme/openapi-parser',
+    'tar',
+    'fflate',
+  ],
   node: true,
 };
 

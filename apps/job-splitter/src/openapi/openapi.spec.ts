@@ -1,6 +1,7 @@
 import 'reflect-metadata';
 import { METHOD_METADATA, PATH_METADATA } from '@nestjs/common/constants.js';
 import { RequestMethod } from '@nestjs/common';
+import { compileErrors, validate } from '@readme/openapi-parser';
 import { z } from 'zod';
 import { ClusterController } from '../api/cluster.controller.js';
 import { CodeController } from '../api/code.controller.js';
@@ -41,6 +42,11 @@ function listRoutes(controller: { prototype: object }): string[] {
 }
 
 describe('the OpenAPI document', () => {
+  it('is valid', async () => {
+    const result = await validate(JSON.parse(JSON.stringify(document)));
+    expect(result.valid || compileErrors(result)).toBe(true);
+  });
+
   it('has a route with all parameters of each query that the API parses', () => {
     const operations = Object.values(document.paths).flatMap((methods) => Object.values(methods));
     const listed = operations.map(({ parameters }) => parameters.map(({ name }) => name));
