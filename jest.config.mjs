@@ -13,7 +13,7 @@ const root = import.meta.dirname;
  * or environment, use real limits of the kernel, start many processes, or simulate many hours.
  */
 const slow = [
-  'integration/(escapes|worker-identity|cgroups|cpu-time|shared-folders|sandbox)',
+  'integration/(escapes|worker-identity|cgroups|cpu-time|shared-folders|sandbox|system-programs)',
   'python/venv-runtime',
   'nodejs/typescript',
   'integration/(limits|venvs)',

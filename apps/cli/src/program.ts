@@ -16,7 +16,7 @@ import { retry } from './commands/retry.js';
 import { run } from './commands/run.js';
 import { sync } from './commands/sync.js';
 import { showTop } from './commands/top/top.js';
-import { joinCluster, runCluster } from './commands/up.js';
+import { joinCluster, runCluster } from './commands/up/up.js';
 import { type Context, createContext } from './context.js';
 import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
 import type { World } from './world.js';

@@ -8,7 +8,7 @@ import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { type LeaderView, listLeaderProblems } from '../cluster.js';
-import { withSavedSettings } from '../saved-start.js';
+import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
 import { checkDisk } from './doctor-disk.js';
 import type { Finding } from './finding.js';

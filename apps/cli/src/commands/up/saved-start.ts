@@ -1,8 +1,8 @@
 import { getErrorMessage } from '@das/kernel';
 import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
-import { type Homes, resolveOwnHome } from '../client/endpoint.js';
-import type { Context } from '../context.js';
-import { describeUnknownSettings, listRecalled, selectSettings } from '../core/saved-start.js';
+import { type Homes, resolveOwnHome } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { describeUnknownSettings, listRecalled, selectSettings } from '../../core/saved-start.js';
 import type { StartOptions } from './up-options.js';
 
 type Command = keyof Homes;

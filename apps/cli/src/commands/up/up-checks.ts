@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { checkHomeIsFree } from '@das/supervisor';
-import { UsageError, parseInteger, createValueError } from '../core/parse.js';
+import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 
 const portMax = 65_535;
 

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Clock } from '@das/kernel';
 import { waitUntil, readState, signalProcess } from '@das/supervisor';
-import type { World } from '../world.js';
+import type { World } from '../../world.js';
 
 /** Maximum time until a cluster in the background is ready (ms). After this time, the start is aborted. */
 export const detachedReadyMs = 120_000;

@@ -1,12 +1,12 @@
 import { hostname } from 'node:os';
 import { createId } from '@das/platform/basics';
 import { type Cluster, StartAbortedError, checkHomeIsFree, removeState, startCluster } from '@das/supervisor';
-import { findLocalAddress } from '../client/local-address.js';
-import { resolveHomes, resolveToken } from '../client/endpoint.js';
-import type { Context } from '../context.js';
-import { UsageError, parseInteger, createValueError } from '../core/parse.js';
-import { ExitError, exitCodes } from '../errors.js';
-import { formatJoinCommand, printCluster } from '../output/running-cluster.js';
+import { findLocalAddress } from '../../client/local-address.js';
+import { resolveHomes, resolveToken } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
+import { ExitError, exitCodes } from '../../errors.js';
+import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
 import { recallStart, saveStart } from './saved-start.js';
 import { checkStart, parsePort } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';

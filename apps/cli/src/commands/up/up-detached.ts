@@ -3,12 +3,12 @@ import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toIsoString } from '@das/kernel';
 import { createHome, openLog, readState } from '@das/supervisor';
-import { resolveToken } from '../client/endpoint.js';
-import type { Context } from '../context.js';
-import { ExitError, formatError, toExitCode, exitCodes } from '../errors.js';
-import { formatJoinCommand, printCluster } from '../output/running-cluster.js';
+import { resolveToken } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
+import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
-import { ignoredSignalsVariable } from '../world.js';
+import { ignoredSignalsVariable } from '../../world.js';
 import type { UpOptions } from './up-options.js';
 
 /** Starts this command again as a background process with its own session. Resolves when the cluster is ready. */

@@ -1,4 +1,4 @@
-import type { GlobalOptions } from '../client/endpoint.js';
+import type { GlobalOptions } from '../../client/endpoint.js';
 
 /** Options of both commands that start nodes. */
 export interface StartOptions extends GlobalOptions {

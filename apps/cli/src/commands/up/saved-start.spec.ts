@@ -1,6 +1,6 @@
 import { createTestFolder } from '@das/testing/folder';
-import { createContext } from '../context.js';
-import type { World } from '../world.js';
+import { createContext } from '../../context.js';
+import type { World } from '../../world.js';
 import { recallStart, saveStart } from './saved-start.js';
 import type { UpOptions } from './up-options.js';
 
