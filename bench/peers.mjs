@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { median, withCluster } from './lib/cluster.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
-import { bullmqPackages, installPeers, readModuleVersion, python, withServers } from './peers/servers.mjs';
+import { installPeers, readModuleVersion, python, withServers } from './peers/servers.mjs';
 
 const { rounds, only } = readOptions({ rounds: 3, only: '' });
 const slots = 2;
@@ -33,8 +33,6 @@ const products = {
   Dask: { program: 'dask_items.py', version: (conda) => readModuleVersion('distributed', conda) },
   Ray: { program: 'ray_items.py', isConda: true, version: (conda) => readModuleVersion('ray', conda) },
   Celery: { program: 'celery_items.py', version: () => readModuleVersion('celery') },
-  BullMQ: { program: 'bullmq.mjs', version: async () => ({ stdout: bullmqPackages[0] }) },
-  Gearman: { program: 'gearman_items.py', version: () => run('gearmand', ['--version']) },
 };
 
 /** Returns the jobs to measure: one for each duration of an item, and then a trivial job. */
@@ -61,7 +59,7 @@ async function measureDasNode(jobs, mode) {
 
 /** Runs the jobs with another product. `program` starts the workers of that product, runs the jobs and stops the workers. */
 async function measurePeer(program, jobs, mode, { env, conda }) {
-  const runtime = program.endsWith('.mjs') ? process.execPath : /ray|dask/.test(program) ? (conda ?? python) : python;
+  const runtime = /ray|dask/.test(program) ? (conda ?? python) : python;
   const args = [join(import.meta.dirname, 'peers', program), JSON.stringify(jobs), String(slots), mode];
   const { stdout } = await run(runtime, args, {
     env,

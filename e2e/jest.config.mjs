@@ -18,7 +18,7 @@ const fast = [
  * Tests that are omitted if each service has its own process (`split`), because their result would be the same. The gossip tests start no
  * services. The fault tests always use separate processes, or affect only the servers and the network.
  */
-const once = ['interop-', 'gossip-endurance', 'faults/(services|standby|nats-cluster|network|object-storage)'];
+const once = ['interop-', 'faults/(services|standby|nats-cluster|network|object-storage)'];
 const ignored = processes === 'split' ? once : [];
 
 /**

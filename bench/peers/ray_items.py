@@ -9,7 +9,7 @@ SLOTS, MODE = int(sys.argv[2]), sys.argv[3]
 SETTINGS = {'include_dashboard': False, 'log_to_driver': False, 'object_store_memory': 200 * 1024 * 1024}
 
 os.environ['RAY_USAGE_STATS_ENABLED'] = '0'
-ray.init(num_cpus=SLOTS, _node_ip_address='127.0.0.1', _temp_dir=os.environ['PEERS_MODULES'] + '/ray', **SETTINGS)
+ray.init(num_cpus=SLOTS, _node_ip_address='127.0.0.1', _temp_dir=os.environ['PEERS_FOLDER'] + '/ray', **SETTINGS)
 single, batch = ray.remote(spin), ray.remote(spin_list)
 
 

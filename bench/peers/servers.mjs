@@ -10,11 +10,9 @@ import { installWithApt, findProgram } from '../../tools/prepare.mjs';
 
 const run = promisify(execFile);
 export const python = '/usr/bin/python3';
-/** Packages that `npm install` installs for the benchmark. */
-export const bullmqPackages = ['bullmq@6.7.12', 'ioredis@5.8.2'];
 
 /** Programs of the other products, with their Debian packages. The package of a Python module is `python3-` and its name. */
-const packages = { parallel: 'parallel', 'redis-server': 'redis-server', gearmand: 'gearman-job-server' };
+const packages = { parallel: 'parallel', 'redis-server': 'redis-server' };
 const modules = ['distributed', 'celery', 'redis'];
 /** Packages from conda-forge. Debian has no Ray, and its Dask is years old. They are installed only if micromamba is available. */
 const condaPackages = ['python=3.11', 'ray-core', 'distributed'];
@@ -40,25 +38,20 @@ async function installConda(folder) {
 }
 
 /**
- * Starts Redis and Gearman, and installs BullMQ, Ray and Dask in a temporary folder. Calls `use` with the environment for the programs in
- * this folder, and with the Python that has Ray, if there is one. Then stops the servers and removes the folder.
+ * Starts Redis for Celery, and installs Ray and Dask in a temporary folder. Calls `use` with the environment for the programs in
+ * this folder, and with the Python that has Ray, if there is one. Then stops Redis and removes the folder.
  */
 export async function withServers(use) {
   const folder = await mkdtemp(join(tmpdir(), 'das-peers-'));
-  const [redis, gearman] = [await freePort(), await freePort()];
-  const start = (program, ...args) =>
-    spawn(findProgram(program), args.map(String), { stdio: ['ignore', 'ignore', 'inherit'], cwd: folder });
-  const servers = [
-    start('redis-server', '--port', redis, '--bind', '127.0.0.1', '--save', '', '--dir', folder),
-    start('gearmand', '-L', '127.0.0.1', '-p', gearman, '-l', join(folder, 'gearmand.log')),
-  ];
+  const port = String(await freePort());
+  const args = ['--port', port, '--bind', '127.0.0.1', '--save', '', '--dir', folder];
+  const redis = spawn(findProgram('redis-server'), args, { stdio: ['ignore', 'ignore', 'inherit'], cwd: folder });
   try {
-    await run('npm', ['install', '--no-audit', '--no-fund', '--prefix', folder, ...bullmqPackages]);
-    const env = { PEERS_REDIS: `redis://127.0.0.1:${redis}`, PEERS_GEARMAN: String(gearman), PEERS_MODULES: folder };
-    return await use({ ...process.env, ...env }, await installConda(join(folder, 'conda')));
+    const env = { ...process.env, PEERS_REDIS: `redis://127.0.0.1:${port}`, PEERS_FOLDER: folder };
+    return await use(env, await installConda(join(folder, 'conda')));
   } finally {
-    for (const server of servers) server.kill();
-    await Promise.all(servers.map((server) => server.exitCode ?? server.signalCode ?? once(server, 'exit')));
+    redis.kill();
+    await (redis.exitCode ?? redis.signalCode ?? once(redis, 'exit'));
     await rm(folder, { recursive: true, force: true });
   }
 }
