@@ -58,7 +58,7 @@ export default tseslint.config(
   // Most regular expressions process text from outside. An expression that backtracks can block the whole process. Tests and tools process
   // only their own text, so they are exempt.
   {
-    files: ['{apps,libs}/*/{src,nodejs}/**/*.{ts,js,mjs}'],
+    files: ['{apps,libs,tools}/*/{src,nodejs}/**/*.{ts,js,mjs}'],
     ignores: tests.map((name) => `**/${name}`),
     plugins: { regexp },
     rules: {
@@ -71,7 +71,8 @@ export default tseslint.config(
   {
     files: [
       ...tests.map((name) => `**/${name}`),
-      'libs/{testing,simulator,reliability}/**/*.ts',
+      'libs/testing/**/*.ts',
+      'tools/{simulator,reliability}/**/*.ts',
       'e2e/**/*.ts',
       'bench/**/*.ts',
     ],

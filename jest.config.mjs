@@ -21,7 +21,7 @@ const slow = [
   'nodejs/wasm',
   'output/output-spool.nats',
   'code/bundles.nats',
-  'scale/scale',
+  'scale',
   'sim/(simulation|contract)',
   'nodejs/nodejs-runtime',
   'executor.nats',
@@ -47,6 +47,7 @@ export default {
   setupFiles: ['reflect-metadata'],
   moduleNameMapper: {
     '^(\\.{1,2}/.*)\\.js$': '$1',
+    '^@das/reliability$': `${root}/tools/reliability/src/index.ts`,
     '^@das/([a-z-]+)$': `${root}/libs/$1/src/index.ts`,
     '^@das/([a-z-]+)/([a-z-]+)$': `${root}/libs/$1/src/$2.ts`,
   },

@@ -17,7 +17,8 @@ import { MemoryEventLog, TypedServiceBus, connectNats } from '../libs/messaging/
 import { SystemClock, createId, startService } from '../libs/platform/dist/index.js';
 import { ServerReaper, startNatsServer, startPostgres } from '../libs/supervisor/dist/index.js';
 import { median } from './lib/cluster.mjs';
-import { describeMachine, readOptions, getResultPath, writeReport } from './lib/report.mjs';
+import { describeMachine } from '../tools/describe-machine.mjs';
+import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
 
 const { parts, runs } = readOptions({ parts: 100_000, runs: 5 });
 /** The measured cases. `jobs`: the number of jobs to which the parts belong; `state`: whether the parts are assigned to nodes. */

@@ -5,6 +5,7 @@ WORKDIR /das
 COPY package.json package-lock.json tsconfig.json tsconfig.base.json vite.config.mjs ./
 COPY libs libs
 COPY apps apps
+COPY tools tools
 COPY examples examples
 RUN npm ci --no-audit --no-fund && npm run build && npm prune --omit=dev --no-audit --no-fund
 

@@ -36,12 +36,6 @@ export const projects = {
     node: true,
   },
   'libs/testing': { das: ['kernel', 'supervisor'], npm: ['pg'], node: true },
-  'libs/simulator': {
-    das: ['kernel', 'contracts', 'scheduler', 'store', 'execution', 'election', 'memberlist'],
-    npm: [],
-    node: true,
-  },
-  'libs/reliability': { das: ['kernel', 'contracts', 'platform', 'supervisor'], npm: [], node: true },
   'apps/membership': { das: [...services, 'memberlist'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
@@ -63,6 +57,14 @@ export const projects = {
     npm: ['commander', 'cli-progress', 'tinyglobby', 'zod'],
     node: true,
   },
+  // These projects only test and study the product. No project of the product may import them.
+  'tools/simulator': {
+    das: ['kernel', 'contracts', 'scheduler', 'store', 'execution', 'election', 'memberlist'],
+    npm: [],
+    node: true,
+  },
+  'tools/reliability': { das: ['kernel', 'contracts', 'platform', 'supervisor'], npm: [], node: true },
+  'tools/gossip-scale': { das: ['memberlist'], npm: [], node: true },
 };
 
 /**
@@ -121,7 +123,6 @@ export const folders = {
     engine: ['core', 'ports'],
     memory: ['core', 'ports', 'engine'],
     nodejs: ['core', 'ports'],
-    scale: ['core', 'engine', 'memory'],
     fuzz: ['core'],
   },
   'libs/election': { core: [], ports: ['core'], adapters: ['core', 'ports'], sim: ['core', 'ports'] },
@@ -143,11 +144,6 @@ export const folders = {
     integration: [],
   },
   'libs/supervisor': { core: [], home: [], nats: [], postgres: ['nats'] },
-  'libs/simulator': {
-    cluster: [],
-    runs: ['cluster'],
-    mutants: ['cluster', 'runs'],
-  },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': {
     api: ['submission', 'jobs', 'cluster', 'openapi', 'body', 'dashboard'],
@@ -183,6 +179,7 @@ export const folders = {
     output: ['core', 'client'],
     commands: ['core', 'client', 'input', 'output'],
   },
+  'tools/simulator': { cluster: [], runs: ['cluster'], mutants: ['cluster', 'runs'] },
 };
 
 /** The composition root of a node. No other file may load apps. */

@@ -212,7 +212,7 @@ export function createBoundaryConfigs() {
     createPageBlock(page),
     { files: [compositionRoot], rules: { 'no-restricted-syntax': 'off' } },
     {
-      files: ['testing', 'simulator', 'reliability'].map((name) => `libs/${name}/src/**/*.ts`),
+      files: ['libs/testing/src/**/*.ts', 'tools/{simulator,reliability}/src/**/*.ts'],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
     },
     {

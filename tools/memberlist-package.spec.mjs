@@ -29,7 +29,7 @@ test('the packed library installs offline and works on its own', () => {
     assert.ok(names.includes(wanted), `${wanted} is packed`);
   }
   assert.deepEqual(
-    names.filter((name) => /\.spec|\.fixture|dist.scale|testdata|\.map$|tsbuildinfo|^src/.test(name)),
+    names.filter((name) => /\.spec|\.fixture|testdata|\.map$|tsbuildinfo|^src/.test(name)),
     [],
   );
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ name: 'user', private: true, type: 'module' }));

@@ -6,7 +6,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { describeMachine } from '../bench/lib/report.mjs';
+import { describeMachine } from './describe-machine.mjs';
 import {
   findMissedBounds,
   formatPercent,
@@ -14,7 +14,7 @@ import {
   summarizeRuns,
   formatTable,
   usualPace,
-} from '../libs/reliability/dist/index.js';
+} from './reliability/dist/index.js';
 import { findLeftovers } from './leftovers.mjs';
 
 const root = dirname(import.meta.dirname);

@@ -3,7 +3,7 @@
 // If a seed violates an invariant, prints the command that repeats this run. `--help` lists all options. See docs/simulation.md.
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { runEndurance, findMutants, mutants, parseSimulationOptions, runSeeds } from '../libs/simulator/dist/index.js';
+import { runEndurance, findMutants, mutants, parseSimulationOptions, runSeeds } from './simulator/dist/index.js';
 
 const help = `node tools/simulate.mjs [options]
   --seeds A:B         first and last seed (default 1:100); one number runs one seed

@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { mutants } from '../libs/simulator/dist/index.js';
+import { mutants } from './simulator/dist/index.js';
 
 const tier = process.env.DAS_TEST_TIER ?? 'ci';
 const seeds = { test: 50, full: 5_000, nightly: 100_000 }[tier] ?? 500;

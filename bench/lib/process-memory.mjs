@@ -1,6 +1,6 @@
 // Measures the memory of this process's descendants.
 import { readFileSync } from 'node:fs';
-import { listDescendants } from '../../libs/reliability/dist/processes.js';
+import { listDescendants } from '../../tools/reliability/dist/processes.js';
 
 const sampleMs = 200;
 

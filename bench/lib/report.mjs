@@ -1,8 +1,8 @@
 // Reads the options of a benchmark and writes its report.
 import { mkdir, writeFile } from 'node:fs/promises';
-import { cpus, totalmem } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { describeMachine } from '../../tools/describe-machine.mjs';
 
 /**
  * Reads the options of the command line. Options that have a number as their default are returned as numbers.
@@ -19,15 +19,6 @@ export function readOptions(defaults) {
   const typed = entries.map(([name, value]) => [name, typeof value === 'number' ? Number(values[name]) : values[name]]);
   return Object.fromEntries(typed);
 }
-
-/** Describes the machine on which the measurement runs. */
-export const describeMachine = () => ({
-  cores: cpus().length,
-  model: cpus()[0]?.model ?? 'unknown',
-  memoryGiB: Math.round(totalmem() / 2 ** 30),
-  node: process.version,
-  date: new Date().toISOString(),
-});
 
 /** Returns the path of a report that is under version control. */
 export const getResultPath = (name) => resolve(import.meta.dirname, '../results', name);

@@ -1,9 +1,7 @@
 // Plans and runs the simulations. They use no real clock, and their random values depend only on the seed. So the same plan always has the
 // same results.
-import { clusterConfig, lanConfig, getProbePeriod } from '../../libs/memberlist/dist/core/config.js';
-import * as experiments from '../../libs/memberlist/dist/scale/experiments.js';
-import { Fleet } from '../../libs/memberlist/dist/scale/fleet.js';
-import { mean, quantile } from '../../libs/memberlist/dist/scale/statistics.js';
+import { clusterConfig, lanConfig, getProbePeriod } from '../../libs/memberlist/dist/index.js';
+import { Fleet, experiments, mean, quantile } from './dist/index.js';
 
 const warmUpMs = 3_000;
 const quietMs = 10_000;

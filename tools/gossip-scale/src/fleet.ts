@@ -1,15 +1,26 @@
-import { type PushPull, encodeStream } from '../core/codec/stream-message.js';
-import { type Config, lanConfig } from '../core/config.js';
-import type { Effect, MemberChange } from '../core/effects.js';
-import { MemberTable } from '../core/member-table.js';
-import { createNode } from '../core/node.js';
-import { createPushPull } from '../core/protocol/push-pull.js';
-import { createRng, shuffle } from '../core/random.js';
-import { getPushPullScale } from '../core/timing.js';
-import type { Address, Member, Rng } from '../core/types.js';
-import { encodeVersions } from '../core/versions.js';
-import { createPlainWire } from '../memory/plain-wire.js';
-import { VirtualClock, VirtualTime } from '../memory/virtual-clock.js';
+import {
+  type Address,
+  type Config,
+  type Effect,
+  type Member,
+  type MemberChange,
+  type PushPull,
+  type Rng,
+  VirtualClock,
+  VirtualTime,
+  createNode,
+  createPushPull,
+  createRng,
+  lanConfig,
+} from '@das/memberlist';
+import {
+  MemberTable,
+  createPlainWire,
+  encodeStream,
+  encodeVersions,
+  getPushPullScale,
+  shuffle,
+} from '@das/memberlist/internal';
 import { FleetMember, type FleetOwner } from './fleet-member.js';
 import { FleetNetwork } from './fleet-network.js';
 import { SharedIndex } from './shared-index.js';

@@ -1,7 +1,5 @@
-import { compoundOverhead } from '../core/codec/compound.js';
-import { crcOverhead } from '../core/codec/crc.js';
-import type { Rng } from '../core/types.js';
-import type { VirtualTime } from '../memory/virtual-clock.js';
+import type { Rng, VirtualTime } from '@das/memberlist';
+import { compoundOverhead, crcOverhead } from '@das/memberlist/internal';
 
 /** Total traffic of all members. Bytes are payload, without the headers of IP, UDP and TCP. */
 export interface Traffic {

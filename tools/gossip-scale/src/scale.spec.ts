@@ -1,5 +1,4 @@
-import { clusterConfig, lanConfig } from '../core/config.js';
-import { createRng } from '../core/random.js';
+import { clusterConfig, createRng, lanConfig } from '@das/memberlist';
 import { measureUpdateCost, countMistakes, detectFailure, measureLoad, slowDown, spreadUpdate } from './experiments.js';
 import { Fleet, type FleetOptions } from './fleet.js';
 import { SharedIndex } from './shared-index.js';

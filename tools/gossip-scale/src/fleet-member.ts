@@ -1,13 +1,17 @@
-import { sortMessages } from '../core/codec/in-order.js';
-import type { PushPull } from '../core/codec/stream-message.js';
-import type { Effect } from '../core/effects.js';
-import type { NodeEvent } from '../core/events.js';
-import type { Node } from '../core/node.js';
-import { createPushPull } from '../core/protocol/push-pull.js';
-import { getNextWake, step } from '../core/protocol/step.js';
-import type { Address, Rng } from '../core/types.js';
-import { Alarm } from '../engine/alarm.js';
-import type { VirtualClock } from '../memory/virtual-clock.js';
+import {
+  type Address,
+  type Effect,
+  type Node,
+  type NodeEvent,
+  type PushPull,
+  type Rng,
+  type VirtualClock,
+  createPushPull,
+  getNextWake,
+  sortMessages,
+  step,
+} from '@das/memberlist';
+import { Alarm } from '@das/memberlist/internal';
 import { getMessage } from './shared-messages.js';
 
 /**

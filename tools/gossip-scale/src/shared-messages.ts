@@ -1,4 +1,5 @@
-import { type MapMessage, type Message, decodeMessage, encodeMessage } from '../core/codec/message.js';
+import { type Message, decodeMessage } from '@das/memberlist';
+import { type MapMessage, encodeMessage } from '@das/memberlist/internal';
 
 const decodedForm = Symbol('meaning');
 const wireForm = Symbol('wireForm');

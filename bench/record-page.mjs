@@ -1,13 +1,13 @@
-// `node e2e/src/record-page.mjs` writes the pictures of the web page to the folder docs. It starts a cluster of three nodes with a few
+// `node bench/record-page.mjs` writes the pictures of the web page to the folder docs. It starts a cluster of three nodes with a few
 // jobs, and needs Chromium. At the end or after Ctrl-C, it stops the cluster.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from 'playwright-core';
-import { withCluster } from '../../bench/lib/cluster.mjs';
-import { findProgram } from '../../tools/prepare.mjs';
-import { jobs, showPages } from './page-pictures.mjs';
+import { withCluster } from './lib/cluster.mjs';
+import { findProgram } from '../tools/prepare.mjs';
+import { jobs, showPages } from '../e2e/src/page-pictures.mjs';
 
-const docs = join(import.meta.dirname, '../../docs');
+const docs = join(import.meta.dirname, '../docs');
 
 await withCluster({ nodes: 3, slots: 4 }, async (das, cluster) => {
   const submit = async (job) => {

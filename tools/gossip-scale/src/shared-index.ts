@@ -1,4 +1,4 @@
-import type { PositionIndex } from '../core/member-table.js';
+import type { PositionIndex } from '@das/memberlist/internal';
 
 const absent = -1;
 
