@@ -19,6 +19,8 @@ export const projects = {
   'libs/messaging': { das: ['kernel', 'contracts'], npm: [...common, ...bus, ...tracing], node: true },
   'libs/platform': { das: ['kernel', 'contracts', 'messaging'], npm: [...common, ...tracing, 'pino'], node: true },
   'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
+  // This library also runs in browsers.
+  'libs/client': { das: ['kernel', 'contracts'], npm: [], node: false },
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'ignore', 'iconv-lite'], node: true },
   'libs/input': { das: [], npm: ['lossless-json', 'csv-parse'], node: true },
   'libs/objects': { das: ['kernel', 'contracts', 'bundles'], npm: ['@aws-sdk/client-s3'], node: true },
@@ -53,7 +55,7 @@ export const projects = {
   'apps/node': { das: ['kernel', 'platform'], npm: ['zod', 'reflect-metadata'], node: true },
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`.
-    das: ['kernel', 'contracts', 'platform', 'supervisor', 'sandbox', 'bundles', 'input'],
+    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'sandbox', 'bundles', 'input'],
     npm: ['commander', 'cli-progress', 'tinyglobby', 'zod'],
     node: true,
   },

@@ -1,6 +1,7 @@
+import type { ClusterClient } from '@das/client';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
-import { Client } from './client/client.js';
+import { CliClient } from './client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from './client/endpoint.js';
 import type { World } from './world.js';
 
@@ -10,7 +11,7 @@ export interface Context<Options extends GlobalOptions = GlobalOptions> {
   readonly options: Options;
   readonly clock: Clock;
   /** Returns a client of the cluster that the options and the environment specify. @throws UsageError. */
-  createClient(): Promise<Client>;
+  createClient(): Promise<ClusterClient>;
   /** Prints a note on standard error. A note is not an error. */
   note(message: string): void;
   /** With `--json`, prints `value` as JSON. Otherwise prints `text`. */
@@ -26,7 +27,7 @@ export function createContext<Options extends GlobalOptions>(world: World, optio
     world,
     options,
     clock,
-    createClient: async () => new Client(await resolveEndpoint(options, world), clock, note),
+    createClient: async () => new CliClient(await resolveEndpoint(options, world), clock, note),
     note,
     print: (value, text) => world.out(`${isJson ? JSON.stringify(value) : text}\n`),
   };

@@ -1,4 +1,4 @@
-import type { Problem } from '@das/contracts';
+import { NoClusterError, ProblemError } from '@das/client';
 import { DasError, getErrorMessage } from '@das/kernel';
 import { type ErrorText, type FieldFlag, toCliError } from './core/cli-errors.js';
 import { UsageError } from './core/parse.js';
@@ -9,28 +9,6 @@ import { OutputClosedError, OutputError } from './world.js';
  * lost. `timeout` and `docker run` use the same number for their own errors.
  */
 export const exitCodes = { succeeded: 0, failed: 1, usage: 2, notRun: 125, cancelled: 130 } as const;
-
-/** The cluster rejected the request. docs/errors.md describes the error codes, and the state after each error. */
-export class ProblemError extends Error {
-  constructor(readonly problem: Problem) {
-    super(problem.detail);
-    this.name = 'ProblemError';
-  }
-}
-
-/**
- * No node responded. The user can repeat the command later. A request that changes data may have been executed, although no response
- * arrived.
- */
-export class NoClusterError extends Error {
-  constructor(
-    message: string,
-    readonly details: { readonly hint?: string } = {},
-  ) {
-    super(message);
-    this.name = 'NoClusterError';
-  }
-}
 
 /** The folder in which a command looked for a local cluster. */
 export interface Home {
@@ -65,12 +43,6 @@ export const mayBeRunningHint = 'the job may be running; check with `das jobs`';
 /** A complete submission was sent, but its outcome is unknown. */
 export const createUnansweredError = (url: string, reason: string): NoClusterError =>
   new NoClusterError(`${url} did not respond to the submission (${reason})`, { hint: mayBeRunningHint });
-
-/** Nodes responded earlier during this command, but no node responds now. */
-export const createClusterLostError = (urls: readonly string[], reason: string, triedS: number): NoClusterError =>
-  new NoClusterError(
-    `lost the connection to the cluster: no node responded for ${triedS} s (${urls.join(', ')}: ${reason})`,
-  );
 
 /** Stops the command with this exit code. Nothing more is printed. */
 export class ExitError extends Error {

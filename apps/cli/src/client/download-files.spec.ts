@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
+import { ClusterClient } from '@das/client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
-import { Client } from './client.js';
 import { downloadFiles } from './download-files.js';
 
 const content = Buffer.alloc(1_000_000, 'das node');
@@ -36,7 +36,7 @@ describe('the download of output files', () => {
     });
   });
   const download = (overwrite = false) => {
-    const client = new Client({ urls: [url], token: undefined }, new SystemClock());
+    const client = new ClusterClient({ urls: [url], token: undefined }, new SystemClock());
     return downloadFiles({
       client,
       job: 'j',

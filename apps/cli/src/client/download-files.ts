@@ -2,11 +2,10 @@ import { createHash } from 'node:crypto';
 import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hashFile } from '@das/bundles';
+import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import type { FileList, OutputFile } from '@das/contracts';
-import type { Client } from './client.js';
 import { DownloadPlan, type FileDestination } from './download-plan.js';
 import { forEachAtOnce } from '../core/for-each.js';
-import { NoClusterError, ProblemError } from '../errors.js';
 import { toOutputError } from '../world.js';
 
 /** Number of files that are downloaded at the same time. */
@@ -16,7 +15,7 @@ const stallsMax = 10;
 const retryPauseMs = 300;
 
 /** Yields the files that a job has written, ordered by item and path. */
-export async function* listFiles(client: Client, job: string): AsyncGenerator<OutputFile, void> {
+export async function* listFiles(client: ClusterClient, job: string): AsyncGenerator<OutputFile, void> {
   let after: string | undefined;
   do {
     const page = await client.get<FileList>(`/v1/jobs/${job}/files`, after === undefined ? {} : { after });
@@ -26,7 +25,7 @@ export async function* listFiles(client: Client, job: string): AsyncGenerator<Ou
 }
 
 export interface Download extends FileDestination {
-  readonly client: Client;
+  readonly client: ClusterClient;
   /** Aborts the download. The next download of the job continues after the bytes that were already saved. */
   readonly signal: AbortSignal;
 }
@@ -48,7 +47,12 @@ export async function downloadFiles(download: Download): Promise<DownloadPlan['c
 }
 
 /** Downloads a file under a temporary name, and renames it when it is complete. */
-async function downloadFile(client: Client, file: OutputFile, target: string, signal: AbortSignal): Promise<void> {
+async function downloadFile(
+  client: ClusterClient,
+  file: OutputFile,
+  target: string,
+  signal: AbortSignal,
+): Promise<void> {
   signal.throwIfAborted();
   try {
     await mkdir(dirname(target), { recursive: true });
@@ -71,7 +75,7 @@ async function downloadFile(client: Client, file: OutputFile, target: string, si
 
 /** Downloads the missing bytes of a file, and appends them to `part`. Switches to another node if the connection breaks. */
 async function fetchBytes(
-  client: Client,
+  client: ClusterClient,
   { sha256, bytes, path, executable }: OutputFile,
   part: string,
   signal: AbortSignal,
@@ -101,7 +105,7 @@ async function fetchBytes(
  * @throws the system's error if the disk is full.
  */
 async function appendBytes(
-  client: Client,
+  client: ClusterClient,
   sha256: string,
   handle: FileHandle,
   from: number,

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
+import type { ClusterClient } from '@das/client';
 import { type JobView, jobViewSchema } from '@das/contracts';
-import type { Client } from './client.js';
 import { type SubmissionParts, createMultipartBody, createMultipartEnd } from './multipart.js';
 import { startRequest } from './start-request.js';
 
@@ -19,7 +19,7 @@ export interface Submission {
  * @throws ProblemError if the node refuses the submission; errors of the connection and of the input.
  */
 export async function sendSubmission(
-  client: Client,
+  client: ClusterClient,
   parts: SubmissionParts,
   id: string,
   submission: Submission,
@@ -32,7 +32,7 @@ export async function sendSubmission(
 }
 
 async function send(
-  client: Client,
+  client: ClusterClient,
   parts: SubmissionParts,
   id: string,
   submission: Submission,

@@ -1,10 +1,10 @@
 import type { RequestListener } from 'node:http';
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { ClusterClient } from '@das/client';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { startTestServer } from '@das/testing/http';
-import { Client } from './client.js';
 import { view } from '../testing/stub-cluster.js';
 import type { SubmissionParts } from './multipart.js';
 import { keptBytesMax } from './repeatable-parts.js';
@@ -41,7 +41,7 @@ describe('a submission', () => {
   const submit = (input?: PassThrough, overMs?: number) => {
     const once = input && { input: [{ name: 'x', open: () => input }], close: () => void input.destroy() };
     const parts = { spec: {}, code: { filename: 'job.py', bytes: new Uint8Array() }, input: undefined, ...once };
-    const client = new Client({ urls: [url], token: 't' }, new ExpiringClock(overMs));
+    const client = new ClusterClient({ urls: [url], token: 't' }, new ExpiringClock(overMs));
     return submitJob(client, parts, 'b', { signal: abort.signal, onSent: () => void sent++ });
   };
 
@@ -107,7 +107,7 @@ describe('a submission', () => {
     const from = (text: string) => PassThrough.from([Buffer.from(text)]);
     const send = (parts: Partial<SubmissionParts>) =>
       submitJob(
-        new Client({ urls: [url], token: 't' }, new ExpiringClock(1_000)),
+        new ClusterClient({ urls: [url], token: 't' }, new ExpiringClock(1_000)),
         { spec: {}, code: { filename: 'job.py', bytes: new Uint8Array() }, input: undefined, ...parts },
         'das-1',
         { signal: abort.signal, onSent: () => void sent++ },

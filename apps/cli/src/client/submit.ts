@@ -1,15 +1,8 @@
+import { type ClusterClient, NoClusterError, ProblemError, describeError, watchNode } from '@das/client';
 import type { JobView } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
-import {
-  NoClusterError,
-  ProblemError,
-  createClusterSilentError,
-  createUnansweredError,
-  mayBeRunningHint,
-} from '../errors.js';
-import { type Client, describeError } from './client.js';
+import { createClusterSilentError, createUnansweredError, mayBeRunningHint } from '../errors.js';
 import type { SubmissionParts } from './multipart.js';
-import { watchNode } from './node-watch.js';
 import { RepeatableParts } from './repeatable-parts.js';
 import { type Submission, sendSubmission } from './send-submission.js';
 
@@ -41,7 +34,7 @@ class Unanswered extends Error {
  * @throws ProblemError; NoClusterError. If the complete submission was sent, the hint of this error says that the job may be running.
  */
 export async function submitJob(
-  client: Client,
+  client: ClusterClient,
   parts: SubmissionParts,
   id: string,
   submission: Submission,
@@ -69,7 +62,7 @@ class Sender {
   #refusedAt: number | undefined;
 
   constructor(
-    private readonly client: Client,
+    private readonly client: ClusterClient,
     private readonly input: RepeatableParts,
     private readonly id: string,
     private readonly submission: Submission,

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { ClusterClient } from '@das/client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
-import { Client } from './client.js';
 import { uploadObject } from './upload-object.js';
 
 /** A clock whose timers fire at once. */
@@ -25,7 +25,7 @@ describe('the upload of an object', () => {
         response.writeHead(bodies.push(body) === 1 ? status : 201).end('{}');
       });
     });
-    const client = new Client({ urls: [url], token: undefined }, new ImpatientClock());
+    const client = new ClusterClient({ urls: [url], token: undefined }, new ImpatientClock());
     await uploadObject(client, { path, sha256: 'x', bytes: 6 }, new AbortController().signal);
     expect(bodies).toEqual(['abcdef', 'ef']);
   });

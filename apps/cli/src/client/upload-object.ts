@@ -2,8 +2,7 @@ import { createReadStream } from 'node:fs';
 import type { RequestOptions } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { ProblemError } from '../errors.js';
-import type { Client } from './client.js';
+import { type ClusterClient, ProblemError } from '@das/client';
 import { startRequest } from './start-request.js';
 
 /** A file whose content is sent as an object. */
@@ -24,7 +23,7 @@ const retryableStatuses = [503, 408];
  * @throws ProblemError, for example OBJECT_MISMATCH if the file has changed; the system's error if the file cannot be opened, or if all
  * attempts fail.
  */
-export async function uploadObject(client: Client, file: ObjectFile, signal: AbortSignal): Promise<void> {
+export async function uploadObject(client: ClusterClient, file: ObjectFile, signal: AbortSignal): Promise<void> {
   for (let tries = 1; ; tries += 1) {
     try {
       const start = tries === 1 ? 0 : await findStart(client, file.sha256, signal);
@@ -41,14 +40,14 @@ export async function uploadObject(client: Client, file: ObjectFile, signal: Abo
 }
 
 /** Returns the position of the first byte that is not stored, or undefined if the object is complete. */
-async function findStart(client: Client, sha256: string, signal: AbortSignal): Promise<number | undefined> {
+async function findStart(client: ClusterClient, sha256: string, signal: AbortSignal): Promise<number | undefined> {
   const url = new URL(`/v1/objects/${sha256}`, client.current);
   const response = await fetch(url, { method: 'HEAD', headers: client.headers, signal });
   return response.ok ? undefined : Number(response.headers.get('das-stored') ?? 0);
 }
 
 /** Sends a file from the position `start` on. */
-async function put(client: Client, file: ObjectFile, start: number, signal: AbortSignal): Promise<void> {
+async function put(client: ClusterClient, file: ObjectFile, start: number, signal: AbortSignal): Promise<void> {
   const { path, sha256, bytes } = file;
   const url = new URL(`/v1/objects/${sha256}`, client.current);
   const range = start === 0 ? {} : { 'content-range': `bytes ${start}-${bytes - 1}/${bytes}` };
@@ -61,7 +60,12 @@ async function put(client: Client, file: ObjectFile, start: number, signal: Abor
  * read the whole body.
  * @throws ProblemError; the system error if the stream cannot be read or the connection fails.
  */
-export async function sendStream(client: Client, url: URL, options: RequestOptions, stream: Readable): Promise<string> {
+export async function sendStream(
+  client: ClusterClient,
+  url: URL,
+  options: RequestOptions,
+  stream: Readable,
+): Promise<string> {
   const headers = { ...client.headers, ...options.headers };
   const { request, responded } = startRequest(url, { ...options, headers });
   const failed = new Promise<never>((_, reject) => stream.once('error', reject));

@@ -1,7 +1,7 @@
+import type { ClusterClient } from '@das/client';
 import type { JobView } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 import { z } from 'zod';
-import type { Client } from './client.js';
 
 /** Time before the first search for the reason of a wait, and between later ones (ms). */
 const explainAfterMs = 3_000;
@@ -25,7 +25,7 @@ interface Reason {
 const silence: Reason = { code: 'silence', text: 'The node does not respond.' };
 
 interface Wait {
-  readonly client: Pick<Client, 'clock' | 'current' | 'headers' | 'note'>;
+  readonly client: Pick<ClusterClient, 'clock' | 'current' | 'headers' | 'note'>;
   /** The job that the command waits for. Undefined during a submission. */
   readonly job?: string;
   /** @default the function of the client */

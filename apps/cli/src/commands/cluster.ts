@@ -1,6 +1,6 @@
+import type { ClusterClient } from '@das/client';
 import type { JobView, NodeView, ReplyOf, getLeader } from '@das/contracts';
 import { checkDiskSpace, readState } from '@das/supervisor';
-import type { Client } from '../client/client.js';
 import { resolveOwnHome } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatNodes } from './nodes.js';
@@ -47,7 +47,7 @@ export async function printStatus(context: Context): Promise<void> {
   await context.print(value, lines.join('\n'));
 }
 
-async function countRunningJobs(client: Client): Promise<number> {
+async function countRunningJobs(client: ClusterClient): Promise<number> {
   let count = 0;
   let cursor: string | undefined;
   do {

@@ -1,6 +1,7 @@
 import { constants } from 'node:os';
 import { basename } from 'node:path';
 import type { Readable } from 'node:stream';
+import type { ClusterClient } from '@das/client';
 import {
   type JobView,
   type NodeView,
@@ -11,7 +12,6 @@ import {
   toLabelledNode,
 } from '@das/contracts';
 import { createId } from '@das/platform/basics';
-import type { Client } from '../client/client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { submitJob } from '../client/submit.js';
 import { sendStream } from '../client/upload-object.js';
@@ -97,7 +97,7 @@ async function openFiles(
 /**
  * With `--stdin`, stores standard input in the cluster and returns its digest. The submitted command refers to the input by this digest.
  */
-async function sendStdin({ options, world }: Context<ExecOptions>, client: Client): Promise<{ stdin?: string }> {
+async function sendStdin({ options, world }: Context<ExecOptions>, client: ClusterClient): Promise<{ stdin?: string }> {
   if (options.stdin !== true) return {};
   // Selects a node that responds, because standard input can be sent only once.
   await client.open('/health/live');
@@ -108,7 +108,11 @@ async function sendStdin({ options, world }: Context<ExecOptions>, client: Clien
 }
 
 /** Submits the command. Files are sent only if the cluster does not have them. A repeated request creates no second job. */
-async function submitCommand(client: Client, { files, ...spec }: ExecSpec, interrupt: RunInterrupt): Promise<JobView> {
+async function submitCommand(
+  client: ClusterClient,
+  { files, ...spec }: ExecSpec,
+  interrupt: RunInterrupt,
+): Promise<JobView> {
   const sent = files && (await createCodeParts(client, files));
   const parts = {
     spec: { ...spec, command: { run: 'words', ...spec.command }, ...sent?.spec },
@@ -119,7 +123,7 @@ async function submitCommand(client: Client, { files, ...spec }: ExecSpec, inter
 }
 
 /** Runs the command on each available node that fits the placement. Returns the highest exit code; a named node that is skipped counts as 125. */
-async function execOnEach(context: Context<ExecOptions>, client: Client, spec: ExecSpec): Promise<number> {
+async function execOnEach(context: Context<ExecOptions>, client: ClusterClient, spec: ExecSpec): Promise<number> {
   const { nodes } = await client.get<{ nodes: NodeView[] }>('/v1/nodes');
   const names = nodes
     .filter(({ state }) => state === 'alive')
@@ -147,7 +151,7 @@ function createNoNodeError({ node, label }: PlacementOptions): UsageError {
  */
 async function execOnNode(
   context: Context<ExecOptions>,
-  client: Client,
+  client: ClusterClient,
   spec: ExecSpec,
   node: string,
 ): Promise<number> {
@@ -175,7 +179,7 @@ async function execOnNode(
 }
 
 /** Runs the command in the cluster, and writes its output to the output of `das`. Returns its exit code. Ctrl-C stops the command. */
-async function execOn(context: Context<ExecOptions>, client: Client, spec: ExecSpec): Promise<number> {
+async function execOn(context: Context<ExecOptions>, client: ClusterClient, spec: ExecSpec): Promise<number> {
   const { world, options } = context;
   const note = (message: string): void => context.note(message);
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: world.err });
@@ -201,7 +205,7 @@ async function execOn(context: Context<ExecOptions>, client: Client, spec: ExecS
 
 /** If the reader of the output has closed the pipe (`| head`), stops the command, as SIGPIPE would stop a local command. */
 const stopIfClosed =
-  (write: WriteStream, client: Client, job: string): WriteStream =>
+  (write: WriteStream, client: ClusterClient, job: string): WriteStream =>
   (stream, bytes) =>
     write(stream, bytes).catch(async (thrown: unknown) => {
       await client.delete(`/v1/jobs/${job}`).catch(() => undefined);

@@ -1,5 +1,6 @@
+import { readWithFailover } from '@das/client';
 import type { FailuresView, JobView } from '@das/contracts';
-import { readWithFailover, withJobHint } from '../client/job-follower.js';
+import { withJobHint } from '../client/cli-client.js';
 import type { Context } from '../context.js';
 import { formatFailures } from '../output/failures.js';
 

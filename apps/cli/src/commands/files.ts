@@ -1,10 +1,11 @@
+import { NoClusterError } from '@das/client';
 import { type JobView, type OutputFile, isJobEnded } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatCount, formatShellWords, formatTable } from '../core/format.js';
 import { downloadFiles, listFiles } from '../client/download-files.js';
 import { formatOrigin } from '../client/download-plan.js';
-import { ExitError, NoClusterError, exitCodes } from '../errors.js';
+import { ExitError, exitCodes } from '../errors.js';
 import { checkOutputFolder } from '../output/output-folder.js';
 import { OutputError } from '../world.js';
 

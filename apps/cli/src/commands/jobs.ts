@@ -1,8 +1,7 @@
+import { type ClusterClient, followJob, readPastEvents, readWithFailover, splitLines } from '@das/client';
 import { type JobEvent, type JobView, type Report, isJobEnded } from '@das/contracts';
-import type { Client } from '../client/client.js';
+import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
-import { followJob, withJobHint, readPastEvents, readWithFailover } from '../client/job-follower.js';
-import { splitLines } from '../client/sse.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { formatDuration, formatNumber, formatTable } from '../core/format.js';
@@ -85,7 +84,7 @@ export async function printLogs(context: Context<FollowOptions>, id: string): Pr
   await withWaitNotes({ client, job: view.id }, copyLogs(context, client, view));
 }
 
-async function copyLogs(context: Context<FollowOptions>, client: Client, view: JobView): Promise<void> {
+async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, view: JobView): Promise<void> {
   const { world, options } = context;
   if (view.command !== undefined)
     return copyCommandOutput(client, view.id, { follow: options.follow === true }, world.write);

@@ -1,7 +1,7 @@
+import { type ClusterClient, followJob, readWithFailover } from '@das/client';
 import { type JobView, isJobEnded } from '@das/contracts';
-import type { Client } from '../client/client.js';
+import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
-import { followJob, withJobHint, readWithFailover } from '../client/job-follower.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
@@ -42,7 +42,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   noteFiles(context, job);
 }
 
-async function waitForEnd(context: Context, client: Client, job: JobView): Promise<JobView> {
+async function waitForEnd(context: Context, client: ClusterClient, job: JobView): Promise<JobView> {
   if (isJobEnded(job.state)) return job;
   context.note(`job ${job.id} is ${job.state}; waiting for its end (--follow prints results as they arrive)`);
   return followJob(client, job.id, () => undefined);
@@ -53,7 +53,12 @@ const acceptText = ({ options }: Context, { outputFormat }: JobView): Record<str
   outputFormat === 'text' && options.json !== true ? { accept: 'text/plain' } : {};
 
 /** Copies the result of an ended job to standard output or a file. The file appears under its final name when the result is complete. */
-export function copyResults(context: Context, client: Client, job: JobView, output: string | undefined): Promise<void> {
+export function copyResults(
+  context: Context,
+  client: ClusterClient,
+  job: JobView,
+  output: string | undefined,
+): Promise<void> {
   return copy(context, job, output, async (write, signal) => {
     const nulls = new NullResults();
     for await (const bytes of readWithFailover(client, `${toJobPath(job.id)}/results`, {
@@ -72,7 +77,7 @@ export function copyResults(context: Context, client: Client, job: JobView, outp
  * Copies the results of the items that are done. The results are always JSON, even for a command, because each line also contains the
  * number of the item.
  */
-function copyPartial(context: Context, client: Client, job: JobView, output: string | undefined): Promise<void> {
+function copyPartial(context: Context, client: ClusterClient, job: JobView, output: string | undefined): Promise<void> {
   return copy(context, job, output, async (write, signal) => {
     const options = { query: { partial: '1' }, signal };
     for await (const bytes of readWithFailover(client, `${toJobPath(job.id)}/results`, options)) await write(bytes);
@@ -82,7 +87,7 @@ function copyPartial(context: Context, client: Client, job: JobView, output: str
 /** Copies results while they arrive. If the job does not succeed, prints the reason and throws. @throws ExitError. */
 async function copyFollowed(
   context: Context,
-  client: Client,
+  client: ClusterClient,
   job: JobView,
   write: Write,
   signal: AbortSignal,

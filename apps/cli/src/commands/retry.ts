@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
+import type { ClusterClient } from '@das/client';
 import type { JobView, Origin, Submission } from '@das/contracts';
 import { createId } from '@das/platform/basics';
-import type { Client } from '../client/client.js';
 import { submitJob } from '../client/submit.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
@@ -59,7 +59,7 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
  * Returns the job to retry. `last` is the newest job that is no command of `das exec`, because people use such commands to examine a
  * failure. It is resolved before the submission, because a repeated submission would otherwise find the retry itself.
  */
-async function findJob(client: Client, given: string): Promise<JobView> {
+async function findJob(client: ClusterClient, given: string): Promise<JobView> {
   if (given !== 'last') return client.get<JobView>(`/v1/jobs/${encodeURIComponent(given)}`);
   const [newest] = (await client.get<{ jobs: JobView[] }>('/v1/jobs', { once: 0, limit: 1 })).jobs;
   if (newest !== undefined) return newest;

@@ -1,6 +1,6 @@
+import type { ClusterClient } from '@das/client';
 import { type JobView } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import type { Client } from '../client/client.js';
 import { ExitError, exitCodes } from '../errors.js';
 
 /**
@@ -12,7 +12,7 @@ const jobIdTimeoutMs = 10_000;
 const cancelTriesMax = 3;
 
 interface Context {
-  readonly client: Pick<Client, 'delete'>;
+  readonly client: Pick<ClusterClient, 'delete'>;
   readonly clock: Clock;
   readonly writeErr: (line: string) => void;
 }

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
+import { type ClusterClient, followJob } from '@das/client';
 import type { JobEvent, JobView } from '@das/contracts';
-import type { Client } from '../client/client.js';
-import { followJob, withJobHint } from '../client/job-follower.js';
+import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { formatCount, formatShellWords } from '../core/format.js';
@@ -55,7 +55,7 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
 export async function runJob(
   context: Context<RunOptions>,
-  submit: (client: Client, interrupt: RunInterrupt) => Promise<JobView>,
+  submit: (client: ClusterClient, interrupt: RunInterrupt) => Promise<JobView>,
 ): Promise<void> {
   const { world, options } = context;
   const client = await context.createClient();
@@ -101,7 +101,7 @@ function listNotes(job: JobView, options: RunOptions): string[] {
 
 async function watch(
   context: Context<RunOptions>,
-  client: Client,
+  client: ClusterClient,
   job: JobView,
   interrupt: RunInterrupt,
 ): Promise<JobView> {
@@ -131,7 +131,12 @@ async function watch(
   }
 }
 
-async function finish(context: Context<RunOptions>, client: Client, job: JobView, interrupted: boolean): Promise<void> {
+async function finish(
+  context: Context<RunOptions>,
+  client: ClusterClient,
+  job: JobView,
+  interrupted: boolean,
+): Promise<void> {
   const { world, options } = context;
   if (options.json === true) world.err(JSON.stringify(job));
   else for (const line of formatOutcome(job)) world.err(line);

@@ -1,14 +1,13 @@
 import type { Readable } from 'node:stream';
+import { type ClusterClient, ProblemError } from '@das/client';
 import type { JobView } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import type { Client } from '../client/client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
 import { formatCount } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
-import { ProblemError } from '../errors.js';
 import { createCodeParts } from '../input/code.js';
 import { formatSkipped } from '../input/find-files.js';
 import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
@@ -23,7 +22,7 @@ export interface InputOptions extends GlobalOptions, FormatFlags {
 
 interface Run {
   readonly context: Context<InputOptions>;
-  readonly client: Client;
+  readonly client: ClusterClient;
   readonly interrupt: RunInterrupt;
   /** The fields of the submission that the options specify. */
   readonly spec: object;

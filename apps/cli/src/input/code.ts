@@ -11,11 +11,10 @@ import {
   readFiles,
   findCaseConflicts,
 } from '@das/bundles';
+import { type ClusterClient, ProblemError } from '@das/client';
 import { type Language, limits } from '@das/contracts';
-import type { Client } from '../client/client.js';
 import type { CodeUpload } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
-import { ProblemError } from '../errors.js';
 import type { World } from '../world.js';
 import { findIncludedFiles } from './include.js';
 import { readFileBytes, createUnreadableFileError } from './text.js';
@@ -136,7 +135,7 @@ async function withUsageError<T>(shown: string, action: () => Promise<T>, field 
  * @throws ProblemError, NoClusterError.
  */
 export async function createCodeParts(
-  client: Pick<Client, 'get'>,
+  client: Pick<ClusterClient, 'get'>,
   { filename, bytes, bundle, entry, language }: Code,
 ): Promise<{ readonly spec: object; readonly code: CodeUpload | undefined }> {
   if (bundle === undefined) return { spec: {}, code: { filename, bytes: bytes ?? Buffer.of() } };
@@ -146,7 +145,7 @@ export async function createCodeParts(
   return { spec: { code: named }, code: { filename, pack: () => packChunks(bundle) } };
 }
 
-async function isStored(client: Pick<Client, 'get'>, digest: string): Promise<boolean> {
+async function isStored(client: Pick<ClusterClient, 'get'>, digest: string): Promise<boolean> {
   try {
     await client.get(`/v1/code/${digest}`);
     return true;

@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { ClusterClient } from '@das/client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
-import { Client } from '../client/client.js';
 import { JobFiles } from './file-items.js';
 
 describe('an input file', () => {
@@ -27,7 +27,7 @@ describe('an input file', () => {
       response.writeHead(isRight ? 201 : 422).end(JSON.stringify(problem));
     };
     const url = await startTestServer((request, response) => void respond(request, response));
-    const client = new Client({ urls: [url], token: undefined }, new SystemClock());
+    const client = new ClusterClient({ urls: [url], token: undefined }, new SystemClock());
     const sending = new JobFiles([{ name: 'scan.tif', path }], '--files').send(client, new AbortController().signal);
     await expect(sending).rejects.toThrow('scan.tif changed while it was being sent');
   });

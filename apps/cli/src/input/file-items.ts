@@ -1,12 +1,11 @@
 import { readFile, stat } from 'node:fs/promises';
 import { hashFile } from '@das/bundles';
+import { type ClusterClient, ProblemError } from '@das/client';
 import { limits } from '@das/contracts';
 import { toFileAttributes, toFileContent } from '@das/input';
-import type { Client } from '../client/client.js';
 import { type ObjectFile, uploadObject } from '../client/upload-object.js';
 import { forEachAtOnce } from '../core/for-each.js';
 import { UsageError } from '../core/parse.js';
-import { ProblemError } from '../errors.js';
 import type { FileItem, FileOption } from './find-files.js';
 
 /** Number of files that are read or sent at the same time. */
@@ -28,7 +27,7 @@ export class JobFiles {
    * number and the total size of the uploaded files.
    * @throws ProblemError, NoClusterError; UsageError if a file cannot be read or has changed.
    */
-  async send(client: Client, signal: AbortSignal): Promise<{ readonly files: number; readonly bytes: number }> {
+  async send(client: ClusterClient, signal: AbortSignal): Promise<{ readonly files: number; readonly bytes: number }> {
     const sent = { files: 0, bytes: 0 };
     for (let at = 0; at < this.files.length; at += batchMax) {
       const large: Array<readonly [FileItem, ObjectFile]> = [];
@@ -64,7 +63,7 @@ export class JobFiles {
     }
   }
 
-  async #sendFile(client: Client, { name }: FileItem, object: ObjectFile, signal: AbortSignal): Promise<void> {
+  async #sendFile(client: ClusterClient, { name }: FileItem, object: ObjectFile, signal: AbortSignal): Promise<void> {
     try {
       await uploadObject(client, object, signal);
     } catch (thrown) {

@@ -1,13 +1,12 @@
+import { type ClusterClient, readWithFailover } from '@das/client';
 import { type OutputStream, outputFramesType, outputStreams, parseFrames } from '@das/contracts';
-import type { Client } from '../client/client.js';
-import { readWithFailover } from '../client/job-follower.js';
 
 /** Writes bytes to standard output or standard error. */
 export type WriteStream = (stream: OutputStream, bytes: Uint8Array) => Promise<void>;
 
 /** Copies the output of a command that runs once. With `follow`, continues until the command has ended. Reads from any available node. */
 export async function copyCommandOutput(
-  client: Client,
+  client: ClusterClient,
   job: string,
   { follow, signal }: { readonly follow: boolean; readonly signal?: AbortSignal },
   write: WriteStream,

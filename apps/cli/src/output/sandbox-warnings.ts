@@ -1,6 +1,6 @@
 import type { NodeView } from '@das/contracts';
 import { waitUntil } from '@das/supervisor';
-import { Client } from '../client/client.js';
+import { CliClient } from '../client/cli-client.js';
 import { resolveToken } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 
@@ -13,7 +13,10 @@ export async function warnOfWeakSandboxes(
   home: string,
   started: readonly { readonly name: string; readonly rest: string | undefined }[],
 ): Promise<void> {
-  const client = new Client({ urls: started.flatMap(({ rest }) => rest ?? []), token: resolveToken(home, {}) }, clock);
+  const client = new CliClient(
+    { urls: started.flatMap(({ rest }) => rest ?? []), token: resolveToken(home, {}) },
+    clock,
+  );
   let known: NodeView[] = [];
   const areAllKnown = async (): Promise<boolean> => {
     const reply = client.get<{ nodes: NodeView[] }>('/v1/nodes', {}, AbortSignal.timeout(heartbeatsWithinMs));

@@ -1,9 +1,5 @@
+import { type ClusterClient, NoClusterError, ProblemError, readBody, readServerEvents, withWatch } from '@das/client';
 import type { ClusterEvent, JobRow, JobsEvent, NodeView } from '@das/contracts';
-import type { Client } from '../../client/client.js';
-import { readBody } from '../../client/job-follower.js';
-import { withWatch } from '../../client/node-watch.js';
-import { readServerEvents } from '../../client/sse.js';
-import { NoClusterError, ProblemError } from '../../errors.js';
 import type { TopView } from './layout.js';
 
 /** Pause before the stream is opened again (ms). */
@@ -16,7 +12,7 @@ const silentMsMax = 10_000;
  * from any available node.
  * @throws ProblemError, NoClusterError.
  */
-export async function* watchCluster(client: Client, signal: AbortSignal): AsyncGenerator<TopView, void> {
+export async function* watchCluster(client: ClusterClient, signal: AbortSignal): AsyncGenerator<TopView, void> {
   while (!signal.aborted) {
     const frozen = new AbortController();
     try {

@@ -1,9 +1,9 @@
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { closeTestServers, startTestServer as serve } from '@das/testing/http';
-import { NoClusterError, ProblemError } from '../errors.js';
-import { Client, parseProblem } from './client.js';
-import { followJob, withJobHint, readWithFailover } from './job-follower.js';
+import { ClusterClient } from './cluster-client.js';
+import { ProblemError, parseProblem } from './errors.js';
+import { followJob, readWithFailover } from './job-follower.js';
 
 describe('a client of several nodes', () => {
   /** A URL at which no server listens. */
@@ -13,7 +13,7 @@ describe('a client of several nodes', () => {
     closeTestServers();
   });
 
-  const createClient = (...urls: string[]) => new Client({ urls, token: 'secret' }, new SystemClock());
+  const createClient = (...urls: string[]) => new ClusterClient({ urls, token: 'secret' }, new SystemClock());
 
   it('sends its token and returns the response', async () => {
     const url = await serve((request, response) =>
@@ -28,16 +28,6 @@ describe('a client of several nodes', () => {
   it('sends a request to the next node if one is unavailable', async () => {
     const url = await serve((_, response) => response.end('{"ok":true}'));
     expect(await createClient(unreachable, url).get('/x')).toEqual({ ok: true });
-  });
-
-  it('explains how to start a cluster if no node has ever responded', async () => {
-    await expect(createClient(unreachable).get('/x')).rejects.toThrow(NoClusterError);
-    await expect(createClient(unreachable).get('/x')).rejects.toThrow(
-      `no cluster at ${unreachable} (connection refused); start one with \`das up\`, or set DAS_URL`,
-    );
-    await expect(createClient().get('/x')).rejects.toThrow(
-      /no cluster found in this folder or its parent folders; start one/,
-    );
   });
 
   it('reports an error response without asking another node', async () => {
@@ -95,32 +85,20 @@ describe('a client of several nodes', () => {
     await closed;
   });
 
-  it('reports once that no node responds, and finally that the job is not lost', async () => {
+  it('reports once that no node responds, and finally gives up', async () => {
     const nodes = [serve, serve, serve].map((one) => one((_, response) => response.end('{"state":"running"}')));
     const [one = '', ...others] = await Promise.all(nodes);
     const notes: string[] = [];
-    const client = new Client({ urls: [one, ...others], token: 't' }, new FastClock(), (line) => notes.push(line));
+    const client = new ClusterClient({ urls: [one, ...others], token: 't' }, new FastClock(), (line) =>
+      notes.push(line),
+    );
     await client.get('/v1/jobs/j-1');
     closeTestServers();
-    const ended = withJobHint(
-      'j-1',
-      followJob(client, 'j-1', () => undefined),
-      ['das files j-1 --output-dir out'],
-    );
+    const ended = followJob(client, 'j-1', () => undefined);
     await expect(ended).rejects.toMatchObject({
       message: expect.stringContaining('lost the connection to the cluster: no node responded for 30 s'),
-      details: { hint: expect.stringMatching(/job j-1 is not lost.*`das files j-1 --output-dir out`/) },
     });
     expect(notes).toEqual(['no node responds (connection refused); retrying for up to 30 s']);
-  });
-
-  it('names the source of a rejected token', async () => {
-    const refusal = { type: 't', title: 't', status: 401, detail: 'this needs the token', code: 'UNAUTHORIZED' };
-    const url = await serve((_, response) => response.writeHead(401).end(JSON.stringify(refusal)));
-    const client = new Client({ urls: [url], token: 'x', tokenFrom: '/home/me/.das/token' }, new SystemClock());
-    await expect(client.get('/v1/jobs')).rejects.toThrow(
-      `the cluster at ${url} rejected the token from /home/me/.das/token`,
-    );
   });
 });
 

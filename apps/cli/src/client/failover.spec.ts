@@ -1,14 +1,12 @@
 import type { ServerResponse } from 'node:http';
+import { ClusterClient, compareAfterMs, followJob, quietMs, readWithFailover } from '@das/client';
 import { SystemClock } from '@das/platform/basics';
 import { startTestServer as serve } from '@das/testing/http';
 import { newEndedEvent, progress, sse, view } from '../testing/stub-cluster.js';
-import { Client } from './client.js';
-import { followJob, readWithFailover } from './job-follower.js';
-import { compareAfterMs, quietMs } from './node-watch.js';
 import { submitJob } from './submit.js';
 
 /** Returns a client whose long timeouts never expire. */
-function createClient(urls: readonly string[], isStuck: () => boolean, notes: string[] = []): Client {
+function createClient(urls: readonly string[], isStuck: () => boolean, notes: string[] = []): ClusterClient {
   class WatchClock extends SystemClock {
     /** The timers of the watch expire as soon as `isStuck` returns true. */
     override callAfter(after: number, fire: () => void) {
@@ -21,7 +19,7 @@ function createClient(urls: readonly string[], isStuck: () => boolean, notes: st
       return stop;
     }
   }
-  return new Client({ urls, token: 't' }, new WatchClock(), (line) => notes.push(line));
+  return new ClusterClient({ urls, token: 't' }, new WatchClock(), (line) => notes.push(line));
 }
 
 describe('a node that loses power', () => {
@@ -43,7 +41,7 @@ describe('a node that loses power', () => {
     });
     const other = await serve((request, response) => response.end(routes[request.url ?? ''] ?? '{}'));
     const notes: string[] = [];
-    const client: Client = createClient([dead, other], () => isDead && client.current === dead, notes);
+    const client: ClusterClient = createClient([dead, other], () => isDead && client.current === dead, notes);
     return { client, notes, note: `${dead} does not respond; switching to ${other}` };
   }
 

@@ -1,12 +1,6 @@
-import { type NodeView, type Problem, problemSchema } from '@das/contracts';
-import { type Clock, getErrorMessage } from '@das/kernel';
-import {
-  ProblemError,
-  createClusterLostError,
-  createClusterSilentError,
-  createClusterUnknownError,
-} from '../errors.js';
-import type { Endpoint } from './endpoint.js';
+import type { NodeView } from '@das/contracts';
+import type { Clock } from '@das/kernel';
+import { NoClusterError, ProblemError, describeError, parseProblem } from './errors.js';
 import { responseTimeoutMs, watchNode } from './node-watch.js';
 
 /** Maximum time for retries while no node responds (ms). It is long enough for a node to restart. */
@@ -25,17 +19,17 @@ interface Init {
 export type Query = Readonly<Record<string, string | number | undefined>>;
 
 /** Sends requests to one node of a cluster. If that node is unavailable, sends them to the next node. */
-export class Client {
+export class ClusterClient {
   readonly #urls: string[];
   #at = 0;
 
   constructor(
-    private readonly endpoint: Endpoint,
+    private readonly cluster: { readonly urls: readonly string[]; readonly token: string | undefined },
     readonly clock: Clock,
     /** Prints a note for the user. */
     readonly note: (message: string) => void = () => undefined,
   ) {
-    this.#urls = [...endpoint.urls];
+    this.#urls = [...cluster.urls];
   }
 
   get urls(): readonly string[] {
@@ -44,11 +38,11 @@ export class Client {
   /** URL of the node that gets the next request. */
   get current(): string {
     const url = this.#urls[this.#at];
-    if (url === undefined) throw createClusterUnknownError(this.endpoint.home);
+    if (url === undefined) throw this.createNoClusterError('the list of nodes is empty');
     return url;
   }
   get headers(): Record<string, string> {
-    const { token } = this.endpoint;
+    const { token } = this.cluster;
     return token === undefined ? {} : { authorization: `Bearer ${token}` };
   }
 
@@ -108,15 +102,14 @@ export class Client {
     if (this.current !== from) this.note(`${from} ${reason}; switching to ${this.current}`);
   }
 
-  /** Creates an error from the response of a node. If the node rejected the token, the error says where the token comes from. */
+  /** Creates an error from the response of a node. */
   createError(status: number, text: string): ProblemError {
-    const problem = parseProblem(status, text);
-    const { tokenFrom } = this.endpoint;
-    if (problem.code !== 'UNAUTHORIZED' || tokenFrom === undefined) return new ProblemError(problem);
-    const detail = `the cluster at ${this.current} rejected the token from ${tokenFrom}`;
-    const hint = 'set DAS_TOKEN, DAS_TOKEN_FILE or --home; `das up` printed the path of the token file';
-    const { field: _field, expected: _expected, ...rest } = problem;
-    return new ProblemError({ ...rest, detail, hint });
+    return new ProblemError(parseProblem(status, text));
+  }
+
+  /** Creates the error for a cluster in which no node has ever responded. */
+  protected createNoClusterError(reason: string): NoClusterError {
+    return new NoClusterError(`no cluster at [${this.#urls.join(', ')}] (${reason})`);
   }
 
   pause(ms: number): Promise<void> {
@@ -143,10 +136,13 @@ export class Client {
   #checkRetry(thrown: unknown, began: number): void {
     const reason = thrown instanceof ProblemError ? thrown.message : describeError(thrown);
     // If no node has ever responded, there is probably no cluster. Retries would only delay the error.
-    if (!this.#hasResponded)
-      throw thrown instanceof ProblemError ? thrown : createClusterSilentError(this.#urls, reason, this.endpoint.home);
-    if (this.clock.monotonic() - began >= failoverMs)
-      throw thrown instanceof ProblemError ? thrown : createClusterLostError(this.#urls, reason, failoverMs / 1000);
+    if (!this.#hasResponded) throw thrown instanceof ProblemError ? thrown : this.createNoClusterError(reason);
+    if (this.clock.monotonic() - began >= failoverMs) {
+      const tried = `no node responded for ${failoverMs / 1000} s (${this.#urls.join(', ')}: ${reason})`;
+      throw thrown instanceof ProblemError
+        ? thrown
+        : new NoClusterError(`lost the connection to the cluster: ${tried}`);
+    }
     if (!this.#searching) this.note(`no node responds (${reason}); retrying for up to ${failoverMs / 1000} s`);
     this.#searching = true;
   }
@@ -186,23 +182,4 @@ function formatQuery(query: Query): string {
     value === undefined ? [] : [[name, String(value)] as [string, string]],
   );
   return given.length === 0 ? '' : `?${new URLSearchParams(given).toString()}`;
-}
-
-/** Parses the problem document of an error response. If the text is not a problem document, creates one from the status and the text. */
-export function parseProblem(status: number, text: string): Problem {
-  try {
-    const parsed = problemSchema.safeParse(JSON.parse(text));
-    if (parsed.success) return parsed.data;
-  } catch {
-    // A response that is not JSON probably comes from a proxy or another server.
-  }
-  const detail = `the node responded with status ${status}${text.trim() === '' ? '' : `: ${text.trim().slice(0, 300)}`}`;
-  return { type: 'about:blank', title: 'Unexpected response', status, detail, code: 'INTERNAL' };
-}
-
-/** Returns the reason of a network error, which `fetch` stores in `cause`. */
-export function describeError(thrown: unknown): string {
-  const { cause, code } = thrown as { cause?: NodeJS.ErrnoException; code?: string };
-  const known = cause?.code ?? code;
-  return known === 'ECONNREFUSED' ? 'connection refused' : (known ?? getErrorMessage(cause?.message ?? thrown));
 }

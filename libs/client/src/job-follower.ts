@@ -1,6 +1,6 @@
 import { type JobEvent, type JobView, isJobEnded, jobEventSchema } from '@das/contracts';
-import { NoClusterError, ProblemError } from '../errors.js';
-import type { Client } from './client.js';
+import type { ClusterClient } from './cluster-client.js';
+import { NoClusterError, ProblemError } from './errors.js';
 import { responseTimeoutMs, watchNode, withWatch } from './node-watch.js';
 import { type ServerEvent, readServerEvents } from './sse.js';
 
@@ -15,7 +15,7 @@ const stallsMax = 10;
  * @throws ProblemError, NoClusterError.
  */
 export async function followJob(
-  client: Client,
+  client: ClusterClient,
   id: string,
   onEvent: (event: JobEvent) => void,
   signal?: AbortSignal,
@@ -32,7 +32,7 @@ export async function followJob(
 
 /** Reads the events after the ID `after` until the stream ends or is interrupted. Resolves with the ID of the last event. */
 async function readEvents(
-  client: Client,
+  client: ClusterClient,
   id: string,
   after: string | undefined,
   onEvent: (event: JobEvent) => void,
@@ -64,7 +64,7 @@ const withSignal = (own: AbortController, given: AbortSignal | undefined): Abort
 
 /** Calls `onEvent` for each past event of a job, and does not wait for new events. @throws ProblemError, NoClusterError. */
 export async function readPastEvents(
-  client: Client,
+  client: ClusterClient,
   id: string,
   onEvent: (event: JobEvent) => void,
   signal?: AbortSignal,
@@ -78,9 +78,16 @@ function reportEvent({ data }: ServerEvent, onEvent: (event: JobEvent) => void):
   if (parsed.success) onEvent(parsed.data);
 }
 
-/** Yields the data of a response. */
+/** Yields the data of a response. Closes the connection if the caller stops early. */
 export async function* readBody(response: Response): AsyncGenerator<Uint8Array, void> {
-  if (response.body) yield* response.body as unknown as AsyncIterable<Uint8Array>;
+  // Safari cannot iterate over a stream.
+  const reader = (response.body as ReadableStream<Uint8Array> | null)?.getReader();
+  if (reader === undefined) return;
+  try {
+    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+  } finally {
+    await reader.cancel();
+  }
 }
 
 interface ReadOptions {
@@ -93,7 +100,7 @@ interface ReadOptions {
  * Sends a request and returns the data of the response as a stream. A running job may produce no result for hours, so missing data alone is
  * no error. But if the node stops responding, the client selects the next node, `lost` aborts, and the stream fails.
  */
-async function openWatched(client: Client, path: string, { query = {}, headers = {}, signal }: ReadOptions) {
+async function openWatched(client: ClusterClient, path: string, { query = {}, headers = {}, signal }: ReadOptions) {
   const lost = new AbortController();
   const response = await client.open(path, query, { headers, signal: withSignal(lost, signal) });
   const node = client.urls.find((url) => response.url.startsWith(`${url}/`)) ?? client.current;
@@ -109,7 +116,7 @@ async function openWatched(client: Client, path: string, { query = {}, headers =
  * its beginning, and skips the bytes that were already yielded. So no line is lost or repeated.
  */
 export async function* readWithFailover(
-  client: Client,
+  client: ClusterClient,
   path: string,
   options: ReadOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
@@ -139,17 +146,4 @@ export async function* readWithFailover(
     await client.pause(retryPauseMs);
   }
   throw new NoClusterError(`the response to ${path} was interrupted ${stallsMax} times at byte ${returned}`);
-}
-
-/**
- * Returns the result of `work`. If no node responds, adds the hint that the job still exists, unless the error already has a hint.
- * `downloads` are the commands that fetch the output that the user has requested.
- */
-export async function withJobHint<T>(id: string, work: Promise<T>, downloads: readonly string[] = []): Promise<T> {
-  return work.catch((thrown: unknown) => {
-    if (!(thrown instanceof NoClusterError) || thrown.details.hint !== undefined) throw thrown;
-    const next = (downloads.length === 0 ? [`das results ${id}`] : downloads).join('` and `');
-    const hint = `job ${id} is not lost; when a node responds again, use \`das job ${id}\` or \`${next}\``;
-    throw new NoClusterError(thrown.message, { hint });
-  });
 }

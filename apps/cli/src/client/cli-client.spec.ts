@@ -1,0 +1,37 @@
+import { NoClusterError } from '@das/client';
+import { SystemClock } from '@das/platform/basics';
+import { closeTestServers, startTestServer as serve } from '@das/testing/http';
+import { CliClient, withJobHint } from './cli-client.js';
+
+describe('the client of a command', () => {
+  const createClient = (...urls: string[]) => new CliClient({ urls, token: 'secret' }, new SystemClock());
+
+  it('explains how to start a cluster if no node has ever responded', async () => {
+    const unreachable = await serve(() => undefined);
+    closeTestServers();
+    await expect(createClient(unreachable).get('/x')).rejects.toThrow(NoClusterError);
+    await expect(createClient(unreachable).get('/x')).rejects.toThrow(
+      `no cluster at ${unreachable} (connection refused); start one with \`das up\`, or set DAS_URL`,
+    );
+    await expect(createClient().get('/x')).rejects.toThrow(
+      /no cluster found in this folder or its parent folders; start one/,
+    );
+  });
+
+  it('names the source of a rejected token', async () => {
+    const refusal = { type: 't', title: 't', status: 401, detail: 'this needs the token', code: 'UNAUTHORIZED' };
+    const url = await serve((_, response) => response.writeHead(401).end(JSON.stringify(refusal)));
+    const client = new CliClient({ urls: [url], token: 'x', tokenFrom: '/home/me/.das/token' }, new SystemClock());
+    await expect(client.get('/v1/jobs')).rejects.toThrow(
+      `the cluster at ${url} rejected the token from /home/me/.das/token`,
+    );
+  });
+
+  it('says that the job is not lost if no node responds', async () => {
+    const ended = withJobHint('j-1', Promise.reject(new NoClusterError('lost')), ['das files j-1 --output-dir out']);
+    await expect(ended).rejects.toMatchObject({
+      message: 'lost',
+      details: { hint: expect.stringMatching(/job j-1 is not lost.*`das files j-1 --output-dir out`/) },
+    });
+  });
+});

@@ -1,0 +1,44 @@
+import { ClusterClient, NoClusterError, ProblemError } from '@das/client';
+import type { Clock } from '@das/kernel';
+import { createClusterSilentError, createClusterUnknownError } from '../errors.js';
+import type { Endpoint } from './endpoint.js';
+
+/** The client of a command. Its errors name the commands, flags and variables with which the user can solve the problem. */
+export class CliClient extends ClusterClient {
+  constructor(
+    private readonly endpoint: Endpoint,
+    clock: Clock,
+    note?: (message: string) => void,
+  ) {
+    super(endpoint, clock, note);
+  }
+
+  /** If the node rejected the token, the error says where the token comes from. */
+  override createError(status: number, text: string): ProblemError {
+    const error = super.createError(status, text);
+    const { tokenFrom } = this.endpoint;
+    if (error.problem.code !== 'UNAUTHORIZED' || tokenFrom === undefined) return error;
+    const detail = `the cluster at ${this.current} rejected the token from ${tokenFrom}`;
+    const hint = 'set DAS_TOKEN, DAS_TOKEN_FILE or --home; `das up` printed the path of the token file';
+    const { field: _field, expected: _expected, ...rest } = error.problem;
+    return new ProblemError({ ...rest, detail, hint });
+  }
+
+  protected override createNoClusterError(reason: string): NoClusterError {
+    const { home } = this.endpoint;
+    return this.urls.length === 0 ? createClusterUnknownError(home) : createClusterSilentError(this.urls, reason, home);
+  }
+}
+
+/**
+ * Returns the result of `work`. If no node responds, adds the hint that the job still exists, unless the error already has a hint.
+ * `downloads` are the commands that fetch the output that the user has requested.
+ */
+export async function withJobHint<T>(id: string, work: Promise<T>, downloads: readonly string[] = []): Promise<T> {
+  return work.catch((thrown: unknown) => {
+    if (!(thrown instanceof NoClusterError) || thrown.details.hint !== undefined) throw thrown;
+    const next = (downloads.length === 0 ? [`das results ${id}`] : downloads).join('` and `');
+    const hint = `job ${id} is not lost; when a node responds again, use \`das job ${id}\` or \`${next}\``;
+    throw new NoClusterError(thrown.message, { hint });
+  });
+}

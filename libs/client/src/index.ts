@@ -1,0 +1,6 @@
+/** The client of the REST API, for Node.js and browsers. Read cluster-client.ts first. */
+export { ClusterClient } from './cluster-client.js';
+export { NoClusterError, ProblemError, describeError } from './errors.js';
+export { followJob, readBody, readPastEvents, readWithFailover } from './job-follower.js';
+export { compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
+export { readServerEvents, splitLines } from './sse.js';
