@@ -32,6 +32,11 @@ export const projects = {
   'libs/execution': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
+  'libs/api': {
+    das: [...services, 'store-client', 'store', 'bundles', 'objects', 'input'],
+    npm: [...common, '@fastify/busboy', 'express', 'tar'],
+    node: true,
+  },
   'libs/supervisor': {
     das: ['kernel', 'contracts', 'platform'],
     npm: ['pg', 'zod'],
@@ -41,8 +46,8 @@ export const projects = {
   'apps/membership': { das: [...services, 'memberlist'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
-    das: [...services, 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
-    npm: [...common, '@fastify/busboy', 'express', 'tar'],
+    das: [...services, 'api', 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
+    npm: [...common, 'express', 'tar'],
     node: true,
   },
   'apps/executor': {
@@ -145,18 +150,20 @@ export const folders = {
     pool: ['core', 'ports', 'python'],
     integration: [],
   },
+  'libs/api': {
+    openapi: [],
+    shared: [],
+    body: ['shared'],
+    locks: ['body', 'openapi'],
+    objects: ['body', 'shared'],
+    auth: ['body', 'openapi', 'shared'],
+    cluster: ['body', 'openapi', 'shared'],
+    jobs: ['objects', 'openapi', 'shared'],
+    page: ['cluster', 'jobs', 'openapi', 'shared'],
+  },
   'libs/supervisor': { core: [], home: [], nats: [], postgres: ['nats'] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
-  'apps/job-splitter': {
-    api: ['submission', 'jobs', 'cluster', 'openapi', 'body', 'dashboard'],
-    dashboard: ['jobs', 'cluster'],
-    submission: ['body', 'cluster'],
-    jobs: [],
-    cluster: [],
-    openapi: [],
-    body: [],
-    leader: [],
-  },
+  'apps/job-splitter': { api: ['submission'], submission: [], leader: [] },
   'apps/executor': {
     commands: ['output', 'store'],
     attempts: ['commands', 'output', 'code', 'store', 'files', 'terms'],

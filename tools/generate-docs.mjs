@@ -10,6 +10,7 @@ import {
   optionGroups,
   optionNeeds,
 } from '../libs/contracts/dist/index.js';
+import { apiConfig } from '../libs/api/dist/index.js';
 import { commonConfig } from '../libs/platform/dist/index.js';
 import { z } from 'zod';
 
@@ -21,7 +22,7 @@ const schemas = [
   ['Every service', commonConfig],
   ['node', await load('node/dist/config', 'nodeConfig')],
   ['results-store', await load('results-store/dist/config', 'storeConfig')],
-  ['job-splitter: API', await load('job-splitter/dist/config', 'apiConfig')],
+  ['job-splitter: API', apiConfig],
   ['job-splitter: leader', await load('job-splitter/dist/leader/leader.config', 'leaderConfig')],
   ['executor', await load('executor/dist/config', 'executorConfig')],
   ['membership', await load('membership/dist/config', 'membershipConfig')],

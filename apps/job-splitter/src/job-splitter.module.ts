@@ -1,7 +1,8 @@
 import { Module } from '@nestjs/common';
-import { ApiModule } from './api/api.module.js';
+import { ApiModule } from '@das/api';
+import { SubmissionModule } from './api/submission.module.js';
 import { LeaderModule } from './leader/leader.module.js';
 
-/** The API, and the scheduler that runs while this node is the leader. */
-@Module({ imports: [ApiModule, LeaderModule] })
+/** The API, the submission of jobs, and the scheduler that runs while this node is the leader. */
+@Module({ imports: [ApiModule, SubmissionModule, LeaderModule] })
 export class JobSplitterModule {}

@@ -1,7 +1,6 @@
 import type { Server } from 'node:http';
+import { apiConfig, discardRemainingBody } from '@das/api';
 import { type ServiceDefinition, commonConfig, loadConfig } from '@das/platform';
-import { apiConfig } from './config.js';
-import { discardRemainingBody } from './body/discard-body.js';
 import { JobSplitterModule } from './job-splitter.module.js';
 
 /**

@@ -1,5 +1,21 @@
 import { Controller } from '@nestjs/common';
 import {
+  Failures,
+  JobFiles,
+  JobSignals,
+  JobStoreClient,
+  Jobs,
+  Metrics,
+  PartialResults,
+  Results,
+  Timelines,
+  formatPartialCursor,
+  parseJson,
+  parsePartialCursor,
+  toJobView,
+  withResult,
+} from '@das/api';
+import {
   Fault,
   type FileList,
   type JobView,
@@ -20,20 +36,9 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import { type TypedReply, HandlesRequest, type CallContext } from '@das/messaging';
-import { JobStoreClient } from '../job-store-client.js';
-import { JobSignals } from '../jobs/job-end-signals.js';
-import { Failures } from '../jobs/failures.js';
-import { parseJson } from '../body/body.js';
-import { JobFiles } from '../jobs/results/job-files.js';
-import { Jobs } from '../jobs/jobs.js';
-import { PartialResults, formatPartialCursor, parsePartialCursor } from '../jobs/results/partial-results.js';
-import { Timelines } from '../dashboard/timelines.js';
-import { Metrics } from '../metrics.js';
-import { Results, withResult } from '../jobs/results/results.js';
 import { RunningUploads } from '../submission/input/running-uploads.js';
 import { Retrier } from '../submission/retrier.js';
 import { Submitter } from '../submission/submitter.js';
-import { toJobView } from '../jobs/view.js';
 
 /** The job API over NATS, in plain JSON: `nats req das.v1.jobs.submit '{…}'`. */
 @Controller()

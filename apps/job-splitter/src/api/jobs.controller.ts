@@ -1,40 +1,43 @@
 import { Controller, Delete, Get, HttpCode, Inject, Param, Post, Query, Req, Res } from '@nestjs/common';
-import { type JobRecord, type JobRows, type JobView, isJobEnded } from '@das/contracts';
-import { InputSummary } from '@das/input';
-import { CLOCK } from '@das/platform';
-import type { Clock } from '@das/kernel';
-import type { Request, Response } from 'express';
-import { readJson } from '../body/body.js';
-import { CodeBundles } from '../submission/code-bundles.js';
-import { Failures } from '../jobs/failures.js';
-import { FollowResults } from '../jobs/results/follow-results.js';
-import { PartialResults } from '../jobs/results/partial-results.js';
-import { endAtRestart } from '../jobs/results/restarts.js';
-import { JobStoreClient, type JobWithCounts } from '../job-store-client.js';
-import { type JobEndSignal, JobSignals } from '../jobs/job-end-signals.js';
-import { Jobs } from '../jobs/jobs.js';
-import { LiveState } from '../dashboard/live-state.js';
-import { Metrics } from '../metrics.js';
-import { readMultipart } from '../body/multipart.js';
 import {
+  Failures,
+  FollowResults,
+  type JobEndSignal,
+  JobSignals,
+  JobStoreClient,
+  type JobWithCounts,
+  Jobs,
+  LiveState,
+  Metrics,
+  PartialResults,
+  Results,
+  endAtRestart,
   failuresQuery,
   listQuery,
   noQuery,
   parseQuery,
   parseWait,
   partsQuery,
+  readJson,
+  readMultipart,
   resultsQuery,
   rowsQuery,
+  sendPages,
   submitQuery,
-} from '../openapi/query.js';
-import { Results, withResult } from '../jobs/results/results.js';
-import { sendPages } from './streaming.js';
+  toJobView,
+  toTextPages,
+  withResult,
+} from '@das/api';
+import { type JobRecord, type JobRows, type JobView, isJobEnded } from '@das/contracts';
+import { InputSummary } from '@das/input';
+import { CLOCK } from '@das/platform';
+import type { Clock } from '@das/kernel';
+import type { Request, Response } from 'express';
+import { CodeBundles } from '../submission/code-bundles.js';
 import { parseKey } from '../submission/submission-key.js';
 import { jsonBodyBytesMax } from '../submission/submission.js';
 import { Retrier } from '../submission/retrier.js';
 import { type SubmitOptions, Submitter } from '../submission/submitter.js';
-import { toTextPages } from '../jobs/results/text-results.js';
-import { toJobView } from '../jobs/view.js';
 
 const ndjson = 'application/x-ndjson';
 

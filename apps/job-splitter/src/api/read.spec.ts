@@ -1,3 +1,4 @@
+import { apiLimits } from '@das/api';
 import {
   type JobEvent,
   type PartsPage,
@@ -14,7 +15,6 @@ import { createPart } from '@das/store';
 import type { MemoryJob } from '@das/store/memory';
 import { natsServer } from '@das/testing';
 import { asText, restToken, testApi } from '../testing/test-api.js';
-import { apiLimits } from '../config.js';
 import { pageRows } from '../testing/fake-store.js';
 
 const mapJob = { code: { text: 'def map(item):\n    return item\n' }, input: { range: [0, 8] } };

@@ -1,11 +1,11 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { ArchiveLimiter } from '@das/api';
 import { type Bundle, InvalidBundleError, toInvalidCodeFault, packChunks, readUploadedArchive } from '@das/bundles';
 import type { StoredObject } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { ObjectClient } from '@das/objects';
 import { CLOCK } from '@das/platform';
 import { createBundleNotFoundFault } from '@das/store';
-import { ArchiveLimiter } from '../body/code-part.js';
 
 /** A bundle that is stored as an object. */
 export interface StoredBundle {

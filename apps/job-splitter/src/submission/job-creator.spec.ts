@@ -1,3 +1,4 @@
+import { JobStoreClient } from '@das/api';
 import { type RequestOf, assignParts, countFreeSlots, createJob } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { MemoryHub, TypedServiceBus } from '@das/messaging';
@@ -5,7 +6,6 @@ import type { Logger } from '@das/platform';
 import { MemoryResultStore } from '@das/store';
 import { createJobSpec } from '@das/store/contract';
 import { FakeClock } from '@das/testing';
-import { JobStoreClient } from '../job-store-client.js';
 import { RunningUploads } from './input/running-uploads.js';
 import { JobCreator } from './job-creator.js';
 

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { Inject, Injectable } from '@nestjs/common';
+import { JobStoreClient, apiLimits } from '@das/api';
 import {
   type JobRecord,
   type JobSpec,
@@ -15,8 +16,6 @@ import { type NodeId, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { toFirstAssignment } from '@das/scheduler';
-import { apiLimits } from '../config.js';
-import { JobStoreClient } from '../job-store-client.js';
 import { RunningUploads } from './input/running-uploads.js';
 import { type KeyedBody, createKeyInUseFault, createKeyReusedFault } from './submission-key.js';
 

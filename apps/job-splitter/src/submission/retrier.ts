@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
+import { JobStoreClient } from '@das/api';
 import { type JobRecord, parseValid, retryRequestSchema } from '@das/contracts';
-import { JobStoreClient } from '../job-store-client.js';
 import { type Changes, mergeChanges } from './retry-rules.js';
 import { StoredSubmissions } from './stored-submissions.js';
 import { type SubmitOptions, Submitter } from './submitter.js';

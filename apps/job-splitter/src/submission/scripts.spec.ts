@@ -1,9 +1,9 @@
+import { apiLimits } from '@das/api';
 import { Fault, inspectScript, listMembers } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import type { Logger } from '@das/platform';
 import { FakeClock, flushPromises } from '@das/testing';
-import { apiLimits } from '../config.js';
 import { Scripts } from './scripts.js';
 import { type CheckedSubmission } from './checked-submission.js';
 import { planJob } from './submission.js';
@@ -102,8 +102,6 @@ describe('a script that requires a virtual environment', () => {
 
   it('must be a Python script', () => {
     expect(planJob(submission(), functions, 1).functions).toEqual(functions);
-    expect(() => planJob(submission('javascript'), functions, 1)).toThrow(
-      /applies only to Python scripts/,
-    );
+    expect(() => planJob(submission('javascript'), functions, 1)).toThrow(/applies only to Python scripts/);
   });
 });

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
+import { apiLimits } from '@das/api';
 import {
   Fault,
   type Functions,
@@ -14,7 +15,6 @@ import { type Clock, type NodeId, deleteOldest, getErrorMessage } from '@das/ker
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { listCommandFunctions } from './command.js';
-import { apiLimits } from '../config.js';
 import { type FailedRequests, findFirstSuccess } from './first-success.js';
 import { type ParamsSchema, toParamsSchema } from './params.js';
 import type { CheckedSubmission } from './checked-submission.js';

@@ -1,8 +1,8 @@
 import { Injectable } from '@nestjs/common';
+import { JobStoreClient } from '@das/api';
 import { Fault, type JobSpec, type Submission, readBlob } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
 import { readCode } from '@das/store-client';
-import { JobStoreClient } from '../job-store-client.js';
 
 /** Reads what a user has submitted, so that it can be changed and submitted again. */
 @Injectable()

@@ -1,4 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { JobStoreClient, Metrics, Nodes } from '@das/api';
 import {
   Fault,
   type Functions,
@@ -22,9 +23,6 @@ import { cutInput } from './input/cut-input.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
 import { JobCreator } from './job-creator.js';
 import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
-import { JobStoreClient } from '../job-store-client.js';
-import { Nodes } from '../cluster/nodes.js';
-import { Metrics } from '../metrics.js';
 import { Scripts, sha256Hex } from './scripts.js';
 import { type ParamsSchema, completeParams } from './params.js';
 import { KeyedBody, parseKey } from './submission-key.js';

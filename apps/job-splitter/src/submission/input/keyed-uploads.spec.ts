@@ -1,3 +1,4 @@
+import { JobStoreClient, apiLimits } from '@das/api';
 import { type JobRecord, Fault, type Submission, jobsUploading, limits, submissionSchema } from '@das/contracts';
 import { createJobSpec } from '@das/store/contract';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
@@ -7,9 +8,7 @@ import { FakeClock } from '@das/testing';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
-import { apiLimits } from '../../config.js';
 import { JobCreator, type NewJob } from '../job-creator.js';
-import { JobStoreClient } from '../../job-store-client.js';
 import { RunningUploads } from './running-uploads.js';
 import type { CheckedSubmission } from '../checked-submission.js';
 import { KeyedBody } from '../submission-key.js';

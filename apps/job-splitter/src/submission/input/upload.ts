@@ -1,11 +1,9 @@
+import { type JobStoreClient, apiLimits, createUploadIdleFault } from '@das/api';
 import { Fault, type JobRecord, type Operation, appendBlock, getJob, limits, sealJob } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
 import type { Block } from './block-builder.js';
-import { apiLimits } from '../../config.js';
 import type { JobCreator, NewJob } from '../job-creator.js';
-import type { JobStoreClient } from '../../job-store-client.js';
-import { createUploadIdleFault } from '../../body/idle-body.js';
 import { sha256Hex } from '../scripts.js';
 import { createKeyReusedFault } from '../submission-key.js';
 

@@ -1,3 +1,4 @@
+import { JobStoreClient, apiLimits } from '@das/api';
 import { type ErrorCode, Fault, type JobRecord, type JobState, limits } from '@das/contracts';
 import { createJobSpec } from '@das/store/contract';
 import { parseNodeId } from '@das/kernel';
@@ -8,9 +9,7 @@ import { FakeClock } from '@das/testing';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
-import { apiLimits } from '../../config.js';
 import { JobCreator } from '../job-creator.js';
-import { JobStoreClient } from '../../job-store-client.js';
 import { RunningUploads } from './running-uploads.js';
 import { Uploads } from './uploads.js';
 

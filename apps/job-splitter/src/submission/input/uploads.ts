@@ -1,10 +1,10 @@
 import { Inject, Injectable } from '@nestjs/common';
+import { JobStoreClient } from '@das/api';
 import type { JobRecord } from '@das/contracts';
 import { getErrorMessage, type Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import type { Block } from './block-builder.js';
 import { JobCreator, type NewJob } from '../job-creator.js';
-import { JobStoreClient } from '../../job-store-client.js';
 import { RunningUploads } from './running-uploads.js';
 import { Upload } from './upload.js';
 

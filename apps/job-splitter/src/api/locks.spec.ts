@@ -1,0 +1,175 @@
+import { EventEmitter } from 'node:events';
+import { PassThrough } from 'node:stream';
+import { Locks, LocksController } from '@das/api';
+import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
+import { MemoryResultStore } from '@das/store';
+import type { ServiceBus } from '@das/messaging';
+import { FakeClock, natsServer, flushPromises } from '@das/testing';
+import type { Request, Response } from 'express';
+import { testApi } from '../testing/test-api.js';
+
+describe('locks by REST and NATS', () => {
+  const nats = natsServer();
+  const clock = new FakeClock();
+  const api = testApi(nats);
+  let store: MemoryResultStore;
+  let fault: Fault | undefined;
+  const lateMs = 31_000;
+
+  beforeAll(async () => {
+    const checkFault = () => {
+      if (fault !== undefined) throw fault;
+    };
+    await api.bus.handle(acquireLock, async (body) => (checkFault(), store.acquireLock(body)));
+    await api.bus.handle(renewLock, async (body) => (checkFault(), store.renewLock(body)));
+    await api.bus.handle(releaseLock, async (body) => {
+      const reply = await store.releaseLock(body);
+      api.bus.publish(lockReleased, { name: body.name });
+      return reply;
+    });
+  });
+  beforeEach(() => {
+    store = new MemoryResultStore(clock);
+    fault = undefined;
+  });
+
+  const put = (name: string, body: object) => api.rest.put(`/v1/locks/${name}`).send(body);
+  const remove = (name: string, token: string) => api.rest.delete(`/v1/locks/${name}`).query({ token });
+  const ask = <T>(verb: string, body: object): Promise<T> => api.ask(`das.v1.locks.${verb}`, body);
+
+  it('are acquired, denied to other clients with a readable message, released, and acquired again with a higher fence', async () => {
+    const first = await put('stock', { ttl: 30 });
+    expect([first.status, first.body]).toEqual([
+      200,
+      { name: 'stock', token: expect.stringMatching(/^.{22}$/), fence: 1, expiresAt: '2023-11-14T22:13:50.000Z' },
+    ]);
+    const other = await put('stock', { ttl: 1, token: 'other' });
+    expect([other.status, other.body.code, other.headers['retry-after']]).toEqual([409, 'LOCK_HELD', '5']);
+    expect(other.body.detail).toBe(
+      'the lock stock is held by a client until 2023-11-14T22:13:50.000Z (30 s more) unless it is released or renewed',
+    );
+    expect(JSON.stringify(other.body)).not.toContain(first.body.token);
+    expect((await remove('stock', 'other')).body).toEqual({ name: 'stock', released: false });
+    const { token } = first.body as LockView;
+    for (const released of [true, false])
+      expect((await remove('stock', token)).body).toEqual({ name: 'stock', released });
+    expect((await put('stock', { token: 'other' })).body).toMatchObject({ token: 'other', fence: 2 });
+  });
+
+  it('are granted again with the same fence to the same token, and are free after their TTL', async () => {
+    const asked = { ttl: 30, token: 'mine' };
+    expect([(await put('stock', asked)).body.fence, (await put('stock', asked)).body.fence]).toEqual([1, 1]);
+    clock.advance(lateMs);
+    expect((await put('stock', { token: 'other' })).body.fence).toBe(2);
+    expect((await put('stock', asked)).status).toBe(409);
+  });
+
+  it('are acquired by a waiting client as soon as they are released', async () => {
+    await put('stock', { token: 'first' });
+    const waiting = put('stock', { token: 'second', wait: 30 }).then((response) => response);
+    await store.acquireLock({ name: 'other', holder: { kind: 'client', token: 'x' }, ttlMs: 1_000 });
+    await remove('stock', 'first');
+    expect((await waiting).body).toMatchObject({ token: 'second', fence: 2 });
+  });
+
+  it('are available over NATS with plain JSON', async () => {
+    const had = await ask<LockView>('acquire', { name: 'stock' });
+    expect(had).toMatchObject({ name: 'stock', fence: 1 });
+    expect(await ask<Problem>('acquire', { name: 'stock', token: 'other' })).toMatchObject({
+      code: 'LOCK_HELD',
+      status: 409,
+      detail: expect.stringContaining('held by a client'),
+    });
+    const { token } = had;
+    expect(await ask('renew', { name: 'stock', token, ttl: 60 })).toMatchObject({ token, fence: 1 });
+    expect(await ask('release', { name: 'stock', token })).toEqual({ name: 'stock', released: true });
+    expect(await ask('renew', { name: 'stock', token })).toMatchObject({ code: 'LOCK_LOST', status: 409 });
+  });
+
+  it.each([
+    ['a b', {}, 'name'],
+    ['.hidden', {}, 'name'],
+    ['stock', { ttl: 0 }, 'ttl'],
+    ['stock', { ttl: 3_601 }, 'ttl'],
+    ['stock', { wait: 31 }, 'wait'],
+    ['stock', { token: 'a b' }, 'token'],
+    ['stock', { limit: 3 }, 'limit'],
+  ])('reject %j %j with a readable message', async (name, body, field) => {
+    const { status, body: problem } = await put(encodeURIComponent(name), body);
+    expect([status, problem.code]).toEqual([400, 'REQUEST_INVALID']);
+    expect(problem.detail).toContain(field);
+  });
+
+  it('report that the store is unavailable', async () => {
+    fault = new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
+    const { status, body, headers } = await put('stock', {});
+    expect([status, body.code, headers['retry-after']]).toEqual([503, 'STORE_UNAVAILABLE', '2']);
+  });
+});
+
+describe('a lock with a lost reply', () => {
+  const ask = async (token?: string) => {
+    const asked: object[] = [];
+    const call = async ({ name }: { name: string }, { holder }: { holder: object }) => {
+      asked.push({ name, ...holder });
+      if (name === acquireLock.name) throw new Fault('STORE_UNAVAILABLE', 'the reply was lost');
+      return { body: { outcome: 'released' }, raw: new Uint8Array() };
+    };
+    const bus = { request: call } as unknown as ServiceBus;
+    const refused = new Locks(new FakeClock(), bus, () => 'made').acquire('stock', {
+      ttl: 3_600,
+      wait: 0,
+      ...(token && { token }),
+    });
+    await expect(refused).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
+    await flushPromises();
+    return asked;
+  };
+
+  it('is released if the API created the token, because no client knows it', async () => {
+    expect(await ask()).toEqual([
+      { name: 'store.acquire-lock', kind: 'client', token: 'made' },
+      { name: 'store.release-lock', kind: 'client', token: 'made' },
+    ]);
+  });
+
+  it('is not released if the client sent the token, because the client can retry', async () => {
+    expect(await ask('mine')).toEqual([{ name: 'store.acquire-lock', kind: 'client', token: 'mine' }]);
+  });
+});
+
+describe('a client that waits for a lock', () => {
+  const held = { outcome: 'held', by: { kind: 'client' }, expiresAt: 0, leftMs: 900_000 };
+  function createLocks() {
+    const clock = new FakeClock();
+    const asked: string[] = [];
+    const call = async ({ name }: { name: string }) => ({ body: (asked.push(name), held), raw: new Uint8Array() });
+    const locks = new Locks(clock, { request: call } as unknown as ServiceBus, () => 'token');
+    return { clock, asked, locks, controller: new LocksController(clock, locks) };
+  }
+
+  it('does not acquire it after it disconnects', async () => {
+    const { controller, clock } = createLocks();
+    const [body, response] = [new PassThrough(), new EventEmitter()];
+    const waiting = controller
+      .acquire('stock', body as unknown as Request, response as Response)
+      .catch((e: Fault) => e);
+    body.end('{"wait":30}');
+    await flushPromises();
+    expect(clock.pending).toBe(1);
+    response.emit('close');
+    expect(await waiting).toMatchObject({ code: 'SERVICE_UNAVAILABLE' });
+    expect(clock.pending).toBe(0);
+  });
+
+  it('is rejected at once if too many clients wait, and released when the node stops', async () => {
+    const { locks, clock } = createLocks();
+    const ask = () => locks.acquire('stock', { ttl: 30, wait: 30 }).catch((error: Fault) => error);
+    const waiting = Array.from({ length: 256 }, ask);
+    await flushPromises();
+    expect([clock.pending, await ask()]).toMatchObject([256, { code: 'LOCK_HELD' }]);
+    locks.onModuleDestroy();
+    for (const ended of await Promise.all(waiting)) expect(ended).toMatchObject({ code: 'SERVICE_UNAVAILABLE' });
+    expect(clock.pending).toBe(0);
+  });
+});

@@ -1,0 +1,44 @@
+import { natsServer } from '@das/testing';
+import { testApi } from '../testing/test-api.js';
+
+const text = 'def map(item):\n    return item\n';
+
+describe('the requests that help to write a script', () => {
+  const nats = natsServer();
+  const api = testApi(nats);
+  const get = (path: string) => api.rest.get(path);
+  const post = (path: string, body: object) => api.rest.post(path).send(body);
+
+  it('return the functions of a script, or its syntax error', async () => {
+    const inspect = (script: object) => post('/v1/scripts/inspect', { filename: 'a.py', ...script });
+    expect((await inspect({ text })).body).toMatchObject({ functions: { map: true, split: false } });
+    const { status, body } = await inspect({ text: 'x = 1\ndef map(:' });
+    expect([status, body]).toEqual([200, { fault: expect.objectContaining({ line: 2, column: 9 }) }]);
+    expect((await inspect({})).body).toMatchObject({ code: 'REQUEST_INVALID', field: 'text' });
+  });
+
+  it('return the submission of a job, so that a client can submit it again', async () => {
+    const given = {
+      name: 'score',
+      code: { language: 'python', filename: 'score.py', text },
+      input: { range: [3, 9] },
+      params: { n: 1 },
+      tolerate: '12.5%',
+      priority: 7,
+      network: true,
+    };
+    const { body: job } = await post('/v1/jobs', given);
+    const { body: submission } = await get(`/v1/jobs/${job.id}/submission`);
+    expect(submission).toMatchObject({ ...given, retries: 2 });
+    expect((await post('/v1/jobs', submission)).status).toBe(202);
+  });
+
+  it('return the items of a job', async () => {
+    const list = async (input: object) => {
+      const { body } = await post('/v1/jobs', { code: { text }, input });
+      return (await get(`/v1/jobs/${body.id}/items?from=1&limit=2`)).text;
+    };
+    expect(await list({ items: ['a', { b: 1 }] })).toBe('{"b":1}\n');
+    expect(await list({ range: [5, 9] })).toBe('6\n7\n');
+  });
+});

@@ -1,0 +1,22 @@
+import { Module } from '@nestjs/common';
+import { ApiModule } from '@das/api';
+import { CodeBundles } from '../submission/code-bundles.js';
+import { RunningUploads } from '../submission/input/running-uploads.js';
+import { Uploads } from '../submission/input/uploads.js';
+import { JobCreator } from '../submission/job-creator.js';
+import { Retrier } from '../submission/retrier.js';
+import { Scripts } from '../submission/scripts.js';
+import { StoredSubmissions } from '../submission/stored-submissions.js';
+import { Submitter } from '../submission/submitter.js';
+import { CodeController } from './code.controller.js';
+import { JobsBusController } from './jobs.bus.controller.js';
+import { JobsController } from './jobs.controller.js';
+import { ScriptsController } from './scripts.controller.js';
+
+/** Creates jobs, and adds the controllers that need this to the API. */
+@Module({
+  imports: [ApiModule],
+  controllers: [ScriptsController, JobsController, CodeController, JobsBusController],
+  providers: [Scripts, CodeBundles, RunningUploads, JobCreator, Uploads, Submitter, StoredSubmissions, Retrier],
+})
+export class SubmissionModule {}

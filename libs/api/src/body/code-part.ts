@@ -1,0 +1,73 @@
+import { archiveHeadBytes, findArchiveKind, decodeSource } from '@das/bundles';
+import { Fault, isWasm, limits, wasmBytesMax } from '@das/contracts';
+import { createBodyTooLargeFault } from './body.js';
+import { apiLimits } from '../shared/config.js';
+
+/** The form part `code` of a submission: the bytes of a script, or an archive. */
+export type CodePart = { readonly source: Buffer } | { readonly archive: Uint8Array };
+
+/**
+ * Limits the number of concurrent archive uploads, because an archive stays in memory until it is unpacked and stored. Further uploads are
+ * rejected, and the client can retry.
+ */
+export class ArchiveLimiter {
+  #taken = 0;
+
+  /**
+   * Starts an archive upload. Returns a function that the caller must call when it no longer needs the archive. The returned function can
+   * be called twice.
+   * @throws Fault SERVICE_UNAVAILABLE if the maximum number of archive uploads is active.
+   */
+  enter(): () => void {
+    if (this.#taken >= apiLimits.archivesMax)
+      throw new Fault(
+        'SERVICE_UNAVAILABLE',
+        `this node is already receiving ${this.#taken} code bundles, which is the maximum`,
+        {
+          hint: 'try again in a few seconds, or use another node',
+        },
+      );
+    this.#taken += 1;
+    let inside = true;
+    return () => {
+      if (inside) this.#taken -= 1;
+      inside = false;
+    };
+  }
+}
+
+/**
+ * Reads the form part `code` completely. Calls `onArchive` as soon as the first bytes identify an archive.
+ * @throws Fault PAYLOAD_TOO_LARGE as soon as a script exceeds `limits.codeBytesMax`, or an archive `limits.archiveBytesMax`; any error of
+ * `onArchive`.
+ */
+export async function readCode(chunks: AsyncIterable<Uint8Array>, onArchive: () => void): Promise<CodePart> {
+  const kept: Uint8Array[] = [];
+  let [bytes, archive] = [0, false];
+  for await (const chunk of chunks) {
+    const before = bytes;
+    bytes += chunk.length;
+    kept.push(chunk);
+    if (!archive && before < archiveHeadBytes && isArchive(kept)) {
+      onArchive();
+      archive = true;
+    }
+    const bytesMax = archive ? limits.archiveBytesMax : limits.codeBytesMax;
+    if (bytes > bytesMax) throw createBodyTooLargeFault('code', bytesMax);
+  }
+  const whole = Buffer.concat(kept);
+  return archive ? { archive: whole } : { source: whole };
+}
+
+/**
+ * Returns a script as text, and a WebAssembly module as base64.
+ * @throws Fault PAYLOAD_TOO_LARGE; SCRIPT_SYNTAX if the bytes are not text.
+ */
+export function decodeCode(bytes: Buffer, filename: string, language: string | undefined): string {
+  if (!isWasm(bytes)) return decodeSource(bytes, filename, language);
+  const text = bytes.toString('base64');
+  if (text.length <= limits.codeBytesMax) return text;
+  throw createBodyTooLargeFault('code', wasmBytesMax);
+}
+
+const isArchive = (kept: readonly Uint8Array[]): boolean => findArchiveKind(Buffer.concat(kept)) !== undefined;

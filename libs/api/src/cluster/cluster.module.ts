@@ -1,0 +1,29 @@
+import { Module } from '@nestjs/common';
+import { READINESS, type Readiness } from '@das/platform';
+import { SharedModule } from '../shared/shared.module.js';
+import { ClusterController } from './cluster.controller.js';
+import { Cluster } from './cluster.js';
+import { GossipKeyRotation } from './gossip-key-rotation.js';
+import { MembersController } from './members.controller.js';
+import { NodesController } from './nodes.controller.js';
+import { Nodes } from './nodes.js';
+import { RestAddress } from './rest-address.js';
+
+/** Nodes, members, gossip keys, and the health of this process. */
+@Module({
+  imports: [SharedModule],
+  controllers: [ClusterController, MembersController, NodesController],
+  providers: [
+    Cluster,
+    Nodes,
+    GossipKeyRotation,
+    RestAddress,
+    { provide: READINESS, useFactory: createReadiness, inject: [Cluster] },
+  ],
+  exports: [Cluster, Nodes],
+})
+export class ClusterModule {}
+
+function createReadiness(cluster: Cluster): Readiness {
+  return () => cluster.checkReadiness();
+}

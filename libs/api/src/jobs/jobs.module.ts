@@ -1,0 +1,27 @@
+import { Module } from '@nestjs/common';
+import { ObjectsModule } from '../objects/objects.module.js';
+import { SharedModule } from '../shared/shared.module.js';
+import { Failures } from './failures.js';
+import { JobSignals } from './job-end-signals.js';
+import { Jobs } from './jobs.js';
+import { FilesController } from './results/files.controller.js';
+import { FollowResults } from './results/follow-results.js';
+import { JobFiles } from './results/job-files.js';
+import { PartialResults } from './results/partial-results.js';
+import { Results } from './results/results.js';
+import { CommandOutput } from './streams/command-output.js';
+import { EventsController } from './streams/events.controller.js';
+import { JobStream } from './streams/job-stream.js';
+import { OutputController } from './streams/output.controller.js';
+import { WaitingReasons } from './waiting-reasons.js';
+
+const services = [Jobs, JobSignals, WaitingReasons, Results, FollowResults, PartialResults, Failures, JobFiles];
+
+/** Existing jobs: their state, results, files, events and logs. */
+@Module({
+  imports: [SharedModule, ObjectsModule],
+  controllers: [FilesController, EventsController, OutputController],
+  providers: [...services, JobStream, CommandOutput],
+  exports: services,
+})
+export class JobsModule {}

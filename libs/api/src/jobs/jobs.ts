@@ -1,0 +1,142 @@
+import { Inject, Injectable } from '@nestjs/common';
+import {
+  Fault,
+  type JobRecord,
+  type JobState,
+  type JobView,
+  type PartsPage,
+  cancelJob,
+  deleteJob,
+  listJobs,
+  listParts,
+  isJobEnded,
+} from '@das/contracts';
+import type { JobId, PartId, Clock } from '@das/kernel';
+import { CLOCK } from '@das/platform';
+import { Heartbeats } from '../shared/heartbeats.js';
+import { apiLimits } from '../shared/config.js';
+import { JobStoreClient, type JobWithCounts, createUnknownJobFault } from '../shared/job-store-client.js';
+import type { JobEndSignal } from './job-end-signals.js';
+import { listRunningItems } from './running-items.js';
+import { getHookName, toJobView } from './view.js';
+import { WaitingReasons } from './waiting-reasons.js';
+
+export interface JobsQuery {
+  readonly state?: JobState | undefined;
+  readonly once?: boolean | undefined;
+  readonly sample?: boolean | undefined;
+  readonly limit: number;
+  readonly cursor?: string | undefined;
+}
+
+/** Queries, cancels and deletes existing jobs. */
+@Injectable()
+export class Jobs {
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly store: JobStoreClient,
+    private readonly reasons: WaitingReasons,
+    private readonly heartbeats: Heartbeats,
+  ) {}
+
+  /** @throws Fault JOB_NOT_FOUND. */
+  async read(id: string): Promise<JobView> {
+    const { record, counts } = await this.store.readJob(id);
+    const { spec, state } = record;
+    const running = isJobEnded(state) ? [] : listRunningItems(spec.job, this.heartbeats.list());
+    return {
+      ...toJobView(record, counts),
+      ...this.reasons.find(spec.job, state),
+      ...(running.length > 0 && { running }),
+    };
+  }
+
+  /** Lists jobs, newest first. */
+  async list(query: JobsQuery): Promise<{ jobs: JobView[]; next?: string }> {
+    const { body } = await this.store.ask(listJobs, query);
+    const jobs = body.jobs.map((record, i) => ({
+      ...toJobView(record, body.counts?.[i]),
+      ...this.reasons.find(record.spec.job, record.state),
+    }));
+    return body.next === undefined ? { jobs } : { jobs, next: body.next };
+  }
+
+  /**
+   * Cancels a job. The request can be repeated.
+   * @throws Fault JOB_FINALIZING while the job is finalizing; JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
+   */
+  async cancel(id: string): Promise<JobView> {
+    const job = await this.store.resolve(id);
+    const { body } = await this.store.ask(cancelJob, { job, reason: 'cancelled by its owner' });
+    if (body.outcome === 'unknown') throw createUnknownJobFault(job);
+    if (body.outcome === 'decided') {
+      const { decision } = body.job ?? {};
+      throw new Fault(
+        'JOB_FINALIZING',
+        `job ${job} can no longer be cancelled: it has ${decision?.outcome ?? 'ended'}, and ` +
+          `${getHookName(decision?.outcome)} is running`,
+        { hint: 'run das events -f to wait for its end' },
+      );
+    }
+    if (body.outcome === 'ended') {
+      throw new Fault('JOB_ENDED', `job ${job} has ${body.job?.state ?? 'ended'} and can no longer be cancelled`);
+    }
+    return this.read(job);
+  }
+
+  /**
+   * Deletes an ended job with its results and files.
+   * @throws Fault JOB_UNFINISHED; JOB_IN_USE if a retry refers to the job; JOB_NOT_FOUND, also if the request is repeated.
+   */
+  async delete(id: string): Promise<{ deleted: JobId }> {
+    const job = await this.store.resolve(id);
+    const { outcome, retries = [] } = (await this.store.ask(deleteJob, { job })).body;
+    if (outcome === 'deleted') return { deleted: job };
+    if (outcome === 'unknown') throw createUnknownJobFault(job);
+    if (outcome === 'unfinished')
+      throw new Fault('JOB_UNFINISHED', `job ${job} has not ended, so it cannot be deleted`, {
+        hint: `wait for its end, or run das cancel ${job} first`,
+      });
+    throw new Fault('JOB_IN_USE', `job ${job} cannot be deleted, because its retries use its items or results`, {
+      hint: `delete them first: ${retries.map((retry) => `das delete ${retry}`).join('; ')}`,
+    });
+  }
+
+  /** Lists the parts of a job in order, with their attempts and the reasons why parts wait. */
+  async readParts(id: string, query: { limit: number; after?: PartId | undefined }): Promise<PartsPage> {
+    const job = await this.store.resolve(id);
+    const { body } = await this.store.ask(listParts, { job, ...query });
+    const last = body.parts.at(-1)?.part;
+    const parts = body.parts.map((part) => ({ ...part, ...this.reasons.findForPart(job, part.state) }));
+    return body.more && last !== undefined ? { parts, next: last } : { parts };
+  }
+
+  /**
+   * Waits up to `ms` until the job has ended, and returns the job in its current state. The announcement of the end can be lost, so this
+   * method also polls the store every `endPollMs`.
+   */
+  async waitForEnd(job: JobId, signal: JobEndSignal, ms: number): Promise<JobWithCounts> {
+    const { clock } = this;
+    const until = clock.monotonic() + ms;
+    for (;;) {
+      const left = until - clock.monotonic();
+      await signal.wait(Math.min(Math.max(0, left), apiLimits.endPollMs));
+      // Reset the signal, so that the next wait does not end immediately. Otherwise this loop would run without pauses if the end of the
+      // job was announced, but the store does not confirm it.
+      signal.forget();
+      const known = await this.store.readJob(job);
+      if (isJobEnded(known.record.state) || clock.monotonic() >= until) return known;
+    }
+  }
+
+  /**
+   * Waits like {@link waitForEnd}, but returns no counts. If the announcement says that the job succeeded, this method does not query the
+   * store. This saves a quarter of the time of a very short job.
+   */
+  async waitForEndedRecord(record: JobRecord, signal: JobEndSignal, ms: number): Promise<JobRecord> {
+    const first = Math.min(ms, apiLimits.endPollMs);
+    await signal.wait(first);
+    if (signal.state === 'succeeded') return { ...record, state: 'succeeded' };
+    return (await this.waitForEnd(record.spec.job, signal, ms - first)).record;
+  }
+}

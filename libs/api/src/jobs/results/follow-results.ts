@@ -1,0 +1,56 @@
+import { Injectable } from '@nestjs/common';
+import { type JobRecord, getResultKind, isJobEnded } from '@das/contracts';
+import { type ReadPosition, takeContiguousRows } from '@das/store';
+import { apiLimits } from '../../shared/config.js';
+import { JobStoreClient } from '../../shared/job-store-client.js';
+import { JobSignals } from '../job-end-signals.js';
+import { createRestartFault, formatFailure } from './restarts.js';
+import { Results } from './results.js';
+import { toFailure } from '../view.js';
+
+/** Streams the result of a running job in order. Rows are provisional until the job succeeds. */
+@Injectable()
+export class FollowResults {
+  constructor(
+    private readonly store: JobStoreClient,
+    private readonly signals: JobSignals,
+    private readonly results: Results,
+  ) {}
+
+  /**
+   * Yields rows as soon as all rows before them are committed. Ends when the job ends, or when `gone` returns true because the client has
+   * disconnected.
+   * If the job does not succeed, or restarts with a new generation, the last line is `{"$failed":{…}}`.
+   */
+  async *follow(record: JobRecord, gone: () => boolean): AsyncGenerator<Uint8Array, void> {
+    const signal = this.signals.expect(record.spec.job);
+    const byItem = getResultKind(record.spec.functions) === 'map';
+    try {
+      let known: ReadPosition = { bytes: 0, last: undefined, reach: 0 };
+      while (!gone()) {
+        const { last, reach } = known;
+        const { body, raw } = await this.store.retry(apiLimits.storeAwayMaxMs, () =>
+          this.results.readRows(record, last, reach),
+        );
+        if (body.generation !== record.generation) {
+          const { code, message } = createRestartFault(body.generation);
+          yield formatFailure({ code, message });
+          return;
+        }
+        known = takeContiguousRows(body.rows, known, byItem);
+        if (known.bytes > 0) yield raw.subarray(0, known.bytes);
+        else if (isJobEnded(body.state)) {
+          yield* this.readLastLine(record, body.state);
+          return;
+        } else await signal.wait(apiLimits.followPollMs);
+        signal.forget();
+      }
+    } finally {
+      signal.close();
+    }
+  }
+
+  private async *readLastLine({ spec }: JobRecord, state: string): AsyncGenerator<Uint8Array, void> {
+    if (state !== 'succeeded') yield formatFailure(toFailure((await this.store.readJob(spec.job)).record));
+  }
+}

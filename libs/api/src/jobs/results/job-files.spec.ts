@@ -1,0 +1,59 @@
+import type { OutputFile, OutputRow, readOutput, RequestOf } from '@das/contracts';
+import { parseJobId } from '@das/kernel';
+import type { JobStoreClient } from '../../shared/job-store-client.js';
+import { JobFiles } from './job-files.js';
+
+const job = parseJobId('j');
+const sha256 = '0'.repeat(64);
+
+/** Returns a `JobFiles` whose store contains these rows. Each row lists files, and begins at the position `from`. */
+function openFiles(rows: ReadonlyArray<{ from: number; bucket?: number; files: ReadonlyArray<Partial<OutputFile>> }>) {
+  const stored = rows.map(({ from, bucket = 0, files }) => {
+    const text = files.map((file) => `${JSON.stringify({ path: 'a', bytes: 1, sha256, ...file })}\n`).join('');
+    return { row: { bucket, from, seq: 0, bytes: text.length } as OutputRow, text };
+  });
+  const ask = async (_: unknown, { bucket, after }: RequestOf<typeof readOutput>) => {
+    const { from, seq } = after ?? { from: -1, seq: 0 };
+    const found = stored.filter(
+      ({ row }) => row.bucket === bucket && (row.from > from || (row.from === from && row.seq > seq)),
+    );
+    const raw = Buffer.from(found.map(({ text }) => text).join(''));
+    return { body: { rows: found.map(({ row }) => row), more: false }, raw };
+  };
+  const retry = (_: number, act: () => Promise<unknown>) => act();
+  return new JobFiles({ ask, retry } as unknown as JobStoreClient);
+}
+
+describe('the files of a job', () => {
+  const files = openFiles([
+    { from: 250, files: [{ item: 251 }, { item: 255 }] },
+    { from: 256, files: [{ item: 256 }, { item: 300 }, { item: 300, path: 'b' }] },
+    { from: 0, bucket: 2, files: [{ step: 'gather', path: 'sum' }] },
+  ]);
+
+  it.each([
+    ['a', undefined, { item: 251 }],
+    ['b', undefined, { item: 300 }],
+    ['a', 255, { item: 255 }],
+    ['b', 300, { item: 300 }],
+    ['sum', undefined, { step: 'gather' }],
+  ])('are found by path %s and item %s, although a row lists several items', async (path, item, expected) => {
+    expect(await files.find(job, path, item)).toMatchObject({ path, ...expected });
+  });
+
+  it('are not found for an item that did not write them', async () => {
+    for (const item of [252, 299, 301])
+      await expect(files.find(job, 'a', item)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  });
+
+  it('are listed in pages', async () => {
+    const pages: number[] = [];
+    for (let after: string | undefined, more = true; more;) {
+      const { files: found, next } = await files.readPage(job, 2, after);
+      pages.push(found.length);
+      after = next;
+      more = next !== undefined;
+    }
+    expect(pages).toEqual([2, 2, 2]);
+  });
+});

@@ -1,0 +1,63 @@
+import { Injectable } from '@nestjs/common';
+import { Fault, type JobRecord, readOutput } from '@das/contracts';
+import type { RowPosition } from '@das/store';
+import { type BytesPage, JobStoreClient } from '../../shared/job-store-client.js';
+import { type LinePosition, labelLines } from '../item-lines.js';
+import { createRestartFault } from './restarts.js';
+
+/** Position in the partial results: the generation of the job, the last returned row, and the next line. */
+type PartialPosition = RowPosition & LinePosition & { readonly generation: number };
+
+const beginning: LinePosition = { item: 0, isOpen: false };
+
+/** Reads the results of single items, as `{"item":16,"value":…}`. The job can be in any state. */
+@Injectable()
+export class PartialResults {
+  constructor(private readonly store: JobStoreClient) {}
+
+  /**
+   * Returns one page of the results of single items.
+   * @throws Fault REQUEST_INVALID if the job does not run `map`, or if `reduce` merges the results of the items; JOB_RESTARTED if the
+   * position belongs to an earlier generation.
+   */
+  async readPage({ spec }: JobRecord, after: PartialPosition | undefined): Promise<BytesPage<PartialPosition>> {
+    const { map, reduce } = spec.functions;
+    if (!map || reduce)
+      throw new Fault('REQUEST_INVALID', `the items of job ${spec.job} have no results of their own`, {
+        field: 'partial',
+        expected: 'a job with map and without reduce',
+      });
+    const position = after && { from: after.from, seq: after.seq };
+    const request = { job: spec.job, kind: 'map' as const, bucket: 0, skipFailed: true, after: position };
+    const { body, raw } = await this.store.ask(readOutput, request);
+    const { generation } = body;
+    if (after !== undefined && after.generation !== generation) throw createRestartFault(generation);
+    const labelled = labelLines(body.rows, raw, after ?? beginning);
+    const last = body.rows.at(-1);
+    const next =
+      body.more && last !== undefined
+        ? { generation, from: last.from, seq: last.seq, ...labelled.position }
+        : undefined;
+    return { bytes: labelled.bytes, next };
+  }
+
+  /** Yields the results of all items that are done. After the first page, retries while the store is unavailable. */
+  readAll(record: JobRecord): AsyncGenerator<Uint8Array, void> {
+    return this.store.readPages((after: PartialPosition | undefined) => this.readPage(record, after));
+  }
+}
+
+/**
+ * Formats a position as a cursor for NATS clients: `<generation>.<from>.<seq>.<item>`. With `+` at the end, the next page begins in the
+ * middle of the item's result.
+ */
+export const formatPartialCursor = ({ generation, from, seq, item, isOpen }: PartialPosition): string =>
+  `${generation}.${from}.${seq}.${item}${isOpen ? '+' : ''}`;
+
+/** Parses a cursor. Returns undefined if it is not valid. */
+export function parsePartialCursor(cursor: string): PartialPosition | undefined {
+  const match = /^(\d{1,15})\.(\d{1,15})\.(\d{1,15})\.(\d{1,15})(\+?)$/.exec(cursor);
+  if (match === null) return undefined;
+  const [generation = 0, from = 0, seq = 0, item = 0] = match.slice(1, 5).map(Number);
+  return { generation, from, seq, item, isOpen: match[5] === '+' };
+}

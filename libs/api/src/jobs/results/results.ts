@@ -1,0 +1,53 @@
+import { Injectable } from '@nestjs/common';
+import { Fault, type JobRecord, type ReplyOf, readOutput, getResultKind, isJobEnded } from '@das/contracts';
+import { type RowPosition } from '@das/store';
+import type { TypedReply } from '@das/messaging';
+import { type BytesPage, JobStoreClient } from '../../shared/job-store-client.js';
+import { NoResultFault } from '../problem.js';
+import { toFailure, getHookName } from '../view.js';
+
+export type RowsPage = TypedReply<ReplyOf<typeof readOutput>>;
+
+/** Reads results from committed rows. REST, NATS and `?wait` return the same bytes on every node. */
+@Injectable()
+export class Results {
+  constructor(private readonly store: JobStoreClient) {}
+
+  /** Returns one page of the result of an ended job: NDJSON, byte for byte as the workers wrote it. */
+  async readPage(record: JobRecord, after: RowPosition | undefined): Promise<BytesPage<RowPosition>> {
+    const page = await this.readRows(record, after);
+    const last = page.body.rows.at(-1);
+    const next = page.body.more && last !== undefined ? { from: last.from, seq: last.seq } : undefined;
+    return { bytes: page.raw, next };
+  }
+
+  /** Yields the complete result of an ended job. Keeps one page in memory. After the first page, retries while the store is unavailable. */
+  readAll(record: JobRecord): AsyncGenerator<Uint8Array, void> {
+    return this.store.readPages((after: RowPosition | undefined) => this.readPage(record, after));
+  }
+
+  /**
+   * Returns committed rows after a position. `contiguousFrom` is the number of the next expected item. If it is set, the rows end before
+   * the first missing item.
+   */
+  readRows({ spec }: JobRecord, after: RowPosition | undefined, contiguousFrom?: number): Promise<RowsPage> {
+    const request = { job: spec.job, kind: getResultKind(spec.functions), bucket: 0, skipFailed: false, after };
+    return this.store.ask(readOutput, contiguousFrom === undefined ? request : { ...request, contiguousFrom });
+  }
+}
+
+/**
+ * Returns the job if it has a result.
+ * @throws Fault JOB_UNFINISHED; NoResultFault.
+ */
+export function withResult(record: JobRecord): JobRecord {
+  const job = record.spec.job;
+  if (!isJobEnded(record.state)) {
+    const hook = record.decision === undefined ? '' : `: ${getHookName(record.decision.outcome)} runs`;
+    throw new Fault('JOB_UNFINISHED', `job ${job} is ${record.state}${hook}`, {
+      hint: 'add ?follow to read the results while the job runs, or follow /events to wait for its end',
+    });
+  }
+  if (record.state !== 'succeeded') throw new NoResultFault(job, toFailure(record), record.state);
+  return record;
+}

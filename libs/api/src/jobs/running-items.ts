@@ -1,0 +1,27 @@
+import { type NodeAttempt, type RunningItem, parsePartId } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import type { KnownHeartbeat } from '../shared/heartbeats.js';
+
+/** Maximum age of a heartbeat (ms). An older one is ignored, because its node is possibly lost. */
+export const heartbeatAgeMsMax = 5_000;
+/** Maximum length of the list. Clients poll jobs, and a large cluster has thousands of slots. */
+const itemsMax = 10;
+
+/** Returns the oldest running items of a job, oldest first. */
+export function listRunningItems(job: JobId, known: readonly KnownHeartbeat[]): RunningItem[] {
+  const items = known.flatMap((one) =>
+    one.ageMs > heartbeatAgeMsMax
+      ? []
+      : one.heartbeat.attempts.flatMap((attempt) => (attempt.job === job ? toRunningItem(attempt, one) : [])),
+  );
+  return items.sort((a, b) => b.ms - a.ms).slice(0, itemsMax);
+}
+
+function toRunningItem(attempt: NodeAttempt, { heartbeat: { node }, ageMs }: KnownHeartbeat): RunningItem[] {
+  const { part, phase, items, itemMs, importing } = attempt;
+  const name = parsePartId(part);
+  if (phase !== 'running' || itemMs === undefined || name === undefined) return [];
+  const step = importing === true ? 'import' : name.kind;
+  const item = step === 'map' && { item: Math.min(name.from + items, name.to - 1) };
+  return [{ step, ...item, part, node, ms: Math.round(itemMs + ageMs) }];
+}

@@ -1,0 +1,114 @@
+import { Controller, Get, Inject, Param, Query, Req, Res } from '@nestjs/common';
+import { Fault, type JobEvent, isJobEnded } from '@das/contracts';
+import type { LoggedEvent } from '@das/messaging';
+import { CLOCK } from '@das/platform';
+import type { Clock } from '@das/kernel';
+import type { Request, Response } from 'express';
+import { apiLimits } from '../../shared/config.js';
+import { JobStoreClient } from '../../shared/job-store-client.js';
+import { type FollowOutcome, JobStream } from './job-stream.js';
+import { collectLines } from './log-lines.js';
+import { eventsQuery, followQuery, logLinesQuery, parseQuery } from '../../openapi/query.js';
+import { createSink, sendPages } from '../../shared/streaming.js';
+
+const eventKinds = ['state', 'progress', 'note'] as const;
+const logKinds = ['log'] as const;
+
+/** The events of a job as server-sent events, and the output of its script as text. */
+@Controller('v1/jobs/:id')
+export class EventsController {
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    private readonly store: JobStoreClient,
+    private readonly stream: JobStream,
+  ) {}
+
+  /**
+   * Sends the stored events of a job, then new ones, until its final state. With `?follow=0`, sends only the stored events. If the client
+   * sends `Last-Event-ID`, starts after that event.
+   */
+  @Get('events')
+  async followEvents(
+    @Param('id') id: string,
+    @Query() query: unknown,
+    @Req() request: Request,
+    @Res() response: Response,
+  ): Promise<void> {
+    const { follow } = parseQuery(eventsQuery, query);
+    const after = parseLastEventId(request);
+    const { job } = (await this.store.readJob(id)).record.spec;
+    response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
+    if (!follow) {
+      await sendPages(response, toPages(this.stream.readStoredEvents(job, eventKinds, after), formatEvent));
+      return;
+    }
+    response.flushHeaders();
+    const stopKeepAlive = this.clock.callEvery(apiLimits.keepAliveMs, () => response.write(': still here\n\n'));
+    const isLast = (event: JobEvent): boolean => event.event === 'state' && isJobEnded(event.state);
+    const options = { after, kinds: eventKinds, isLast, graceMs: 2 * apiLimits.eventsPollMs };
+    try {
+      close(response, await this.stream.follow(job, options, createSink(response), formatEvent));
+    } finally {
+      stopKeepAlive();
+    }
+  }
+
+  /** Sends lines of the form `[node part] line`, oldest first. */
+  @Get('logs')
+  async getLogs(
+    @Param('id') id: string,
+    @Query() query: Record<string, unknown>,
+    @Res() response: Response,
+  ): Promise<void> {
+    if (query['view'] !== undefined) {
+      const { after, limit } = parseQuery(logLinesQuery, query);
+      const { job } = (await this.store.readJob(id)).record.spec;
+      response.json(await collectLines(this.stream.readStoredEvents(job, logKinds, after), { after, limit }));
+      return;
+    }
+    const { follow } = parseQuery(followQuery, query);
+    const job = (await this.store.readJob(id)).record.spec.job;
+    response.type('text/plain; charset=utf-8');
+    if (!follow) {
+      await sendPages(response, toPages(this.stream.readStoredEvents(job, logKinds), formatLog));
+      return;
+    }
+    response.flushHeaders();
+    const options = { after: 0, kinds: logKinds, isLast: () => false, graceMs: apiLimits.logsGraceMs };
+    close(response, await this.stream.follow(job, options, createSink(response), formatLog));
+  }
+}
+
+async function* toPages(
+  events: AsyncIterable<LoggedEvent>,
+  render: (event: LoggedEvent) => string,
+): AsyncGenerator<Uint8Array, void> {
+  for await (const logged of events) yield Buffer.from(render(logged));
+}
+
+/** Closes a stream. If the stream is incomplete, aborts the connection, so that the client notices that data is missing. */
+function close(response: Response, outcome: FollowOutcome): void {
+  if (outcome === 'over') response.end();
+  else response.destroy();
+}
+
+function parseLastEventId(request: Request): number {
+  const given = request.get('last-event-id');
+  if (given === undefined || given === '') return 0;
+  if (/^\d{1,15}$/.test(given)) return Number(given);
+  throw new Fault('REQUEST_INVALID', 'Last-Event-ID is not a valid event ID', {
+    field: 'Last-Event-ID',
+    expected: 'the `id` of a received event',
+  });
+}
+
+/** Formats one server-sent event. JSON contains no line breaks, so one `data` line is enough. */
+function formatEvent({ seq, event }: LoggedEvent): string {
+  return `id: ${seq}\nevent: ${event.event}\ndata: ${JSON.stringify(event)}\n\n`;
+}
+
+/** Formats the lines of a log event. Each line starts with its node and part. */
+function formatLog({ event }: LoggedEvent): string {
+  if (event.event !== 'log') return '';
+  return event.lines.map((line) => `[${event.node} ${event.part}] ${line}\n`).join('');
+}

@@ -1,0 +1,75 @@
+import { Controller, Get, Param, Query, Req, Res } from '@nestjs/common';
+import {
+  type OutputFrame,
+  type ReplyOf,
+  type RequestOf,
+  formatFrameHeader,
+  jobsOutput,
+  outputFramesType,
+} from '@das/contracts';
+import { HandlesRequest, type TypedReply } from '@das/messaging';
+import type { Request, Response } from 'express';
+import { CommandOutput } from './command-output.js';
+import { outputQuery, parseQuery } from '../../openapi/query.js';
+import { sendPages } from '../../shared/streaming.js';
+
+/** The output of commands that run once, over REST and NATS. */
+@Controller('v1/jobs/:id/output')
+export class OutputController {
+  constructor(private readonly output: CommandOutput) {}
+
+  /**
+   * Sends the output of a command. By default, sends only its bytes. If the client accepts frames, each frame names its stream (`stdout` or
+   * `stderr`).
+   */
+  @Get()
+  async get(
+    @Param('id') id: string,
+    @Query() query: unknown,
+    @Req() request: Request,
+    @Res() response: Response,
+  ): Promise<void> {
+    const { follow, ...wanted } = parseQuery(outputQuery, query);
+    const record = await this.output.readJob(id);
+    const isFramed = (request.get('accept') ?? '').includes(outputFramesType);
+    response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' });
+    response.type(isFramed ? outputFramesType : 'application/octet-stream');
+    response.flushHeaders();
+    const pages = this.output.read(record, wanted, follow, () => response.destroyed);
+    await sendPages(response, toBytes(pages, isFramed));
+  }
+
+  /** Returns a page with bytes of one stream. The message headers contain the name of the stream and the position of the next byte. */
+  @HandlesRequest(jobsOutput)
+  async getPage({
+    job,
+    waitMs,
+    ...wanted
+  }: RequestOf<typeof jobsOutput>): Promise<TypedReply<ReplyOf<typeof jobsOutput>>> {
+    const record = await this.output.readJob(job);
+    const page = await this.output.readPage(record, wanted, waitMs);
+    const [first] = page.frames;
+    const run = page.frames.slice(0, countSameStream(page.frames));
+    const raw = Buffer.concat(run.map(({ data }) => data));
+    const isLast = run.length === page.frames.length;
+    const next = isLast ? page.next : wanted.from + raw.length;
+    const end = isLast && page.end ? { end: 'true' } : {};
+    return { body: { next: String(next), ...(first && { stream: first.stream }), ...end }, raw };
+  }
+}
+
+/** Returns how many frames at the beginning of the list belong to the same stream. */
+function countSameStream(frames: readonly OutputFrame[]): number {
+  const other = frames.findIndex(({ stream }) => stream !== frames[0]?.stream);
+  return other < 0 ? frames.length : other;
+}
+
+async function* toBytes(
+  pages: AsyncIterable<readonly OutputFrame[]>,
+  isFramed: boolean,
+): AsyncGenerator<Uint8Array, void> {
+  for await (const frames of pages)
+    yield Buffer.concat(
+      frames.flatMap(({ stream, data }) => (isFramed ? [formatFrameHeader(stream, data.length), data] : [data])),
+    );
+}

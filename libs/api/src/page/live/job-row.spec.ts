@@ -1,0 +1,107 @@
+import type { StoredRow } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import { toJobChanges } from './job-changes.js';
+import { type RowContext, toRow } from './job-row.js';
+import { ProgressRates } from './progress-rates.js';
+import { shareResult } from '../shared-result.js';
+
+const stored = (change: Partial<StoredRow> = {}): StoredRow => ({
+  job: 'j' as JobId,
+  name: 'score',
+  state: 'running',
+  sealed: true,
+  items: 1_000,
+  committed: 250,
+  failed: 0,
+  createdAt: 0,
+  ...change,
+});
+const context = (change: Partial<RowContext> = {}): RowContext => ({
+  slots: 2,
+  rate: undefined,
+  oldestMs: 0,
+  now: 10_000,
+  freeSlots: 0,
+  ...change,
+});
+const failure = { code: 'ITEM_FAILED', message: 'ValueError: bad luck\nmore', item: 1_124 };
+
+describe('toRow', () => {
+  it('estimates the time left from the measured speed, or from the average since the submission', () => {
+    expect(toRow(stored(), context())).toMatchObject({ state: 'running', rate: 25, leftMs: 30_000 });
+    expect(toRow(stored(), context({ rate: 75 }))).toMatchObject({ rate: 75, leftMs: 10_000 });
+    expect(toRow(stored({ sealed: false }), context())).not.toHaveProperty('leftMs');
+  });
+
+  it('estimates nothing while an item has been running for longer than the estimate', () => {
+    const estimate = (rate: number, oldestMs: number) => toRow(stored(), context({ rate, oldestMs })).leftMs;
+    expect([estimate(75, 9_000), estimate(75, 60_000), estimate(750, 2_000)]).toEqual([10_000, undefined, 1_000]);
+  });
+
+  it.each<[string, Partial<StoredRow>, Partial<RowContext>]>([
+    ['25 items/s, 30 s left', {}, {}],
+    ['25 items/s, 30 s left, 1 item failed', { failed: 1 }, {}],
+    ['The first part runs', { committed: 0 }, {}],
+    ['All items are done. The last steps combine the results', { state: 'gathering' }, {}],
+    ['The hook of the script runs', { state: 'finalizing' }, {}],
+    ['All slots are busy', {}, { slots: 0 }],
+    ['Its next part starts soon', {}, { slots: 0, freeSlots: 1 }],
+    ['Its input is being uploaded', { state: 'submitted' }, { slots: 0 }],
+    ['ValueError: bad luck, item 1,124 and 2 more', { state: 'failed', failed: 3, failure }, {}],
+    ['The job failed', { state: 'failed' }, {}],
+    ['Cancelled by its owner', { state: 'cancelled', failure: { code: 'x', message: 'cancelled by its owner' } }, {}],
+    ['512 bytes of results', { state: 'succeeded', result: { bytes: 512, complete: true } }, {}],
+    [
+      'more than 2 KiB of results, 4 failed',
+      { state: 'succeeded', failed: 4, result: { bytes: 2_048, complete: false } },
+      {},
+    ],
+  ])('summarizes: %s', (summary, job, more) => {
+    expect(toRow(stored({ createdAt: 0, ...job }), context(more)).summary).toBe(summary);
+  });
+});
+
+describe('toJobChanges', () => {
+  it('reports the end of a job, or its submission while it runs', () => {
+    const rows = [
+      toRow(stored({ createdAt: 5 }), context()),
+      toRow(stored({ createdAt: 5, state: 'succeeded', finishedAt: 9 }), context()),
+      toRow(stored({ createdAt: 5, state: 'failed', finishedAt: 9, sealed: false }), context()),
+    ];
+    expect(toJobChanges(rows)).toEqual([
+      { at: 5, kind: 'note', what: 'score submitted', more: '1,000 items', job: rows[0]?.id },
+      { at: 9, kind: 'good', what: 'score succeeded', more: '1,000 items', job: rows[1]?.id },
+      { at: 9, kind: 'bad', what: 'score failed', more: 'The job failed', job: rows[2]?.id },
+    ]);
+  });
+});
+
+describe('ProgressRates', () => {
+  it('measures the speed over the last 15 s, and forgets jobs that do not run', () => {
+    const rates = new ProgressRates();
+    rates.record([{ id: 'a', done: 0 }], 0);
+    rates.record([{ id: 'a', done: 100 }], 1_000);
+    expect(rates.getRate('a')).toBeUndefined();
+    rates.record([{ id: 'a', done: 1_000 }], 10_000);
+    expect(rates.getRate('a')).toBe(100);
+    rates.record([{ id: 'a', done: 1_000 }], 60_000);
+    rates.record([{ id: 'a', done: 1_000 }], 64_000);
+    expect(rates.getRate('a')).toBe(0);
+    rates.record([], 65_000);
+    expect(rates.getRate('a')).toBeUndefined();
+  });
+});
+
+describe('shareResult', () => {
+  it('loads once for all callers during the given time', async () => {
+    let [now, loads] = [0, 0];
+    const read = shareResult(
+      { monotonic: () => now as never },
+      () => 1_000,
+      () => Promise.resolve((loads += 1)),
+    );
+    expect(await Promise.all([read(), read()])).toEqual([1, 1]);
+    now = 1_000;
+    expect(await read()).toBe(2);
+  });
+});

@@ -1,0 +1,175 @@
+import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
+import { type Report, type Timeline, clusterActivity, jobEnded, readTimeline, timelineLimits } from '@das/contracts';
+import { type Cancel, type Clock, type JobId, deleteOldest } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK } from '@das/platform';
+import type { StoredTimeline } from '@das/store';
+import { Heartbeats } from '../../shared/heartbeats.js';
+import { JobStoreClient } from '../../shared/job-store-client.js';
+import { listRunningItems } from '../../jobs/running-items.js';
+import type { ReportTimeline } from './report-notes.js';
+import { createReport } from './report.js';
+import { type RecentAttempts, addRunning } from './running-spans.js';
+import { type ToAgeMax, convertOnce, getOrCreate, shareResult } from '../shared-result.js';
+
+/**
+ * Timeouts for reading a timeline. Reading 1,000,000 parts takes about two seconds if the machine is otherwise idle. An earlier second try
+ * would make the database read all parts twice at the same time.
+ */
+const readOptions = { timeoutMs: 20_000, tryMs: 10_000 };
+const activityMs = 1_000;
+/** Time for which the running attempts are cached for all open pages (ms). */
+const runningMs = 500;
+/** Minimum time for which a stored timeline is cached for all open pages (ms). The next live event contains the attempts that it lacks. */
+const storedMsMin = 4_000;
+/** A live event contains the attempts that ended since the previous read, and up to this long before it (ms). */
+const repeatedMs = storedMsMin + 2_000;
+/**
+ * If reading a large timeline takes 1 s, the timeline is cached for this number of seconds. So watching a job needs at most 5 % of one
+ * processor.
+ */
+const restFactor = 20;
+/** Maximum time for which all pages get the error of a failed read (ms). After that, the next request reads the timeline again. */
+const failedMsMax = 60_000;
+const toStoredAgeMax: ToAgeMax<ReadTimeline> = (loadMs, timeline) => {
+  if (timeline !== undefined && timeline.bins === undefined) return storedMsMin;
+  return Math.max(storedMsMin, Math.min(restFactor * loadMs, timeline === undefined ? failedMsMax : Infinity));
+};
+/** Limits for the time for which recent attempts are cached (ms). The minimum is shorter than the interval of the live events. */
+const [recentMsMin, recentMsMax] = [900, 5_000];
+const toRecentAgeMax: ToAgeMax = (loadMs) => Math.min(recentMsMax, Math.max(recentMsMin, restFactor * loadMs));
+const readsMax = 100;
+const toSharedReport = convertOnce(createReport);
+
+/** A timeline from the store, and the time at which it arrived (monotonic, ms). */
+type ReadTimeline = StoredTimeline & { readonly readAt: number };
+
+export interface Period {
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+}
+
+/** The timelines and reports of jobs. The store has the ended attempts, and heartbeats contain the running ones. */
+@Injectable()
+export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown {
+  readonly #reads = new Map<string, () => Promise<ReportTimeline>>();
+  readonly #recent = new Map<JobId, () => Promise<RecentAttempts | undefined>>();
+  /** Jobs whose timelines have bins. */
+  readonly #large = new Set<JobId>();
+  #cancel: Cancel = () => undefined;
+
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(BUS) private readonly bus: ServiceBus,
+    private readonly store: JobStoreClient,
+    private readonly heartbeats: Heartbeats,
+  ) {}
+
+  async onApplicationBootstrap(): Promise<void> {
+    // When a job ends, discard its cached timelines, because they lack its last attempts. The next request reads the timeline again.
+    this.#cancel = await this.bus.subscribe(jobEnded, ({ job }) => this.#forgetTimelines(job));
+  }
+
+  #forgetTimelines(job: JobId): void {
+    for (const key of this.#reads.keys()) if (key.startsWith(`${job} `)) this.#reads.delete(key);
+  }
+
+  onApplicationShutdown(): void {
+    this.#cancel();
+  }
+
+  /** @throws Fault JOB_NOT_FOUND. */
+  async read(word: string, period: Period = {}): Promise<Timeline> {
+    const job = await this.store.resolve(word);
+    const [{ use: _, oldest: __, ...timeline }, marks] = await Promise.all([
+      this.readAttempts(job, period),
+      this.#readMarks(),
+    ]);
+    // While the job runs, there is no upper limit: the times of the changes come from the clocks of the nodes, which can be ahead of the
+    // clock of the database.
+    const { startedAt, endedAt = Infinity, away } = timeline;
+    const near = marks.filter(({ at }) => at >= startedAt && at <= endedAt);
+    return { ...timeline, marks: (near.length > 0 ? near : toMarks(away)).slice(-timelineLimits.marksMax) };
+  }
+
+  /** @throws Fault JOB_NOT_FOUND. */
+  async readReport(word: string): Promise<Report> {
+    return toSharedReport(await this.readAttempts(await this.store.resolve(word)));
+  }
+
+  /**
+   * Returns the attempts of a job, without marks for events such as lost nodes. All pages that show the job share the result, so the cost
+   * does not grow with the number of pages.
+   * @throws Fault JOB_NOT_FOUND.
+   */
+  readAttempts(job: JobId, { from, to }: Period = {}): Promise<ReportTimeline> {
+    const key = `${job} ${from} ${to}`;
+    return getOrCreate(this.#reads, key, readsMax, () => this.#shareAttempts(job, { from, to }))();
+  }
+
+  #shareAttempts(job: JobId, period: Period): () => Promise<ReportTimeline> {
+    const readStored = shareResult(this.clock, toStoredAgeMax, () => this.#readStored(job, period));
+    const readAll = async (): Promise<ReportTimeline> => {
+      const timeline = this.#addRunning(job, await readStored());
+      const [oldest] = timeline.endedAt === undefined ? listRunningItems(job, this.heartbeats.list()) : [];
+      return { ...timeline, oldest };
+    };
+    return shareResult(this.clock, () => runningMs, readAll);
+  }
+
+  /**
+   * Returns the attempts that are running or ended recently. All pages that show the job share the result. Returns undefined if the
+   * timeline of the job contains bins, because the job has many attempts. The page cannot add attempts to bins, and finding the recent
+   * attempts would be slow.
+   */
+  readRecent(job: JobId): Promise<RecentAttempts | undefined> {
+    return getOrCreate(this.#recent, job, readsMax, () => this.#shareRecent(job))();
+  }
+
+  #shareRecent(job: JobId): () => Promise<RecentAttempts | undefined> {
+    let readAt: number | undefined;
+    return shareResult(this.clock, toRecentAgeMax, async () => {
+      if (this.#large.has(job)) return undefined;
+      const at = this.clock.monotonic();
+      const recentMs = repeatedMs + at - (readAt ?? at);
+      const { now, endedAt, slots, spans } = this.#addRunning(job, await this.#readStored(job, { recentMs }));
+      readAt = at;
+      // The announcement of the end can be lost.
+      if (endedAt !== undefined) this.#forgetTimelines(job);
+      return { since: now - recentMs, event: { now, slots, spans } };
+    });
+  }
+
+  async #readStored(job: JobId, which: Period & { readonly recentMs?: number }): Promise<ReadTimeline> {
+    const { attemptsMax } = timelineLimits;
+    const { body } = await this.bus.request(readTimeline, { job, ...which, attemptsMax }, readOptions);
+    if (body.bins !== undefined) this.#large.add(job);
+    deleteOldest(this.#large, readsMax);
+    return { ...body, readAt: this.clock.monotonic() };
+  }
+
+  #addRunning(job: JobId, { readAt, ...timeline }: ReadTimeline): StoredTimeline {
+    const now = this.clock.monotonic();
+    return addRunning({ ...timeline, now: Math.round(timeline.now + now - readAt) }, job, this.heartbeats.list());
+  }
+
+  /** Returns recent changes in the cluster, such as the loss of a node. Returns an empty list if no telemetry service replies. */
+  async #readMarks(): Promise<Timeline['marks']> {
+    const asked = this.bus.request(clusterActivity, {}, { timeoutMs: activityMs });
+    const changes = await asked.then(
+      ({ body }) => body.changes,
+      () => [],
+    );
+    return changes.map(({ at, kind, what }) => ({ at, kind, text: what })).sort((a, b) => a.at - b.at);
+  }
+}
+
+/**
+ * Returns the marks for nodes that were lost during the job. They are created from the data of the job, because the telemetry service
+ * deletes old changes.
+ */
+const toMarks = (away: Timeline['away']): Timeline['marks'] =>
+  away.flatMap(({ node, from, to }) => [
+    { at: from, kind: 'bad', text: `${node} lost` },
+    ...(to === undefined ? [] : [{ at: to, kind: 'good' as const, text: `${node} back` }]),
+  ]);

@@ -1,0 +1,71 @@
+import { type ArgumentsHost, Catch, type ExceptionFilter, HttpException, Inject, Injectable } from '@nestjs/common';
+import { Fault, type Problem } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
+import { LOGGER, type Logger, NEW_ID } from '@das/platform';
+import type { Request, Response } from 'express';
+import { apiLimits } from './shared/config.js';
+import { LockHeldFault } from './locks/locks.js';
+import { createInternalProblem, toProblemDocument } from './jobs/problem.js';
+
+/** Converts errors of REST handlers to problem documents. The NATS transporter converts the errors of its own handlers. */
+@Catch()
+@Injectable()
+export class ProblemFilter implements ExceptionFilter {
+  constructor(
+    @Inject(LOGGER) private readonly log: Logger,
+    @Inject(NEW_ID) private readonly createId: () => string,
+  ) {}
+
+  catch(thrown: unknown, host: ArgumentsHost): void {
+    if (host.getType() !== 'http') throw thrown;
+    const http = host.switchToHttp();
+    this.answer(thrown, http.getRequest<Request>(), http.getResponse<Response>());
+  }
+
+  /**
+   * Responds with the problem document of an error. If a response has already started, closes the connection, so that the client notices
+   * that the response is incomplete.
+   */
+  answer(thrown: unknown, request: Request, response: Response): void {
+    if (response.headersSent) {
+      this.log.warn({ path: request.path, error: getErrorMessage(thrown) }, 'a response was interrupted by an error');
+      response.destroy();
+      return;
+    }
+    const problem = this.toProblem(thrown, request);
+    if (problem.status === 503 || problem.code === 'IDEMPOTENCY_KEY_IN_USE')
+      response.setHeader('Retry-After', String(apiLimits.retryAfterS));
+    if (thrown instanceof LockHeldFault) response.setHeader('Retry-After', String(thrown.retryAfterS));
+    if (problem.status === 401) response.setHeader('WWW-Authenticate', 'Bearer');
+    response.status(problem.status).type('application/problem+json').send(JSON.stringify(problem));
+  }
+
+  private toProblem(thrown: unknown, request: Request): Problem {
+    if (thrown instanceof Fault) return toProblemDocument(thrown);
+    const status = toStatus(thrown);
+    if (status === 404)
+      return toProblemDocument(
+        new Fault('NOT_FOUND', `the route ${request.method} ${request.path.slice(0, 200)} does not exist`, {
+          hint: 'GET /openapi.json lists all requests',
+        }),
+      );
+    if (status >= 400 && status < 500)
+      return toProblemDocument(new Fault('REQUEST_INVALID', 'the request could not be parsed'));
+    const id = this.createId();
+    const error =
+      thrown instanceof Error ? { message: thrown.message, stack: thrown.stack } : { message: String(thrown) };
+    this.log.error(
+      { id, method: request.method, path: request.path, error },
+      'a request failed because of an internal error',
+    );
+    return createInternalProblem(id);
+  }
+}
+
+/** Returns the HTTP status that Express and Nest attach to their errors, or 500. */
+function toStatus(thrown: unknown): number {
+  if (thrown instanceof HttpException) return thrown.getStatus();
+  const status: unknown =
+    typeof thrown === 'object' && thrown !== null && 'status' in thrown ? thrown.status : undefined;
+  return typeof status === 'number' ? status : 500;
+}
