@@ -109,7 +109,7 @@ export const tests = ['*.spec.ts', '*.contract.ts', 'testing/**/*.ts'];
  * fixtures and files directly in `src`. boundaries.spec.mjs checks that the table contains every folder.
  */
 export const folders = {
-  'libs/contracts': { values: [], store: ['values'] },
+  'libs/contracts': { values: [], store: ['values'], api: ['values', 'store'] },
   'libs/messaging': {
     core: [],
     ports: [],

@@ -1,0 +1,123 @@
+import { z } from 'zod';
+import { nodeViewSchema } from '../api.js';
+import { slotHistorySchema } from '../dashboard.js';
+import { getLeader as askElection } from '../election.js';
+import { nodeIdentity } from '../execution.js';
+import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';
+import { alertsViewSchema } from '../telemetry.js';
+import { nodeIdSchema } from '../values/ids.js';
+import { defineApiOperation, defineRoute } from './define.js';
+import { anyQuery, noFields, text } from './fields.js';
+
+const ofNode = z.strictObject({ node: text.min(1).max(64).describe('name or ID of a node') });
+const changedNode = z.object({ name: nodeIdSchema, ...nodeIdentity });
+
+export const listNodes = defineApiOperation('nodes.list', {
+  summary: 'List the nodes with their labels and load.',
+  http: 'GET /v1/nodes',
+  scope: 'read',
+  request: noFields,
+  reply: z.object({ nodes: z.array(nodeViewSchema) }),
+});
+
+export const drainNode = defineApiOperation('nodes.drain', {
+  summary:
+    'Stop new work on a node. It finishes its running parts, and stays drained after a restart. Commands that run once ' +
+    'and name the node still run there. The request can be repeated.',
+  http: 'POST /v1/nodes/{node}/drain',
+  scope: 'admin',
+  request: ofNode,
+  reply: changedNode,
+});
+
+export const resumeNode = defineApiOperation('nodes.resume', {
+  summary: 'Allow new work on a drained node. The request can be repeated.',
+  http: 'POST /v1/nodes/{node}/resume',
+  scope: 'admin',
+  request: ofNode,
+  reply: changedNode,
+});
+
+export const getLeader = defineApiOperation('cluster.leader', {
+  summary: 'Get the leader and its term.',
+  http: 'GET /v1/leader',
+  scope: 'read',
+  request: noFields,
+  reply: askElection.reply,
+});
+
+export const listAlerts = defineApiOperation('cluster.alerts', {
+  summary: 'List the active alerts, then those that ended in the last 24 hours.',
+  http: 'GET /v1/alerts',
+  scope: 'read',
+  request: noFields,
+  reply: alertsViewSchema,
+});
+
+export const getHistory = defineApiOperation('cluster.history', {
+  summary: 'Get which jobs used the slots in the last 15 minutes, 3 hours or day.',
+  http: 'GET /v1/history',
+  scope: 'read',
+  request: z.strictObject({ minutes: z.literal([15, 180, 1_440]).default(15) }),
+  reply: slotHistorySchema,
+});
+
+export const listMembers = defineApiOperation('cluster.members', {
+  summary:
+    'List the members that this node knows from the gossip protocol. Dead and left members are listed for ten minutes.',
+  http: 'GET /v1/members',
+  scope: 'read',
+  request: noFields,
+  reply: membersViewSchema,
+});
+
+export const listGossipKeys = defineApiOperation('gossip-keys.list', {
+  summary: 'List the fingerprints of the gossip keys of each available member.',
+  http: 'GET /v1/gossip/keys',
+  scope: 'admin',
+  request: noFields,
+  reply: keysViewSchema,
+});
+
+export const changeGossipKeys = defineApiOperation('gossip-keys.change', {
+  summary:
+    'Perform one step of a key rotation on all available members: install, use or remove. If a node failed, `complete` ' +
+    'is false and the reply names the node.',
+  http: 'POST /v1/gossip/keys',
+  scope: 'admin',
+  request: keyChangeSchema,
+  reply: keysViewSchema,
+});
+
+export const isLive = defineRoute({
+  summary: 'Check whether the process runs.',
+  http: 'GET /health/live',
+  scope: 'open',
+  request: anyQuery,
+  reply: z.object({ status: text }),
+});
+
+export const isReady = defineRoute({
+  summary: 'Check whether jobs can be accepted and run: NATS and the store are available, and a leader is known.',
+  http: 'GET /health/ready',
+  scope: 'open',
+  request: anyQuery,
+  reply: z.object({ ready: z.boolean(), reasons: z.array(text) }),
+  statuses: { 200: 'ready', 503: 'not ready, with the reasons' },
+});
+
+export const getMetrics = defineRoute({
+  summary: 'Get the Prometheus metrics of this process.',
+  http: 'GET /metrics',
+  scope: 'read',
+  request: anyQuery,
+  download: { 'text/plain': text },
+});
+
+export const getOpenApi = defineRoute({
+  summary: 'Get this document.',
+  http: 'GET /openapi.json',
+  scope: 'read',
+  request: anyQuery,
+  reply: z.looseObject({}),
+});

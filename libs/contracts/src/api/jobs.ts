@@ -1,0 +1,110 @@
+import { z } from 'zod';
+import { jobViewSchema } from '../api.js';
+import { jobGroupSchema, jobRowsSchema, jobsSummarySchema, rowLimits } from '../dashboard.js';
+import { jobStateSchema } from '../job.js';
+import { partsPageSchema } from '../store/index.js';
+import { reportSchema, timelineSchema } from '../timeline.js';
+import { jobCursorSchema, jobIdSchema, partIdSchema } from '../values/ids.js';
+import { defineApiOperation } from './define.js';
+import { limit, ofJob, text, wholeNumber } from './fields.js';
+
+export const listJobs = defineApiOperation('jobs.list', {
+  summary: 'List jobs, newest first.',
+  http: 'GET /v1/jobs',
+  scope: 'read',
+  request: z.strictObject({
+    state: jobStateSchema.optional(),
+    once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
+    sample: z.boolean().optional().describe('only trials, which other lists omit'),
+    limit: limit(50),
+    cursor: jobCursorSchema.optional(),
+  }),
+  reply: z.object({ jobs: z.array(jobViewSchema), next: text.optional().describe('omitted on the last page') }),
+});
+
+const groupList = `a list of ${jobGroupSchema.options.join(', ')}, separated by commas`;
+const groups = text.max(100).transform((list, context) => {
+  const parsed = z.array(jobGroupSchema).safeParse(list === '' ? [] : list.split(','));
+  if (!parsed.success) context.addIssue({ code: 'custom', message: `expected ${groupList}` });
+  return parsed.data ?? z.NEVER;
+});
+
+export const listJobRows = defineApiOperation('jobs.rows', {
+  summary: 'List or search jobs as short rows, without code and parameters.',
+  http: 'GET /v1/jobs?view=row',
+  scope: 'read',
+  request: z.strictObject({
+    state: groups.optional().describe(groupList),
+    search: text
+      .max(rowLimits.searchCharsMax)
+      .optional()
+      .describe(
+        'text in the name or ID of a job, or in its first 1,000 errors; the search stops after 100,000 jobs or 1 s',
+      ),
+    before: wholeNumber.optional().describe('only jobs that were submitted before this time (ms since 1970)'),
+    limit: limit(50, rowLimits.rowsMax),
+    cursor: jobCursorSchema.optional(),
+  }),
+  reply: jobRowsSchema,
+});
+
+export const summarizeJobs = defineApiOperation('jobs.summary', {
+  summary: 'Get the number of stored jobs by state, and by the hour of their submission.',
+  http: 'GET /v1/jobs/summary',
+  scope: 'read',
+  request: z.strictObject({ hours: limit(168, rowLimits.hoursMax) }),
+  reply: jobsSummarySchema,
+});
+
+export const getJob = defineApiOperation('jobs.get', {
+  summary: 'Get a job.',
+  http: 'GET /v1/jobs/{id}',
+  scope: 'read',
+  request: ofJob,
+  reply: jobViewSchema,
+});
+
+export const cancelJob = defineApiOperation('jobs.cancel', {
+  summary: 'Cancel a job. The request can be repeated.',
+  http: 'DELETE /v1/jobs/{id}',
+  scope: 'submit',
+  request: ofJob,
+  reply: jobViewSchema,
+});
+
+export const deleteJob = defineApiOperation('jobs.delete', {
+  summary: 'Delete an ended job with its results and files. Its retries must be deleted first.',
+  http: 'POST /v1/jobs/{id}/delete',
+  scope: 'submit',
+  request: ofJob,
+  reply: z.object({ deleted: jobIdSchema.describe('ID of the deleted job') }),
+});
+
+export const listParts = defineApiOperation('jobs.parts', {
+  summary: 'List the parts of a job with their attempts.',
+  http: 'GET /v1/jobs/{id}/parts',
+  scope: 'read',
+  request: ofJob.extend({ limit: limit(200), after: partIdSchema.optional().describe('`next` of the previous page') }),
+  reply: partsPageSchema,
+});
+
+const time = z.number().min(0).max(Number.MAX_SAFE_INTEGER).optional();
+
+export const getTimeline = defineApiOperation('jobs.timeline', {
+  summary: 'Get when the attempts of a job used which slots. Above 20,000 attempts, the reply contains bins.',
+  http: 'GET /v1/jobs/{id}/timeline',
+  scope: 'read',
+  request: ofJob.extend({
+    from: time.describe('only attempts that ended after this time (ms since 1970)'),
+    to: time.describe('only attempts that began before this time (ms since 1970)'),
+  }),
+  reply: timelineSchema,
+});
+
+export const getReport = defineApiOperation('jobs.report', {
+  summary: 'Get what the slots did during a job, the speed-up against one slot, and what would make the job faster.',
+  http: 'GET /v1/jobs/{id}/report',
+  scope: 'read',
+  request: ofJob,
+  reply: reportSchema,
+});

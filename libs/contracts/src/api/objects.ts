@@ -1,0 +1,59 @@
+import { z } from 'zod';
+import { missingObjectsSchema, objectViewSchema } from '../objects.js';
+import { defineApiOperation, defineRoute } from './define.js';
+import { bytes, digest, noFields, text } from './fields.js';
+
+const ofObject = z.strictObject({ sha256: digest });
+
+export const storeObject = defineRoute({
+  summary:
+    'Store the body, of any size, as an object. It is deleted a day after its last use, unless a job refers to it.',
+  http: 'POST /v1/objects',
+  scope: 'submit',
+  request: noFields,
+  upload: bytes,
+  reply: objectViewSchema,
+  statuses: { 201: 'the object is stored' },
+});
+
+export const findMissingObjects = defineApiOperation('objects.missing', {
+  summary: 'Get those of the objects that are not stored.',
+  http: 'POST /v1/objects/missing',
+  scope: 'read',
+  request: missingObjectsSchema,
+  bodyBytesMax: 128 * 1024,
+  reply: missingObjectsSchema,
+});
+
+export const putObject = defineRoute({
+  summary: 'Store the body under its SHA-256. If the digest is different: 422.',
+  http: 'PUT /v1/objects/{sha256}',
+  scope: 'submit',
+  request: ofObject,
+  headers: z.object({
+    'Content-Range': text
+      .optional()
+      .describe('`bytes FIRST-LAST/TOTAL` continues an upload that broke off; FIRST is `das-stored` of HEAD'),
+  }),
+  upload: bytes,
+  reply: objectViewSchema,
+  statuses: { 200: 'the object was already stored', 201: 'the object is stored' },
+});
+
+export const checkObject = defineRoute({
+  summary:
+    'Check whether an object is stored completely. If it is not: 404, with the number of stored bytes in the header das-stored.',
+  http: 'HEAD /v1/objects/{sha256}',
+  scope: 'read',
+  request: ofObject,
+});
+
+export const getObject = defineRoute({
+  summary: 'Get the bytes of an object, or a range of them.',
+  http: 'GET /v1/objects/{sha256}',
+  scope: 'read',
+  request: ofObject,
+  headers: z.object({ Range: text.optional().describe('`bytes=FIRST-` continues a download that broke off') }),
+  download: bytes,
+  statuses: { 200: 'all bytes', 206: 'the bytes of the range' },
+});

@@ -1,0 +1,61 @@
+import { z } from 'zod';
+import { liveEventSchemas, sessionRequestSchema, sessionViewSchema, signedInSchema } from '../dashboard.js';
+import { defineRoute } from './define.js';
+import { anyQuery, binary, noFields, text } from './fields.js';
+
+export const getPage = defineRoute({
+  summary: 'Get the web page of the cluster.',
+  http: 'GET /',
+  scope: 'open',
+  request: anyQuery,
+  download: { 'text/html': text },
+});
+
+export const getAsset = defineRoute({
+  summary: 'Get a script, style or font of the web page.',
+  http: 'GET /assets/{name}',
+  scope: 'open',
+  request: anyQuery.extend({ name: text.regex(/^[\w.-]+$/) }),
+  download: { '*/*': binary },
+});
+
+export const signIn = defineRoute({
+  summary:
+    'Sign in with the token of the cluster or a ticket. The session consists of a cookie and a secret. It is valid on ' +
+    'every node for at most 12 hours.',
+  http: 'POST /v1/session',
+  scope: 'open',
+  request: sessionRequestSchema,
+  bodyBytesMax: 2_048,
+  reply: signedInSchema,
+});
+
+export const signOut = defineRoute({
+  summary: 'End the session on all nodes.',
+  http: 'DELETE /v1/session',
+  scope: 'read',
+  request: noFields,
+  statuses: { 204: 'signed out' },
+});
+
+export const getSession = defineRoute({
+  summary:
+    'Get the name of this node, and a ticket. It continues the session of the request on another node. With the token, ' +
+    'it opens a new session.',
+  http: 'GET /v1/session',
+  scope: 'read',
+  request: noFields,
+  reply: sessionViewSchema,
+});
+
+export const watch = defineRoute({
+  summary:
+    'Stream the state of the cluster as server-sent events. The first event of a subject contains its complete state, and ' +
+    'later events contain changes.',
+  http: 'GET /v1/live',
+  scope: 'read',
+  request: z.strictObject({
+    watch: text.min(1).max(1_000).describe('subjects, separated by commas: cluster, jobs, and one job:ID'),
+  }),
+  download: { 'text/event-stream': z.union(Object.values(liveEventSchemas)) },
+});

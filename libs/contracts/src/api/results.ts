@@ -1,0 +1,134 @@
+import { z } from 'zod';
+import { logLinesSchema } from '../dashboard.js';
+import { jobEventSchema } from '../events.js';
+import { failureGroupIdSchema, failuresViewSchema } from '../failures.js';
+import { fileListSchema } from '../store/index.js';
+import { outputFramesType, outputStreams } from '../values/output-frames.js';
+import { defineApiOperation, defineRoute } from './define.js';
+import { binary, bytes, flag, limit, ofJob, text, waitMs, wholeNumber } from './fields.js';
+
+const follow = flag('continue until the job ends');
+const partial = flag('in any state of the job, return {"item":…,"value":…} for each item that is done');
+
+export const getResults = defineApiOperation('jobs.results', {
+  summary: 'Get the result of a job: one value per line, in input order.',
+  http: 'GET /v1/jobs/{id}/results',
+  scope: 'read',
+  request: ofJob.extend({
+    partial,
+    waitMs: waitMs('the end of the job'),
+    follow: follow.refine((isSet) => !isSet, 'only REST can follow a job; use waitMs').describe('only over REST'),
+  }),
+  paged: true,
+  download: { 'text/plain': text.describe('strings without quotes') },
+});
+
+export const followResults = defineRoute({
+  summary:
+    'Stream the result while the job runs. The lines are provisional until the job succeeds. If the job fails, is ' +
+    'cancelled or restarts, the last line is {"$failed":{"code":…,"message":…}}.',
+  http: 'GET /v1/jobs/{id}/results?follow=1',
+  scope: 'read',
+  request: ofJob.extend({ partial: partial.refine((isSet) => !isSet, 'cannot be used with follow') }),
+  download: { 'application/x-ndjson': text, ...getResults.download },
+});
+
+export const listFailures = defineApiOperation('jobs.failures', {
+  summary: 'List why items failed: one group for each code, exception and raising line, or reason of a command.',
+  http: 'GET /v1/jobs/{id}/failures',
+  scope: 'read',
+  request: ofJob.extend({
+    items: flag('instead of groups, return one line {"item":…,"input":…,"error":{…}} for each failed item'),
+    group: failureGroupIdSchema.optional().describe('return only the failed items of this group; implies `items`'),
+  }),
+  reply: failuresViewSchema,
+  paged: true,
+});
+
+export const listFiles = defineApiOperation('jobs.files', {
+  summary: 'List the files that the script wrote, by item and path, if the job was submitted with `outputFiles`.',
+  http: 'GET /v1/jobs/{id}/files',
+  scope: 'read',
+  request: ofJob.extend({
+    limit: limit(1_000),
+    after: text.max(60).optional().describe('`next` of the previous page'),
+  }),
+  reply: fileListSchema,
+});
+
+export const getFile = defineRoute({
+  summary: 'Get a file that the script wrote, or a range of it.',
+  http: 'GET /v1/jobs/{id}/files/{path}',
+  scope: 'read',
+  request: ofJob.extend({
+    path: text.describe('path of the file; it can contain slashes'),
+    item: wholeNumber.optional().describe('item that wrote the file, if several items wrote this path'),
+  }),
+  download: bytes,
+});
+
+export const getFilesAsTar = defineRoute({
+  summary: 'Get all files that the script wrote as one archive.',
+  http: 'GET /v1/jobs/{id}/files.tar',
+  scope: 'read',
+  request: ofJob,
+  download: { 'application/x-tar': binary },
+});
+
+export const followEvents = defineRoute({
+  summary:
+    'Stream the states, progress and notes of a job as server-sent events, starting with the first one. The stream ends ' +
+    'after the final state.',
+  http: 'GET /v1/jobs/{id}/events',
+  scope: 'read',
+  request: ofJob.extend({
+    follow: z.boolean().default(true).describe('continue until the job ends; with 0, return only the events so far'),
+  }),
+  headers: z.object({ 'Last-Event-ID': text.optional().describe('`id` of the last event received') }),
+  download: { 'text/event-stream': jobEventSchema },
+});
+
+export const getLogs = defineRoute({
+  summary: 'Get the output that the script printed, as lines of the form `[node part] line`.',
+  http: 'GET /v1/jobs/{id}/logs',
+  scope: 'read',
+  request: ofJob.extend({ follow }),
+  download: { 'text/plain': text },
+});
+
+export const listLogLines = defineApiOperation('jobs.logs', {
+  summary: 'List the lines that the script printed, each with its node, part and time.',
+  http: 'GET /v1/jobs/{id}/logs?view=lines',
+  scope: 'read',
+  request: ofJob.extend({
+    after: wholeNumber.optional().describe('`next` of the previous reply; omitted: the newest lines'),
+    limit: limit(1_000),
+  }),
+  reply: logLinesSchema,
+});
+
+const ofOutput = ofJob.extend({
+  stream: z.enum(outputStreams).optional().describe('stdout or stderr (default: both)'),
+  from: wholeNumber
+    .default(0)
+    .describe('number of the first byte, from 0; with `stream`, only the bytes of this stream count'),
+});
+
+export const getOutput = defineRoute({
+  summary:
+    'Get the output of a command that runs once, also while it runs. With `Accept: ' +
+    `${outputFramesType}\`, each part of the output has a header with its stream, as in the API of Docker.`,
+  http: 'GET /v1/jobs/{id}/output',
+  scope: 'read',
+  request: ofOutput.extend({ follow }),
+  download: { ...bytes, [outputFramesType]: binary },
+});
+
+export const getOutputOverNats = defineApiOperation('jobs.output', {
+  summary:
+    'Get bytes that a command that runs once wrote to one stream. They are the payload of the reply. The header ' +
+    '`das-stream` names the stream, `das-next` is the next `from`, and `das-end` marks the last page.',
+  scope: 'read',
+  request: ofOutput.extend({ waitMs: waitMs('output') }),
+  reply: z.object({ next: text, stream: z.enum(outputStreams).optional(), end: text.optional() }),
+});
