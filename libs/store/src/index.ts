@@ -1,6 +1,14 @@
 export { getResultKind } from '@das/contracts';
 export { takeContiguousRows, type ReadPosition, type RowPosition } from './core/contiguous-rows.js';
-export type { OutboxRow, ResultStore, WithRaw } from './ports/result-store.js';
+export {
+  type OutboxRow,
+  type ResultStore,
+  type StoreOperationName,
+  type WithRaw,
+  StoreAdapter,
+  storeOperationNames,
+  storeOperations,
+} from './ports/result-store.js';
 export { MemoryResultStore } from './memory/memory-result-store.js';
 export { decideCommit, type CommitDecision, type Committed, type ErrorLine } from './core/commit.js';
 export { checkRows, isRowInside } from './core/commit-check.js';

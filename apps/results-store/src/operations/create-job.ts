@@ -1,6 +1,5 @@
 import { Fault, type JobRecord, limits } from '@das/contracts';
 import {
-  toStoreFault,
   createBundleNotFoundFault,
   checkBlock,
   checkDigest,
@@ -75,7 +74,7 @@ export const createJob: StoreOperation<'createJob'> = async (db, request, raw) =
   checkSpec(spec);
   if (spec.bundle === undefined) checkDigest('spec.code', spec.code, codeText);
   if (block) checkBlock(block, raw);
-  const first = decideFirstState(request);
+  const first = getFirstState(request);
   if (spec.bundle !== undefined && (await findStored(db.query, [spec.code])).length === 0) {
     const job = await db.runTransaction((query) => findRecord(query, spec.job));
     if (job === undefined) throw createBundleNotFoundFault(spec.code);
@@ -168,14 +167,6 @@ async function toKeyReply(
 ): StoreReply<'createJob'> {
   const reply = { job: await requireRecord(query, id), existed: true };
   return verdict === 'own' ? reply : { ...reply, key: { verdict, ...(digest !== null && { digest }) } };
-}
-
-function decideFirstState(request: StoreRequest<'createJob'>): First {
-  try {
-    return getFirstState(request);
-  } catch (thrown) {
-    throw toStoreFault(thrown);
-  }
 }
 
 async function requireRecord(query: Query, id: JobId): Promise<JobRecord> {

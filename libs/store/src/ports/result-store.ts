@@ -1,5 +1,6 @@
-import type * as contracts from '@das/contracts';
+import * as contracts from '@das/contracts';
 import type { JobEvent, ReplyOf, RequestOf } from '@das/contracts';
+import { toStoreFault } from './request-checks.js';
 
 /** A reply with its raw bytes. */
 export interface WithRaw<Reply> {
@@ -16,9 +17,68 @@ export interface OutboxRow {
   readonly event: JobEvent;
 }
 
-type Ask<O> = (request: RequestOf<O>) => Promise<ReplyOf<O>>;
-type AskRaw<O> = (request: RequestOf<O>, raw: Uint8Array) => Promise<ReplyOf<O>>;
-type AskForRaw<O> = (request: RequestOf<O>) => Promise<WithRaw<ReplyOf<O>>>;
+/**
+ * The operations of the store. The methods of {@link ResultStore}, of its adapters and of the controller are derived from this table.
+ * `raw` names the message that has raw bytes. With `needsStorage`, only nodes with access to the object storage handle the operation.
+ */
+export const storeOperations = {
+  createJob: { operation: contracts.createJob, raw: 'request' },
+  appendBlock: { operation: contracts.appendBlock, raw: 'request' },
+  sealJob: { operation: contracts.sealJob },
+  abandonJob: { operation: contracts.abandonJob },
+  restartSplit: { operation: contracts.restartSplit },
+  readItems: { operation: contracts.readItems, raw: 'reply' },
+  listBlocks: { operation: contracts.listBlocks },
+  readBlob: { operation: contracts.readBlob, raw: 'reply' },
+  findObjects: { operation: contracts.findObjects, needsStorage: true },
+  putObjectPage: { operation: contracts.putObjectPage, raw: 'request', needsStorage: true },
+  sealObject: { operation: contracts.sealObject, needsStorage: true },
+  readObjectPage: { operation: contracts.readObjectPage, raw: 'reply', needsStorage: true },
+  doubtObject: { operation: contracts.doubtObject, needsStorage: true },
+  savePlan: { operation: contracts.savePlan },
+  advanceJob: { operation: contracts.advanceJob },
+  loadJobs: { operation: contracts.loadJobs },
+  loadParts: { operation: contracts.loadParts },
+  stageOutput: { operation: contracts.stageOutput, raw: 'request' },
+  commitPart: { operation: contracts.commitPart, raw: 'request' },
+  readOutput: { operation: contracts.readOutput, raw: 'reply' },
+  appendCommandOutput: { operation: contracts.appendCommandOutput, raw: 'request' },
+  readCommandOutput: { operation: contracts.readCommandOutput, raw: 'reply' },
+  getJob: { operation: contracts.getJob },
+  listJobs: { operation: contracts.listJobs },
+  listJobRows: { operation: contracts.listJobRows },
+  summarizeJobs: { operation: contracts.summarizeJobs },
+  listParts: { operation: contracts.listParts },
+  readTimeline: { operation: contracts.readTimeline },
+  cancelJob: { operation: contracts.cancelJob },
+  deleteJob: { operation: contracts.deleteJob },
+  acquireLock: { operation: contracts.acquireLock },
+  renewLock: { operation: contracts.renewLock },
+  releaseLock: { operation: contracts.releaseLock },
+  revokeCredential: { operation: contracts.revokeCredential },
+  checkCredential: { operation: contracts.checkCredential },
+  claimTerm: { operation: contracts.claimTerm },
+  renewTerm: { operation: contracts.renewTerm },
+  currentTerm: { operation: contracts.currentTerm },
+} as const;
+
+type Table = typeof storeOperations;
+export type StoreOperationName = keyof Table;
+export const storeOperationNames = Object.keys(storeOperations) as readonly StoreOperationName[];
+
+type Arguments<Name extends StoreOperationName> = Table[Name] extends { raw: 'request' }
+  ? [request: RequestOf<Table[Name]['operation']>, raw: Uint8Array]
+  : [request: RequestOf<Table[Name]['operation']>];
+type Result<Name extends StoreOperationName> = Table[Name] extends { raw: 'reply' }
+  ? WithRaw<ReplyOf<Table[Name]['operation']>>
+  : ReplyOf<Table[Name]['operation']>;
+type StoreMethods = { readonly [Name in StoreOperationName]: (...request: Arguments<Name>) => Promise<Result<Name>> };
+type StoreHandlers<Context> = {
+  readonly [Name in StoreOperationName]: (
+    context: Context,
+    ...request: Arguments<Name>
+  ) => Result<Name> | Promise<Result<Name>>;
+};
 
 /**
  * Stores jobs. Only this component grants terms and accepts commits. Each method is one atomic transaction and can be repeated.
@@ -26,45 +86,7 @@ type AskForRaw<O> = (request: RequestOf<O>) => Promise<WithRaw<ReplyOf<O>>>;
  * @throws Fault STORE_UNAVAILABLE if the database is unavailable (the transaction may have been committed anyway); JOB_NOT_FOUND if the job
  * does not exist; REQUEST_INVALID if the request breaks a rule.
  */
-export interface ResultStore {
-  readonly createJob: AskRaw<typeof contracts.createJob>;
-  readonly appendBlock: AskRaw<typeof contracts.appendBlock>;
-  readonly sealJob: Ask<typeof contracts.sealJob>;
-  readonly abandonJob: Ask<typeof contracts.abandonJob>;
-  readonly restartSplit: Ask<typeof contracts.restartSplit>;
-  readonly readItems: AskForRaw<typeof contracts.readItems>;
-  readonly listBlocks: Ask<typeof contracts.listBlocks>;
-  readonly readBlob: AskForRaw<typeof contracts.readBlob>;
-  readonly findObjects: Ask<typeof contracts.findObjects>;
-  readonly putObjectPage: AskRaw<typeof contracts.putObjectPage>;
-  readonly sealObject: Ask<typeof contracts.sealObject>;
-  readonly readObjectPage: AskForRaw<typeof contracts.readObjectPage>;
-  readonly doubtObject: Ask<typeof contracts.doubtObject>;
-  readonly savePlan: Ask<typeof contracts.savePlan>;
-  readonly advanceJob: Ask<typeof contracts.advanceJob>;
-  readonly loadJobs: Ask<typeof contracts.loadJobs>;
-  readonly loadParts: Ask<typeof contracts.loadParts>;
-  readonly stageOutput: AskRaw<typeof contracts.stageOutput>;
-  readonly commitPart: AskRaw<typeof contracts.commitPart>;
-  readonly readOutput: AskForRaw<typeof contracts.readOutput>;
-  readonly appendCommandOutput: AskRaw<typeof contracts.appendCommandOutput>;
-  readonly readCommandOutput: AskForRaw<typeof contracts.readCommandOutput>;
-  readonly getJob: Ask<typeof contracts.getJob>;
-  readonly listJobs: Ask<typeof contracts.listJobs>;
-  readonly listJobRows: Ask<typeof contracts.listJobRows>;
-  readonly summarizeJobs: Ask<typeof contracts.summarizeJobs>;
-  readonly listParts: Ask<typeof contracts.listParts>;
-  readonly readTimeline: Ask<typeof contracts.readTimeline>;
-  readonly cancelJob: Ask<typeof contracts.cancelJob>;
-  readonly deleteJob: Ask<typeof contracts.deleteJob>;
-  readonly acquireLock: Ask<typeof contracts.acquireLock>;
-  readonly renewLock: Ask<typeof contracts.renewLock>;
-  readonly releaseLock: Ask<typeof contracts.releaseLock>;
-  readonly revokeCredential: Ask<typeof contracts.revokeCredential>;
-  readonly checkCredential: Ask<typeof contracts.checkCredential>;
-  readonly claimTerm: Ask<typeof contracts.claimTerm>;
-  readonly renewTerm: Ask<typeof contracts.renewTerm>;
-  readonly currentTerm: Ask<typeof contracts.currentTerm>;
+export interface ResultStore extends StoreMethods {
   /**
    * Passes the oldest unpublished events to `publish`, which returns how many of them it has published. Deletes those events and returns
    * their number. If `publish` throws, no event is deleted.
@@ -72,3 +94,19 @@ export interface ResultStore {
   drainOutbox(limit: number, publish: (rows: readonly OutboxRow[]) => Promise<number>): Promise<number>;
   close(): Promise<void>;
 }
+
+/** Base class of the adapters. It has a method for each operation, which calls the handler of the same name with `context`. */
+export const StoreAdapter = class {
+  constructor(context: unknown, handlers: Record<StoreOperationName, (...all: unknown[]) => unknown>) {
+    for (const name of storeOperationNames) {
+      const method = async (...request: unknown[]): Promise<unknown> => {
+        try {
+          return await handlers[name](context, ...request);
+        } catch (thrown) {
+          throw toStoreFault(thrown);
+        }
+      };
+      Object.assign(this, { [name]: method });
+    }
+  }
+} as unknown as new <Context>(context: Context, handlers: StoreHandlers<Context>) => StoreMethods;
