@@ -177,8 +177,7 @@ export const folders = {
     api: [],
     operations: ['tables', 'database'],
     tables: ['database'],
-    database: ['migrations'],
-    migrations: [],
+    database: [],
   },
   'apps/telemetry': { core: [], alerts: ['core'], traces: ['core'] },
   'apps/cli': {

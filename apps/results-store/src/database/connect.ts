@@ -5,7 +5,7 @@ import { DataSource } from 'typeorm';
 import type { StoreConfig } from '../config.js';
 import { entities } from './entities.js';
 import { parseHosts, parseDatabaseName } from '../database-hosts.js';
-import { migrations } from '../migrations/migrations.js';
+import { migrations } from './migrations.js';
 import { PrimaryPool } from './primary-pool.js';
 
 /** Pause before another try to connect to Postgres, in milliseconds. */

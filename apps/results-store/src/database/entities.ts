@@ -31,9 +31,12 @@ export class JobEntity {
   @Column('boolean') ran_landlock!: boolean;
   @Column('boolean') ran_none!: boolean;
   @Column('boolean') gathers!: boolean;
+  /** State of a command that runs once: `{}` until it has started. Null for all other jobs. */
   @Column('json', { nullable: true }) command!: object | null;
   @Column('text') name!: string;
+  /** True for a trial, which runs only the first items of its input. */
   @Column('boolean') is_sample!: boolean;
+  /** For a retry: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */
   @Column('int', { nullable: true }) input_of!: number | null;
   @Column('int', { array: true, nullable: true }) results_of!: number[] | null;
   @Column('bigint') kept!: number;
@@ -203,7 +206,7 @@ class OutboxEntity {
   @Column('text') event!: string;
 }
 
-/** A submission key, which identifies a repeated submission. */
+/** A submission key, which identifies a repeated submission. `digest` is null until the input of the job is complete. */
 @Entity('submission_keys')
 export class SubmissionKeyEntity {
   @PrimaryColumn('text') owner!: string;

@@ -54,26 +54,6 @@ describe('the store in Postgres', () => {
     expect((await store.listJobs({ limit: 1 })).jobs).toEqual([]);
   });
 
-  it('adds the times of the attempts to the parts that an older version stored', async () => {
-    const job = await s.create();
-    const [first, second] = await s.assign(job, [0, 3, 9]);
-    await s.save(job, { ended: [[second!, 1]], attempts: [[second!, 2]] });
-    const more = { timing: { slot: 0, phases: [5, 30, 8, 900] } };
-    await s.commit(job, first!, { more });
-    await s.commit(job, second!, { more }, 2);
-    await runWithDatabase(async (_, dataSource) => {
-      const readTimes = () => dataSource.query('select assigned_at, ran_ms from parts order by from_item');
-      const times = await readTimes();
-      expect(times).toMatchObject([{ ran_ms: expect.any(Number) }, { assigned_at: 0, ran_ms: -1 }]);
-      const first = dataSource.migrations.findIndex(({ name }) => name?.startsWith('AttemptTimes'));
-      for (const _ of dataSource.migrations.slice(first)) await dataSource.undoLastMigration();
-      const [old] = await dataSource.query<{ attempts: string }[]>('select attempts from parts order by from_item');
-      expect(old!.attempts).toMatch(/^\[\[1,"node-1",1,\d{13},\d+\]\]$/);
-      await dataSource.runMigrations();
-      expect(await readTimes()).toEqual(times);
-    });
-  });
-
   it('reads only one page of the output of a command, however long the output is', async () => {
     const job = await s.create();
     const raw = Buffer.concat([formatFrameHeader('stdout', 700_000), Buffer.alloc(700_000, 'x')]);

@@ -1,19 +1,4 @@
 import type { MigrationInterface, QueryRunner } from 'typeorm';
-import { UserLocks } from './locks.js';
-import { SubmissionKeys } from './submission-keys.js';
-import { Bundles } from './bundles.js';
-import { Retries } from './retries.js';
-import { SampleIndex } from './sample-index.js';
-import { Samples } from './samples.js';
-import { Sandboxes } from './sandboxes.js';
-import { Outcome } from './outcome.js';
-import { Gathers } from './gathers.js';
-import { Objects } from './objects.js';
-import { CommandRuns } from './command-runs.js';
-import { JobNames } from './job-names.js';
-import { Timings } from './timings.js';
-import { AttemptTimes } from './attempt-times.js';
-import { RevokedCredentials } from './revoked-credentials.js';
 
 /** Current time of the database in milliseconds. All store instances share this clock. */
 const now = '(extract(epoch from clock_timestamp()) * 1000)::bigint';
@@ -25,12 +10,17 @@ const now = '(extract(epoch from clock_timestamp()) * 1000)::bigint';
  * make the large table grow.
  */
 const up = [
+  // Some columns repeat fields of `spec`. Statements cannot read them there, because Postgres cannot decode JSON that contains `\u0000`.
   `create table jobs (
     no integer generated always as identity primary key,
     id text not null, state text not null, generation integer not null default 1, sealed boolean not null,
     items bigint not null, cut bigint not null default 0, retries integer not null, reduces boolean not null,
     code text not null, spec text not null, failure text,
-    created_at bigint not null default ${now}, touched_at bigint not null default ${now}, finished_at bigint
+    created_at bigint not null default ${now}, touched_at bigint not null default ${now}, finished_at bigint,
+    on_success boolean not null default false, on_failure boolean not null default false, decision json, hook_failure text,
+    ran_landlock boolean not null default false, ran_none boolean not null default false, gathers boolean not null default false,
+    command json, name text not null default '', input_of integer, results_of integer[], kept bigint not null default 0,
+    is_sample boolean not null default false
   ) with (fillfactor = 50)`,
   // Jobs that are deleted from `jobs`, but still have rows in other tables.
   `create table deleted_jobs (no integer primary key)`,
@@ -39,6 +29,16 @@ const up = [
   `create index jobs_open on jobs (created_at, id) where finished_at is null`,
   `create index jobs_finished on jobs (finished_at) where finished_at is not null`,
   `create index jobs_code on jobs (code)`,
+  `create index jobs_retries on jobs (input_of) where input_of is not null`,
+  // Without this index, each round of retention reads all jobs that ended more than an hour ago.
+  `create index jobs_samples on jobs (finished_at) where is_sample`,
+
+  `create table submission_keys (
+    owner text not null, key text not null, job text not null, digest text, created_at bigint not null default ${now},
+    primary key (owner, key)
+  )`,
+  `create unique index submission_keys_job on submission_keys (job)`,
+  `create index submission_keys_created on submission_keys (created_at)`,
 
   `create table blocks (
     from_item bigint not null, to_item bigint not null, job_no integer not null, no integer not null, bytes integer not null,
@@ -58,11 +58,12 @@ const up = [
     from_item bigint not null, to_item bigint not null, job_no integer not null, busy_ms real not null,
     generation smallint not null, kind smallint not null, tries smallint not null, state smallint not null,
     fatal boolean not null, attempts text not null, failure text not null,
+    queued_ms smallint not null default 0, start_ms smallint not null default 0, fetch_ms smallint not null default 0,
+    slot smallint not null default -1, assigned_at bigint not null default 0, ran_ms integer not null default -1,
     primary key (job_no, generation, kind, from_item, to_item, tries)
   )`,
   // State 0 is `committed`. To count the items of a job, the store reads only parts in other states. This index finds these parts.
   `create index parts_uncommitted on parts (job_no, generation, from_item) where state <> 0`,
-
   `create index parts_fatal on parts (job_no, generation, from_item) where fatal`,
 
   `create table outputs (
@@ -80,8 +81,19 @@ const up = [
   )`,
   `create table blobs (
     digest text not null, chunk integer not null, touched_at bigint not null default ${now}, data bytea not null,
-    primary key (digest, chunk)
+    packed boolean not null default false, primary key (digest, chunk)
   )`,
+
+  `create table objects (
+    bytes bigint not null default 0, touched_at bigint not null default ${now}, pages integer not null default 0, files integer,
+    sealed boolean not null default false, doubted boolean not null default false, key text primary key, sha256 text
+  )`,
+  `create index objects_sha256 on objects (sha256)`,
+  `create index objects_touched on objects (touched_at)`,
+  // Each row is deleted after the bytes of its copy, so that an interrupted deletion can continue.
+  `create table gone_objects (key text primary key)`,
+  `create table job_objects (job_no integer not null, sha256 text not null, primary key (job_no, sha256))`,
+  `create index job_objects_sha256 on job_objects (sha256)`,
 
   // These columns contain data that is already compressed, so Postgres must not compress it again.
   ...['blocks', 'outputs', 'staged_outputs', 'blobs'].map(
@@ -95,21 +107,18 @@ const up = [
   `insert into leadership_term values (1, 0, null)`,
   `insert into leadership_renewal values (1, ${now})`,
 
+  `create table user_locks (name text primary key, fence bigint not null, until bigint not null, holder text)
+    with (fillfactor = 50, autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 1000)`,
+  `create index user_locks_until on user_locks (until)`,
+  // The only row has the highest fence of all deleted lock names. The first fence of a new name is higher, so fences never decrease.
+  `create table fence_floor (id smallint primary key, fence bigint not null)`,
+  `insert into fence_floor values (1, 0)`,
+
+  `create table revoked_credentials (id text primary key, request text not null, until bigint not null)`,
+
   `create table outbox (seq bigint generated always as identity primary key, event text not null)
     with (autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 1000)`,
 ];
-
-const tables = [
-  'deleted_jobs',
-  'outbox',
-  'leadership_renewal',
-  'leadership_term',
-  'blobs',
-  'staged_outputs',
-  'outputs',
-  'parts',
-];
-const down = [...tables, 'open_parts', 'blocks', 'jobs'].map((table) => `drop table ${table}`);
 
 class Initial implements MigrationInterface {
   readonly name = 'Initial1763769600000';
@@ -117,26 +126,10 @@ class Initial implements MigrationInterface {
     for (const statement of up) await runner.query(statement);
   }
   async down(runner: QueryRunner): Promise<void> {
-    for (const statement of down) await runner.query(statement);
+    const tables = up.flatMap((statement) => /^create table (\w+)/.exec(statement)?.[1] ?? []);
+    await runner.query(`drop table ${tables.join()}`);
   }
 }
 
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
-export const migrations = [
-  Initial,
-  UserLocks,
-  SubmissionKeys,
-  Outcome,
-  Bundles,
-  Sandboxes,
-  Gathers,
-  Objects,
-  CommandRuns,
-  JobNames,
-  Retries,
-  Samples,
-  Timings,
-  SampleIndex,
-  AttemptTimes,
-  RevokedCredentials,
-];
+export const migrations = [Initial];
