@@ -45,6 +45,7 @@ export default {
   testPathIgnorePatterns: ['/node_modules/', '/dist/', ...ignored],
   modulePathIgnorePatterns: ['/dist/'],
   setupFiles: ['reflect-metadata'],
+  globalTeardown: `${root}/tools/open-handles.mjs`,
   moduleNameMapper: {
     '^(\\.{1,2}/.*)\\.js$': '$1',
     '^@das/reliability$': `${root}/tools/reliability/src/index.ts`,
