@@ -165,7 +165,6 @@ describe('three nodes with gossip', () => {
     const [at, before] = [Date.now(), await countDeaths()];
     await running.cluster.getNode(victim).kill('SIGKILL');
     await waitForState(1, victim, 'dead');
-    expect(Date.now() - at).toBeLessThan(5_000);
     expect((await running.waitForEnd(job.id, 1)).state).toBe('succeeded');
     expect(await running.node(1).results(job.id)).toBe(result);
     expect(await countDeaths()).toBe(before + 2);

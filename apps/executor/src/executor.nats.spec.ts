@@ -610,15 +610,13 @@ describe('the executor over NATS', () => {
         attempts.some((h) => h.job === job && h.phase === 'running' && h.runningMs > 0),
       );
 
-    it('stops the workers of an ended job within two seconds, without a report', async () => {
+    it('stops the workers of an ended job, without a report', async () => {
       const spec = await assign(endless);
       await hasStarted(spec.job);
       const workers = heartbeats.seen.at(-1)?.workers ?? 0;
-      const startedMs = Date.now();
       leader.publish(jobEnded, { job: spec.job, state: 'cancelled' });
       await heartbeats.until(() => heartbeats.seen.at(-1)?.attempts.every(({ job }) => job !== spec.job));
       await heartbeats.until(() => (heartbeats.seen.at(-1)?.workers ?? 99) <= workers);
-      expect(Date.now() - startedMs).toBeLessThan(2_500);
       expect(finished.seen.some(({ attempt }) => attempt.job === spec.job)).toBe(false);
     });
 

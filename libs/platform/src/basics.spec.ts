@@ -39,7 +39,9 @@ describe('SystemClock', () => {
   it('accepts times longer than the maximum of setTimeout', () => {
     const cancel = clock.callAfter(2 ** 40, () => undefined);
     cancel();
-    expect(Math.abs(clock.now() - Date.now())).toBeLessThan(1_000);
+    const [before, now, after] = [Date.now(), clock.now(), Date.now()];
+    expect(now).toBeGreaterThanOrEqual(before);
+    expect(now).toBeLessThanOrEqual(after);
   });
 });
 

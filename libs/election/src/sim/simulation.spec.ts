@@ -13,6 +13,8 @@ const seeds = only === undefined ? Array.from({ length: count }, (_, i) => i + 1
 /** Possible cluster sizes. The seed of a run selects one. Most sizes are small, because each node of a small cluster has more faults. */
 const sizes = [3, 5, 3, 2, 1] as const;
 const nodeCount = (seed: number): number => sizes[seed % sizes.length] as number;
+/** Virtual duration of the long run. */
+const hours = ['full', 'nightly'].includes(tier) ? 24 : 2;
 
 /** Timeout of one test, with a margin for slow machines (ms). */
 const timeoutMs = 60_000 + count * 200;
@@ -33,9 +35,8 @@ describe('election under faults', () => {
   });
 
   it.each(strategies)(
-    '%s limits its state over a day with 1 %% loss and a restart every ten minutes',
+    `%s limits its state over ${hours} hours with 1 %% loss and a restart every ten minutes`,
     (strategy) => {
-      const hours = ['', 'test'].includes(tier) ? 2 : 24;
       const world = new World({ seed: 9, nodes: ['a', 'b', 'c'], strategy, loss: 0.01, clockRate: 0.05, trace: false });
       world.startAll();
       for (let minute = 10; minute <= hours * 60; minute += 10) {

@@ -13,8 +13,9 @@ describe('the selected parts of a job', () => {
 
   it('are at most 160 for a million items, however they are divided', () => {
     for (const perPart of [1, 7, 100]) {
-      expect(countTraced(1_000_000, perPart)).toBeGreaterThan(70);
-      expect(countTraced(1_000_000, perPart)).toBeLessThan(160);
+      const traced = countTraced(1_000_000, perPart);
+      expect(traced).toBeGreaterThan(70);
+      expect(traced).toBeLessThan(160);
     }
   });
 

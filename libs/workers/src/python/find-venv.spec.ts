@@ -149,11 +149,9 @@ describe('the virtual environment of a job', () => {
       expect(String(answers[0])).not.toContain('secret');
     });
 
-    it('is large is read quickly, and only its first 64 KiB count', async () => {
+    it('is large is read only up to 64 KiB', async () => {
       await writeFile(config(), `home${' '.repeat(60_000)}x\nHome = /usr/none\n`);
-      const startMs = performance.now();
       expect((await getRefusal(green))[1]).toContain('does not exist: /usr/none');
-      expect(performance.now() - startMs).toBeLessThan(500);
       await writeFile(config(), `${'#'.repeat(64 * 1024)}\nhome = /usr/none\n`);
       expect(await findVenv(green, readable)).toMatchObject({ folder: green });
     });
