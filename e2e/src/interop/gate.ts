@@ -1,9 +1,19 @@
+import { spawnSync } from 'node:child_process';
 import { repository } from '../harness.js';
 import { missingNetwork, missingOriginal, originalPeer } from './original.mjs';
 import { ourPeer } from './peer.mjs';
 
 /** Whether the tests fail if HashiCorp's programs are missing. By default, the tests are skipped. */
 const required = process.env['DAS_REQUIRE_INTEROP'] === '1';
+
+/** The files that the tests depend on. */
+const sources = ['libs/memberlist', 'e2e/interop-go', 'e2e/src/interop*'];
+/** A new clone does not know which commit was tested last. So a change counts for more commits than one push contains. */
+const recentCommits = 100;
+/** The tests are slow, so `--ci` runs them only after a change. If git cannot tell, as in a shallow clone, they run. */
+const isUnchanged =
+  process.env['DAS_TEST_TIER'] === 'ci' &&
+  spawnSync('git', ['diff', '--quiet', `HEAD~${recentCommits}`, '--', ...sources], { cwd: repository }).status === 0;
 
 type Describe = (name: string, tests: () => void) => void;
 
@@ -30,6 +40,7 @@ function failing(reason: string): Describe {
  * prints a message. With `DAS_REQUIRE_INTEROP=1`, it makes the tests fail instead.
  */
 function unless(missing: string | undefined): Describe {
+  if (isUnchanged) return skipTests(`their sources have not changed in ${recentCommits} commits; --full runs them`);
   if (missing === undefined) return describe;
   return required ? failing(missing) : skipTests(missing);
 }
