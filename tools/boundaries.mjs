@@ -61,7 +61,7 @@ export const projects = {
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`.
     das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'sandbox', 'bundles', 'input'],
-    npm: ['commander', 'cli-progress', 'tinyglobby', 'zod'],
+    npm: ['commander', 'cli-progress', 'p-map', 'tinyglobby', 'zod'],
     node: true,
   },
   // These projects only test and study the product. No project of the product may import them.
@@ -97,6 +97,7 @@ export const inTests = {
     '@readme/openapi-parser',
     'tar',
     'fflate',
+    'wabt',
   ],
   node: true,
 };

@@ -1,12 +1,8 @@
-import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, type Locator, type Page, chromium } from 'playwright-core';
+import { findProgram } from '@das/platform/basics';
 
-const program = (process.env['PATH'] ?? '')
-  .split(delimiter)
-  .map((folder) => join(folder, 'chromium'))
-  .find((file) => existsSync(file));
+const program = findProgram('chromium');
 const isRequired = process.env['DAS_REQUIRE_INTEROP'] === '1';
 if (program === undefined && !isRequired) process.stdout.write('the tests of the web page are skipped: no chromium\n');
 

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { JobView } from '@das/contracts';
 import { startCluster, type Cluster } from '@das/supervisor';
+import { until as pollUntil } from '@das/testing';
 import { Rest } from './rest.js';
 
 export const repository = resolve(__dirname, '../..');
@@ -96,29 +97,9 @@ const untilMs = 90_000;
 /** Time between two calls of the function that {@link until} repeats (ms). */
 const lookMs = 50;
 
-/**
- * Calls `look` repeatedly until it returns a value other than false. If `look` throws an error, it is called again.
- * @throws Error after the timeout, with the last error.
- */
-export async function until<T>(
-  what: string,
-  look: () => Promise<T | false | undefined>,
-  withinMs = untilMs,
-): Promise<T> {
-  const deadline = Date.now() + withinMs;
-  let last: unknown;
-  for (;;) {
-    try {
-      const found = await look();
-      if (found !== undefined && found !== false) return found;
-      last = undefined;
-    } catch (error) {
-      last = error;
-    }
-    if (Date.now() > deadline) throw new Error(`timeout after ${withinMs} ms: ${what}`, { cause: last });
-    await new Promise((done) => setTimeout(done, lookMs));
-  }
-}
+/** Waits like `until` of libs/testing, with pauses that are long enough for requests to a cluster. */
+export const until = <T>(what: string, look: () => Promise<T | false | undefined>, withinMs = untilMs): Promise<T> =>
+  pollUntil(look, { what, withinMs, everyMs: lookMs });
 
 /** Waits until a node reports that the job has ended. Resolves with the job. */
 export const waitForEnd = (rest: Rest, id: string, withinMs?: number): Promise<JobView> =>

@@ -2,7 +2,7 @@ import process from 'node:process';
 import { type ReplyOf, type RequestOf, executorHeartbeat, type inspectScript, detectLanguage } from '@das/contracts';
 import { type ScriptText } from '@das/workers';
 import { countFreeSlots } from '@das/execution';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, withTimeout } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
@@ -140,12 +140,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   async #end(shell: ExecutorShell): Promise<void> {
     shell.drain();
     this.#sendHeartbeat();
-    let cancelTimeout: Cancel = () => undefined;
-    const timeout = new Promise<void>((resolve) => {
-      cancelTimeout = this.clock.callAfter(drainMs, resolve);
-    });
-    await Promise.race([shell.waitUntilIdle(), timeout]);
-    cancelTimeout();
+    await withTimeout(this.clock, drainMs, shell.waitUntilIdle(), () => undefined);
     await shell.giveAllBack('the node stops');
     this.#sendHeartbeat();
   }

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Cluster, startCluster } from '@das/supervisor';
+import { until } from '@das/testing';
 
 const program = process.env['DAS_NODE_PROGRAM'] ?? resolve(__dirname, '../dist/main.js');
 const services = ['election', 'executor', 'job-splitter', 'membership', 'results-store', 'telemetry'];
@@ -46,8 +47,7 @@ describe('a built node', () => {
     process.kill(first, 'SIGKILL');
     const isRestarted = async () =>
       (await ready().catch(() => ({ ready: false }))).ready && Number(readFileSync(splitter, 'utf8')) !== first;
-    for (const until = Date.now() + 20_000; !(await isRestarted()) && Date.now() < until;)
-      await new Promise((done) => setTimeout(done, 50));
+    await until(isRestarted, { everyMs: 50 });
     expect(await ready()).toEqual({ ready: true, reasons: [] });
     await cluster?.stop();
     for (const pid of pids) expect(() => process.kill(pid, 0)).toThrow();

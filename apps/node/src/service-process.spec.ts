@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform';
+import { until } from '@das/testing';
 import { ServiceProcess } from './service-process.js';
 
 /** A fake service: reports its address, and writes one line to the file STARTS at each start. */
@@ -81,8 +82,7 @@ describe('a service process', () => {
     await service.start();
     const first = Number(readFileSync(pidFile(), 'utf8'));
     process.kill(first, 'SIGKILL');
-    for (const until = Date.now() + 10_000; starts().length < 2 && Date.now() < until;)
-      await new Promise((done) => setTimeout(done, 20));
+    await until(() => starts().length >= 2);
     expect(starts()).toEqual([`${first} 0 executor single`, expect.stringMatching(/^\d+ 4567 executor single$/)]);
     expect(notes).toEqual(['executor exited unexpectedly; restarting it in 250 ms']);
   });

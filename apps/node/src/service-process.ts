@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, getBackoffMs } from '@das/kernel';
 import { type ServiceName, frozenAfterMs, watchChild } from '@das/platform';
 import type { Environment } from './running-node.js';
 import type { Notice } from './control.js';
@@ -109,7 +109,7 @@ export class ServiceProcess {
     const { clock, name, note } = this.options;
     if (this.#isStopping) return;
     this.#failures = uptimeMs >= healthyAfterMs ? 1 : this.#failures + 1;
-    const pauseMs = Math.min(pauseFirstMs * 2 ** Math.min(this.#failures - 1, 10), pauseMaxMs);
+    const pauseMs = getBackoffMs(pauseFirstMs, this.#failures - 1, pauseMaxMs);
     note(`${name} exited unexpectedly; restarting it in ${pauseMs} ms`);
     this.#cancelRestart = clock.callAfter(pauseMs, () => {
       this.start().catch((thrown: unknown) => {

@@ -25,7 +25,7 @@ export class NatsTrio {
   ) {}
 
   static async start(): Promise<NatsTrio> {
-    const binary = await findNatsServer(process.env['PATH']);
+    const binary = findNatsServer(process.env['PATH']);
     const folder = await mkdtemp(join(tmpdir(), 'das-trio-'));
     const trio = new NatsTrio(folder, binary, await Promise.all(['one', 'two', 'three'].map(choosePorts)));
     try {

@@ -1,9 +1,9 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { findProgram } from '@das/platform/basics';
 import { startLine, type Ended } from '../command-line.js';
 import { clusterForTests, until, writeFiles } from '../harness.js';
-import { findProgram } from '../interop/programs.mjs';
 import { Minio } from './minio.js';
 
 const files = 40;

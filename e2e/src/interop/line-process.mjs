@@ -1,7 +1,7 @@
 // Runs a program that prints its events as lines, so that a test can wait for an event instead of sleeping.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { findProgram } from './programs.mjs';
+import { findProgram } from '@das/platform/basics';
 
 /** Default timeout for an event (ms). It can be long, because only a failing test waits until it expires. */
 const withinMs = 90_000;

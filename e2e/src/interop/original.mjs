@@ -6,7 +6,7 @@ import { mkdir, mkdtemp, readFile, readdir, rename, rm, stat } from 'node:fs/pro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { findProgram, isProgram } from './programs.mjs';
+import { findProgram } from '@das/platform/basics';
 
 const run = promisify(execFile);
 const buildMsMax = 300_000;
@@ -44,7 +44,7 @@ export async function originalPeer(repository) {
   const digest = await digestOf(source, version);
   const folder = join(repository, 'node_modules/.cache/das-interop');
   const built = join(folder, `peer-${digest}`);
-  if (!isProgram(built)) await build(go, source, folder, built);
+  if (!existsSync(built)) await build(go, source, folder, built);
   return [built];
 }
 

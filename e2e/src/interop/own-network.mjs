@@ -2,8 +2,8 @@
 // in it exits. One process keeps the network open, and exits together with the test.
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import { findProgram } from '@das/platform/basics';
 import { LineProcess } from './line-process.mjs';
-import { findProgram } from './programs.mjs';
 
 const run = promisify(execFile);
 

@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { freePort } from '@das/supervisor';
+import { findProgram } from '@das/platform/basics';
 import { until } from '../harness.js';
 import { LineProcess, type Waiting } from './line-process.mjs';
-import { findProgram } from './programs.mjs';
 
 const run = promisify(execFile);
 

@@ -1,7 +1,17 @@
 export { type Brand, type JobId, type NodeId, type PartId, parseJobId, parseNodeId } from './ids.js';
-export { type Cancel, type Clock, type DurationMs, type EpochMs, type Rng, toDurationMs, toEpochMs } from './time.js';
+export {
+  type Cancel,
+  type Clock,
+  type DurationMs,
+  type EpochMs,
+  type Rng,
+  toDurationMs,
+  toEpochMs,
+  toIsoString,
+} from './time.js';
 export { formatAddress, toLocalHost } from './address.js';
-export { toIsoString } from './iso.js';
+export { getBackoffMs } from './backoff.js';
+export { withTimeout } from './timeout.js';
 export { createRng } from './random.js';
 export { Semaphore } from './semaphore.js';
 export { deleteOldest } from './oldest.js';

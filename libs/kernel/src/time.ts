@@ -8,7 +8,11 @@ export type DurationMs = Brand<number, 'DurationMs'>;
 export const toEpochMs = (ms: number): EpochMs => ms as EpochMs;
 export const toDurationMs = (ms: number): DurationMs => ms as DurationMs;
 
-/** Cancels a timer. Has no effect if the timer has already fired or was canceled before. */
+/** Formats a time (ms since 1970) as UTC in ISO 8601 with milliseconds. */
+// eslint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
+export const toIsoString = (ms: number): string => new Date(ms).toISOString();
+
+/** Cancels a timer. Has no effect if the timer has already fired or was cancelled before. */
 export type Cancel = () => void;
 
 /**

@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from '@das/kernel';
+import { type Cancel, type Clock, withTimeout } from '@das/kernel';
 import { createTimeoutFault } from './bus-faults.js';
 import { type HeaderList, encodeHeaders, encodeReplyHeaders, readHeaders, refuseTooLarge } from './headers.js';
 import type { BusHandler, BusMessage, MessageBus, Reply, Subscription } from './ports/message-bus.js';
@@ -90,10 +90,7 @@ export class InProcessBus implements MessageBus {
   }
 
   #waitForReply(reply: Promise<Reply>, subject: string, timeoutMs: number): Promise<Reply> {
-    return new Promise((resolve, reject) => {
-      const cancel = this.clock.callAfter(timeoutMs, () => reject(createTimeoutFault(subject, timeoutMs)));
-      void reply.then(resolve).finally(cancel);
-    });
+    return withTimeout(this.clock, timeoutMs, reply, () => Promise.reject(createTimeoutFault(subject, timeoutMs)));
   }
 }
 

@@ -7,6 +7,7 @@ export { SystemClock } from './clock.js';
 export { createId, createUuid, createRandomKey } from './ids.js';
 export { ConfigError, type ConfigFault, type Env, loadConfig } from './config.js';
 export { readEnvironment } from './environment.js';
+export { findProgram } from './find-program.js';
 export { replaceFile } from './replace-file.js';
 export { sleep } from './sleep.js';
 export { StartError } from './start-error.js';

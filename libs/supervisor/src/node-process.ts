@@ -1,10 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
-import { frozenAfterMs, watchChild } from '@das/platform/basics';
+import { frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { z } from 'zod';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
-import { sleep } from './wait-until.js';
 import { readLastLine, openLog } from './log-file.js';
 import { endProcess } from './process-identity.js';
 import { ReadyProbe } from './ready-probe.js';

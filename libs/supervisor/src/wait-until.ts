@@ -1,8 +1,5 @@
 import type { Clock } from '@das/kernel';
-
-/** Resolves after `ms` on the given clock. */
-export const sleep = (clock: Clock, ms: number): Promise<void> =>
-  new Promise((resolve) => void clock.callAfter(ms, resolve));
+import { sleep } from '@das/platform/basics';
 
 /**
  * Calls `holds` repeatedly until it returns true. Returns false if that does not happen within `withinMs`. Use it for the state of other

@@ -3,4 +3,5 @@ export { createTestLog } from './log.js';
 export { natsServer } from './nats.js';
 export { isRunning } from './processes.js';
 export { type TestDatabase, type TestPostgres, databasePerTest, queryOnce, startTestPostgres } from './postgres.js';
+export { until } from './until.js';
 export { ReplicatedPostgres } from './replicated-postgres.js';

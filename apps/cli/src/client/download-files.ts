@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path';
 import { hashFile } from '@das/bundles';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import type { FileList, OutputFile } from '@das/contracts';
+import pMap from 'p-map';
 import { DownloadPlan, type FileDestination } from './download-plan.js';
-import { forEachAtOnce } from '../core/for-each.js';
 import { toOutputError } from '../world.js';
 
 /** Number of files that are downloaded at the same time. */
@@ -42,7 +42,9 @@ export async function downloadFiles(download: Download): Promise<DownloadPlan['c
     signal.throwIfAborted();
     await plan.add(file);
   }
-  await forEachAtOnce(plan.missing, filesAtOnce, ([target, file]) => downloadFile(client, file, target, signal));
+  await pMap(plan.missing, ([target, file]) => downloadFile(client, file, target, signal), {
+    concurrency: filesAtOnce,
+  });
   return plan.counts;
 }
 

@@ -12,12 +12,12 @@ import {
   toLabelledNode,
 } from '@das/contracts';
 import { createId } from '@das/platform/basics';
+import pMap from 'p-map';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { submitJob } from '../client/submit.js';
 import { sendStream } from '../client/upload-object.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
-import { forEachAtOnce } from '../core/for-each.js';
 import { parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
 import type { PlacementOptions } from '../core/placement.js';
@@ -132,10 +132,8 @@ async function execOnEach(context: Context<ExecOptions>, client: ClusterClient, 
   const skipped = listSkipped(spec.placement, nodes);
   for (const { message } of skipped) context.note(message);
   if (names.length === 0) throw createNoNodeError(context.options);
-  const codes: number[] = skipped.some(({ isNamed }) => isNamed) ? [exitCodes.notRun] : [];
-  await forEachAtOnce(names, atOnceMax, async (name) => {
-    codes.push(await execOnNode(context, client, spec, name));
-  });
+  const codes = await pMap(names, (name) => execOnNode(context, client, spec, name), { concurrency: atOnceMax });
+  if (skipped.some(({ isNamed }) => isNamed)) codes.push(exitCodes.notRun);
   return Math.max(...codes);
 }
 

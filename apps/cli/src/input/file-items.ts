@@ -3,8 +3,8 @@ import { hashFile } from '@das/bundles';
 import { type ClusterClient, ProblemError } from '@das/client';
 import { limits } from '@das/contracts';
 import { toFileAttributes, toFileContent } from '@das/input';
+import pMap from 'p-map';
 import { type ObjectFile, uploadObject } from '../client/upload-object.js';
-import { forEachAtOnce } from '../core/for-each.js';
 import { UsageError } from '../core/parse.js';
 import type { FileItem, FileOption } from './find-files.js';
 
@@ -31,21 +31,23 @@ export class JobFiles {
     const sent = { files: 0, bytes: 0 };
     for (let at = 0; at < this.files.length; at += batchMax) {
       const large: Array<readonly [FileItem, ObjectFile]> = [];
-      await forEachAtOnce(this.files.slice(at, at + batchMax), atOnce, async (file) => {
+      const hash = async (file: FileItem): Promise<void> => {
         signal.throwIfAborted();
         const object = await this.#read(file, () => this.#hashLarge(file, signal));
         if (object !== undefined) large.push([file, object]);
-      });
+      };
+      await pMap(this.files.slice(at, at + batchMax), hash, { concurrency: atOnce });
       if (large.length === 0) continue;
       const sha256 = large.map(([, object]) => object.sha256);
       const missing = new Set((await client.post<{ sha256: string[] }>('/v1/objects/missing', { sha256 })).sha256);
-      await forEachAtOnce(large, atOnce, async ([file, object]) => {
+      const upload = async ([file, object]: (typeof large)[number]): Promise<void> => {
         this.#objects.set(file, object);
         if (!missing.delete(object.sha256)) return;
         await this.#sendFile(client, file, object, signal);
         sent.files += 1;
         sent.bytes += object.bytes;
-      });
+      };
+      await pMap(large, upload, { concurrency: atOnce });
     }
     return sent;
   }

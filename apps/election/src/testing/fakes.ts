@@ -1,6 +1,7 @@
 import { type BodyOf, Fault, claimTerm, coordinator, currentTerm, renewTerm, splitterHeartbeat } from '@das/contracts';
 import type { Cancel, Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
+import { sleep } from '@das/platform';
 
 export type Coordinator = BodyOf<typeof coordinator>;
 
@@ -51,7 +52,7 @@ export class FakeTermStore {
       await new Promise<void>((resolve) => this.#blocked.push(resolve));
       throw new Fault('STORE_UNAVAILABLE', 'the fake store is unavailable');
     }
-    if (this.delayMs > 0) await new Promise<void>((resolve) => this.clock.callAfter(this.delayMs, resolve));
+    if (this.delayMs > 0) await sleep(this.clock, this.delayMs);
   }
 }
 

@@ -1,5 +1,5 @@
 import type { JobEvent } from '@das/contracts';
-import type { Cancel, Clock, JobId } from '@das/kernel';
+import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
 import { getErrorMessage } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG, LOGGER, type Logger } from '@das/platform';
@@ -85,15 +85,10 @@ export class JobLogs {
     if (this.#noted.has(id)) return undefined;
     if (this.#noted.size >= notesMax) this.#noted.clear();
     this.#noted.add(id);
-    return new Promise((resolve) => {
-      const cancel = this.clock.callAfter(endMs, resolve);
-      // With this ID, the event log also drops the same note of other nodes.
-      const appending = this.events.append({ event: 'note', job, at: this.clock.now(), message }, id);
-      void appending
-        .catch(() => this.log.info({ job }, message))
-        .then(cancel)
-        .then(resolve);
-    });
+    // With this ID, the event log also drops the same note of other nodes.
+    const appending = this.events.append({ event: 'note', job, at: this.clock.now(), message }, id);
+    const noted = appending.catch(() => this.log.info({ job }, message));
+    return withTimeout(this.clock, endMs, noted, () => undefined);
   }
 
   /** Resolves when all added lines are stored or lost. */

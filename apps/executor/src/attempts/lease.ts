@@ -1,7 +1,7 @@
 import { type StoreClient, StoppedError } from '@das/store-client';
 import { type AttemptRef, limits, stageOutput } from '@das/contracts';
 import type { PooledWorker, RunResult, RuntimeWorker } from '@das/workers';
-import type { Clock } from '@das/kernel';
+import { type Clock, withTimeout } from '@das/kernel';
 import { sleep } from '@das/platform';
 import { RefusedError } from '../output/output.js';
 
@@ -71,18 +71,13 @@ class Lease {
    * forever, although its hook has not started.
    */
   async take(): Promise<void> {
-    let cancel = (): void => undefined;
-    const timeout = new Promise<never>((_, reject) => {
-      const reason = 'the store did not confirm the attempt fast enough to start it';
-      cancel = this.context.clock.callAfter(limits.hookLeaseMs, () => reject(new Error(reason)));
-    });
     try {
-      await Promise.race([this.#waitForConfirmation(), timeout]);
+      await withTimeout(this.context.clock, limits.hookLeaseMs, this.#waitForConfirmation(), () => {
+        throw new Error('the store did not confirm the attempt fast enough to start it');
+      });
     } catch (error) {
       this.#stopped.abort();
       throw error;
-    } finally {
-      cancel();
     }
   }
 

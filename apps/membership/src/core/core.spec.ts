@@ -5,7 +5,7 @@ import { type RingKey, planKeys } from './key-plan.js';
 import { type MemberFacts, decodeMeta, encodeMeta } from './meta.js';
 import { NoteLimiter, lineEveryMs, linesMax } from './note-limiter.js';
 import { LocalServices } from './local-services.js';
-import { mustJoin, getSeedPauseMs } from './presence.js';
+import { mustJoin } from './presence.js';
 
 const services = ['election', 'executor', 'job-splitter', 'membership', 'results-store', 'telemetry'];
 const facts = (more: Partial<MemberFacts> = {}): MemberFacts => ({
@@ -153,12 +153,6 @@ describe('an announced node', () => {
   ])('must be joined: %s, because %s', (expected, _reason, member) =>
     expect(mustJoin(presence, member)).toBe(expected),
   );
-});
-
-it('doubles the pause between rounds through the seeds, up to a limit', () => {
-  expect([0, 1, 2, 5, 1_000].map((round) => getSeedPauseMs(round, 1_000, 30_000))).toEqual([
-    1_000, 2_000, 4_000, 30_000, 30_000,
-  ]);
 });
 
 describe('a step of a key rotation', () => {

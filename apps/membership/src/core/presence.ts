@@ -23,10 +23,3 @@ export function mustJoin(presence: Presence, known: KnownMember | undefined): bo
   if (known.address !== presence.address) return known.state === 'suspect';
   return known.startedAt !== undefined && known.startedAt !== presence.startedAt;
 }
-
-/**
- * Returns the pause before the node tries all seeds again (ms). `round` is the number of earlier pauses. The pause doubles each time, up to
- * `maxMs`.
- */
-export const getSeedPauseMs = (round: number, firstMs: number, maxMs: number): number =>
-  Math.min(firstMs * 2 ** Math.min(round, 20), maxMs);

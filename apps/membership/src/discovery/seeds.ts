@@ -1,6 +1,5 @@
-import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
+import { type Cancel, type Clock, getErrorMessage, getBackoffMs } from '@das/kernel';
 import { type Resolver, formatAddress, parseIp } from '@das/memberlist';
-import { getSeedPauseMs } from '../core/presence.js';
 import { type Seed, parseSeed } from '../core/seed.js';
 import type { GossipMembers } from '../gossip/gossip-members.js';
 import { membershipLimits } from '../limits.js';
@@ -50,7 +49,7 @@ export class Seeds {
     this.#round = isAlone ? this.#round + 1 : 0;
     // While other members are present, this check runs every second, so that the node soon notices when it is alone. But it joins the
     // seeds only every 30 s.
-    const pauseMs = getSeedPauseMs(Math.max(0, this.#round - 1), seedPauseFirstMs, seedPauseMaxMs);
+    const pauseMs = getBackoffMs(seedPauseFirstMs, Math.max(0, this.#round - 1), seedPauseMaxMs);
     this.#cancel = clock.callAfter(pauseMs, () => void this.#checkSeeds());
   }
 

@@ -1,5 +1,5 @@
 import { Fault } from '@das/contracts';
-import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
+import { type Cancel, type Clock, getErrorMessage, withTimeout } from '@das/kernel';
 import type { OutboxRow, ResultStore } from '@das/store';
 import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG, LOGGER, type Logger } from '@das/platform';
@@ -90,18 +90,14 @@ export class OutboxPublisher {
    */
   async #publish(rows: readonly OutboxRow[]): Promise<number> {
     const batch = { published: 0, over: false };
-    let cancel: Cancel = () => undefined;
-    const late = new Promise<never>((_, reject) => {
-      const fail = () => reject(new Fault('BUS_UNAVAILABLE', 'the event log did not reply'));
-      cancel = this.clock.callAfter(publishTimeoutMs, fail);
-    });
     try {
-      await Promise.race([this.#append(rows, batch), late]);
+      await withTimeout(this.clock, publishTimeoutMs, this.#append(rows, batch), () => {
+        throw new Fault('BUS_UNAVAILABLE', 'the event log did not reply');
+      });
     } catch (thrown) {
       if (batch.published === 0) throw thrown;
     } finally {
       batch.over = true;
-      cancel();
     }
     if (batch.published < rows.length || rows.length === batchMax) this.#again = true;
     return batch.published;

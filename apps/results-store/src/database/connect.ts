@@ -1,5 +1,5 @@
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { type Logger, StartError } from '@das/platform';
+import { type Logger, StartError, sleep } from '@das/platform';
 import pg, { type Pool, type PoolConfig } from 'pg';
 import { DataSource } from 'typeorm';
 import type { StoreConfig } from '../config.js';
@@ -92,7 +92,7 @@ export async function connectDatabase(
     } catch (thrown) {
       await (dataSource.isInitialized ? dataSource.destroy() : endPool(pool)).catch(() => undefined);
       if (!canRetry(thrown) || clock.monotonic() + againMs > deadline) throw createStartError(config, thrown);
-      await new Promise<void>((resolve) => clock.callAfter(againMs, resolve));
+      await sleep(clock, againMs);
     }
   }
 }

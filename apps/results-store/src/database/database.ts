@@ -5,6 +5,7 @@ import process from 'node:process';
 import type { Writable } from 'node:stream';
 import type { Client, Pool, PoolClient, QueryResultRow } from 'pg';
 import { type DataSource, type EntityManager, QueryFailedError } from 'typeorm';
+import { sleep } from '@das/platform';
 
 /** Maximum number of times that a transaction runs if it fails because of deadlocks or serialization failures. */
 const conflictTriesMax = 6;
@@ -86,7 +87,7 @@ export class Database {
         return await this.#useClient((client) => runOnClient(client, act), tryRollback);
       } catch (thrown) {
         if (!isConflict(thrown) || tries >= conflictTriesMax) throw toDatabaseFault(thrown);
-        await new Promise<void>((resolve) => this.clock.callAfter(conflictWaitMs * tries, resolve));
+        await sleep(this.clock, conflictWaitMs * tries);
       }
     }
   }

@@ -1,6 +1,6 @@
 import { unescape } from 'node:querystring';
 import type { Alert } from '@das/contracts';
-import { type Clock, getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage, getBackoffMs } from '@das/kernel';
 import type { Logger } from '@das/platform';
 import { createWebhookMessage } from '../core/alerts/webhook-message.js';
 
@@ -40,7 +40,7 @@ export class Webhook {
       this.#tries = 0;
       return batch;
     }
-    this.#nextAt = this.clock.monotonic() + Math.min(pauseMsMax, pauseMs * 2 ** this.#tries);
+    this.#nextAt = this.clock.monotonic() + getBackoffMs(pauseMs, this.#tries, pauseMsMax);
     if (this.#tries % triesPerWarning === 0)
       this.log.warn({}, `the alert webhook failed (${error}); it is tried again every minute; check DAS_ALERT_WEBHOOK`);
     this.#tries += 1;

@@ -1,5 +1,5 @@
 import { Worker } from 'node:worker_threads';
-import { type Clock, getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage, withTimeout } from '@das/kernel';
 import type { Bundle } from '../bundle.js';
 import { type BundleFile, InvalidBundleError } from '../core/manifest.js';
 import { readArchive } from './read-archive.js';
@@ -30,25 +30,21 @@ const program = new URL('../../dist/archive/archive-worker.js', import.meta.url)
 export async function readUploadedArchive(archive: Uint8Array, clock: Pick<Clock, 'callAfter'>): Promise<Bundle> {
   if (archive.length <= threadBytesMin) return readArchive(archive);
   const worker = new Worker(program, { workerData: archive, resourceLimits: { maxOldGenerationSizeMb: heapMbMax } });
-  let cancel = (): void => undefined;
   try {
-    const reply = await new Promise<ArchiveReply>((resolve, reject) => {
-      cancel = clock.callAfter(archiveReadMs, () =>
-        reject(
-          new InvalidBundleError(`the archive could not be read within ${archiveReadMs / 1_000} s`, 'fewer files'),
-        ),
-      );
+    const replied = new Promise<ArchiveReply>((resolve, reject) => {
       worker.once('message', resolve);
       worker.once('error', (error) =>
         reject(new InvalidBundleError(`the archive cannot be read: ${getErrorMessage(error)}`)),
       );
       worker.once('exit', () => reject(new InvalidBundleError('the archive cannot be read')));
     });
+    const reply = await withTimeout(clock, archiveReadMs, replied, () => {
+      throw new InvalidBundleError(`the archive could not be read within ${archiveReadMs / 1_000} s`, 'fewer files');
+    });
     if ('invalid' in reply) throw new InvalidBundleError(reply.invalid, reply.expected);
     const { bytes, ...bundle } = reply;
     return { ...bundle, contents: cutContents(bundle.files, bytes) };
   } finally {
-    cancel();
     await worker.terminate();
   }
 }

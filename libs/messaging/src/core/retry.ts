@@ -1,3 +1,5 @@
+import { getBackoffMs } from '@das/kernel';
+
 /** The decision after a failed try: repeat the request after a pause, or throw the fault. */
 export type NextTry = { readonly again: true; readonly pauseMs: number } | { readonly again: false };
 
@@ -10,6 +12,6 @@ const noReplyCodes: ReadonlySet<string> = new Set(['REQUEST_TIMEOUT', 'SERVICE_U
 
 /** Returns whether to repeat a request. `tries` is the number of tries so far. `leftMs` is the time until the caller's deadline. */
 export function planRetry(code: string, tries: number, leftMs: number): NextTry {
-  const pauseMs = Math.min(pauseFirstMs * 2 ** (tries - 1), pauseMaxMs);
+  const pauseMs = getBackoffMs(pauseFirstMs, tries - 1, pauseMaxMs);
   return noReplyCodes.has(code) && pauseMs < leftMs ? { again: true, pauseMs } : { again: false };
 }

@@ -2,6 +2,7 @@ import { Fault, limits } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { JetStreamEventLog, type NatsMessageBus, type NatsOptions, connectNats, streamReplicas } from '@das/messaging';
 import { accessSync, constants } from 'node:fs';
+import { sleep } from '../sleep.js';
 import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import type { Logger } from '../logging.js';
@@ -63,7 +64,7 @@ export async function connectToNats(
       if (notTrusted.test(reason)) throw createUntrustedServerError(url, reason);
       if (clock.monotonic() + connectAgainMs > deadline)
         throw createUnreachableError(url, reason, config.DAS_CONNECT_TIMEOUT_MS);
-      await new Promise<void>((resolve) => clock.callAfter(connectAgainMs, resolve));
+      await sleep(clock, connectAgainMs);
     }
   }
 }

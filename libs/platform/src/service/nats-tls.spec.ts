@@ -22,7 +22,7 @@ describe('the connection to NATS', () => {
       stdio: 'pipe',
     });
     const binary = file('nats-with-tls');
-    const program = await findNatsServer(process.env['PATH']);
+    const program = findNatsServer(process.env['PATH']);
     const flags = `--tls --tlscert ${file('cert.pem')} --tlskey ${file('key.pem')}`;
     writeFileSync(binary, `#!/bin/sh\nexec ${program} "$@" ${flags}\n`, { mode: 0o755 });
     plain = await startNatsServer({ dir: file('plain'), jetstream: false });

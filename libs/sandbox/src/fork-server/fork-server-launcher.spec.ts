@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createTestFolder } from '@das/testing/folder';
-import { FakeClock, flushPromises, isRunning } from '@das/testing';
+import { FakeClock, flushPromises, isRunning, until } from '@das/testing';
 import { testNodeLimits } from '../core/node-limits.js';
 import { NotStartedError } from '../launch/errors.js';
 import { compileModules, readSandboxModules } from '../launch/program-files.js';
@@ -17,10 +17,6 @@ const loadModules = (interpreter: string) => compileModules(interpreter, readSan
 
 const readChildren = (pid: number): number[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
-async function until(what: () => boolean): Promise<void> {
-  while (!what()) await sleep(5);
-}
-
 describe('the fork server', () => {
   let clock: FakeClock;
   let root: string;

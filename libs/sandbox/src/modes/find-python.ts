@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
-import { access, constants } from 'node:fs/promises';
-import { delimiter, join } from 'node:path';
 import { type Clock, getErrorMessage } from '@das/kernel';
+import { findProgram } from '@das/platform/basics';
 import { InterpreterMissingError } from '../launch/errors.js';
 import { createLibraryEnvironment, listLibraryFolders } from '../launch/library-path.js';
 
@@ -32,27 +31,17 @@ export async function findPython(options: {
   readonly clock: Clock;
 }): Promise<FoundPython> {
   const tried: Array<{ path: string; reason: string }> = [];
-  const onPath = options.chosen === undefined ? await findOnPath(options.path ?? '') : [];
+  const onPath = findProgram('python3', options.path ?? '', []);
   const candidates =
-    options.chosen !== undefined ? [options.chosen] : [...onPath, '/usr/bin/python3', '/usr/local/bin/python3'];
+    options.chosen !== undefined
+      ? [options.chosen]
+      : [onPath ?? [], '/usr/bin/python3', '/usr/local/bin/python3'].flat();
   for (const path of new Set(candidates)) {
     const result = await tryPython(path, options.uid, options.clock);
     if ('version' in result) return result;
     tried.push({ path, reason: result.reason });
   }
   throw new InterpreterMissingError(tried);
-}
-
-async function findOnPath(path: string): Promise<string[]> {
-  for (const folder of path.split(delimiter)) {
-    const file = join(folder, 'python3');
-    const isExecutable = await access(file, constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (folder !== '' && isExecutable) return [file];
-  }
-  return [];
 }
 
 async function tryPython(

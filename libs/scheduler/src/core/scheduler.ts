@@ -1,5 +1,5 @@
 import type { Failure, LeaderRef } from '@das/contracts';
-import type { JobId, NodeId } from '@das/kernel';
+import { type JobId, type NodeId, getBackoffMs } from '@das/kernel';
 import { apply, type AssignerEvent } from './assigner/events.js';
 import { keepChosenPauses, keepPauses } from './assigner/conditions/retry-delay.js';
 import { isContradicted, recordLostNode } from './assigner/nodes.js';
@@ -238,7 +238,7 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
     else if (event.kind === 'heartbeat') scheduler.assigner.lost.delete(event.heartbeat.node);
     else if (event.kind === 'attemptFinished') keepChosenPauses(scheduler.assigner, event.finished, now);
   }
-  const ms = Math.min(resetPauseMs * 2 ** Math.min(scheduler.resets, 10), resetPauseMaxMs);
+  const ms = getBackoffMs(resetPauseMs, scheduler.resets, resetPauseMaxMs);
   scheduler.resets += 1;
   scheduler.isResting = true;
   return [{ kind: 'wait', epoch: scheduler.epoch, ms }];

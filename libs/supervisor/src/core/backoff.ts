@@ -1,3 +1,5 @@
+import { getBackoffMs } from '@das/kernel';
+
 /** Longest pause before a restart (ms). A long pause saves CPU time if a process crashes after every start. */
 export const restartPauseMaxMs = 30_000;
 const restartPauseFirstMs = 250;
@@ -16,7 +18,5 @@ export function planRestart(
   livedMs: number,
 ): { readonly backoff: Backoff; readonly pauseMs: number } {
   const failures = livedMs >= healthyAfterMs ? 1 : backoff.failures + 1;
-  // Limits the exponent. Without a limit, the power would become Infinity after many crashes.
-  const doublings = Math.min(failures - 1, 10);
-  return { backoff: { failures }, pauseMs: Math.min(restartPauseFirstMs * 2 ** doublings, restartPauseMaxMs) };
+  return { backoff: { failures }, pauseMs: getBackoffMs(restartPauseFirstMs, failures - 1, restartPauseMaxMs) };
 }

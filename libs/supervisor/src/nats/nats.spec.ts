@@ -89,11 +89,13 @@ describe('findNatsServer', () => {
   it('searches PATH first', async () => {
     const dir = createTestFolder();
     await writeFile(join(dir, 'nats-server'), '', { mode: 0o755 });
-    expect(await findNatsServer(`/nowhere:${dir}`, [])).toBe(join(dir, 'nats-server'));
+    expect(findNatsServer(`/nowhere:${dir}`, [])).toBe(join(dir, 'nats-server'));
   });
 
   it('explains how to install the program if it is missing', async () => {
-    const failed = await findNatsServer('/nowhere', []).catch((error: unknown) => error);
+    const failed = await Promise.resolve()
+      .then(() => findNatsServer('/nowhere', []))
+      .catch((error: unknown) => error);
     expect(failed).toBeInstanceOf(StartError);
     expect((failed as StartError).hint).toMatch(/apt-get install nats-server.*releases.*DAS_NATS_URL/s);
   });

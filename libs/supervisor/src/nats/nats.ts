@@ -1,12 +1,11 @@
 import { limits } from '@das/contracts';
 import { getErrorMessage, formatAddress, toLocalHost } from '@das/kernel';
-import { StartError, SystemClock, readEnvironment, createId } from '@das/platform/basics';
+import { StartError, SystemClock, readEnvironment, createId, sleep } from '@das/platform/basics';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { endProcess } from '../process-identity.js';
 import type { Server } from '../server-watch.js';
-import { sleep } from '../wait-until.js';
 import { findNatsServer } from './binary.js';
 import { findStablePort, readNatsInfo } from './probe.js';
 
@@ -50,7 +49,7 @@ const portTriesMax = 5;
  * @throws StartError if the program is not found, the port is in use, or the server does not start. After an error, no process is running.
  */
 export async function startNatsServer(options: NatsServerOptions): Promise<NatsServer> {
-  const binary = options.binary ?? (await findNatsServer(readEnvironment().PATH));
+  const binary = options.binary ?? findNatsServer(readEnvironment().PATH);
   const settings = { host: '127.0.0.1', token: createId() + createId(), ...options, binary };
   await mkdir(settings.dir, { recursive: true, mode: 0o700 });
   for (let tries = 1; ; tries += 1) {

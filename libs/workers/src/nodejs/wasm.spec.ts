@@ -3,8 +3,11 @@ import { filterContract } from '../ports/runtime.contract.js';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { mapItems, mapRange, runPart } from '../testing/runtime-parts.js';
-import { wasmModules } from '../testing/wasm-modules.js';
+import { assembleModules } from '../testing/wasm-modules.js';
 import { NodeRuntime } from './nodejs-runtime.js';
+
+let wasmModules: Awaited<ReturnType<typeof assembleModules>>;
+beforeAll(async () => void (wasmModules = await assembleModules()));
 
 const start = () => benchHarness({ runtime: new NodeRuntime(process.execPath) });
 const filename = 'filter.wasm';
@@ -14,7 +17,9 @@ const lacking = (what: string): string =>
 filterContract('WebAssembly', start, {
   language: 'wasm',
   filename,
-  identity: wasmModules.echo,
+  get identity() {
+    return wasmModules.echo;
+  },
   cannot: {
     split: lacking('split'),
     reduce: lacking('reduce'),
@@ -100,10 +105,11 @@ describe('a WASI command', () => {
   });
 
   it.each([
-    ['not WebAssembly', Buffer.from('hello').toString('base64'), 'this is not a WebAssembly module'],
-    ['a library', wasmModules.library, 'it must export _start and memory'],
-    ['a torn module', wasmModules.echo.slice(0, 200), 'WebAssembly.compile()'],
-  ])('is rejected with a message by the inspection and by the load if it is %s', async (_, text, words) => {
+    ['not WebAssembly', () => Buffer.from('hello').toString('base64'), 'this is not a WebAssembly module'],
+    ['a library', () => wasmModules.library, 'it must export _start and memory'],
+    ['a torn module', () => wasmModules.echo.slice(0, 200), 'WebAssembly.compile()'],
+  ])('is rejected with a message by the inspection and by the load if it is %s', async (_, getText, words) => {
+    const text = getText();
     const { worker } = await fresh();
     expect((await worker.inspect(script(text))).fault?.message).toContain(words);
     const failure = await worker.load({ ...script(text), job: 'j', node: 'n', params: {} });

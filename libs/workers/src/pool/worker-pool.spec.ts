@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import process from 'node:process';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { NotStartedError } from '@das/sandbox';
-import { isRunning } from '@das/testing';
+import { isRunning, until } from '@das/testing';
 import { WorkerExitedError } from '../ports/errors.js';
 import { hostPids } from '../testing/host-pids.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
@@ -10,10 +9,6 @@ import { type LaunchMode, type WorkerBench, launchModes, uidBase, workerBench } 
 import type { PooledWorker } from './pooled-worker.js';
 
 const asRoot = process.getuid?.() === 0;
-
-async function until(what: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await what())) await sleep(5);
-}
 
 const readParent = (pid: number): number =>
   Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);

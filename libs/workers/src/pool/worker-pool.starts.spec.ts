@@ -1,4 +1,4 @@
-import { FakeClock, flushPromises } from '@das/testing';
+import { FakeClock, flushPromises, until } from '@das/testing';
 import { NotStartedError } from '@das/sandbox';
 import { takenMs } from '../core/pool-plan.js';
 import { WorkerExitedError } from '../ports/errors.js';
@@ -8,10 +8,6 @@ import type { PooledWorker } from './pooled-worker.js';
 import { WorkerPool } from './worker-pool.js';
 
 /** Waits until a condition is true. This needs several iterations of the event loop, because the start of a worker creates real files. */
-async function until(what: () => boolean): Promise<void> {
-  while (!what()) await flushPromises();
-}
-
 /** Returns a fake worker that never gets ready. */
 const attachUnready = ({ exited }: FakeProcess): RuntimeWorker => ({
   ...attachFakeWorker(exited),

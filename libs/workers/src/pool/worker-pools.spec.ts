@@ -1,4 +1,4 @@
-import { FakeClock, flushPromises } from '@das/testing';
+import { FakeClock, flushPromises, until } from '@das/testing';
 import { expectedMs, takenMs } from '../core/pool-plan.js';
 import { NotStartedError } from '@das/sandbox';
 import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.js';
@@ -7,10 +7,6 @@ import { WorkerPool } from './worker-pool.js';
 import { WorkerPools } from './worker-pools.js';
 
 /** Waits until a condition is true. This needs several iterations of the event loop, because the start of a worker creates real files. */
-async function until(what: () => boolean): Promise<void> {
-  while (!what()) await flushPromises();
-}
-
 const none = async (): Promise<never> => Promise.reject(new Error('there are no virtual environments'));
 const noVenvs = new VenvPools({
   find: none,

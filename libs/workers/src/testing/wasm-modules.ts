@@ -1,4 +1,4 @@
-import { assembleWat } from './wat.js';
+import loadWabt from 'wabt';
 
 const imports = `
   (import "wasi_snapshot_preview1" "fd_read" (func $fd_read (param i32 i32 i32 i32) (result i32)))
@@ -79,11 +79,16 @@ const argument = `(module ${imports} ${write}
     i32.const 1 i32.const 2004 i32.load i32.const 6 call $write
     i32.const 1 i32.const 110 i32.const 2 call $write))`;
 
-/** The modules in base64, which is the form of a script's text. */
-export const wasmModules = {
-  echo: assembleWat(echo).toString('base64'),
-  moody: assembleWat(moody).toString('base64'),
-  argument: assembleWat(argument).toString('base64'),
-  /** A module that is not a command, because it does not export `_start`. */
-  library: assembleWat(`(module ${imports})`).toString('base64'),
-} as const;
+/** Assembles the modules. Resolves with them in base64, which is the form of a script's text. */
+export async function assembleModules(): Promise<Record<'echo' | 'moody' | 'argument' | 'library', string>> {
+  const wabt = await loadWabt();
+  const assemble = (text: string) =>
+    Buffer.from(wabt.parseWat('module.wat', text).toBinary({}).buffer).toString('base64');
+  // `library` is not a command, because it does not export `_start`.
+  return {
+    echo: assemble(echo),
+    moody: assemble(moody),
+    argument: assemble(argument),
+    library: assemble(`(module ${imports})`),
+  };
+}

@@ -55,9 +55,7 @@ function checkPrograms({ world }: Context): Promise<Finding[]>[] {
       return [{ level: 'ok', what, says }];
     });
   return [
-    check('nats-server', 'DAS_NATS_URL', async () =>
-      readVersion(await findNatsServer(env['PATH']), ['--version'], env),
-    ),
+    check('nats-server', 'DAS_NATS_URL', () => readVersion(findNatsServer(env['PATH']), ['--version'], env)),
     check('postgres', 'DAS_DATABASE_URL', () => findPostgres({ bin: env['DAS_PG_BIN'], path: env['PATH'] })),
   ];
 }

@@ -1,5 +1,5 @@
 import { limits } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import { type Clock, withTimeout } from '@das/kernel';
 
 /** Waits for the promise and returns its value. Yields empty lists during the wait, because the store deletes an upload without activity. */
 export async function* keepAliveUntil<T extends object>(
@@ -7,11 +7,7 @@ export async function* keepAliveUntil<T extends object>(
   clock: Clock,
 ): AsyncGenerator<readonly never[], T> {
   for (;;) {
-    let cancel = (): void => undefined;
-    const due = new Promise<undefined>((resolve) => {
-      cancel = clock.callAfter(limits.uploadTouchMs, () => resolve(undefined));
-    });
-    const value = await Promise.race([promise, due]).finally(cancel);
+    const value = await withTimeout(clock, limits.uploadTouchMs, promise, () => undefined);
     if (value !== undefined) return value;
     yield [];
   }

@@ -2,7 +2,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import { Fault, type JobEvent, isJobEnded } from '@das/contracts';
 import type { JobId, Clock } from '@das/kernel';
 import type { LoggedEvent, EventLog } from '@das/messaging';
-import { CLOCK, EVENT_LOG } from '@das/platform';
+import { CLOCK, EVENT_LOG, sleep } from '@das/platform';
 import { apiLimits } from '../../shared/config.js';
 import { JobStoreClient } from '../../shared/job-store-client.js';
 import type { TextSink } from '../../shared/streaming.js';
@@ -85,7 +85,7 @@ export class JobStream {
     signal.close();
     for (let seen = -1; !over.reached && seen !== last();) {
       seen = last();
-      await new Promise<void>((resolve) => void this.clock.callAfter(graceMs, resolve));
+      await sleep(this.clock, graceMs);
     }
     over.with('over');
   }

@@ -1,4 +1,4 @@
-import type { NodeId } from '@das/kernel';
+import { type NodeId, getBackoffMs } from '@das/kernel';
 import type { ElectionEvent, StepDownReason } from '../types.js';
 import type { Mono, ElectorState } from '../state.js';
 import { isEligible, noteDemotion } from './eligibility.js';
@@ -168,7 +168,7 @@ function followSoon(context: StepContext, afterMs: number): void {
 
 /** Returns the delay before the next campaign: 300 ms, 600 ms, … up to 2 s, plus a random part of up to half of this value. */
 function backOff(context: StepContext): number {
-  const base = Math.min(context.t.backoffMs * 2 ** Math.min(context.state.failures, 20), context.t.backoffMaxMs);
+  const base = getBackoffMs(context.t.backoffMs, context.state.failures, context.t.backoffMaxMs);
   context.change({ failures: context.state.failures + 1 });
   return base + context.random(base / 2);
 }

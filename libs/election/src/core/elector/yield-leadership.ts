@@ -1,3 +1,4 @@
+import { getBackoffMs } from '@das/kernel';
 import { isUnhealthy } from './eligibility.js';
 import { handOver } from './term.js';
 import type { StepContext } from './step-context.js';
@@ -9,7 +10,7 @@ import type { StepContext } from './step-context.js';
 function calculateMinTenureMs(context: StepContext): number {
   const { tenureMs, tenureMaxMs, windowMs } = context.t.damping;
   const recent = context.state.changes.filter((at) => context.now - at < windowMs).length;
-  return Math.min(tenureMs * 2 ** Math.max(0, recent - 1), tenureMaxMs);
+  return getBackoffMs(tenureMs, Math.max(0, recent - 1), tenureMaxMs);
 }
 
 /** Returns whether this leader has led for long enough to hand over. */

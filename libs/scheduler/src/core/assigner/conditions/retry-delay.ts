@@ -1,4 +1,5 @@
 import { type AttemptFinished, type StoredOptions, type JobRecord, type OpenPart, limits } from '@das/contracts';
+import { getBackoffMs } from '@das/kernel';
 import type { AssignerState, TrackedPart } from '../state.js';
 
 /** Pause before the second retry if the job has no `retryDelayMs` (ms). In that case, the first retry has no pause. */
@@ -11,10 +12,11 @@ const laterRetryMsMax = 60_000;
  * not all retried at the same moment. `tries` is 1 for the first retry.
  */
 export function getRetryDelayMs({ retryDelayMs: firstMs }: StoredOptions, tries: number, part: string): number {
+  if (firstMs === undefined && tries < 2) return 0;
   const pauseMs =
     firstMs === undefined
-      ? Math.min(tries < 2 ? 0 : secondRetryMs * 2 ** (tries - 2), laterRetryMsMax)
-      : Math.min(firstMs * 2 ** (tries - 1), limits.retryDelayMsMax);
+      ? getBackoffMs(secondRetryMs, tries - 2, laterRetryMsMax)
+      : getBackoffMs(firstMs, tries - 1, limits.retryDelayMsMax);
   return Math.round(pauseMs * (0.8 + 0.4 * toFraction(part)));
 }
 

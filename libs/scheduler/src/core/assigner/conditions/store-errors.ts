@@ -1,5 +1,5 @@
 import { type Failure, formatPartId, limits } from '@das/contracts';
-import { DasError, getErrorMessage } from '@das/kernel';
+import { DasError, getErrorMessage, getBackoffMs } from '@das/kernel';
 import type { AssignerState, TrackedJob } from '../state.js';
 
 /*
@@ -52,7 +52,7 @@ export function recordStoreError(
   const { count = 0, refusals = 0, failure: before } = job.storeErrors ?? {};
   const rejections = refusals + (failure === undefined ? 0 : 1);
   const isGivenUp = rejections >= endRefusalsMax;
-  const pauseMs = count === 0 ? 0 : Math.min(retryPauseMs * 2 ** Math.min(count - 1, 10), retryPauseMaxMs);
+  const pauseMs = count === 0 ? 0 : getBackoffMs(retryPauseMs, count - 1, retryPauseMaxMs);
   job.storeErrors = {
     count: count + 1,
     refusals: rejections,
