@@ -20,6 +20,7 @@ import { HandlesRequest, type CallContext, HandlesAnnouncement } from '@das/mess
 import { NODE_ID } from '@das/platform';
 import { Controller, Inject } from '@nestjs/common';
 import type { NodeId } from '@das/kernel';
+import { toCoordinatorMessage } from '@das/election';
 import { ElectionService } from './election.service.js';
 import { parseRaftMessage } from './messages.js';
 
@@ -42,8 +43,8 @@ export class ElectionController {
   }
 
   @HandlesAnnouncement(coordinator)
-  onCoordinator({ leader, term, resigned, to, voters }: BodyOf<typeof coordinator>): void {
-    this.election.handleMessage({ kind: 'coordinator', leader, term, resigned, to, voters });
+  onCoordinator(body: BodyOf<typeof coordinator>): void {
+    this.election.handleMessage(toCoordinatorMessage(body));
   }
 
   @HandlesAnnouncement(raftMessage)

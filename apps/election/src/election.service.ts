@@ -1,12 +1,5 @@
 import { type Member, type ReplyOf, type getLeader, listMembers } from '@das/contracts';
-import {
-  type ElectionEvent,
-  type ElectionMessage,
-  type ElectionStrategy,
-  type ElectorState,
-  type StrategyName,
-  strategies,
-} from '@das/election';
+import { type ElectionEvent, type ElectionMessage, type ElectionStrategy, type ElectorState, type StrategyName, strategies, membersPollMs } from '@das/election';
 import { type Cancel, type Clock, type NodeId, type Rng, createRng } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, type CommonConfig, CommonSettings, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
@@ -15,11 +8,6 @@ import { ElectionSettings, createStrategyConfig } from './config.js';
 import { StrategyEffects } from './strategy-effects.js';
 import type { StrategyPorts } from './strategy-ports.js';
 
-/**
- * Interval at which this service reads the member list from membership (ms). Membership also announces changes, but announcements may be
- * lost.
- */
-const membersPollMs = 5_000;
 
 /** Opens the storage that the strategy needs. Tests pass their own function. */
 export type OpenPorts = (strategy: StrategyName, common: CommonConfig) => Promise<StrategyPorts>;

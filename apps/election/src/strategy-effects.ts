@@ -1,31 +1,9 @@
 import { claimTerm, coordinator, currentTerm, renewTerm } from '@das/contracts';
-import {
-  type ElectionEffect,
-  type ElectionEvent,
-  type KvRequest,
-  type TimerKind,
-  type Vote,
-  performKvRequest,
-} from '@das/election';
+import { type ElectionEffect, type ElectionEvent, type KvRequest, type TimerKind, type Vote, performKvRequest, claimOptions, readTermAgainMs, renewOptions, toCoordinatorBody } from '@das/election';
 import { type Cancel, type NodeId, assertNever, getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { sendToNode } from './messages.js';
 import type { StrategyPorts } from './strategy-ports.js';
-
-type Of<K extends ElectionEffect['kind']> = Extract<ElectionEffect, { kind: K }>;
-
-/**
- * Timeouts of a claim (ms). Each try may take longer than a try of a renewal, because a node that claims a term has no lease that could
- * expire.
- */
-const claimOptions = { tryMs: 500, timeoutMs: 1_500 };
-/**
- * Timeouts of a renewal (ms). The request is repeated every 400 ms until a reply arrives, for at most 2 s. A later reply would be of little
- * use, because the lease ends 3 s after the first request.
- */
-const renewOptions = { tryMs: 400, timeoutMs: 2_000 };
-/** Time between a failed request for the store's current term and the next try (ms). */
-const readTermAgainMs = 2_000;
 
 /** Performs the effects of an election strategy: sends its messages and requests, and sets its timers. The replies return as events. */
 export class StrategyEffects {
@@ -50,12 +28,12 @@ export class StrategyEffects {
   }
 
   perform(effect: ElectionEffect): void {
-    const { bus, log, node } = this.context;
+    const { bus, clock, log, node } = this.context;
     switch (effect.kind) {
       case 'send':
         return sendToNode(bus, effect.to, effect.message);
       case 'announce':
-        return this.#announce(effect);
+        return bus.publish(coordinator, toCoordinatorBody(effect, node, clock.monotonic(), this.voters));
       case 'claimTerm':
         return void this.#claim(effect.above);
       case 'renewTerm':
@@ -79,12 +57,6 @@ export class StrategyEffects {
       default:
         return assertNever(effect);
     }
-  }
-
-  #announce({ term, resigned, trustUntil, epoch, to }: Of<'announce'>): void {
-    const trustMs = Math.max(0, trustUntil - this.context.clock.monotonic());
-    const voters = this.voters && { voters: [...this.voters] };
-    this.context.bus.publish(coordinator, { leader: this.context.node, term, resigned, trustMs, epoch, to, ...voters });
   }
 
   /**

@@ -1,8 +1,8 @@
 import process from 'node:process';
 import { type ReplyOf, type RequestOf, executorHeartbeat, type inspectScript, detectLanguage } from '@das/contracts';
 import { type ScriptText } from '@das/workers';
-import { countFreeSlots } from '@das/execution';
 import { type Cancel, type Clock, withTimeout } from '@das/kernel';
+import { countFreeSlots, drainMs, heartbeatMs } from '@das/execution';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
@@ -18,9 +18,6 @@ import { OutputSpool } from './output/output-spool.js';
 import { describeStartFailures, needsRestart } from './start-watch.js';
 import { TermGuard } from './terms/term-guard.js';
 
-const heartbeatMs = 1_000;
-/** Time that running attempts have to finish after the service is asked to stop (ms). */
-const drainMs = 2_000;
 const exitFailed = 1;
 
 /** Starts and stops the executor, and publishes its heartbeats. */

@@ -12,6 +12,7 @@ export {
   type Leadership,
   type LeadershipEffect,
 } from './core/leadership.js';
+export { assignTimeoutMs, splitterHeartbeatMs, tickMs, toJobChangedEvent, toJobEndedEvent, toNodeLostEvent } from './core/messages.js';
 export { toFirstAssignment } from './core/first-assignment.js';
 export { stepScheduler, createScheduler } from './core/scheduler.js';
 export {

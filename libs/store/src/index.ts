@@ -25,6 +25,7 @@ export {
 } from './core/parts.js';
 export { decideAdvance, decideCancel, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
 export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';
+export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
 export { findOnlyPart, startOnlyPart } from './core/first-part.js';
 export { isAttemptLive, decideAppend, decideRestart, decideSeal, getFirstState, getAge } from './core/input.js';
 export {

@@ -1,33 +1,10 @@
 import { StoppedError } from '@das/store-client';
-import type {
-  Assignment,
-  BodyOf,
-  NodeAttempt,
-  JobSpec,
-  ReplyOf,
-  RequestOf,
-  assignParts,
-  stopAttempts,
-  jobEnded,
-} from '@das/contracts';
-import {
-  type Attempt,
-  type AttemptKey,
-  type ExecutorEffect,
-  type ExecutorEvent,
-  type ExecutorState,
-  type Verdict,
-  toAttemptKey,
-  countInState,
-  createExecutor,
-  step,
-} from '@das/execution';
+import { type Assignment, type BodyOf, type NodeAttempt, type JobSpec, type ReplyOf, type RequestOf, type assignParts, type stopAttempts, type jobEnded, attemptFinished } from '@das/contracts';
+import { type Attempt, type AttemptKey, type ExecutorEffect, type ExecutorEvent, type ExecutorState, type Verdict, type AttemptReport, toAttemptKey, countInState, createExecutor, step, emptyReport, toAttemptReport, AttemptReporter, mustRefuseByReport, toJobEndedEvent, toNodeAttempt } from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, createAttemptTraceparent, withParentSpan } from '@das/platform';
 import { AttemptRun } from './attempt-run.js';
 import type { AttemptContext } from './attempt-context.js';
-import { type AttemptReport, emptyReport, toAttemptReport } from '../store/commit.js';
-import { AttemptReporter } from './attempt-reporter.js';
 import { RefusedError } from '../output/output.js';
 import type { OutputSpool } from '../output/output-spool.js';
 import { isJobEndedFault, toIncompatibility } from '../store/store-faults.js';
@@ -52,7 +29,7 @@ export class ExecutorShell {
     slots: number,
     kept: readonly Assignment[],
   ) {
-    this.#reporter = new AttemptReporter(context);
+    this.#reporter = new AttemptReporter(context.node, (finished) => context.bus.publish(attemptFinished, finished));
     this.#state = createExecutor(slots, terms.read());
     this.#handle({ kind: 'restored', assignments: kept });
     spool.start({
@@ -68,9 +45,7 @@ export class ExecutorShell {
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.#state;
-    if (outcome !== 'draining' || spec.command?.once !== true) return { outcome, highestTerm };
-    // A command that runs once must not start on two nodes. Before the leader assigns it to another node, the leader must know whether the
-    // command may have started here. So this node accepts the request, and then reports for each attempt whether it may have started.
+    if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
     for (const assignment of assignments)
       this.#refuse(toAttemptKey(assignment), assignment, this.#createRun(assignment, spec));
     return { outcome: 'accepted', highestTerm };
@@ -81,9 +56,9 @@ export class ExecutorShell {
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
   }
 
-  endJob({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): void {
-    this.#handle({ kind: 'jobEnded', job, belowGeneration, succeeded: state === 'succeeded' });
-    this.attemptContext.pools.endJob(job, belowGeneration);
+  endJob(ended: BodyOf<typeof jobEnded>): void {
+    this.#handle(toJobEndedEvent(ended));
+    this.attemptContext.pools.endJob(ended.job, ended.belowGeneration);
   }
 
   setBufferFull(full: boolean): void {
@@ -92,12 +67,7 @@ export class ExecutorShell {
 
   /** Returns the attempts of this node, for heartbeats. */
   listAttempts(): NodeAttempt[] {
-    return [...this.#state.attempts.values()].map(({ key, state, assignment, slot }) => {
-      const { job, generation, part, attempt, alone } = assignment;
-      const progress = this.#runs.get(key)?.getProgress() ?? { items: 0, runningMs: 0 };
-      const phase = state === 'queued' || state === 'running' ? state : 'committing';
-      return { job, generation, part, attempt, phase, ...progress, slot, alone };
-    });
+    return [...this.#state.attempts.values()].map((attempt) => toNodeAttempt(attempt, this.#runs.get(attempt.key)?.getProgress()));
   }
 
   /** Rejects new attempts, and returns the queued attempts to the leader. */

@@ -5,10 +5,10 @@ import { testNodeLimits } from '@das/sandbox';
 import { parseJobId } from '@das/kernel';
 import { type EventLog, MemoryEventLog } from '@das/messaging';
 import { FakeClock, flushPromises } from '@das/testing';
+import type { Commit } from '@das/execution';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { AttemptRun } from './attempt-run.js';
 import type { AttemptContext } from './attempt-context.js';
-import type { Commit } from '../store/commit.js';
 import { OutputBudget } from '../output/output-budget.js';
 import { JobLogs, endMs } from './job-logs.js';
 

@@ -9,7 +9,7 @@ import {
   combineLimits,
   createImportTimeoutFailure,
 } from '@das/workers';
-import { type AttemptPhase, PhaseTimer } from '@das/execution';
+import { type AttemptPhase, type Commit, PhaseTimer } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
 import { getTraceparent } from '@das/messaging';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
@@ -18,7 +18,6 @@ import { AttemptLogs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
 import { CommitSender } from './commit-sender.js';
 import { CommandRun } from '../commands/command-run.js';
-import type { Commit } from '../store/commit.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';

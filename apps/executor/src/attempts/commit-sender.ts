@@ -1,10 +1,10 @@
 import { type Assignment, type CommitReply, type Fault, type JobSpec, commitPart } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
+import type { Commit, CommitResult } from '@das/execution';
 import type { CommandRun } from '../commands/command-run.js';
 import type { Output } from '../output/output.js';
 import type { PendingCommit } from '../output/pending-commit.js';
-import type { Commit, CommitResult } from '../store/commit.js';
 import { isPermanent } from '../store/store-faults.js';
 import type { AttemptContext } from './attempt-context.js';
 

@@ -22,14 +22,13 @@ import {
   createScriptFailure,
 } from '@das/workers';
 import type { Exit } from '@das/sandbox';
-import { type PartOutcome, toCrashOutcome, countDoneItems, divideRest, toPartOutcome } from '@das/execution';
+import { type PartOutcome, type Commit, toCrashOutcome, countDoneItems, divideRest, toPartOutcome, createFatalCommit } from '@das/execution';
 import { type NodeId, assertNever } from '@das/kernel';
 import type { AttemptLocks } from './attempt-locks.js';
 import type { OutputFilesError } from '../files/collect-files.js';
 import type { ScriptObjects } from '../files/script-objects.js';
 import type { CommandRun } from '../commands/command-run.js';
 import { createCommandFailure, createLostFailure } from '../commands/command-failures.js';
-import { type Commit, createFatalCommit } from '../store/commit.js';
 import type { OutputBudget } from '../output/output-budget.js';
 import { RefusedError } from '../output/output.js';
 import { OutputLimit } from '../output/output-limit.js';

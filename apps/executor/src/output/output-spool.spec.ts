@@ -1,11 +1,10 @@
 import { readdir } from 'node:fs/promises';
 import type { StoreClient } from '@das/store-client';
 import { type Assignment, Fault } from '@das/contracts';
-import { type AttemptKey, FolderSpool, toAttemptKey } from '@das/execution';
+import { type AttemptKey, type AttemptReport, FolderSpool, toAttemptKey } from '@das/execution';
 import type { Logger } from '@das/platform';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
-import type { AttemptReport } from '../store/commit.js';
 import type { PendingCommit } from './pending-commit.js';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { OutputSpool } from './output-spool.js';

@@ -1,7 +1,6 @@
 import type { StoreClient } from '@das/store-client';
 import { type OutputRow, commitPart, stageOutput } from '@das/contracts';
-import { countFittingRows } from '@das/execution';
-import { type CommitResult, createFatalCommit } from '../store/commit.js';
+import { type CommitResult, countFittingRows, createFatalCommit } from '@das/execution';
 import type { PendingCommitHeader } from './pending-commit.js';
 import { isPermanent, createRejectionFailure } from '../store/store-faults.js';
 

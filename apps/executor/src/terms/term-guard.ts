@@ -1,13 +1,8 @@
 import { currentTerm } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
+import { termReadMs } from '@das/execution';
 import type { TermFile } from './term-file.js';
-
-/**
- * Minimum interval between two requests for the current term (ms). Without it, this node could send a request for every message of an
- * earlier leader.
- */
-const termReadMs = 2_000;
 
 /** Stores the highest known term. If a message has a lower term, asks the store for the current term. */
 export class TermGuard {

@@ -13,30 +13,13 @@ import {
   type MemberReport,
 } from '@das/contracts';
 import { assertNever, type Cancel, type NodeId, type Clock } from '@das/kernel';
-import {
-  defaultAssignerConfig,
-  onCoordinator,
-  resignTerm,
-  createLeadership,
-  pollMs,
-  onTermEnded,
-  onTermRead,
-  type AssignerConfig,
-  type Leadership,
-  type LeadershipEffect,
-} from '@das/scheduler';
+import { type AssignerConfig, type Leadership, type LeadershipEffect, defaultAssignerConfig, onCoordinator, resignTerm, createLeadership, pollMs, onTermEnded, onTermRead, splitterHeartbeatMs, tickMs, toJobChangedEvent, toJobEndedEvent, toNodeLostEvent } from '@das/scheduler';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { LeaderSettings } from './leader.config.js';
 import { Scheduler } from './scheduler.js';
 
-/**
- * Interval in milliseconds at which this service reports to the elector that it can lead. After three missing reports, the node resigns as
- * leader.
- */
-const splitterHeartbeatMs = 500;
-const tickMs = 500;
 const progressMs = 500;
 const membersMs = 2_000;
 
@@ -75,8 +58,8 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
         this.#scheduler?.handle({ kind: 'attemptFinished', finished }),
       ),
       await bus.subscribe(executorHeartbeat, (heartbeat) => this.#scheduler?.handle({ kind: 'heartbeat', heartbeat })),
-      await bus.subscribe(jobChanged, (wake) => this.#onJobChanged(wake)),
-      await bus.subscribe(jobEnded, (ended) => this.#onJobEnded(ended)),
+      await bus.subscribe(jobChanged, (changed) => this.#scheduler?.handle(toJobChangedEvent(changed))),
+      await bus.subscribe(jobEnded, (ended) => this.#scheduler?.handle(toJobEndedEvent(ended))),
       await bus.subscribe(memberDead, (seen) => this.#onMemberGone(seen)),
       await bus.subscribe(memberLeft, (seen) => this.#onMemberGone(seen)),
       await bus.subscribe(coordinator, (message) => this.#onCoordinatorMessage(message)),
@@ -95,32 +78,12 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
   }
 
   /**
-   * Reports a new or changed job to the scheduler. The message about a new job contains its record and its parts. So the scheduler need not
-   * read the job from the store.
-   */
-  #onJobChanged({ job, created, lines, part }: BodyOf<typeof jobChanged>): void {
-    if (created === undefined) return this.#scheduler?.handle({ kind: 'jobChanged', job });
-    this.#scheduler?.handle({ kind: 'jobCreated', record: created, lines, part });
-  }
-
-  #onJobEnded({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): void {
-    if (belowGeneration === undefined)
-      this.#scheduler?.handle({ kind: 'jobRemoved', job, succeeded: state === 'succeeded' });
-    else this.#scheduler?.handle({ kind: 'jobsStale', jobs: [job] });
-  }
-
-  /**
    * When the membership service of this node announces the loss of a node, reports the loss to the scheduler. Otherwise the scheduler would
    * detect the loss only later, when heartbeats are missing.
    */
   #onMemberGone({ reportedBy, member }: MemberReport): void {
     if (reportedBy === this.node)
-      this.#scheduler?.handle({
-        kind: 'nodeLost',
-        node: member.node,
-        reason: `membership reports it as ${member.state}`,
-        unlessHeard: member.state === 'dead',
-      });
+      this.#scheduler?.handle(toNodeLostEvent(member));
   }
 
   #onCoordinatorMessage(message: BodyOf<typeof coordinator>): void {
@@ -175,9 +138,8 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
       ({ body }) => body.members,
       () => [],
     );
-    for (const { node, state } of members)
-      if (state === 'dead' || state === 'left')
-        scheduler.handle({ kind: 'nodeLost', node, reason: `membership reports it as ${state}`, unlessHeard: true });
+    for (const member of members)
+      if (member.state === 'dead' || member.state === 'left') scheduler.handle(toNodeLostEvent(member, true));
   }
 
   #leave(): void {

@@ -8,18 +8,7 @@ import {
   savePlan,
 } from '@das/contracts';
 import { type Cancel, assertNever, getErrorMessage } from '@das/kernel';
-import {
-  type AssignerConfig,
-  type SchedulerEffect,
-  type SchedulerEvent,
-  type SchedulerState,
-  stepScheduler,
-  createScheduler,
-  toRefusal,
-  saveTimeoutMs,
-  collectProgress,
-  listWaiting,
-} from '@das/scheduler';
+import { type AssignerConfig, type SchedulerEffect, type SchedulerEvent, type SchedulerState, stepScheduler, createScheduler, toRefusal, saveTimeoutMs, collectProgress, listWaiting, assignTimeoutMs } from '@das/scheduler';
 import { createJobTraceparent, withSpan, type ServiceContext } from '@das/platform';
 import { JobLoader } from './job-loader.js';
 
@@ -130,7 +119,7 @@ export class Scheduler {
     const options = { traceparent, attributes: { 'das.job': spec.job, 'das.node': node } };
     try {
       await withSpan('leader.assign', options, async () => {
-        const { body } = await this.context.bus.request(assignParts, request, { node, timeoutMs: 2_000 });
+        const { body } = await this.context.bus.request(assignParts, request, { node, timeoutMs: assignTimeoutMs });
         this.handle({ kind: 'sent', node, attempts: assignments, reply: body });
       });
     } catch (error) {

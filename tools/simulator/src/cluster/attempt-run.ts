@@ -1,18 +1,11 @@
-import {
-  type Assignment,
-  type CommitReply,
-  type CommitRequest,
-  type Failure,
-  type JobSpec,
-  Fault,
-} from '@das/contracts';
-import { type Attempt, type PartOutcome, countDoneItems } from '@das/execution';
+import { type Assignment, type CommitRequest, type Failure, type JobSpec, Fault } from '@das/contracts';
+import { type Attempt, type PartOutcome, countDoneItems, emptyReport, toAttemptReport } from '@das/execution';
 import type { Cluster } from './cluster.js';
 import type { Executor } from './executor.js';
 import { MapWork } from './map-work.js';
 import { SplitWork } from './split-work.js';
 import { StepWork } from './step-work.js';
-import type { StoreRequest, OperationName, Outcome } from './store.js';
+import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from './store.js';
 import { type JobPlan, isOnce } from '../workload.js';
 
 /** Output rows with their bytes, in the format of the real executor. */
@@ -161,7 +154,7 @@ export class AttemptRun {
 
   giveBack(outcome: 'abandoned' | 'staleAttempt' | 'jobEnded'): void {
     this.stop();
-    this.executor.end(this.attempt.key, this.assignment, 'returned', { outcome });
+    this.executor.end(this.attempt.key, this.assignment, 'returned', { ...emptyReport, outcome });
   }
 
   getRef(): CommitRequest['attempt'] {
@@ -175,26 +168,12 @@ export class AttemptRun {
   }
 
   #commit(request: CommitRequest, raw: Uint8Array, items: number): void {
-    this.ask('commitPart', request, ({ reply }) => this.#onCommitReply(request, reply, items), raw);
-  }
-
-  #onCommitReply(
-    { fatal, sealed, busyMs }: CommitRequest,
-    { outcome, children, failed, ended }: CommitReply,
-    items: number,
-  ): void {
-    this.stop();
-    this.executor.end(this.attempt.key, this.assignment, 'committed', {
-      outcome,
-      children,
-      failed,
-      items,
-      busyMs,
-      // `failed` is empty if an earlier run of this attempt has already committed a result without a failure. Then the part has not failed.
-      ...(fatal !== undefined && failed.length > 0 ? { fatal } : {}),
-      ...(sealed === undefined ? {} : { sealed }),
-      ...(ended === true ? { ended } : {}),
-    });
+    const onReply = ({ reply }: StoreReply<Reply<'commitPart'>>): void => {
+      this.stop();
+      const report = toAttemptReport({ commit: { request, items }, reply });
+      this.executor.end(this.attempt.key, this.assignment, 'committed', report);
+    };
+    this.ask('commitPart', request, onReply, raw);
   }
 
   #onRejected(fault: Fault): void {

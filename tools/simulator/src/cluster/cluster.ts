@@ -1,12 +1,12 @@
-import type { Assignment, AttemptFinished, ExecutorHeartbeat } from '@das/contracts';
-import { type ElectionEvent, type ElectionStrategy, strategies } from '@das/election';
+import type { Assignment, AttemptFinished, ExecutorHeartbeat, BodyOf, coordinator } from '@das/contracts';
+import { type ElectionEvent, type ElectionStrategy, strategies, toCoordinatorMessage } from '@das/election';
 import { Links, SimKv, VirtualTime } from '@das/election/sim';
 import { step as executorStep } from '@das/execution';
-import { type SchedulerEffect, type SchedulerEvent, onCoordinator, stepScheduler } from '@das/scheduler';
+import { type SchedulerEffect, type SchedulerEvent, onCoordinator, stepScheduler, toNodeLostEvent } from '@das/scheduler';
 import { type JobId, type NodeId, type Rng, createRng, parseNodeId } from '@das/kernel';
-import { type Announcer, announce, createNotifier } from './announcements.js';
+import { listAnnouncements } from '@das/store';
+import { announce } from './announcements.js';
 import { Bus, store as storePlace } from './bus.js';
-import type { Coordinator } from './elections.js';
 import type { Executor } from './executor.js';
 import { InvariantViolation, InvariantChecker } from './invariant-checker.js';
 import type { Machine, Process } from './machine.js';
@@ -48,7 +48,6 @@ export class Cluster {
   readonly executorStep: ExecutorStep;
   readonly coordinatorStep: CoordinatorStep;
   readonly weaken;
-  readonly #announcer: Announcer;
   readonly #nodes = new Map<string, SimNode>();
   #processCount = 0;
   #runs = 0;
@@ -74,7 +73,6 @@ export class Cluster {
       (asker, event) => this.#toProcess(asker.name, asker.life, event),
       () => this.#notifyBucketChange(),
     );
-    this.#announcer = createNotifier(this);
     this.watch = new Watch(this);
     this.users = new Users(this);
     this.strategy = strategies[strategy];
@@ -131,26 +129,25 @@ export class Cluster {
 
   /** Notifies the services of a machine that its membership service has detected a change of the node `subject`. */
   notifyMemberChange(machine: Machine, kind: 'memberAlive' | 'memberDead' | 'memberLeft', subject: NodeId): void {
-    if (kind !== 'memberAlive')
-      this.say(() => `${machine.name}: membership reports ${subject} as ${kind === 'memberDead' ? 'dead' : 'left'}`);
+    const state = kind === 'memberDead' ? 'dead' : 'left';
+    if (kind !== 'memberAlive') this.say(() => `${machine.name}: membership reports ${subject} as ${state}`);
     this.bus.tell(machine.name, [machine], () => {
       const node = this.getNode(machine.name);
       node.election?.handle({ kind, node: subject });
       if (kind !== 'memberAlive')
-        node.splitter?.handleNodeLost(subject, 'reported by membership', kind === 'memberDead');
+        node.splitter?.handle(toNodeLostEvent({ node: subject, state }));
     });
   }
 
   /* ── election ─────────────────────────────────────────────────────────────────────────────────── */
 
-  sendCoordinator(by: Process, message: Coordinator): void {
+  sendCoordinator(by: Process, message: BodyOf<typeof coordinator>): void {
     if (!message.resigned) this.checker.checkLeader(by.name, message.term);
     this.bus.tell(by.name, this.machines.values(), ({ name }) => {
       const { election, splitter, executor } = this.getNode(name);
-      const { leader, term, resigned, to } = message;
-      election?.handle({ kind: 'message', message: { kind: 'coordinator', leader, term, resigned, to } });
-      splitter?.handleCoordinator({ ...message });
-      executor?.handleTerm(term);
+      election?.handle({ kind: 'message', message: toCoordinatorMessage(message) });
+      splitter?.handleCoordinator(message);
+      executor?.handleTerm(message.term);
     });
   }
   sendMessage(from: NodeId, to: NodeId, event: ElectionEvent): void {
@@ -191,10 +188,10 @@ export class Cluster {
       () =>
         `${process.name}: ${finished.attempt.job} ${finished.attempt.part}/${finished.attempt.attempt} ${finished.outcome}`,
     );
-    this.#toSchedulers(process, (splitter) => splitter.handleFinished(finished));
+    this.#toSchedulers(process, { kind: 'attemptFinished', finished });
   }
   sendHeartbeat({ process }: Executor, heartbeat: ExecutorHeartbeat): void {
-    this.#toSchedulers(process, (splitter) => splitter.handleHeartbeat(heartbeat));
+    this.#toSchedulers(process, { kind: 'heartbeat', heartbeat });
   }
   onRequestAccepted({ process }: Executor, term: number, assignments: readonly Assignment[]): void {
     this.checker.checkTerm(process.name, term);
@@ -217,14 +214,11 @@ export class Cluster {
     this.getNode(process.name).disk.highestTerm = term;
   }
   /** Sends a message to all nodes with a scheduler. In reality, the message goes to every node, but nodes without a scheduler ignore it. */
-  #toSchedulers(from: Process, act: (splitter: Splitter) => void): void {
+  #toSchedulers(from: Process, event: SchedulerEvent): void {
     const schedulers = this.nodes
       .filter(({ splitter }) => splitter?.scheduler !== undefined)
       .map(({ machine }) => machine);
-    this.bus.tell(from.name, schedulers, ({ name }) => {
-      const { splitter } = this.getNode(name);
-      if (splitter !== undefined) act(splitter);
-    });
+    this.bus.tell(from.name, schedulers, ({ name }) => this.getNode(name).splitter?.handle(event));
   }
 
   /* ── the store ────────────────────────────────────────────────────────────────────────────────── */
@@ -236,7 +230,7 @@ export class Cluster {
     this.checker.checkTransaction(act);
     if (this.options.trace)
       this.say(() => `store: ${act.op} of ${act.from}: ${JSON.stringify(act.request)} → ${JSON.stringify(act.reply)}`);
-    announce(act, this.store.data, this.#announcer);
+    for (const announcement of listAnnouncements(act.op, act.request, act.reply)) announce(this, announcement);
   }
   onInvalidRequest(op: OperationName, from: string, reason: string): void {
     this.checker.fail('no service sends an invalid request', `${op} of ${from}: ${reason}`);

@@ -1,10 +1,4 @@
-import {
-  type ElectionEffect,
-  type ElectionEvent,
-  type ElectionStrategy,
-  type ElectorState as ElectionState,
-  defaultTimings,
-} from '@das/election';
+import { type ElectionEffect, type ElectionEvent, type ElectionStrategy, type ElectorState as ElectionState, defaultTimings, claimOptions, readTermAgainMs, renewOptions, toCoordinatorBody } from '@das/election';
 import type { SimDisk } from '@das/election/sim';
 import { Fault } from '@das/contracts';
 import { type NodeId, assertNever } from '@das/kernel';
@@ -13,15 +7,6 @@ import type { Process } from './machine.js';
 
 type Of<K extends ElectionEffect['kind']> = Extract<ElectionEffect, { kind: K }>;
 
-export interface Coordinator extends Omit<Of<'announce'>, 'kind' | 'trustUntil'> {
-  readonly leader: NodeId;
-  readonly trustMs: number;
-}
-
-/** Timeouts of the requests that claim and renew a term (ms), as in the election service. */
-const claimOptions = { tryMs: 500, timeoutMs: 1_500 };
-const renewOptions = { tryMs: 400, timeoutMs: 2_000 };
-const readTermAgainMs = 2_000;
 /** Maximum time to write a vote to the disk (ms). */
 const syncMaxMs = 12;
 
@@ -113,9 +98,10 @@ export class Election {
     }
   }
 
-  #announce({ term, resigned, trustUntil, epoch, to }: Of<'announce'>): void {
-    const trustMs = Math.max(0, trustUntil - this.process.readClock());
-    this.cluster.sendCoordinator(this.process, { leader: this.process.name, term, resigned, trustMs, epoch, to });
+  #announce(effect: Of<'announce'>): void {
+    const { cluster, process } = this;
+    const voters = this.strategy.name === 'raft' ? cluster.names : undefined;
+    cluster.sendCoordinator(process, toCoordinatorBody(effect, process.name, process.readClock(), voters));
   }
 
   #claim(above: number): void {

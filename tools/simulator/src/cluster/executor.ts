@@ -1,46 +1,17 @@
-import {
-  type AttemptFinished,
-  type BodyOf,
-  type NodeAttempt,
-  type JobSpec,
-  type ReplyOf,
-  type RequestOf,
-  type assignParts,
-  type stopAttempts,
-  type jobEnded,
-  Fault,
-} from '@das/contracts';
-import {
-  type Attempt,
-  type AttemptKey,
-  type ExecutorEffect,
-  type ExecutorEvent,
-  type ExecutorState,
-  type Verdict,
-  toAttemptKey,
-  createExecutor,
-} from '@das/execution';
+import { type BodyOf, type JobSpec, type ReplyOf, type RequestOf, type assignParts, type stopAttempts, type jobEnded, Fault } from '@das/contracts';
+import { type Attempt, type AttemptKey, type ExecutorEffect, type ExecutorEvent, type ExecutorState, type Verdict, type AttemptReport, toAttemptKey, createExecutor, AttemptReporter, drainMs, emptyReport, heartbeatMs, mustRefuseByReport, termReadMs, toJobEndedEvent, toNodeAttempt } from '@das/execution';
 import { assertNever } from '@das/kernel';
 import type { Cluster } from './cluster.js';
 import { AttemptRun } from './attempt-run.js';
 import type { Process } from './machine.js';
-import { isOnce } from '../workload.js';
 
-const heartbeatMs = 1_000;
-/** Number of reports about ended attempts that are kept, so that they can be sent again. */
-const reportsMax = 1_024;
-const termReadMs = 2_000;
-/** Time for which running attempts may continue after the service receives SIGTERM (ms). */
-export const drainMs = 2_000;
-
-/** The outcome of an attempt, and the fields of its report that differ from the defaults. `#report` adds all other fields. */
-export type AttemptReport = Pick<AttemptFinished, 'outcome'> & Partial<AttemptFinished>;
+const drainReport: AttemptReport = { ...emptyReport, outcome: 'abandoned', reason: 'the node stops' };
 
 /** The executor of one simulated machine. It executes the effects that the core returns, as the real executor does. */
 export class Executor {
   state: ExecutorState;
   readonly runs = new Map<AttemptKey, AttemptRun>();
-  readonly #reports = new Map<AttemptKey, AttemptFinished>();
+  readonly #reporter: AttemptReporter;
   #announcedTerm = 0;
   #termReadAtMs = Number.NEGATIVE_INFINITY;
 
@@ -52,6 +23,7 @@ export class Executor {
     private readonly epoch: string,
   ) {
     this.state = createExecutor(slots, highestTerm);
+    this.#reporter = new AttemptReporter(process.name, (finished) => cluster.onAttemptFinished(this, finished));
   }
 
   start(): void {
@@ -61,9 +33,9 @@ export class Executor {
 
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
-    if (outcome === 'draining' && isOnce(spec)) {
+    if (mustRefuseByReport(outcome, spec)) {
       for (const assignment of assignments)
-        this.#report(toAttemptKey(assignment), assignment, { outcome: 'abandoned', reason: 'the node is draining' });
+        this.#report(toAttemptKey(assignment), assignment, drainReport);
       return { outcome: 'accepted', highestTerm: this.state.highestTerm };
     }
     if (outcome === 'accepted') this.cluster.onRequestAccepted(this, leaderRef.term, assignments);
@@ -75,8 +47,8 @@ export class Executor {
       this.cluster.onRequestAccepted(this, leaderRef.term, []);
   }
 
-  handleJobEnded({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): void {
-    this.#handle({ kind: 'jobEnded', job, belowGeneration, succeeded: state === 'succeeded' });
+  handleJobEnded(ended: BodyOf<typeof jobEnded>): void {
+    this.#handle(toJobEndedEvent(ended));
   }
 
   handleTerm(term: number): void {
@@ -92,7 +64,7 @@ export class Executor {
     this.process.runAfter(drainMs, () => {
       for (const { key, assignment } of [...this.state.attempts.values()]) {
         this.runs.get(key)?.stop();
-        this.end(key, assignment, 'returned', { outcome: 'abandoned', reason: 'the node is stopping' });
+        this.end(key, assignment, 'returned', drainReport);
       }
       this.#sendHeartbeat();
     });
@@ -131,12 +103,9 @@ export class Executor {
         return this.#stop(effect.attempt.key);
       case 'refuse':
         this.#stop(effect.attempt.key);
-        return this.#report(effect.attempt.key, effect.attempt.assignment, {
-          outcome: 'abandoned',
-          reason: 'the node is draining',
-        });
+        return this.#report(effect.attempt.key, effect.attempt.assignment, drainReport);
       case 'repeatReport':
-        return this.#repeatEnd(effect.key);
+        return this.#reporter.repeat(effect.key);
       case 'saveTerm':
         return this.cluster.keepTerm(this, effect.term);
       default:
@@ -149,35 +118,18 @@ export class Executor {
     this.runs.delete(key);
   }
 
-  #report(
-    key: AttemptKey,
-    { job, generation, part, attempt, kind }: Attempt['assignment'],
-    report: AttemptReport,
-  ): void {
-    if (report.outcome === 'abandoned' && !this.state.draining)
-      this.cluster.fail(`${this.process.name} returned ${key} without a reason`);
-    const nothing = { items: 0, busyMs: 0, children: [], failed: [] };
-    const about = { attempt: { job, generation, part, attempt }, kind, node: this.process.name };
-    const isUnstarted =
-      report.outcome === 'abandoned' && this.cluster.isCommand(job) && this.cluster.claim(about.node, key);
-    const finished: AttemptFinished = { ...about, ...nothing, ...report, ...(isUnstarted && { unstarted: true }) };
-    this.#reports.set(key, finished);
-    for (const oldest of this.#reports.keys()) {
-      if (this.#reports.size <= reportsMax) break;
-      this.#reports.delete(oldest);
-    }
-    this.cluster.onAttemptFinished(this, finished);
-  }
-
-  #repeatEnd(key: AttemptKey): void {
-    const finished = this.#reports.get(key);
-    if (finished !== undefined) this.cluster.onAttemptFinished(this, finished);
+  #report(key: AttemptKey, assignment: Attempt['assignment'], report: AttemptReport): void {
+    const { name } = this.process;
+    const isAbandoned = report.outcome === 'abandoned';
+    if (isAbandoned && !this.state.draining) this.cluster.fail(`${name} returned ${key} without a reason`);
+    const isUnstarted = isAbandoned && this.cluster.isCommand(assignment.job) && this.cluster.claim(name, key);
+    this.#reporter.tell(key, assignment, { ...report, ...(isUnstarted && { unstarted: true }) });
   }
 
   #sendHeartbeat(): void {
     const { slots, draining } = this.state;
     const { name: node } = this.process;
-    const attempts = [...this.state.attempts.values()].map((attempt) => this.#toNodeAttempt(attempt));
+    const attempts = [...this.state.attempts.values()].map((attempt) => toNodeAttempt(attempt, this.runs.get(attempt.key)?.getProgress()));
     this.cluster.sendHeartbeat(this, {
       node,
       epoch: this.epoch,
@@ -187,13 +139,6 @@ export class Executor {
       rssBytes: 0,
       workers: slots,
     });
-  }
-
-  #toNodeAttempt({ key, state, assignment }: Attempt): NodeAttempt {
-    const { job, generation, part, attempt } = assignment;
-    const { items, runningMs } = this.runs.get(key)?.getProgress() ?? { items: 0, runningMs: 0 };
-    const phase = state === 'queued' || state === 'running' ? state : 'committing';
-    return { job, generation, part, attempt, phase, items, runningMs };
   }
 
   #readTerm(): void {

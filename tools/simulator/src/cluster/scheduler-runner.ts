@@ -1,12 +1,5 @@
 import { type JobRecord, type OpenPart, Fault } from '@das/contracts';
-import {
-  type LoadedJob,
-  type SchedulerEffect,
-  type SchedulerEvent,
-  type SchedulerState,
-  saveTimeoutMs,
-  toRefusal,
-} from '@das/scheduler';
+import { type LoadedJob, type SchedulerEffect, type SchedulerEvent, type SchedulerState, saveTimeoutMs, toRefusal, assignTimeoutMs } from '@das/scheduler';
 import { assertNever } from '@das/kernel';
 import type { Cluster } from './cluster.js';
 import type { Process } from './machine.js';
@@ -16,7 +9,7 @@ type Of<K extends SchedulerEffect['kind']> = Extract<SchedulerEffect, { kind: K 
 /** Timeouts of most requests (ms). */
 const callOptions = { timeoutMs: 5_000, tryMs: 2_000 };
 /** Timeouts of assignments (ms). */
-const assignOptions = { timeoutMs: 2_000, tryMs: 2_000 };
+const assignOptions = { timeoutMs: assignTimeoutMs, tryMs: assignTimeoutMs };
 
 /** Performs the effects of a scheduler and passes the replies to it. */
 export class SchedulerRunner {

@@ -1,16 +1,14 @@
 import { SimClock, SimDisk } from '@das/election/sim';
 import type { NodeId, Rng } from '@das/kernel';
+import { drainMs } from '@das/execution';
+import { membersPollMs } from '@das/election';
 import type { Cluster } from './cluster.js';
 import { Election } from './elections.js';
-import { Executor, drainMs } from './executor.js';
+import { Executor } from './executor.js';
 import { Machine } from './machine.js';
 import { Members, goodbyeMs } from './members.js';
 import { Splitter } from './splitter.js';
 
-/**
- * Interval at which the election reads the list of members (ms). This way, it detects changes even if the message about a change was lost.
- */
-const membersPollMs = 5_000;
 /** Maximum delay until a node notices that its connection to the bus is lost or restored (ms). */
 const noticeMs = 200;
 const slots = 2;
@@ -153,7 +151,7 @@ export class SimNode {
       machine.hear(() => {
         const up = machine.onBus && !cluster.bus.away;
         this.election?.handle({ kind: up ? 'connected' : 'disconnected' });
-        this.splitter?.handleConnection(up);
+        this.splitter?.handle({ kind: 'connection', up });
       }),
     );
   }

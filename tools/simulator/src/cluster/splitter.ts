@@ -1,33 +1,9 @@
-import {
-  type AttemptFinished,
-  type BodyOf,
-  type ExecutorHeartbeat,
-  type coordinator,
-  type jobEnded,
-  type jobChanged,
-  Fault,
-} from '@das/contracts';
-import {
-  type Leadership,
-  type LeadershipEffect,
-  type SchedulerEvent,
-  type SchedulerState,
-  defaultAssignerConfig,
-  resignTerm,
-  createLeadership,
-  createScheduler,
-  pollMs,
-  collectProgress,
-  onTermEnded,
-  onTermRead,
-} from '@das/scheduler';
-import { type NodeId, assertNever, toEpochMs } from '@das/kernel';
+import { type BodyOf, type coordinator, Fault } from '@das/contracts';
+import { type Leadership, type LeadershipEffect, type SchedulerEvent, type SchedulerState, defaultAssignerConfig, resignTerm, createLeadership, createScheduler, pollMs, collectProgress, onTermEnded, onTermRead, splitterHeartbeatMs, tickMs } from '@das/scheduler';
+import { assertNever, toEpochMs } from '@das/kernel';
 import type { Cluster } from './cluster.js';
 import type { Process } from './machine.js';
 import { SchedulerRunner } from './scheduler-runner.js';
-
-const splitterHeartbeatMs = 500;
-const tickMs = 500;
 
 /**
  * The scheduler of one simulated job-splitter. The leadership and the scheduler are state machines that return effects, such as requests to
@@ -55,35 +31,15 @@ export class Splitter {
     sendHeartbeat();
     process.runEvery(splitterHeartbeatMs, sendHeartbeat);
     process.runEvery(tickMs, () => this.#tick());
-    process.runEvery(pollMs, () => this.#step(this.scheduler, { kind: 'poll' }));
+    process.runEvery(pollMs, () => this.handle({ kind: 'poll' }));
   }
 
   stop(): void {
     this.#applyLeadership(resignTerm(this.#leadership));
   }
 
-  handleFinished(finished: AttemptFinished): void {
-    this.#step(this.scheduler, { kind: 'attemptFinished', finished });
-  }
-  handleHeartbeat(heartbeat: ExecutorHeartbeat): void {
-    this.#step(this.scheduler, { kind: 'heartbeat', heartbeat });
-  }
-  handleJobWake({ job, created, part }: BodyOf<typeof jobChanged>): void {
-    this.#step(
-      this.scheduler,
-      created === undefined ? { kind: 'jobChanged', job } : { kind: 'jobCreated', record: created, part },
-    );
-  }
-  handleJobEnded({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): void {
-    if (belowGeneration === undefined)
-      this.#step(this.scheduler, { kind: 'jobRemoved', job, succeeded: state === 'succeeded' });
-    else this.#step(this.scheduler, { kind: 'jobsStale', jobs: [job] });
-  }
-  handleNodeLost(node: NodeId, reason: string, unlessHeard = false): void {
-    this.#step(this.scheduler, { kind: 'nodeLost', node, reason, unlessHeard });
-  }
-  handleConnection(up: boolean): void {
-    this.#step(this.scheduler, { kind: 'connection', up });
+  handle(event: SchedulerEvent): void {
+    this.#step(this.scheduler, event);
   }
   handleCoordinator(message: BodyOf<typeof coordinator>): void {
     this.#applyLeadership(this.cluster.coordinatorStep(this.#leadership, message, this.process.readClock()));
@@ -92,7 +48,7 @@ export class Splitter {
   #tick(): void {
     if (this.scheduler === undefined) return;
     collectProgress(this.scheduler.assigner, toEpochMs(0), this.process.readClock());
-    this.#step(this.scheduler, { kind: 'tick', at: this.process.readClock() });
+    this.handle({ kind: 'tick', at: this.process.readClock() });
   }
 
   #applyLeadership({ state, effects }: { state: Leadership; effects: readonly LeadershipEffect[] }): void {
@@ -105,11 +61,11 @@ export class Splitter {
       case 'askTerm':
         return this.#readTerm(effect);
       case 'trust':
-        return this.#step(this.scheduler, { kind: 'trustExtended', until: effect.until });
+        return this.handle({ kind: 'trustExtended', until: effect.until });
       case 'enter':
         return this.#startScheduler(effect.term, effect.trustedUntil);
       case 'leave':
-        this.#step(this.scheduler, { kind: 'closed' });
+        this.handle({ kind: 'closed' });
         this.cluster.say(() => `${this.process.name}: stopped the scheduler of term ${this.scheduler?.term}`);
         this.scheduler = undefined;
         return;
@@ -130,7 +86,7 @@ export class Splitter {
     this.cluster.checker.checkLeader(process.name, term);
     this.cluster.say(() => `${process.name}: starts the scheduler of term ${term}`);
     this.scheduler = createScheduler(term, process.name, defaultAssignerConfig, trustedUntil, process.readClock());
-    this.#step(this.scheduler, { kind: 'poll' });
+    this.handle({ kind: 'poll' });
   }
 
   #step(scheduler: SchedulerState | undefined, event: SchedulerEvent): void {

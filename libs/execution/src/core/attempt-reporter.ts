@@ -1,7 +1,7 @@
-import { type Assignment, type AttemptFinished, attemptFinished } from '@das/contracts';
-import type { AttemptKey } from '@das/execution';
-import type { ServiceContext } from '@das/platform';
-import type { AttemptReport } from '../store/commit.js';
+import type { Assignment, AttemptFinished } from '@das/contracts';
+import { type NodeId, deleteOldest } from '@das/kernel';
+import type { AttemptKey } from './attempt.js';
+import type { AttemptReport } from './commit.js';
 
 /**
  * Number of recent reports to keep. If a leader assigns an attempt that has already ended, the reporter sends the report of this attempt
@@ -15,27 +15,24 @@ const reasonCharsMax = 200;
 export class AttemptReporter {
   readonly #reports = new Map<AttemptKey, AttemptFinished>();
 
-  constructor(private readonly context: Pick<ServiceContext, 'node' | 'bus'>) {}
+  constructor(private readonly node: NodeId, private readonly publish: (finished: AttemptFinished) => void) {}
 
   tell(key: AttemptKey, { job, generation, part, attempt, kind }: Assignment, report: AttemptReport): void {
     const reason = report.reason === undefined ? {} : { reason: report.reason.slice(0, reasonCharsMax) };
     const finished = {
       attempt: { job, generation, part, attempt },
       kind,
-      node: this.context.node,
+      node: this.node,
       ...report,
       ...reason,
     };
     this.#reports.set(key, finished);
-    for (const oldest of this.#reports.keys()) {
-      if (this.#reports.size <= reportsMax) break;
-      this.#reports.delete(oldest);
-    }
-    this.context.bus.publish(attemptFinished, finished);
+    deleteOldest(this.#reports, reportsMax);
+    this.publish(finished);
   }
 
   repeat(key: AttemptKey): void {
     const finished = this.#reports.get(key);
-    if (finished !== undefined) this.context.bus.publish(attemptFinished, finished);
+    if (finished !== undefined) this.publish(finished);
   }
 }

@@ -1,0 +1,35 @@
+import type { BodyOf, JobSpec, NodeAttempt, jobEnded } from '@das/contracts';
+import type { Attempt } from './attempt.js';
+import type { ExecutorEvent, Verdict } from './executor.js';
+
+/** Interval of the heartbeats of an executor (ms). */
+export const heartbeatMs = 1_000;
+/** Time that running attempts have to finish after the service is asked to stop (ms). */
+export const drainMs = 2_000;
+/**
+ * Minimum interval between two requests for the current term (ms). Without it, this node could send a request for every message of an
+ * earlier leader.
+ */
+export const termReadMs = 2_000;
+
+/** Converts the announcement `jobs.ended` to an event of the executor. */
+export function toJobEndedEvent({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): ExecutorEvent {
+  return { kind: 'jobEnded', job, belowGeneration, succeeded: state === 'succeeded' };
+}
+
+/**
+ * Returns whether a node that stops must accept an assignment, and then report for each attempt whether it may have started. A command that
+ * runs once must not start on two nodes, so the leader needs this report before it assigns the command to another node.
+ */
+export const mustRefuseByReport = (verdict: Verdict, spec: JobSpec): boolean =>
+  verdict === 'draining' && spec.command?.once === true;
+
+/** Returns the entry of an attempt in a heartbeat. An attempt without a worker has no `progress`. */
+export function toNodeAttempt(
+  { state, assignment, slot }: Attempt,
+  progress: Pick<NodeAttempt, 'items' | 'runningMs'> = { items: 0, runningMs: 0 },
+): NodeAttempt {
+  const { job, generation, part, attempt, alone } = assignment;
+  const phase = state === 'queued' || state === 'running' ? state : 'committing';
+  return { job, generation, part, attempt, phase, ...progress, slot, alone };
+}
