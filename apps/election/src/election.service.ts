@@ -1,5 +1,13 @@
 import { type Member, type ReplyOf, type getLeader, listMembers } from '@das/contracts';
-import { type ElectionEvent, type ElectionMessage, type ElectionStrategy, type ElectorState, type StrategyName, strategies, membersPollMs } from '@das/election';
+import {
+  type ElectionEvent,
+  type ElectionMessage,
+  type ElectionStrategy,
+  type ElectorState,
+  type StrategyName,
+  strategies,
+  membersPollMs,
+} from '@das/election';
 import { type Cancel, type Clock, type NodeId, type Rng, createRng } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, type CommonConfig, CommonSettings, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
@@ -7,7 +15,6 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy }
 import { ElectionSettings, createStrategyConfig } from './config.js';
 import { StrategyEffects } from './strategy-effects.js';
 import type { StrategyPorts } from './strategy-ports.js';
-
 
 /** Opens the storage that the strategy needs. Tests pass their own function. */
 export type OpenPorts = (strategy: StrategyName, common: CommonConfig) => Promise<StrategyPorts>;

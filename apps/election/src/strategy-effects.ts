@@ -1,5 +1,16 @@
 import { claimTerm, coordinator, currentTerm, renewTerm } from '@das/contracts';
-import { type ElectionEffect, type ElectionEvent, type KvRequest, type TimerKind, type Vote, performKvRequest, claimOptions, readTermAgainMs, renewOptions, toCoordinatorBody } from '@das/election';
+import {
+  type ElectionEffect,
+  type ElectionEvent,
+  type KvRequest,
+  type TimerKind,
+  type Vote,
+  performKvRequest,
+  claimOptions,
+  readTermAgainMs,
+  renewOptions,
+  toCoordinatorBody,
+} from '@das/election';
 import { type Cancel, type NodeId, assertNever, getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { sendToNode } from './messages.js';

@@ -5,12 +5,10 @@ import { StoreSettings } from './config.js';
 import { openStore } from './operations/open-store.js';
 import type { PostgresResultStore } from './operations/postgres-result-store.js';
 import { ChangeNotifier } from './api/change-notifier.js';
-import { InputController } from './api/input.controller.js';
 import { OutboxPublisher } from './api/outbox-publisher.js';
 import { RetentionTimer } from './api/retention-timer.js';
 import { RESULT_STORE } from './api/tokens.js';
 import { StoreController } from './api/store.controller.js';
-import { WorkController } from './api/work.controller.js';
 
 /** Reports whether the database replies. */
 const createReadiness =
@@ -26,7 +24,7 @@ const createReadiness =
  * a StartError.
  */
 @Module({
-  controllers: [InputController, WorkController, StoreController],
+  controllers: [StoreController],
   providers: [
     StoreSettings,
     { provide: RESULT_STORE, useFactory: openStore, inject: [StoreSettings, CLOCK, LOGGER, ENVIRONMENT] },

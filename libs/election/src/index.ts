@@ -1,6 +1,13 @@
 export { strategies } from './core/strategies.js';
 export { checkVoters, hashVoters, votersMax } from './core/raft/voters.js';
-export { claimOptions, membersPollMs, readTermAgainMs, renewOptions, toCoordinatorBody, toCoordinatorMessage } from './core/messages.js';
+export {
+  claimOptions,
+  membersPollMs,
+  readTermAgainMs,
+  renewOptions,
+  toCoordinatorBody,
+  toCoordinatorMessage,
+} from './core/messages.js';
 export { outranks } from './core/rank.js';
 export { type Timings, checkTimings, defaultTimings, createLeaseTimings, createRaftTimings } from './core/timings.js';
 export type {

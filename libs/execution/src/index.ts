@@ -12,8 +12,22 @@ export {
   step,
 } from './core/executor.js';
 export { AttemptReporter } from './core/attempt-reporter.js';
-export { type AttemptReport, type Commit, type CommitResult, createFatalCommit, emptyReport, toAttemptReport } from './core/commit.js';
-export { drainMs, heartbeatMs, mustRefuseByReport, termReadMs, toJobEndedEvent, toNodeAttempt } from './core/messages.js';
+export {
+  type AttemptReport,
+  type Commit,
+  type CommitResult,
+  createFatalCommit,
+  emptyReport,
+  toAttemptReport,
+} from './core/commit.js';
+export {
+  drainMs,
+  heartbeatMs,
+  mustRefuseByReport,
+  termReadMs,
+  toJobEndedEvent,
+  toNodeAttempt,
+} from './core/messages.js';
 export { type PendingOutputStats, describePendingOutput } from './core/pending-output.js';
 export { type PartOutcome, toCrashOutcome, divideRest, countDoneItems, toPartOutcome } from './core/outcome.js';
 export { type FilledRow, type Rows, MapRows, PairRows, StepRows, rowBytes } from './core/rows.js';

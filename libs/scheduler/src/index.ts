@@ -12,7 +12,14 @@ export {
   type Leadership,
   type LeadershipEffect,
 } from './core/leadership.js';
-export { assignTimeoutMs, splitterHeartbeatMs, tickMs, toJobChangedEvent, toJobEndedEvent, toNodeLostEvent } from './core/messages.js';
+export {
+  assignTimeoutMs,
+  splitterHeartbeatMs,
+  tickMs,
+  toJobChangedEvent,
+  toJobEndedEvent,
+  toNodeLostEvent,
+} from './core/messages.js';
 export { toFirstAssignment } from './core/first-assignment.js';
 export { stepScheduler, createScheduler } from './core/scheduler.js';
 export {

@@ -1,6 +1,35 @@
 import { StoppedError } from '@das/store-client';
-import { type Assignment, type BodyOf, type NodeAttempt, type JobSpec, type ReplyOf, type RequestOf, type assignParts, type stopAttempts, type jobEnded, attemptFinished } from '@das/contracts';
-import { type Attempt, type AttemptKey, type ExecutorEffect, type ExecutorEvent, type ExecutorState, type Verdict, type AttemptReport, toAttemptKey, countInState, createExecutor, step, emptyReport, toAttemptReport, AttemptReporter, mustRefuseByReport, toJobEndedEvent, toNodeAttempt } from '@das/execution';
+import {
+  type Assignment,
+  type BodyOf,
+  type NodeAttempt,
+  type JobSpec,
+  type ReplyOf,
+  type RequestOf,
+  type assignParts,
+  type stopAttempts,
+  type jobEnded,
+  attemptFinished,
+} from '@das/contracts';
+import {
+  type Attempt,
+  type AttemptKey,
+  type ExecutorEffect,
+  type ExecutorEvent,
+  type ExecutorState,
+  type Verdict,
+  type AttemptReport,
+  toAttemptKey,
+  countInState,
+  createExecutor,
+  step,
+  emptyReport,
+  toAttemptReport,
+  AttemptReporter,
+  mustRefuseByReport,
+  toJobEndedEvent,
+  toNodeAttempt,
+} from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, createAttemptTraceparent, withParentSpan } from '@das/platform';
 import { AttemptRun } from './attempt-run.js';
@@ -67,7 +96,9 @@ export class ExecutorShell {
 
   /** Returns the attempts of this node, for heartbeats. */
   listAttempts(): NodeAttempt[] {
-    return [...this.#state.attempts.values()].map((attempt) => toNodeAttempt(attempt, this.#runs.get(attempt.key)?.getProgress()));
+    return [...this.#state.attempts.values()].map((attempt) =>
+      toNodeAttempt(attempt, this.#runs.get(attempt.key)?.getProgress()),
+    );
   }
 
   /** Rejects new attempts, and returns the queued attempts to the leader. */

@@ -22,7 +22,15 @@ import {
   createScriptFailure,
 } from '@das/workers';
 import type { Exit } from '@das/sandbox';
-import { type PartOutcome, type Commit, toCrashOutcome, countDoneItems, divideRest, toPartOutcome, createFatalCommit } from '@das/execution';
+import {
+  type PartOutcome,
+  type Commit,
+  toCrashOutcome,
+  countDoneItems,
+  divideRest,
+  toPartOutcome,
+  createFatalCommit,
+} from '@das/execution';
 import { type NodeId, assertNever } from '@das/kernel';
 import type { AttemptLocks } from './attempt-locks.js';
 import type { OutputFilesError } from '../files/collect-files.js';

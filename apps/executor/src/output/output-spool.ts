@@ -1,6 +1,27 @@
 import { type StoreClient, isTransient } from '@das/store-client';
 import type { Assignment } from '@das/contracts';
-import { type AttemptKey, type FolderSpool, type FoundFile, type SpoolBounds, type SpoolEffect, type SpoolEvent, type SpoolState, type SpoolTarget, type AttemptReport, toAttemptKey, isSpooled, isWritePending, createSpool, toSpoolName, stepSpool, findSpoolTrouble, countSpooledBytes, countSpooledFiles, emptyReport, toAttemptReport } from '@das/execution';
+import {
+  type AttemptKey,
+  type FolderSpool,
+  type FoundFile,
+  type SpoolBounds,
+  type SpoolEffect,
+  type SpoolEvent,
+  type SpoolState,
+  type SpoolTarget,
+  type AttemptReport,
+  toAttemptKey,
+  isSpooled,
+  isWritePending,
+  createSpool,
+  toSpoolName,
+  stepSpool,
+  findSpoolTrouble,
+  countSpooledBytes,
+  countSpooledFiles,
+  emptyReport,
+  toAttemptReport,
+} from '@das/execution';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, withSpan } from '@das/platform';
 import {

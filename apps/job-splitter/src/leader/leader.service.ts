@@ -13,7 +13,23 @@ import {
   type MemberReport,
 } from '@das/contracts';
 import { assertNever, type Cancel, type NodeId, type Clock } from '@das/kernel';
-import { type AssignerConfig, type Leadership, type LeadershipEffect, defaultAssignerConfig, onCoordinator, resignTerm, createLeadership, pollMs, onTermEnded, onTermRead, splitterHeartbeatMs, tickMs, toJobChangedEvent, toJobEndedEvent, toNodeLostEvent } from '@das/scheduler';
+import {
+  type AssignerConfig,
+  type Leadership,
+  type LeadershipEffect,
+  defaultAssignerConfig,
+  onCoordinator,
+  resignTerm,
+  createLeadership,
+  pollMs,
+  onTermEnded,
+  onTermRead,
+  splitterHeartbeatMs,
+  tickMs,
+  toJobChangedEvent,
+  toJobEndedEvent,
+  toNodeLostEvent,
+} from '@das/scheduler';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { EventLog, ServiceBus } from '@das/messaging';
@@ -82,8 +98,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
    * detect the loss only later, when heartbeats are missing.
    */
   #onMemberGone({ reportedBy, member }: MemberReport): void {
-    if (reportedBy === this.node)
-      this.#scheduler?.handle(toNodeLostEvent(member));
+    if (reportedBy === this.node) this.#scheduler?.handle(toNodeLostEvent(member));
   }
 
   #onCoordinatorMessage(message: BodyOf<typeof coordinator>): void {

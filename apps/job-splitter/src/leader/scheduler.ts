@@ -8,7 +8,19 @@ import {
   savePlan,
 } from '@das/contracts';
 import { type Cancel, assertNever, getErrorMessage } from '@das/kernel';
-import { type AssignerConfig, type SchedulerEffect, type SchedulerEvent, type SchedulerState, stepScheduler, createScheduler, toRefusal, saveTimeoutMs, collectProgress, listWaiting, assignTimeoutMs } from '@das/scheduler';
+import {
+  type AssignerConfig,
+  type SchedulerEffect,
+  type SchedulerEvent,
+  type SchedulerState,
+  stepScheduler,
+  createScheduler,
+  toRefusal,
+  saveTimeoutMs,
+  collectProgress,
+  listWaiting,
+  assignTimeoutMs,
+} from '@das/scheduler';
 import { createJobTraceparent, withSpan, type ServiceContext } from '@das/platform';
 import { JobLoader } from './job-loader.js';
 

@@ -1,25 +1,27 @@
 import { type JobEvent, type JobRecord, limits } from '@das/contracts';
-import type { OutboxRow, ResultStore } from '@das/store';
+import type { OutboxRow, ResultStore, StoreOperationName } from '@das/store';
 import { parseJobId } from '@das/kernel';
 import type { CallContext, EventLog, ServiceBus } from '@das/messaging';
 import { FakeClock, flushPromises } from '@das/testing';
 import { ChangeNotifier } from './change-notifier.js';
-import { InputController } from './input.controller.js';
 import type { StoreSettings } from '../config.js';
 import { idleInTransactionMs } from '../database/connect.js';
 import { OutboxPublisher } from './outbox-publisher.js';
 import { RetentionTimer } from './retention-timer.js';
-import { WorkController } from './work.controller.js';
+import { StoreController } from './store.controller.js';
 
 const job = parseJobId('job-1');
 const outbox = { kick: () => undefined, kickSoon: () => undefined } as unknown as OutboxPublisher;
 
-/** Returns the announcements of a notifier, and the notifier. */
-function recordAnnouncements() {
+type Handlers = Record<StoreOperationName, (request: unknown, call: Pick<CallContext, 'raw'>) => Promise<unknown>>;
+
+/** Returns a controller of a store with these methods, its notifier, and the announcements of the notifier. */
+function recordAnnouncements(store = {} as ResultStore) {
   const published: unknown[] = [];
   const bus = { publish: (_: unknown, body: unknown) => void published.push(body) } as unknown as ServiceBus;
   const clock = new FakeClock();
-  return { published, clock, announcer: new ChangeNotifier(bus, clock) };
+  const announcer = new ChangeNotifier(bus, clock, store, outbox);
+  return { published, clock, announcer, controller: new StoreController(store, announcer) as Handlers };
 }
 
 describe('the change notifier', () => {
@@ -40,10 +42,9 @@ describe('the notification of a new job', () => {
   const record = (state: string) => ({ spec, state, generation: 1 }) as unknown as JobRecord;
 
   function setup(reply: { job: JobRecord; existed: boolean }) {
-    const { published, announcer } = recordAnnouncements();
     const store = { createJob: () => Promise.resolve(reply) } as unknown as ResultStore;
-    const controller = new InputController(store, announcer, outbox);
-    const create = (raw = new Uint8Array()) => controller.createJob({} as never, { raw } as CallContext);
+    const { published, controller } = recordAnnouncements(store);
+    const create = (raw = new Uint8Array()) => controller.createJob({}, { raw });
     return { published, create };
   }
 
@@ -81,10 +82,24 @@ describe('the end of a job after its last commit', () => {
     ['without its result if the result has more rows', { ended: true }, [{ job, state: 'succeeded' }]],
     ['only if the job has ended', {}, []],
   ])('is announced %s', async (_, reply, expected) => {
-    const { published, announcer } = recordAnnouncements();
     const store = { commitPart: () => Promise.resolve({ outcome: 'committed', ...reply }) } as unknown as ResultStore;
-    const controller = new WorkController(store, announcer, outbox);
-    await controller.commitPart({ attempt: { job } } as never, { raw: Buffer.from('1\n') } as unknown as CallContext);
+    const { published, controller } = recordAnnouncements(store);
+    await controller.commitPart({ attempt: { job } }, { raw: Buffer.from('1\n') });
+    expect(published).toEqual(expected);
+  });
+});
+
+describe('a rejected last commit of split', () => {
+  it.each([
+    [2, [{ job, state: 'splitting', belowGeneration: 2 }, { job }]],
+    [1, []],
+  ])('is announced only if the job has a later generation: generation %i', async (generation, expected) => {
+    const store = {
+      commitPart: () => Promise.resolve({ outcome: 'staleAttempt' }),
+      getJob: () => Promise.resolve({ job: { generation } }),
+    } as unknown as ResultStore;
+    const { published, controller } = recordAnnouncements(store);
+    await controller.commitPart({ attempt: { job, generation: 1 }, sealed: { items: 3 } }, { raw: new Uint8Array() });
     expect(published).toEqual(expected);
   });
 });
@@ -95,11 +110,10 @@ describe('the release of a lock', () => {
       ['released', [{ name: 'stock' }]],
       ['notHeld', []],
     ] as const) {
-      const { published, announcer } = recordAnnouncements();
       const store = { releaseLock: () => Promise.resolve({ outcome }) } as unknown as ResultStore;
-      const controller = new WorkController(store, announcer, outbox);
+      const { published, controller } = recordAnnouncements(store);
       const holder = { kind: 'client' as const, token: 'anna' };
-      expect(await controller.releaseLock({ name: 'stock', holder })).toEqual({ outcome });
+      expect(await controller.releaseLock({ name: 'stock', holder }, { raw: new Uint8Array() })).toEqual({ outcome });
       expect(published).toEqual(expected);
     }
   });

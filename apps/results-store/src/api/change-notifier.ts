@@ -1,18 +1,12 @@
 import { isUtf8 } from 'node:buffer';
-import {
-  type JobRecord,
-  type JobState,
-  type OpenPart,
-  limits,
-  jobEnded as jobEndedAnnouncement,
-  jobChanged,
-  commandOutputStored,
-  lockReleased,
-} from '@das/contracts';
-import type { Clock, JobId } from '@das/kernel';
+import { limits, jobEnded, jobChanged, commandOutputStored, lockReleased } from '@das/contracts';
+import { type Clock, type JobId, assertNever } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
+import { type Announcement, type ResultStore, listSplitAnnouncements } from '@das/store';
 import { Inject, Injectable } from '@nestjs/common';
+import { OutboxPublisher } from './outbox-publisher.js';
+import { RESULT_STORE } from './tokens.js';
 
 /** Minimum interval between two notifications per job while `split` stores blocks, in milliseconds. */
 const wakeEveryMs = 100;
@@ -28,10 +22,7 @@ function inline<Name extends string>(name: Name, lines: Uint8Array): Partial<Rec
   return { [name]: Buffer.from(lines).toString('utf8') } as Record<Name, string>;
 }
 
-/**
- * Announces changes of jobs to the other services. Call its methods after the transaction with the change was committed. Announcements may
- * be lost, so receivers also poll.
- */
+/** Publishes the announcements that follow a transaction. `listAnnouncements` decides which ones. */
 @Injectable()
 export class ChangeNotifier {
   /**
@@ -43,32 +34,52 @@ export class ChangeNotifier {
   constructor(
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RESULT_STORE) private readonly store: Pick<ResultStore, 'getJob'>,
+    private readonly outbox: OutboxPublisher,
   ) {}
 
-  wake(job: JobId): void {
-    this.bus.publish(jobChanged, { job });
+  /**
+   * Publishes the announcements in order. `raw` contains the bytes of the request.
+   * @throws Fault STORE_UNAVAILABLE if an announcement depends on a job that cannot be read.
+   */
+  async announce(announcements: readonly Announcement[], raw: Uint8Array): Promise<void> {
+    for (const announcement of announcements) {
+      if (announcement.kind !== 'splitRejected') this.#publish(announcement, raw);
+      else {
+        const { job } = await this.store.getJob({ job: announcement.attempt.job });
+        await this.announce(listSplitAnnouncements(announcement.attempt, job?.generation), raw);
+      }
+    }
   }
 
-  /**
-   * Notifies the leader about a new job. The notification contains the job, and also its items if they are short enough. So the leader need
-   * not read them from the store.
-   */
-  announceCreated(record: JobRecord, items: Uint8Array, part?: OpenPart): void {
-    this.bus.publish(jobChanged, {
-      job: record.spec.job,
-      created: record,
-      ...(items.length > 0 && inline('lines', items)),
-      ...(part && { part }),
-    });
+  #publish(announcement: Exclude<Announcement, { kind: 'splitRejected' }>, raw: Uint8Array): void {
+    switch (announcement.kind) {
+      case 'jobChanged': {
+        const { body } = announcement;
+        return this.bus.publish(jobChanged, { ...body, ...(body.created && raw.length > 0 && inline('lines', raw)) });
+      }
+      case 'blockStored':
+        return this.wakeSoon(announcement.body.job);
+      case 'jobEnded':
+        return this.bus.publish(jobEnded, {
+          ...announcement.body,
+          ...(announcement.hasResult && inline('result', raw)),
+        });
+      case 'commandOutputStored':
+        return this.bus.publish(commandOutputStored, announcement.body);
+      case 'lockReleased':
+        return this.bus.publish(lockReleased, announcement.body);
+      case 'eventsStored':
+        return announcement.canWait ? this.outbox.kickSoon() : this.outbox.kick();
+      default:
+        return assertNever(announcement);
+    }
   }
 
-  /**
-   * Notifies the leader like {@link wake}, but at most once per `wakeEveryMs` for each job. If a notification would be too early, it is
-   * delayed.
-   */
+  /** Notifies the leader about a change, but at most once per `wakeEveryMs` for each job. A notification that is too early is delayed. */
   wakeSoon(job: JobId): void {
     if (this.#recent.has(job)) return void this.#recent.set(job, true);
-    this.wake(job);
+    this.bus.publish(jobChanged, { job });
     if (this.#recent.size >= waitingMax) return;
     this.#recent.set(job, false);
     this.clock.callAfter(wakeEveryMs, () => {
@@ -76,27 +87,5 @@ export class ChangeNotifier {
       this.#recent.delete(job);
       if (again) this.wakeSoon(job);
     });
-  }
-
-  announceOutput(job: JobId): void {
-    this.bus.publish(commandOutputStored, { job });
-  }
-
-  announceRelease(name: string): void {
-    this.bus.publish(lockReleased, { name });
-  }
-
-  /** Announces the end of a job. `result` is only set if a single commit contained the complete result of the job. */
-  announceEnd(job: JobId, state: JobState, result?: Uint8Array): void {
-    this.bus.publish(jobEndedAnnouncement, { job, state, ...(result && inline('result', result)) });
-  }
-
-  /**
-   * Announces that the items of a job restart with a new generation. Executors stop the attempts of earlier generations, and the leader
-   * reads the job again.
-   */
-  announceRestart(job: JobId, generation: number): void {
-    this.bus.publish(jobEndedAnnouncement, { job, state: 'splitting', belowGeneration: generation });
-    this.wake(job);
   }
 }

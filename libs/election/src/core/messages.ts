@@ -29,6 +29,12 @@ export function toCoordinatorBody(
 }
 
 /** Converts a received announcement of a leader to the message that the strategies expect. */
-export function toCoordinatorMessage({ leader, term, resigned, to, voters }: BodyOf<typeof coordinator>): CoordinatorMessage {
+export function toCoordinatorMessage({
+  leader,
+  term,
+  resigned,
+  to,
+  voters,
+}: BodyOf<typeof coordinator>): CoordinatorMessage {
   return { kind: 'coordinator', leader, term, resigned, to, voters };
 }

@@ -15,7 +15,10 @@ const reasonCharsMax = 200;
 export class AttemptReporter {
   readonly #reports = new Map<AttemptKey, AttemptFinished>();
 
-  constructor(private readonly node: NodeId, private readonly publish: (finished: AttemptFinished) => void) {}
+  constructor(
+    private readonly node: NodeId,
+    private readonly publish: (finished: AttemptFinished) => void,
+  ) {}
 
   tell(key: AttemptKey, { job, generation, part, attempt, kind }: Assignment, report: AttemptReport): void {
     const reason = report.reason === undefined ? {} : { reason: report.reason.slice(0, reasonCharsMax) };

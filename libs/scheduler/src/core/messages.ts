@@ -23,7 +23,10 @@ export function toJobEndedEvent({ job, belowGeneration, state }: BodyOf<typeof j
  * Converts the report that a member is dead or has left to an event. Recent heartbeats outweigh the report of a death, which can be false.
  * They also outweigh a report that `mayBeOutdated`.
  */
-export function toNodeLostEvent({ node, state }: Pick<Member, 'node' | 'state'>, mayBeOutdated = false): SchedulerEvent {
+export function toNodeLostEvent(
+  { node, state }: Pick<Member, 'node' | 'state'>,
+  mayBeOutdated = false,
+): SchedulerEvent {
   const unlessHeard = mayBeOutdated || state === 'dead';
   return { kind: 'nodeLost', node, reason: `membership reports it as ${state}`, unlessHeard };
 }

@@ -17,8 +17,20 @@ export type Announcement =
   /** The last commit of `split` was rejected. The service must read the job and call {@link listSplitAnnouncements}. */
   | { readonly kind: 'splitRejected'; readonly attempt: AttemptRef };
 
-type Name = 'createJob' | 'appendBlock' | 'sealJob' | 'restartSplit' | 'commitPart' | 'advanceJob' | 'cancelJob' | 'appendCommandOutput' | 'releaseLock';
-type Rule<N extends Name> = (request: RequestOf<(typeof contracts)[N]>, reply: ReplyOf<(typeof contracts)[N]>) => Announcement[];
+type Name =
+  | 'createJob'
+  | 'appendBlock'
+  | 'sealJob'
+  | 'restartSplit'
+  | 'commitPart'
+  | 'advanceJob'
+  | 'cancelJob'
+  | 'appendCommandOutput'
+  | 'releaseLock';
+type Rule<N extends Name> = (
+  request: RequestOf<(typeof contracts)[N]>,
+  reply: ReplyOf<(typeof contracts)[N]>,
+) => Announcement[];
 
 const eventsStored: Announcement = { kind: 'eventsStored' };
 const announceChange = (job: JobId): Announcement => ({ kind: 'jobChanged', body: { job } });
@@ -37,12 +49,16 @@ const rules: { readonly [N in Name]: Rule<N> } = {
     if (existed || retry !== undefined) return [...events, announceChange(job)];
     return [...events, { kind: 'jobChanged', body: { job, created, ...(started && { part: started.part }) } }];
   },
-  appendBlock: ({ job, attempt }, { outcome }) => (outcome === 'stored' && attempt ? [{ kind: 'blockStored', body: { job } }] : []),
+  appendBlock: ({ job, attempt }, { outcome }) =>
+    outcome === 'stored' && attempt ? [{ kind: 'blockStored', body: { job } }] : [],
   sealJob: ({ job }, { outcome }) => (outcome === 'sealed' ? [announceChange(job), eventsStored] : [eventsStored]),
-  restartSplit: ({ attempt }, { generation }) => generation === undefined ? [eventsStored] : [...announceRestart(attempt.job, generation), eventsStored],
+  restartSplit: ({ attempt }, { generation }) =>
+    generation === undefined ? [eventsStored] : [...announceRestart(attempt.job, generation), eventsStored],
   commitPart({ attempt, sealed }, { outcome, ended, whole }) {
     const { job } = attempt;
-    const end: Announcement[] = ended ? [{ kind: 'jobEnded', body: { job, state: 'succeeded' }, hasResult: whole === true }, eventsStored] : [];
+    const end: Announcement[] = ended
+      ? [{ kind: 'jobEnded', body: { job, state: 'succeeded' }, hasResult: whole === true }, eventsStored]
+      : [];
     if (sealed === undefined) return end;
     const isCommitted = outcome === 'committed' || outcome === 'alreadyCommitted';
     return [...end, eventsStored, isCommitted ? announceChange(job) : { kind: 'splitRejected', attempt }];
@@ -54,7 +70,10 @@ const rules: { readonly [N in Name]: Rule<N> } = {
     return [eventsStored, { kind: 'jobEnded', body: { job, state: current.state } }];
   },
   // A repeated cancellation is announced too, because the first announcement may have been lost.
-  cancelJob: ({ job }, { outcome }) => outcome === 'cancelled' || outcome === 'alreadyCancelled' ? [eventsStored, { kind: 'jobEnded', body: { job, state: 'cancelled' } }] : [],
+  cancelJob: ({ job }, { outcome }) =>
+    outcome === 'cancelled' || outcome === 'alreadyCancelled'
+      ? [eventsStored, { kind: 'jobEnded', body: { job, state: 'cancelled' } }]
+      : [],
   appendCommandOutput: ({ job }) => [{ kind: 'commandOutputStored', body: { job } }],
   releaseLock: ({ name }, { outcome }) => (outcome === 'released' ? [{ kind: 'lockReleased', body: { name } }] : []),
 };

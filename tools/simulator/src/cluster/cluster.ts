@@ -2,7 +2,13 @@ import type { Assignment, AttemptFinished, ExecutorHeartbeat, BodyOf, coordinato
 import { type ElectionEvent, type ElectionStrategy, strategies, toCoordinatorMessage } from '@das/election';
 import { Links, SimKv, VirtualTime } from '@das/election/sim';
 import { step as executorStep } from '@das/execution';
-import { type SchedulerEffect, type SchedulerEvent, onCoordinator, stepScheduler, toNodeLostEvent } from '@das/scheduler';
+import {
+  type SchedulerEffect,
+  type SchedulerEvent,
+  onCoordinator,
+  stepScheduler,
+  toNodeLostEvent,
+} from '@das/scheduler';
 import { type JobId, type NodeId, type Rng, createRng, parseNodeId } from '@das/kernel';
 import { listAnnouncements } from '@das/store';
 import { announce } from './announcements.js';
@@ -134,8 +140,7 @@ export class Cluster {
     this.bus.tell(machine.name, [machine], () => {
       const node = this.getNode(machine.name);
       node.election?.handle({ kind, node: subject });
-      if (kind !== 'memberAlive')
-        node.splitter?.handle(toNodeLostEvent({ node: subject, state }));
+      if (kind !== 'memberAlive') node.splitter?.handle(toNodeLostEvent({ node: subject, state }));
     });
   }
 

@@ -1,4 +1,14 @@
-import { type ElectionEffect, type ElectionEvent, type ElectionStrategy, type ElectorState as ElectionState, defaultTimings, claimOptions, readTermAgainMs, renewOptions, toCoordinatorBody } from '@das/election';
+import {
+  type ElectionEffect,
+  type ElectionEvent,
+  type ElectionStrategy,
+  type ElectorState as ElectionState,
+  defaultTimings,
+  claimOptions,
+  readTermAgainMs,
+  renewOptions,
+  toCoordinatorBody,
+} from '@das/election';
 import type { SimDisk } from '@das/election/sim';
 import { Fault } from '@das/contracts';
 import { type NodeId, assertNever } from '@das/kernel';

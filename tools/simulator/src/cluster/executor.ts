@@ -1,5 +1,32 @@
-import { type BodyOf, type JobSpec, type ReplyOf, type RequestOf, type assignParts, type stopAttempts, type jobEnded, Fault } from '@das/contracts';
-import { type Attempt, type AttemptKey, type ExecutorEffect, type ExecutorEvent, type ExecutorState, type Verdict, type AttemptReport, toAttemptKey, createExecutor, AttemptReporter, drainMs, emptyReport, heartbeatMs, mustRefuseByReport, termReadMs, toJobEndedEvent, toNodeAttempt } from '@das/execution';
+import {
+  type BodyOf,
+  type JobSpec,
+  type ReplyOf,
+  type RequestOf,
+  type assignParts,
+  type stopAttempts,
+  type jobEnded,
+  Fault,
+} from '@das/contracts';
+import {
+  type Attempt,
+  type AttemptKey,
+  type ExecutorEffect,
+  type ExecutorEvent,
+  type ExecutorState,
+  type Verdict,
+  type AttemptReport,
+  toAttemptKey,
+  createExecutor,
+  AttemptReporter,
+  drainMs,
+  emptyReport,
+  heartbeatMs,
+  mustRefuseByReport,
+  termReadMs,
+  toJobEndedEvent,
+  toNodeAttempt,
+} from '@das/execution';
 import { assertNever } from '@das/kernel';
 import type { Cluster } from './cluster.js';
 import { AttemptRun } from './attempt-run.js';
@@ -34,8 +61,7 @@ export class Executor {
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     if (mustRefuseByReport(outcome, spec)) {
-      for (const assignment of assignments)
-        this.#report(toAttemptKey(assignment), assignment, drainReport);
+      for (const assignment of assignments) this.#report(toAttemptKey(assignment), assignment, drainReport);
       return { outcome: 'accepted', highestTerm: this.state.highestTerm };
     }
     if (outcome === 'accepted') this.cluster.onRequestAccepted(this, leaderRef.term, assignments);
@@ -129,7 +155,9 @@ export class Executor {
   #sendHeartbeat(): void {
     const { slots, draining } = this.state;
     const { name: node } = this.process;
-    const attempts = [...this.state.attempts.values()].map((attempt) => toNodeAttempt(attempt, this.runs.get(attempt.key)?.getProgress()));
+    const attempts = [...this.state.attempts.values()].map((attempt) =>
+      toNodeAttempt(attempt, this.runs.get(attempt.key)?.getProgress()),
+    );
     this.cluster.sendHeartbeat(this, {
       node,
       epoch: this.epoch,

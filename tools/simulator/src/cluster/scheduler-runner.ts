@@ -1,5 +1,13 @@
 import { type JobRecord, type OpenPart, Fault } from '@das/contracts';
-import { type LoadedJob, type SchedulerEffect, type SchedulerEvent, type SchedulerState, saveTimeoutMs, toRefusal, assignTimeoutMs } from '@das/scheduler';
+import {
+  type LoadedJob,
+  type SchedulerEffect,
+  type SchedulerEvent,
+  type SchedulerState,
+  saveTimeoutMs,
+  toRefusal,
+  assignTimeoutMs,
+} from '@das/scheduler';
 import { assertNever } from '@das/kernel';
 import type { Cluster } from './cluster.js';
 import type { Process } from './machine.js';

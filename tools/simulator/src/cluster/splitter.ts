@@ -1,5 +1,20 @@
 import { type BodyOf, type coordinator, Fault } from '@das/contracts';
-import { type Leadership, type LeadershipEffect, type SchedulerEvent, type SchedulerState, defaultAssignerConfig, resignTerm, createLeadership, createScheduler, pollMs, collectProgress, onTermEnded, onTermRead, splitterHeartbeatMs, tickMs } from '@das/scheduler';
+import {
+  type Leadership,
+  type LeadershipEffect,
+  type SchedulerEvent,
+  type SchedulerState,
+  defaultAssignerConfig,
+  resignTerm,
+  createLeadership,
+  createScheduler,
+  pollMs,
+  collectProgress,
+  onTermEnded,
+  onTermRead,
+  splitterHeartbeatMs,
+  tickMs,
+} from '@das/scheduler';
 import { assertNever, toEpochMs } from '@das/kernel';
 import type { Cluster } from './cluster.js';
 import type { Process } from './machine.js';

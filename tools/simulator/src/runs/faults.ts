@@ -97,7 +97,8 @@ const faults: Readonly<Record<string, Fault>> = {
   'worker crash': (_, { executor }) => {
     for (const run of executor?.runs.values() ?? []) if (canCrashWorkers(run.plan)) return run.crash();
   },
-  'false report of a lost node': (cluster, node, other) => node.splitter?.handle({ kind: 'nodeLost', node: other.name, reason: 'false report', unlessHeard: false }),
+  'false report of a lost node': (cluster, node, other) =>
+    node.splitter?.handle({ kind: 'nodeLost', node: other.name, reason: 'false report', unlessHeard: false }),
   'bucket outage': (cluster) => {
     cluster.kv.away = true;
     runLater(cluster, 6_000, () => (cluster.kv.away = false));

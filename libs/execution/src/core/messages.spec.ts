@@ -1,0 +1,53 @@
+import type { Assignment, AttemptFinished, CommitReply, CommitRequest, JobSpec } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
+import { AttemptReporter } from './attempt-reporter.js';
+import { emptyReport, toAttemptReport } from './commit.js';
+import { mustRefuseByReport, toNodeAttempt } from './messages.js';
+
+const assignment = { job: 'job-1', generation: 1, attempt: 1 } as Assignment;
+const report = (request: object, reply: object) =>
+  toAttemptReport({
+    commit: { request: { failures: [], ...request } as unknown as CommitRequest, items: 1 },
+    reply: { children: [], failed: [], ...reply } as unknown as CommitReply,
+  });
+
+describe('the messages of an executor', () => {
+  it('report a fatal failure only if the store has recorded it', () => {
+    const fatal = { code: 'INTERNAL', message: 'broken' };
+    expect(report({ fatal }, { failed: [0], ended: true })).toMatchObject({ fatal, ended: true });
+    expect(report({ fatal, sealed: { items: 1 } }, {})).not.toHaveProperty('fatal');
+  });
+
+  it('contain how the script wants an item to be retried', () => {
+    const failures = [
+      { item: 0, retry: 'alone' },
+      { item: 1, retry: 500 },
+    ];
+    const children = [0, 1, 2].map((from) => ({ from, tries: 1 }));
+    expect(report({ failures }, { children }).children).toEqual([
+      { from: 0, tries: 1, alone: true },
+      { from: 1, tries: 1, cooldownMs: 500 },
+      { from: 2, tries: 1 },
+    ]);
+  });
+
+  it('repeat the report of a known attempt, and limit its reason', () => {
+    const published: AttemptFinished[] = [];
+    const reporter = new AttemptReporter(parseNodeId('a'), (finished) => void published.push(finished));
+    reporter.tell('known', assignment, { ...emptyReport, outcome: 'abandoned', reason: 'x'.repeat(300) });
+    reporter.repeat('known');
+    reporter.repeat('unknown');
+    expect(published.map(({ reason }) => reason?.length)).toEqual([200, 200]);
+  });
+
+  it('refuse only a command that runs once by a report', () => {
+    const once = { command: { once: true } } as JobSpec;
+    expect(mustRefuseByReport('draining', once)).toBe(true);
+    expect(mustRefuseByReport('accepted', once)).toBe(false);
+    expect(mustRefuseByReport('draining', {} as JobSpec)).toBe(false);
+  });
+
+  it.each(['queued', 'running', 'committing'] as const)('list an attempt that is %s', (state) => {
+    expect(toNodeAttempt({ key: 'k', state, assignment, slot: 1 })).toMatchObject({ phase: state, items: 0, slot: 1 });
+  });
+});

@@ -1,0 +1,82 @@
+import { listAnnouncements, listSplitAnnouncements } from './announcements.js';
+
+const job = 'job-1';
+const attempt = { job, generation: 1 };
+const events = { kind: 'eventsStored' };
+const newEvents = { ...events, canWait: true };
+const changed = { kind: 'jobChanged', body: { job } };
+const restarted = [{ kind: 'jobEnded', body: { job, state: 'splitting', belowGeneration: 2 } }, changed];
+const endedAs = (state: string) => ({ kind: 'jobEnded', body: { job, state } });
+const created = { spec: { job }, state: 'running' };
+const sealing = { attempt, sealed: { items: 3 } };
+
+describe('the announcements after a transaction', () => {
+  it.each([
+    ['createJob', 'an upload', {}, { job: { ...created, state: 'submitted' } }, [newEvents]],
+    ['createJob', 'a job that existed', {}, { job: created, existed: true }, [changed]],
+    ['createJob', 'a retry', {}, { job: { ...created, spec: { job, retry: {} } } }, [newEvents, changed]],
+    [
+      'createJob',
+      'a started job',
+      {},
+      { job: created, started: { part: 'p' } },
+      [newEvents, { kind: 'jobChanged', body: { job, created, part: 'p' } }],
+    ],
+    ['appendBlock', 'a block of split', { job, attempt }, { outcome: 'stored' }, [{ ...changed, kind: 'blockStored' }]],
+    ['appendBlock', 'a block of an upload', { job }, { outcome: 'stored' }, []],
+    ['sealJob', 'a sealed job', { job }, { outcome: 'sealed' }, [changed, events]],
+    ['sealJob', 'an ended job', { job }, { outcome: 'jobEnded' }, [events]],
+    ['restartSplit', 'a new generation', { attempt }, { generation: 2 }, [...restarted, events]],
+    ['restartSplit', 'a stale attempt', { attempt }, { outcome: 'staleAttempt' }, [events]],
+    ['commitPart', 'an ordinary part', { attempt }, { outcome: 'committed' }, []],
+    [
+      'commitPart',
+      'the whole result',
+      { attempt },
+      { ended: true, whole: true },
+      [{ ...endedAs('succeeded'), hasResult: true }, events],
+    ],
+    ['commitPart', 'a repeated end of split', sealing, { outcome: 'alreadyCommitted' }, [events, changed]],
+    [
+      'commitPart',
+      'a rejected end of split',
+      sealing,
+      { outcome: 'staleAttempt' },
+      [events, { kind: 'splitRejected', attempt }],
+    ],
+    [
+      'advanceJob',
+      'an ended job',
+      { job, to: 'failed' },
+      { outcome: 'advanced', job: { state: 'failed' } },
+      [events, endedAs('failed')],
+    ],
+    [
+      'advanceJob',
+      'a job that runs its hook first',
+      { job, to: 'failed' },
+      { outcome: 'advanced', job: { state: 'finalizing' } },
+      [events],
+    ],
+    ['advanceJob', 'an earlier leader', { job, to: 'failed' }, { outcome: 'staleTerm' }, []],
+    ['cancelJob', 'a repeated cancellation', { job }, { outcome: 'alreadyCancelled' }, [events, endedAs('cancelled')]],
+    ['cancelJob', 'an ended job', { job }, { outcome: 'jobEnded' }, []],
+    ['appendCommandOutput', 'any output', { job }, {}, [{ kind: 'commandOutputStored', body: { job } }]],
+    [
+      'releaseLock',
+      'the holder',
+      { name: 'a' },
+      { outcome: 'released' },
+      [{ kind: 'lockReleased', body: { name: 'a' } }],
+    ],
+    ['releaseLock', 'another client', { name: 'a' }, { outcome: 'notHeld' }, []],
+    ['getJob', 'any job', { job }, {}, []],
+  ])('%s, %s', (name, _, request, reply, expected) => {
+    expect(listAnnouncements(name, request, reply)).toEqual(expected);
+  });
+
+  it('a rejected end of split restarts the job only if it has a later generation', () => {
+    const lists = [2, 1, undefined].map((generation) => listSplitAnnouncements(attempt as never, generation));
+    expect(lists).toEqual([restarted, [], []]);
+  });
+});
