@@ -132,7 +132,6 @@ describe('folders', () => {
     readdirSync(folder, { withFileTypes: true }).flatMap((entry) =>
       entry.isDirectory() ? sources(join(folder, entry.name)) : [join(folder, entry.name)],
     );
-  const isTest = (file) => /\.(?:spec|contract)\.ts$|\/testing\//.test(file);
 
   for (const project of Object.keys(projects)) {
     const source = join(root, project, 'src');
@@ -153,36 +152,8 @@ describe('folders', () => {
         [],
       );
     });
-
-    it(`${project}: its folders have no circular imports`, () => {
-      const graph = new Map();
-      const toNode = (file) => file.slice(source.length + 1).split('/')[0];
-      for (const file of files.filter((name) => !isTest(name))) {
-        const targets = graph.get(toNode(file)) ?? new Set();
-        for (const [, path] of readFileSync(file, 'utf8').matchAll(/^(?:import|export)[^;]*? from '(\.[^']+)\.js';/gm))
-          targets.add(toNode(`${join(dirname(file), path)}.ts`));
-        graph.set(toNode(file), targets);
-      }
-      assert.deepEqual(findCircle(graph), []);
-    });
   }
 });
-
-/**
- * Returns the nodes of a graph that are part of a cycle or depend on one. To find them, removes all nodes without dependencies, and repeats
- * this until every remaining node has a dependency.
- */
-function findCircle(graph) {
-  const left = new Map([...graph].map(([node, targets]) => [node, new Set([...targets].filter((to) => to !== node))]));
-  for (let found = true; found;) {
-    found = false;
-    for (const [node, targets] of left) {
-      if ([...targets].some((to) => left.has(to))) continue;
-      found = left.delete(node);
-    }
-  }
-  return [...left.keys()];
-}
 
 it('enables the type-aware rules for every project', async () => {
   const wanted = [

@@ -9,8 +9,8 @@ import { fieldsQuery } from '../submit/fields-query.js';
 import { CommandLine, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
-import { readLines } from './read-lines.js';
-import { useSubmission } from './use-job.js';
+import { readLines } from '../live/read-lines.js';
+import { useSubmission } from '../live/use-job.js';
 
 /** Number of items that the page shows. */
 const itemsShown = 20;

@@ -7,7 +7,7 @@ import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import { DataTable } from './data-table.js';
 import styles from './job.module.css';
-import { readLines } from './read-lines.js';
+import { readLines } from '../live/read-lines.js';
 import { toFailureCells } from './result-table.js';
 
 /** Maximum number of items in the table. The download contains all of them. */

@@ -7,7 +7,7 @@ import { Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import { FailedItems } from './failed-items.js';
 import styles from './job.module.css';
-import { hasEnded } from './use-job.js';
+import { hasEnded } from '../live/use-job.js';
 
 const pollMs = 5_000;
 

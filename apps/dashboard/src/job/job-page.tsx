@@ -19,7 +19,7 @@ import { Progress } from './progress.js';
 import { ReportPanel, useReport } from './report-panel.js';
 import { ResultsPanel } from './results-panel.js';
 import { RetryButtons } from './retry-buttons.js';
-import { useJob } from './use-job.js';
+import { useJob } from '../live/use-job.js';
 
 interface Tab {
   readonly path: string;

@@ -8,7 +8,7 @@ import ui from '../ui/ui.module.css';
 import { FilterFields, useFilters } from './filter-fields.js';
 import { matchesLine } from './filters.js';
 import styles from './job.module.css';
-import { useLog } from './use-log.js';
+import { useLog } from '../live/use-log.js';
 
 const linePx = 19;
 

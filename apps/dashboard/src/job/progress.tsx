@@ -3,7 +3,7 @@ import { formatDuration, formatEstimate, formatNumber } from '../format.js';
 import { useLive } from '../live/connection.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
-import { useSubmission } from './use-job.js';
+import { useSubmission } from '../live/use-job.js';
 
 /** Shows how much of the job is done, its speed, and the remaining time. */
 export function Progress({ job, row }: { readonly job: JobView; readonly row: JobRow }) {

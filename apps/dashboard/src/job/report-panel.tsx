@@ -6,7 +6,7 @@ import { Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './report.module.css';
 import { describeSpeedUp, shareTexts, toShareRows } from './shares.js';
-import { hasEnded } from './use-job.js';
+import { hasEnded } from '../live/use-job.js';
 
 /** Limits for the interval at which the report of a running job is read again (ms). */
 const [pollMsMin, pollMsMax] = [10_000, 30_000];

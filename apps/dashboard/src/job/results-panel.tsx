@@ -7,9 +7,9 @@ import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import { DataTable } from './data-table.js';
 import styles from './job.module.css';
-import { type Lines, readLines } from './read-lines.js';
+import { type Lines, readLines } from '../live/read-lines.js';
 import { type ResultTable, toTable } from './result-table.js';
-import { hasEnded } from './use-job.js';
+import { hasEnded } from '../live/use-job.js';
 
 const shownMax = 1_000;
 /** Maximum number of lines in the overview. */

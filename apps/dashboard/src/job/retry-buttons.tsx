@@ -6,7 +6,7 @@ import { submitOnce } from '../submit-once.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
-import { hasEnded } from './use-job.js';
+import { hasEnded } from '../live/use-job.js';
 
 type Items = 'all' | 'failed';
 

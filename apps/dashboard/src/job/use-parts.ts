@@ -3,7 +3,7 @@ import { useInfiniteQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { get } from '../api.js';
 import { type Filters, matchesPartView } from './filters.js';
-import { hasEnded } from './use-job.js';
+import { hasEnded } from '../live/use-job.js';
 
 /** Number of parts in one request. */
 const pageParts = 1_000;

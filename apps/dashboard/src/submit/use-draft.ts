@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useState } from 'react';
 import { get, getSubmission, queries } from '../api.js';
 import { parseExactJson } from '../exact-json.js';
-import { hasEnded } from '../job/use-job.js';
+import { hasEnded } from '../live/use-job.js';
 import { type Draft, defaults, createDraft } from './draft.js';
 import { firstDraft } from './examples.js';
 import { fieldsQuery } from './fields-query.js';

@@ -1,12 +1,31 @@
-import type { NodeId } from '@das/kernel';
+import type { NodeId, Rng } from '@das/kernel';
 import type { Vote } from '../core/raft/types.js';
-import type { ElectionEffect, ElectionMessage } from '../core/types.js';
+import type { ElectionEffect, ElectionMessage, ElectionEvent } from '../core/types.js';
 import type { SimNode } from './sim-node.js';
 import { formatEffect } from './format-effect.js';
-import type { World } from './world.js';
 import type { Mutation } from './world-options.js';
+import type { InvariantChecker } from './invariant-checker.js';
+import type { Links } from './links.js';
+import type { SimKv } from './sim-kv.js';
+import type { Asker, SimStore } from './sim-store.js';
+import type { VirtualTime } from './virtual-time.js';
 
 type Of<K extends ElectionEffect['kind']> = Extract<ElectionEffect, { kind: K }>;
+
+/** The parts of the simulation on which effects act. */
+interface PerformerHost {
+  readonly time: VirtualTime;
+  readonly rng: Rng;
+  readonly links: Links;
+  readonly store: SimStore;
+  readonly kv: SimKv;
+  readonly checker: InvariantChecker;
+  readonly names: readonly string[];
+  say(text: string): void;
+  getNode(name: string): SimNode;
+  toAsker(node: SimNode): Asker;
+  deliver(name: NodeId, life: number, event: ElectionEvent): void;
+}
 
 /** Maximum time that the simulated disk needs to save a vote (ms). */
 const syncMaxMs = 12;
@@ -14,7 +33,7 @@ const syncMaxMs = 12;
 /** Does what the simulated nodes decide, for example sends their messages. Messages can be lost, delayed or duplicated. */
 export class Performer {
   constructor(
-    private readonly world: World,
+    private readonly world: PerformerHost,
     private readonly weaken: Mutation,
   ) {}
 

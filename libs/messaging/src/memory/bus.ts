@@ -4,15 +4,30 @@ import { refuseTooLarge, encodeReplyHeaders } from '../headers.js';
 import type { BusHandler, BusMessage, MessageBus, Reply, Subscription } from '../ports/message-bus.js';
 import { createErrorReply } from '../rpc.js';
 import { RunningHandlers } from '../running-handlers.js';
-import type { MemoryHub } from './hub.js';
+import type { ConnectionListeners } from '../connection-listeners.js';
 
-/** One connection to a {@link MemoryHub}. */
+/** One subscription. `deliver` runs the handler and resolves to its reply. */
+export interface MemorySubscriber {
+  readonly subject: string;
+  readonly queue: string | undefined;
+  readonly deliver: (message: BusMessage, wantsReply: boolean) => Promise<Reply | undefined>;
+}
+
+/** The server of a connection. */
+interface Hub {
+  readonly status: ConnectionListeners;
+  add(subscriber: MemorySubscriber): Cancel;
+  publish(message: BusMessage): void;
+  request(message: BusMessage, timeoutMs: number): Promise<BusMessage>;
+}
+
+/** One connection to a `MemoryHub`. */
 export class MemoryBus implements MessageBus {
   readonly #open = new Set<Subscription>();
   #closing: Promise<void> | undefined;
   #closed = false;
 
-  constructor(private readonly hub: MemoryHub) {}
+  constructor(private readonly hub: Hub) {}
 
   get connected(): boolean {
     return this.hub.status.connected && !this.#closed;

@@ -4,15 +4,8 @@ import { joinRaw } from '../codec.js';
 import { ConnectionListeners } from '../connection-listeners.js';
 import { matchesSubject } from '../core/subjects.js';
 import { type HeaderList, encodeHeaders, readHeaders, refuseTooLarge, encodeReplyHeaders } from '../headers.js';
-import type { BusMessage, Reply } from '../ports/message-bus.js';
-import { MemoryBus } from './bus.js';
-
-/** One subscription. `deliver` runs the handler and resolves to its reply. */
-export interface MemorySubscriber {
-  readonly subject: string;
-  readonly queue: string | undefined;
-  readonly deliver: (message: BusMessage, wantsReply: boolean) => Promise<Reply | undefined>;
-}
+import type { BusMessage } from '../ports/message-bus.js';
+import { type MemorySubscriber, MemoryBus } from './bus.js';
 
 /**
  * A message server in memory, for tests. Its buses exchange messages within one process, and behave like buses that are connected to NATS.

@@ -2,7 +2,7 @@ import { advanceJob, assignParts, formatPartId, jobEventSchema, limits, savePlan
 import { type NodeId, parseNodeId } from '@das/kernel';
 import fc from 'fast-check';
 import { createJobRecord, createHeartbeat, noFunctions, openPart } from './assigner/assigner.scenario.js';
-import { hasWork } from './assigner/queues/ready-jobs.js';
+import { hasWork } from './assigner/conditions/ready-jobs.js';
 import { defaultAssignerConfig } from './assigner/config.js';
 import { createScheduler, stepScheduler } from './scheduler.js';
 import type { SchedulerEffect, SchedulerEvent } from './scheduler-types.js';

@@ -1,12 +1,12 @@
 import { toJobChangedEvent, toJobEndedEvent } from '@das/scheduler';
 import { type Announcement, listSplitAnnouncements } from '@das/store';
 import { store } from './bus.js';
-import type { Cluster } from './cluster.js';
-import type { SimNode } from './sim-node.js';
+import type { Environment } from './environment.js';
+import type { NodeServices } from './node-services.js';
 
 /** Sends an announcement of the store to all machines. The bus can lose it. If a service restarts meanwhile, the new process receives it. */
-export function announce(cluster: Cluster, announcement: Announcement): void {
-  const publish = (act: (node: SimNode) => void): void =>
+export function announce(cluster: Environment, announcement: Announcement): void {
+  const publish = (act: (node: NodeServices) => void): void =>
     cluster.bus.tell(store, cluster.machines.values(), ({ name }) => act(cluster.getNode(name)));
   switch (announcement.kind) {
     case 'jobChanged':

@@ -1,9 +1,10 @@
 import { Fault, type JobState, getResultKind, isJobEnded } from '@das/contracts';
 import { type ReadPosition, takeContiguousRows } from '@das/store';
 import type { NodeId } from '@das/kernel';
-import type { Cluster } from './cluster.js';
+import { toFirstAssignment } from '@das/scheduler';
+import type { Environment } from './environment.js';
 import { createBlocks, decodeText } from '../script.js';
-import type { StoreReply, StoreRequest, OperationName, Outcome, Reply } from './store.js';
+import type { StoreReply, StoreRequest, OperationName, Outcome, Reply } from './operations.js';
 import { type JobPlan, codeText, isOnce } from '../workload.js';
 
 /** If a node does not reply within this time, the client sends its request to another node (ms). */
@@ -22,8 +23,9 @@ export class Client {
   cancelling = false;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Environment,
     readonly plan: JobPlan,
+    private readonly onReported: () => void,
   ) {
     this.#contact = cluster.names.indexOf(plan.spec.contact);
   }
@@ -43,11 +45,24 @@ export class Client {
     const startOn = isOnce(spec) ? {} : { startOn: spec.contact };
     const request = { spec, codeText, ...startOn, ...(uploads || spec.input.kind === 'split' ? {} : { items }) };
     this.#request('createJob', request, ({ reply }) => {
-      this.cluster.users.startJob(spec.contact, reply);
+      this.#startJob(spec.contact, reply);
       if (!uploads) return this.#follow();
       if (reply.job.state === 'submitted') this.#upload(0);
       else this.#follow();
     });
+  }
+
+  /**
+   * Sends the first assignment to the node if the store has already assigned the part of the job. The store does this for some jobs with a
+   * single part.
+   */
+  #startJob(node: NodeId, { job, started }: Reply<'createJob'>): void {
+    if (started === undefined || started.term === 0) return;
+    const leaderRef = { term: started.term, leader: node, writeSeq: 0 };
+    const request = { leaderRef, spec: job.spec, assignments: [toFirstAssignment(job, started.part)] };
+    this.cluster.bus.tell(node, [this.cluster.getNode(node).machine], (machine) =>
+      this.cluster.getNode(machine.name).executor?.assign(request),
+    );
   }
 
   #upload(no: number): void {
@@ -109,7 +124,7 @@ export class Client {
   #onEnded(state: JobState): void {
     this.cluster.say(() => `user: ${this.plan.spec.job} ${state}`);
     this.state = state;
-    this.cluster.users.checkReportedState(this);
+    this.onReported();
   }
 
   /** Sends a request to the store through a node. Uses another node if there is no reply in time. */

@@ -1,98 +1,29 @@
-import type { Assignment, AttemptFinished, ExecutorHeartbeat, BodyOf, coordinator } from '@das/contracts';
-import { type ElectionEvent, type ElectionStrategy, strategies, toCoordinatorMessage } from '@das/election';
-import { Links, SimKv, VirtualTime } from '@das/election/sim';
-import { step as executorStep } from '@das/execution';
-import {
-  type SchedulerEffect,
-  type SchedulerEvent,
-  onCoordinator,
-  stepScheduler,
-  toNodeLostEvent,
-} from '@das/scheduler';
-import { type JobId, type NodeId, type Rng, createRng, parseNodeId } from '@das/kernel';
 import { listAnnouncements } from '@das/store';
 import { announce } from './announcements.js';
-import { Bus, store as storePlace } from './bus.js';
-import type { Executor } from './executor.js';
-import { InvariantViolation, InvariantChecker } from './invariant-checker.js';
-import type { Machine, Process } from './machine.js';
-import { shortenEffect } from './log-text.js';
+import { Environment } from './environment.js';
+import { InvariantViolation } from './invariant-checker.js';
 import type { SimulationOptions } from './options.js';
 import { SimNode } from './sim-node.js';
-import type { Splitter } from './splitter.js';
-import { type Act, type StoreRequest, type OperationName, SimStore } from './store.js';
+import type { Act } from './operations.js';
 import { Users } from './users.js';
-import { Watch } from './watch.js';
-import type { CoordinatorStep, ExecutorStep, SchedulerStep } from './mutation.js';
-import { isOnce } from '../workload.js';
-
-/**
- * Faults of the network. `latencyMs` is the range of the one-way delay. The share `duplicates` of all messages arrives twice, and the share
- * `stragglers` takes ten times as long.
- */
-const faultRate = { latencyMs: [1, 25], duplicates: 0.02, stragglers: 0.02 } as const;
+import type { JobPlan } from '../workload.js';
 
 /**
  * A whole cluster in one process: nodes with all services, one store, one bus and users. It uses virtual time, and the seed determines the
  * whole run.
  */
-export class Cluster {
-  readonly time = new VirtualTime();
-  readonly rng: Rng;
-  readonly bus: Bus;
-  readonly gossip: Links;
-  readonly store: SimStore;
-  readonly kv: SimKv;
-  readonly checker: InvariantChecker;
-  readonly watch: Watch;
-  readonly strategy: ElectionStrategy;
-  readonly names: readonly NodeId[];
-  readonly machines = new Map<string, Machine>();
-  readonly users: Users;
-  readonly log: string[] = [];
-  readonly schedulerStep: SchedulerStep;
-  readonly executorStep: ExecutorStep;
-  readonly coordinatorStep: CoordinatorStep;
-  readonly weaken;
+export class Cluster extends Environment {
+  readonly users = new Users(this);
   readonly #nodes = new Map<string, SimNode>();
-  #processCount = 0;
-  #runs = 0;
-  readonly #startedCommands = new Set<JobId>();
 
-  constructor(readonly options: SimulationOptions) {
-    const { seed, strategy, weaken, loss } = options;
-    this.weaken = weaken;
-    this.rng = createRng(seed);
-    this.bus = new Bus(this.time, new Links(createRng(seed + 1e9), { ...faultRate, loss }), this.rng);
-    this.gossip = new Links(createRng(seed + 2e9), { ...faultRate, loss });
-    this.store = new SimStore(this, this.rng);
-    this.checker = new InvariantChecker(
-      `${strategy}, seed ${seed}`,
-      () => this.time.now,
-      this.log,
-      () => this.store.data,
-    );
-    this.kv = new SimKv(
-      this.time,
-      this.bus.links,
-      {},
-      (asker, event) => this.#toProcess(asker.name, asker.life, event),
-      () => this.#notifyBucketChange(),
-    );
-    this.watch = new Watch(this);
-    this.users = new Users(this);
-    this.strategy = strategies[strategy];
-    this.schedulerStep = weaken.wrapScheduler?.(stepScheduler) ?? stepScheduler;
-    this.coordinatorStep = weaken.wrapCoordinator?.(onCoordinator) ?? onCoordinator;
-    this.executorStep = weaken.wrapExecutor?.(executorStep) ?? executorStep;
-    this.names = Array.from({ length: options.nodes }, (_, i) => parseNodeId(`n${i + 1}`));
-    for (const [no, name] of this.names.entries()) this.#add(new SimNode(this, name, no, this.rng));
-  }
-
-  #add(node: SimNode): void {
-    this.#nodes.set(node.name, node);
-    this.machines.set(node.name, node.machine);
-    this.bus.join(node.machine);
+  constructor(options: SimulationOptions) {
+    super(options);
+    for (const [no, name] of this.names.entries()) {
+      const node = new SimNode(this, name, no, this.rng, (peer) => this.getNode(peer).members);
+      this.#nodes.set(name, node);
+      this.machines.set(name, node.machine);
+      this.bus.join(node.machine);
+    }
   }
 
   get nodes(): readonly SimNode[] {
@@ -104,21 +35,8 @@ export class Cluster {
     return node;
   }
 
-  say(text: () => string): void {
-    if (!this.options.trace) return;
-    this.log.push(`${this.time.now.toFixed(1).padStart(9)} ${text()}`);
-  }
-  fail(text: string): never {
-    return this.checker.fail('the cores report no defect', text);
-  }
-  runAfter(ms: number, run: () => void): void {
-    this.time.runAfter(ms, run);
-  }
-  takeNextLife(): number {
-    return (this.#processCount += 1);
-  }
-  createRunId(): string {
-    return `run-${(this.#runs += 1)}`;
+  requirePlan(job: string): JobPlan {
+    return this.users.requirePlan(job);
   }
 
   /** Runs until the given time. An exception also counts as a violated invariant. */
@@ -131,113 +49,8 @@ export class Cluster {
     }
   }
 
-  /* ── membership ───────────────────────────────────────────────────────────────────────────────── */
-
-  /** Notifies the services of a machine that its membership service has detected a change of the node `subject`. */
-  notifyMemberChange(machine: Machine, kind: 'memberAlive' | 'memberDead' | 'memberLeft', subject: NodeId): void {
-    const state = kind === 'memberDead' ? 'dead' : 'left';
-    if (kind !== 'memberAlive') this.say(() => `${machine.name}: membership reports ${subject} as ${state}`);
-    this.bus.tell(machine.name, [machine], () => {
-      const node = this.getNode(machine.name);
-      node.election?.handle({ kind, node: subject });
-      if (kind !== 'memberAlive') node.splitter?.handle(toNodeLostEvent({ node: subject, state }));
-    });
-  }
-
-  /* ── election ─────────────────────────────────────────────────────────────────────────────────── */
-
-  sendCoordinator(by: Process, message: BodyOf<typeof coordinator>): void {
-    if (!message.resigned) this.checker.checkLeader(by.name, message.term);
-    this.bus.tell(by.name, this.machines.values(), ({ name }) => {
-      const { election, splitter, executor } = this.getNode(name);
-      election?.handle({ kind: 'message', message: toCoordinatorMessage(message) });
-      splitter?.handleCoordinator(message);
-      executor?.handleTerm(message.term);
-    });
-  }
-  sendMessage(from: NodeId, to: NodeId, event: ElectionEvent): void {
-    const machine = this.machines.get(to);
-    if (machine !== undefined) this.bus.tell(from, [machine], () => this.getNode(to).election?.handle(event));
-  }
-  #toProcess(name: NodeId, life: number, event: ElectionEvent): void {
-    const { election } = this.getNode(name);
-    if (election?.life === life) election.process.deliver(() => election.handle(event));
-  }
-  #notifyBucketChange(): void {
-    for (const { name } of this.nodes) {
-      this.bus.carry(storePlace, name, () => {
-        const { election } = this.getNode(name);
-        election?.process.deliver(() => election.handle({ kind: 'kvChanged' }));
-      });
-    }
-  }
-
-  /* ── the leader's job-splitter ────────────────────────────────────────────────────────────────── */
-
-  sendSplitterHeartbeat(machine: Machine, epoch: string): void {
-    this.bus.tell(machine.name, [machine], () =>
-      this.getNode(machine.name).election?.handle({ kind: 'splitterHeartbeat', epoch }),
-    );
-  }
-  onSchedulerEffects({ process }: Splitter, event: SchedulerEvent, effects: readonly SchedulerEffect[]): void {
-    if (effects.length === 0) return;
-    this.watch.checkEffects(process.machine, effects);
-    this.say(
-      () =>
-        `${process.name}: on ${event.kind}: ${effects.map((effect) => JSON.stringify(shortenEffect(effect))).join(' ')}`,
-    );
-  }
-
-  onAttemptFinished({ process }: Executor, finished: AttemptFinished): void {
-    this.say(
-      () =>
-        `${process.name}: ${finished.attempt.job} ${finished.attempt.part}/${finished.attempt.attempt} ${finished.outcome}`,
-    );
-    this.#toSchedulers(process, { kind: 'attemptFinished', finished });
-  }
-  sendHeartbeat({ process }: Executor, heartbeat: ExecutorHeartbeat): void {
-    this.#toSchedulers(process, { kind: 'heartbeat', heartbeat });
-  }
-  onRequestAccepted({ process }: Executor, term: number, assignments: readonly Assignment[]): void {
-    this.checker.checkTerm(process.name, term);
-    this.watch.checkAssignments(process, assignments);
-  }
-  claim(machine: NodeId, attempt: string): boolean {
-    const { claims } = this.getNode(machine).disk;
-    if (claims.has(attempt)) return false;
-    claims.add(attempt);
-    return true;
-  }
-  isCommand(job: JobId): boolean {
-    return isOnce(this.users.requirePlan(job).spec);
-  }
-  onCommandStarted(job: JobId): void {
-    if (this.#startedCommands.has(job)) this.checker.fail('a command never runs twice', job);
-    this.#startedCommands.add(job);
-  }
-  keepTerm({ process }: Executor, term: number): void {
-    this.getNode(process.name).disk.highestTerm = term;
-  }
-  /** Sends a message to all nodes with a scheduler. In reality, the message goes to every node, but nodes without a scheduler ignore it. */
-  #toSchedulers(from: Process, event: SchedulerEvent): void {
-    const schedulers = this.nodes
-      .filter(({ splitter }) => splitter?.scheduler !== undefined)
-      .map(({ machine }) => machine);
-    this.bus.tell(from.name, schedulers, ({ name }) => this.getNode(name).splitter?.handle(event));
-  }
-
-  /* ── the store ────────────────────────────────────────────────────────────────────────────────── */
-
-  onStoreRequest(op: OperationName, request: unknown): void {
-    if (op === 'commitPart') this.checker.recordAttempt(request as StoreRequest<'commitPart'>);
-  }
-  onTransaction(act: Act): void {
-    this.checker.checkTransaction(act);
-    if (this.options.trace)
-      this.say(() => `store: ${act.op} of ${act.from}: ${JSON.stringify(act.request)} → ${JSON.stringify(act.reply)}`);
+  override onTransaction(act: Act): void {
+    super.onTransaction(act);
     for (const announcement of listAnnouncements(act.op, act.request, act.reply)) announce(this, announcement);
-  }
-  onInvalidRequest(op: OperationName, from: string, reason: string): void {
-    this.checker.fail('no service sends an invalid request', `${op} of ${from}: ${reason}`);
   }
 }

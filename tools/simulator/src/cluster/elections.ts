@@ -12,7 +12,7 @@ import {
 import type { SimDisk } from '@das/election/sim';
 import { Fault } from '@das/contracts';
 import { type NodeId, assertNever } from '@das/kernel';
-import type { Cluster } from './cluster.js';
+import type { Environment } from './environment.js';
 import type { Process } from './machine.js';
 
 type Of<K extends ElectionEffect['kind']> = Extract<ElectionEffect, { kind: K }>;
@@ -27,7 +27,7 @@ export class Election {
   state: ElectionState;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Environment,
     readonly process: Process,
     readonly strategy: ElectionStrategy,
     private readonly disk: SimDisk,

@@ -28,11 +28,17 @@ import {
   toNodeAttempt,
 } from '@das/execution';
 import { assertNever } from '@das/kernel';
-import type { Cluster } from './cluster.js';
-import { AttemptRun } from './attempt-run.js';
+import type { Environment } from './environment.js';
+import { AttemptRun } from './attempts/attempt-run.js';
 import type { Process } from './machine.js';
+import { MapWork } from './attempts/map-work.js';
+import { SplitWork } from './attempts/split-work.js';
+import { StepWork } from './attempts/step-work.js';
 
 const drainReport: AttemptReport = { ...emptyReport, outcome: 'abandoned', reason: 'the node stops' };
+
+const chooseWork = ({ assignment: { kind } }: Attempt) =>
+  kind === 'map' ? MapWork : kind === 'split' ? SplitWork : StepWork;
 
 /** The executor of one simulated machine. It executes the effects that the core returns, as the real executor does. */
 export class Executor {
@@ -43,14 +49,14 @@ export class Executor {
   #termReadAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Environment,
     readonly process: Process,
     slots: number,
     highestTerm: number,
     private readonly epoch: string,
   ) {
     this.state = createExecutor(slots, highestTerm);
-    this.#reporter = new AttemptReporter(process.name, (finished) => cluster.onAttemptFinished(this, finished));
+    this.#reporter = new AttemptReporter(process.name, (finished) => cluster.onAttemptFinished(this.process, finished));
   }
 
   start(): void {
@@ -64,13 +70,13 @@ export class Executor {
       for (const assignment of assignments) this.#report(toAttemptKey(assignment), assignment, drainReport);
       return { outcome: 'accepted', highestTerm: this.state.highestTerm };
     }
-    if (outcome === 'accepted') this.cluster.onRequestAccepted(this, leaderRef.term, assignments);
+    if (outcome === 'accepted') this.cluster.onRequestAccepted(this.process, leaderRef.term, assignments);
     return { outcome, highestTerm: this.state.highestTerm };
   }
 
   drop({ leaderRef, attempts }: RequestOf<typeof stopAttempts>): void {
     if (this.#handle({ kind: 'stopRequested', term: leaderRef.term, attempts }) === 'accepted')
-      this.cluster.onRequestAccepted(this, leaderRef.term, []);
+      this.cluster.onRequestAccepted(this.process, leaderRef.term, []);
   }
 
   handleJobEnded(ended: BodyOf<typeof jobEnded>): void {
@@ -124,7 +130,7 @@ export class Executor {
         return;
       case 'start':
         this.cluster.watch.checkStart(this.process, effect.attempt.key);
-        return this.runs.get(effect.attempt.key)?.start();
+        return this.runs.get(effect.attempt.key)?.start(chooseWork(effect.attempt));
       case 'stop':
         return this.#stop(effect.attempt.key);
       case 'refuse':
@@ -133,7 +139,7 @@ export class Executor {
       case 'repeatReport':
         return this.#reporter.repeat(effect.key);
       case 'saveTerm':
-        return this.cluster.keepTerm(this, effect.term);
+        return this.cluster.keepTerm(this.process, effect.term);
       default:
         return assertNever(effect);
     }
@@ -158,7 +164,7 @@ export class Executor {
     const attempts = [...this.state.attempts.values()].map((attempt) =>
       toNodeAttempt(attempt, this.runs.get(attempt.key)?.getProgress()),
     );
-    this.cluster.sendHeartbeat(this, {
+    this.cluster.sendHeartbeat(this.process, {
       node,
       epoch: this.epoch,
       slots,

@@ -2,7 +2,7 @@ import { type JobState, isJobEnded } from '@das/contracts';
 import { type StoredPart, isPartOpen } from '@das/store';
 import type { MemoryJob } from '@das/store/memory';
 import { hopelessFailures } from '@das/scheduler';
-import type { Act } from './store.js';
+import type { Act } from './operations.js';
 
 const enum Item {
   open,

@@ -2,7 +2,7 @@ import type { NodeId } from '@das/kernel';
 import { isPartOpen } from '@das/store';
 import type { MemoryData } from '@das/store/memory';
 import { ExpectedJobs } from './expected-jobs.js';
-import type { Act, StoreRequest } from './store.js';
+import type { Act, StoreRequest } from './operations.js';
 
 /** Thrown if an invariant is violated, which means that the code has a defect. A run with the same seed repeats the violation. */
 export class InvariantViolation extends Error {

@@ -13,10 +13,11 @@ import {
   step,
 } from '@das/memberlist';
 import type { NodeId } from '@das/kernel';
-import type { Cluster } from './cluster.js';
+import type { Environment } from './environment.js';
 import type { Machine, Process } from './machine.js';
 
-/** Receives the member changes that a node detects. */
+/** Returns the membership service of a node, if it runs. */
+export type FindMembers = (name: NodeId) => Members | undefined;
 
 /** The gossip profile `cluster` with longer intervals, so that a run has fewer events. */
 export const gossipConfig = {
@@ -47,8 +48,9 @@ export class Members {
   #armedFor: number | undefined;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Environment,
     readonly process: Process,
+    private readonly findPeer: FindMembers,
   ) {
     this.node = createNode({ ...gossipConfig, name: process.name });
   }
@@ -80,7 +82,7 @@ export class Members {
   #announce(): void {
     const { cluster, process } = this;
     cluster.bus.tell(process.name, cluster.machines.values(), (machine) =>
-      cluster.getNode(machine.name).members?.handlePresence(process.machine),
+      this.findPeer(machine.name)?.handlePresence(process.machine),
     );
   }
 
@@ -162,7 +164,7 @@ export class Members {
     if (to === undefined) return;
     for (let copies = gossip.countCopies(from.name, to.name); copies > 0; copies -= 1) {
       time.runAfter(gossip.chooseDelay(), () => {
-        const members = this.cluster.getNode(to.name).members;
+        const members = this.findPeer(to.name);
         members?.process.deliver(() => arrive(members));
       });
     }

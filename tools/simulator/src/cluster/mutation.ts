@@ -1,7 +1,7 @@
 import type { SchedulerEffect, SchedulerEvent, SchedulerState, onCoordinator } from '@das/scheduler';
 import type { MemoryData } from '@das/store/memory';
 import type { ExecutorEvent, ExecutorState, Step } from '@das/execution';
-import type { Operations } from './store.js';
+import type { Operations } from './operations.js';
 
 export type SchedulerStep = (scheduler: SchedulerState, event: SchedulerEvent, now: number) => SchedulerEffect[];
 export type ExecutorStep = (state: ExecutorState, event: ExecutorEvent) => Step;

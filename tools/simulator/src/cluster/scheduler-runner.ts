@@ -9,7 +9,7 @@ import {
   assignTimeoutMs,
 } from '@das/scheduler';
 import { assertNever } from '@das/kernel';
-import type { Cluster } from './cluster.js';
+import type { Environment } from './environment.js';
 import type { Process } from './machine.js';
 
 type Of<K extends SchedulerEffect['kind']> = Extract<SchedulerEffect, { kind: K }>;
@@ -24,7 +24,7 @@ export class SchedulerRunner {
   #nextPlanAt: number | undefined;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Environment,
     private readonly process: Process,
     private readonly step: (scheduler: SchedulerState, event: SchedulerEvent) => void,
     private readonly endTerm: (term: number) => void,

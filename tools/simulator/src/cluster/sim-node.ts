@@ -2,11 +2,11 @@ import { SimClock, SimDisk } from '@das/election/sim';
 import type { NodeId, Rng } from '@das/kernel';
 import { drainMs } from '@das/execution';
 import { membersPollMs } from '@das/election';
-import type { Cluster } from './cluster.js';
+import type { Environment } from './environment.js';
 import { Election } from './elections.js';
 import { Executor } from './executor.js';
 import { Machine } from './machine.js';
-import { Members, goodbyeMs } from './members.js';
+import { type FindMembers, Members, goodbyeMs } from './members.js';
 import { Splitter } from './splitter.js';
 
 /** Maximum delay until a node notices that its connection to the bus is lost or restored (ms). */
@@ -29,10 +29,11 @@ export class SimNode {
   #processCount = 0;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Environment,
     readonly name: NodeId,
     no: number,
     rng: Rng,
+    private readonly findPeer: FindMembers,
   ) {
     const clock = new SimClock(1 + (rng() * 2 - 1) * 0.05, Math.floor(rng() * 1e6));
     this.machine = new Machine(name, no, clock, cluster.time, rng);
@@ -49,7 +50,7 @@ export class SimNode {
     cluster.say(() => `${this.name}: starts`);
     this.stopping = false;
     machine.start();
-    this.members = new Members(cluster, machine.spawn());
+    this.members = new Members(cluster, machine.spawn(), this.findPeer);
     this.#startElection();
     this.startSplitter();
     this.startExecutor();

@@ -16,7 +16,7 @@ import {
   tickMs,
 } from '@das/scheduler';
 import { assertNever, toEpochMs } from '@das/kernel';
-import type { Cluster } from './cluster.js';
+import type { Environment } from './environment.js';
 import type { Process } from './machine.js';
 import { SchedulerRunner } from './scheduler-runner.js';
 
@@ -30,7 +30,7 @@ export class Splitter {
   scheduler: SchedulerState | undefined;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Environment,
     readonly process: Process,
     readonly epoch: string,
   ) {
@@ -107,7 +107,7 @@ export class Splitter {
   #step(scheduler: SchedulerState | undefined, event: SchedulerEvent): void {
     if (scheduler === undefined) return;
     const effects = this.cluster.schedulerStep(scheduler, event, this.process.readClock());
-    this.cluster.onSchedulerEffects(this, event, effects);
+    this.cluster.onSchedulerEffects(this.process, event, effects);
     for (const effect of effects) this.#performer.perform(scheduler, effect);
   }
 }

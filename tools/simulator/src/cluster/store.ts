@@ -1,71 +1,30 @@
 import * as contracts from '@das/contracts';
-import { Fault, type ReplyOf, type RequestOf } from '@das/contracts';
+import { Fault } from '@das/contracts';
 import { type Clock, type DurationMs, toEpochMs, getErrorMessage } from '@das/kernel';
-import { type WithRaw, toStoreFault } from '@das/store';
+import { toStoreFault } from '@das/store';
 import * as memory from '@das/store/memory';
-import type { Cluster } from './cluster.js';
-import { type CallOptions, store as place } from './bus.js';
+import { type CallOptions, type Bus, store as place } from './bus.js';
 import type { Process } from './machine.js';
+import type { Mutation } from './mutation.js';
+import {
+  type Act,
+  type OperationName,
+  type Operations,
+  type Outcome,
+  type Reply,
+  type StoreReply,
+  type StoreRequest,
+  noBytes,
+  operations,
+} from './operations.js';
 
-export interface StoreReply<Reply> {
-  readonly reply: Reply;
-  readonly raw: Uint8Array;
-}
-const noBytes = new Uint8Array();
-const withoutBytes =
-  <Q, R>(act: (world: memory.MemoryWorld, request: Q, raw: Uint8Array) => R) =>
-  (world: memory.MemoryWorld, request: Q, raw: Uint8Array): StoreReply<R> => ({
-    reply: act(world, request, raw),
-    raw: noBytes,
-  });
-const withBytes =
-  <Q, R>(act: (world: memory.MemoryWorld, request: Q) => WithRaw<R>) =>
-  (world: memory.MemoryWorld, request: Q): StoreReply<R> => {
-    const { body, raw } = act(world, request);
-    return { reply: body, raw };
-  };
-
-/** The operations of the simulated store. They call the in-memory implementation of the store. Each call is one transaction. */
-export const operations = {
-  createJob: withoutBytes(memory.createJob),
-  appendBlock: withoutBytes(memory.appendBlock),
-  sealJob: withoutBytes(memory.sealJob),
-  restartSplit: withoutBytes(memory.restartSplit),
-  listBlocks: withoutBytes(memory.listBlocks),
-  savePlan: withoutBytes(memory.savePlan),
-  advanceJob: withoutBytes(memory.advanceJob),
-  loadJobs: withoutBytes(memory.loadJobs),
-  loadParts: withoutBytes(memory.loadParts),
-  stageOutput: withoutBytes(memory.stageOutput),
-  commitPart: withoutBytes(memory.commitPart),
-  getJob: withoutBytes(memory.getJob),
-  cancelJob: withoutBytes(memory.cancelJob),
-  claimTerm: withoutBytes(memory.claimTerm),
-  renewTerm: withoutBytes(memory.renewTerm),
-  currentTerm: withoutBytes(memory.currentTerm),
-  readItems: withBytes(memory.readItems),
-  readOutput: withBytes(memory.readOutput),
-} as const;
-export type Operations = {
-  -readonly [K in OperationName]: (
-    world: memory.MemoryWorld,
-    request: StoreRequest<K>,
-    raw: Uint8Array,
-  ) => StoreReply<Reply<K>>;
-};
-export type OperationName = keyof typeof operations;
-export type StoreRequest<K extends OperationName> = RequestOf<(typeof contracts)[K]>;
-export type Reply<K extends OperationName> = ReplyOf<(typeof contracts)[K]>;
-
-/** The result of a request: a reply, a permanent rejection, or undefined if no reply arrived. */
-export type Outcome<K extends OperationName> = StoreReply<Reply<K>> | Fault | undefined;
-
-/** A request that the store has performed. */
-export interface Act<K extends OperationName = OperationName> {
-  readonly op: K;
-  readonly from: string;
-  readonly request: StoreRequest<K>;
-  readonly reply: Reply<K> | undefined;
+/** The time and the bus of the store, and the observer of its requests. */
+interface StoreHost {
+  readonly time: { readonly now: number };
+  readonly bus: Bus;
+  onStoreRequest(op: OperationName, request: unknown): void;
+  onInvalidRequest(op: OperationName, from: string, reason: string): void;
+  onTransaction(act: Act): void;
 }
 
 /** Default timeouts of a request (ms). */
@@ -84,8 +43,9 @@ export class SimStore {
   readonly #operations: Operations;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: StoreHost,
     private readonly chance: () => number,
+    weaken: Mutation,
   ) {
     const { time } = cluster;
     const clock = { now: () => toEpochMs(time.now), monotonic: () => time.now as DurationMs };
@@ -93,7 +53,7 @@ export class SimStore {
       data: this.data,
       clock: { ...clock, callAfter: refuseTimer, callEvery: refuseTimer } satisfies Clock,
     };
-    this.#operations = cluster.weaken.wrapOperations?.(operations, this.data) ?? operations;
+    this.#operations = weaken.wrapOperations?.(operations, this.data) ?? operations;
   }
 
   /** Sends a request from a service to the store over the bus. */

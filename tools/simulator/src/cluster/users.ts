@@ -1,8 +1,6 @@
-import { type NodeId, deleteOldest, parseJobId } from '@das/kernel';
-import { toFirstAssignment } from '@das/scheduler';
+import { deleteOldest, parseJobId } from '@das/kernel';
 import { Client } from './client.js';
-import type { Cluster } from './cluster.js';
-import type { Reply } from './store.js';
+import type { Environment } from './environment.js';
 import type { JobPlan } from '../workload.js';
 
 /**
@@ -16,12 +14,12 @@ export class Users {
   readonly clients: Client[] = [];
   readonly #plans = new Map<string, JobPlan>();
 
-  constructor(private readonly cluster: Cluster) {}
+  constructor(private readonly cluster: Environment) {}
 
   submit(plan: JobPlan): Client {
     this.#plans.set(plan.spec.job, plan);
     deleteOldest(this.#plans, plansMax);
-    const client = new Client(this.cluster, plan);
+    const client: Client = new Client(this.cluster, plan, () => this.#checkReportedState(client));
     this.clients.push(client);
     this.cluster.time.runAt(plan.submitAtMs, () => client.start());
     return client;
@@ -41,22 +39,10 @@ export class Users {
   }
 
   /**
-   * Sends the first assignment to the node if the store has already assigned the part of the job. The store does this for some jobs with a
-   * single part.
-   */
-  startJob(node: NodeId, { job, started }: Reply<'createJob'>): void {
-    if (started === undefined || started.term === 0) return;
-    const leaderRef = { term: started.term, leader: node, writeSeq: 0 };
-    const request = { leaderRef, spec: job.spec, assignments: [toFirstAssignment(job, started.part)] };
-    this.cluster.bus.tell(node, [this.cluster.getNode(node).machine], (machine) =>
-      this.cluster.getNode(machine.name).executor?.assign(request),
-    );
-  }
-  /**
    * Checks that the state reported to a user equals the state in the store. If the job did not succeed, the user then submits a retry of
    * the job.
    */
-  checkReportedState({ plan, state }: Client): void {
+  #checkReportedState({ plan, state }: Client): void {
     const { cluster } = this;
     const stored = cluster.store.data.jobs.get(plan.spec.job)?.state;
     if (stored !== state)

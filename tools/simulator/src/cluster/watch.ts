@@ -1,7 +1,9 @@
 import type { Assignment } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
-import type { Cluster } from './cluster.js';
+import type { MemoryData } from '@das/store/memory';
+import type { VirtualTime } from '@das/election/sim';
 import type { Machine, Process } from './machine.js';
+import type { InvariantChecker } from './invariant-checker.js';
 
 /**
  * A leader considers a node lost after `lostMs` without heartbeats. It must itself have been connected for at least this share of `lostMs`.
@@ -16,7 +18,11 @@ export class Watch {
   /** Attempts that each executor process has started. */
   readonly #started = new WeakMap<Process, Set<string>>();
 
-  constructor(private readonly cluster: Cluster) {}
+  constructor(
+    private readonly time: VirtualTime,
+    private readonly data: MemoryData,
+    private readonly checker: InvariantChecker,
+  ) {}
 
   /**
    * Checks that each assignment was saved before it was sent. A part with {@link attemptsKept} attempts is not checked, because the store
@@ -24,12 +30,12 @@ export class Watch {
    */
   checkAssignments(process: Process, assignments: readonly Assignment[]): void {
     for (const { job: id, generation, part: name, attempt } of assignments) {
-      const job = this.cluster.store.data.jobs.get(id);
+      const job = this.data.jobs.get(id);
       if (job === undefined || job.generation !== generation) continue;
       const part = job.parts.get(name);
       const isKnown = part?.attempts.some((a) => a.attempt === attempt) === true;
       if (!isKnown && (part?.attempts.length ?? 0) < attemptsKept)
-        this.cluster.checker.fail(
+        this.checker.fail(
           'an assignment is saved before it is sent',
           `${process.name} was sent ${id} ${name}/${attempt}`,
         );
@@ -41,7 +47,7 @@ export class Watch {
     let checkStart = this.#started.get(process);
     if (checkStart === undefined) this.#started.set(process, (checkStart = new Set()));
     if (checkStart.has(attempt))
-      this.cluster.checker.fail('an executor process runs an attempt only once', `${process.name} ${attempt}`);
+      this.checker.fail('an executor process runs an attempt only once', `${process.name} ${attempt}`);
     checkStart.add(attempt);
   }
 
@@ -51,9 +57,9 @@ export class Watch {
       const hasLostNodes =
         effect.kind === 'save' && effect.request.ended.some(({ reason }) => reason.startsWith('node lost'));
       if (!hasLostNodes) continue;
-      const connectedMs = this.cluster.time.now - machine.hearsSinceMs;
+      const connectedMs = this.time.now - machine.hearsSinceMs;
       if (connectedMs < defaultAssignerConfig.lostMs * clockMargin)
-        this.cluster.checker.fail(
+        this.checker.fail(
           'a disconnected leader considers no node lost',
           `${machine.name} has been connected for only ${Math.round(connectedMs)} ms`,
         );

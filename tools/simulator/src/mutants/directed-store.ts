@@ -3,7 +3,13 @@ import { type DurationMs, type PartId, toEpochMs, parseNodeId } from '@das/kerne
 import { createEmptyData } from '@das/store/memory';
 import { type Directed, expectThat, createSpec } from './directed.js';
 import { encodeText } from '../script.js';
-import { type StoreRequest, type OperationName, type Operations, type Reply, operations } from '../cluster/store.js';
+import {
+  type StoreRequest,
+  type OperationName,
+  type Operations,
+  type Reply,
+  operations,
+} from '../cluster/operations.js';
 import type { Mutation } from '../cluster/mutation.js';
 import { codeText } from '../workload.js';
 

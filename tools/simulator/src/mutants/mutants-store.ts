@@ -2,7 +2,7 @@ import { type JobFacts, type StoredPart, createPart, isPartOpen } from '@das/sto
 import type { MemoryJob, MemoryWorld } from '@das/store/memory';
 import * as directed from './directed-store.js';
 import type { Mutant } from './mutant.js';
-import type { StoreRequest, Operations } from '../cluster/store.js';
+import type { StoreRequest, Operations } from '../cluster/operations.js';
 import type { Mutation } from '../cluster/mutation.js';
 
 type Wrap<K extends keyof Operations> = (

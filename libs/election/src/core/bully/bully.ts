@@ -1,9 +1,8 @@
 import type { NodeId } from '@das/kernel';
-import type { StrategyHooks } from '../elector/strategy-hooks.js';
 import { isEligible, isDeferring } from '../elector/eligibility.js';
 import { createStrategy } from '../elector/elector.js';
 import { findHighestRanked } from '../rank.js';
-import type { StepContext } from '../elector/step-context.js';
+import type { StepContext, StrategyHooks } from '../elector/step-context.js';
 import type { TimerKind } from '../state.js';
 import {
   callElection,

@@ -2,7 +2,6 @@ import { assertNever, type NodeId, type Rng } from '@das/kernel';
 import type { ElectionStrategy } from '../election-strategy.js';
 import type { ElectionConfig, Mono, ElectorState, TimerKind } from '../state.js';
 import type { ElectionEvent, ElectionMessage, Step } from '../types.js';
-import type { StrategyHooks } from './strategy-hooks.js';
 import { resignIfUnhealthy } from './yield-leadership.js';
 import { describeMissingLeader, isEligible, noteLoopLag, campaignSoon } from './eligibility.js';
 import { describeNamesake, onCoordinator, onMemberAlive, onMemberLost } from './follower.js';
@@ -19,7 +18,7 @@ import {
   stepDown,
   getTrustedUntil,
 } from './term.js';
-import { StepContext } from './step-context.js';
+import { type StrategyHooks, StepContext } from './step-context.js';
 
 /** Combines the hooks of a strategy with the elector, which is the same for all strategies. */
 export function createStrategy<S extends ElectorState>(candidacy: StrategyHooks<S>): ElectionStrategy<S> {

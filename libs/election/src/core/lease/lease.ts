@@ -1,9 +1,8 @@
 import type { NodeId } from '@das/kernel';
-import type { StrategyHooks, StrategyEvent } from '../elector/strategy-hooks.js';
 import { isEligible, isDeferring } from '../elector/eligibility.js';
 import { createStrategy } from '../elector/elector.js';
 import { claim } from '../elector/term.js';
-import type { StepContext } from '../elector/step-context.js';
+import type { StepContext, StrategyHooks, StrategyEvent } from '../elector/step-context.js';
 import { findHighestRanked } from '../rank.js';
 import type { TimerKind } from '../state.js';
 import { onHolderReply, renewRecord } from './renewal.js';

@@ -1,8 +1,7 @@
 import type { NodeId } from '@das/kernel';
-import type { StrategyHooks, StrategyEvent } from '../elector/strategy-hooks.js';
 import { isDeferring } from '../elector/eligibility.js';
 import { createStrategy } from '../elector/elector.js';
-import type { StepContext } from '../elector/step-context.js';
+import type { StepContext, StrategyHooks, StrategyEvent } from '../elector/step-context.js';
 import { findHighestRanked } from '../rank.js';
 import type { AddressedMessage } from '../types.js';
 import type { TimerKind } from '../state.js';

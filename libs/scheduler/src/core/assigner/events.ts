@@ -1,12 +1,4 @@
-import type {
-  AttemptFinished,
-  ExecutorHeartbeat,
-  Failure,
-  JobCounts,
-  JobRecord,
-  NewPart,
-  OpenPart,
-} from '@das/contracts';
+import type { AttemptFinished, ExecutorHeartbeat, Failure, JobRecord, NewPart, OpenPart } from '@das/contracts';
 import { type JobId, assertNever } from '@das/kernel';
 import { type AssignerState, TrackedJob, type LiveAttempt, type StopRequest, addJob, toAttemptKey } from './state.js';
 import { addPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
@@ -16,7 +8,14 @@ import { applyDecision } from './decision.js';
 import { withRetryDelay } from './conditions/retry-delay.js';
 import { markCompatible, markIncompatible } from './conditions/compatibility.js';
 import { recordReturn } from './conditions/returns.js';
-import { onJobLoaded, onStoreRejected, reloadAfterError, startReload } from './stored-jobs.js';
+import {
+  type JobLoaded,
+  type StoreRefusal,
+  onJobLoaded,
+  onStoreRejected,
+  reloadAfterError,
+  startReload,
+} from './stored-jobs.js';
 
 interface RefusedAttempts extends StopRequest {
   readonly reason: string;
@@ -35,14 +34,7 @@ export type AssignerEvent =
       readonly lines?: string | undefined;
       readonly part?: OpenPart | undefined;
     }
-  /** The store's reply to a request for the job. `parts` contains the open parts if the request asked for them. */
-  | {
-      readonly kind: 'jobLoaded';
-      readonly record: JobRecord;
-      readonly counts: JobCounts;
-      readonly parts: readonly OpenPart[] | undefined;
-      readonly bytesPerItem: number;
-    }
+  | ({ readonly kind: 'jobLoaded' } & JobLoaded)
   /**
    * All unfinished jobs are loaded. From now on, if a node reports an attempt of a job that is not loaded, the node must stop the attempt.
    */
@@ -67,14 +59,7 @@ export type AssignerEvent =
       /** The reason why a retry can never succeed. Omitted if a retry may succeed. */
       readonly refusal?: Failure | undefined;
     }
-  /** The store permanently rejected a request for the job. */
-  | {
-      readonly kind: 'storeRefused';
-      readonly job: JobId;
-      readonly failure: Failure;
-      /** The job without its parts. Set if the store can read the job but not its parts. */
-      readonly unread?: { readonly record: JobRecord; readonly counts: JobCounts };
-    }
+  | ({ readonly kind: 'storeRefused' } & StoreRefusal)
   /** The node permanently rejected these attempts. */
   | ({ readonly kind: 'sendRefused' } & RefusedAttempts)
   | { readonly kind: 'connection'; readonly up: boolean }

@@ -2,7 +2,7 @@ import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode } 
 import { type NodeId, deleteOldest } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedNode, toAttemptKey, trackNode } from './state.js';
 import { endAttempt, mayReturn, runsOnce } from './parts.js';
-import { moveLateAttempts } from './queues/queued-attempts.js';
+import { moveLateAttempts } from './conditions/queued-attempts.js';
 import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
 
 /**

@@ -10,7 +10,7 @@ import {
 } from './state.js';
 import { canEndWith } from '../first-assignment.js';
 import { type CutConfig, updateItemCost } from './part-size.js';
-import { forgetReady } from './queues/ready-jobs.js';
+import { forgetReady } from './conditions/ready-jobs.js';
 import { estimateEnd } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;

@@ -24,7 +24,7 @@ import { addAttempt, addPart, toAssignment } from './parts.js';
 import { failUnrunnableJob, canAssign, recordTrial } from './conditions/compatibility.js';
 import { calculatePartItems } from './part-size.js';
 import { takeDrops, takeEnded } from './plan-limits.js';
-import { forgetReady, listJobsToReview, findNextPending, updateReady } from './queues/ready-jobs.js';
+import { forgetReady, listJobsToReview, findNextPending, updateReady } from './conditions/ready-jobs.js';
 import { countOpen, hasRoom, hasRoomFor, estimateNextRoom } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { isPaused } from './conditions/store-errors.js';

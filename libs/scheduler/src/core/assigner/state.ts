@@ -14,7 +14,17 @@ import type { AssignerConfig } from './config.js';
 import { PendingParts } from './queues/pending-parts.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
 import { RankedQueue } from './queues/ranked-queue.js';
-import type { StoreErrors } from './conditions/store-errors.js';
+
+/** Data about consecutive failed requests for a job. Deleted when the job makes progress. */
+export interface StoreErrors {
+  readonly count: number;
+  /** Number of failed requests that the store permanently rejected. */
+  readonly refusals: number;
+  /** Reason of the last rejection. */
+  readonly failure: Failure | undefined;
+  /** Until this time, no request is sent for the job (monotonic clock of the service). */
+  readonly pausedUntil: number;
+}
 
 /** A live attempt as the leader knows it. */
 export interface LiveAttempt {
@@ -98,7 +108,7 @@ export class TrackedJob {
   lines: string | undefined;
   readonly parts = new Map<PartId, TrackedPart>();
   /** Open parts without a live attempt. */
-  readonly pending = new PendingParts();
+  readonly pending = new PendingParts<TrackedPart>();
   /** Number of open parts with an item that is retried. */
   retrying = 0;
   liveAttempts = 0;

@@ -1,9 +1,8 @@
-import type { Failure, JobState, OpenPart } from '@das/contracts';
+import type { Failure, JobState, OpenPart, JobCounts, JobRecord } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { copyCompatibility, hasRun } from './conditions/compatibility.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { withKnownPause } from './conditions/retry-delay.js';
-import type { AssignerEvent } from './events.js';
 import { addPart, removeJob, removePart } from './parts.js';
 import { type AssignerState, TrackedJob, addJob } from './state.js';
 import { recordStoreError, refusalsMax } from './conditions/store-errors.js';
@@ -25,15 +24,19 @@ export function reloadAfterError(state: AssignerState, id: JobId, failure: Failu
   startReload(state, id);
 }
 
+/** The store permanently rejected a request for the job. */
+export interface StoreRefusal {
+  readonly job: JobId;
+  readonly failure: Failure;
+  /** The job without its parts. Set if the store can read the job but not its parts. */
+  readonly unread?: { readonly record: JobRecord; readonly counts: JobCounts };
+}
+
 /**
  * Handles a request that the store permanently rejected. If the request was for the parts of the job, the next poll repeats it. After
  * several rejections, the leader fails the job, even if it does not know the parts.
  */
-export function onStoreRejected(
-  state: AssignerState,
-  event: Extract<AssignerEvent, { kind: 'storeRefused' }>,
-  now: number,
-): void {
+export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: number): void {
   const { job: id, failure, unread } = event;
   if (unread === undefined) return reloadAfterError(state, id, failure, now);
   const job = state.jobs.get(id) ?? new TrackedJob(unread.record, unread.counts);
@@ -44,7 +47,13 @@ export function onStoreRejected(
   state.changed.add(id);
 }
 
-type JobLoaded = Extract<AssignerEvent, { kind: 'jobLoaded' }>;
+/** The store's reply to a request for the job. `parts` contains the open parts if the request asked for them. */
+export interface JobLoaded {
+  readonly record: JobRecord;
+  readonly counts: JobCounts;
+  readonly parts: readonly OpenPart[] | undefined;
+  readonly bytesPerItem: number;
+}
 
 export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number): void {
   const { record, parts } = event;

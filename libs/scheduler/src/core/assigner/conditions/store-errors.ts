@@ -8,17 +8,6 @@ import type { AssignerState, TrackedJob } from '../state.js';
  * ignores the job from then on.
  */
 
-/** Data about consecutive failed requests for a job. Deleted when the job makes progress. */
-export interface StoreErrors {
-  readonly count: number;
-  /** Number of failed requests that the store permanently rejected. */
-  readonly refusals: number;
-  /** Reason of the last rejection. */
-  readonly failure: Failure | undefined;
-  /** Until this time, no request is sent for the job (monotonic clock of the service). */
-  readonly pausedUntil: number;
-}
-
 /**
  * Number of consecutive rejections after which a job fails. Unexpected errors also count as rejections, so one or two of them must not fail
  * the job.

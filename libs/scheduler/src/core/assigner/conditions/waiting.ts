@@ -2,7 +2,7 @@ import { type Waiting, explainNoneFits, isPermitted } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
 import { awayMs, canAssign, isStorageAway } from './compatibility.js';
 import { hasRoom, hasRoomFor, isReserved } from '../slots.js';
-import { canCut, hasWork, findNextPending } from '../queues/ready-jobs.js';
+import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';

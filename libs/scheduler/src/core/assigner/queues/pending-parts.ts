@@ -1,29 +1,30 @@
 import { PendingQueue } from './pending-queue.js';
 import { RankedQueue } from './ranked-queue.js';
-import type { TrackedPart } from '../state.js';
 
 /** The open parts of a job that have no live attempt. Retried items come first, because they show whether the script works. */
-export class PendingParts {
-  readonly #retries = new PendingQueue<TrackedPart>();
-  readonly #others = new PendingQueue<TrackedPart>();
+export class PendingParts<
+  Part extends { readonly from: number; readonly tries: number; readonly cooldownUntil: number },
+> {
+  readonly #retries = new PendingQueue<Part>();
+  readonly #others = new PendingQueue<Part>();
   /** Parts in their cooldown, sorted by the end of the cooldown. */
-  readonly #cooling = new RankedQueue<TrackedPart>();
+  readonly #cooling = new RankedQueue<Part>();
 
   get size(): number {
     return this.#retries.size + this.#others.size + this.#cooling.size;
   }
 
   /** The part whose cooldown ends first. */
-  get nextCooling(): TrackedPart | undefined {
+  get nextCooling(): Part | undefined {
     return this.#cooling.peek();
   }
 
-  push(part: TrackedPart, now: number): void {
+  push(part: Part, now: number): void {
     if (part.cooldownUntil > now) this.#cooling.set(part, part.cooldownUntil, 0);
     else this.#queueFor(part).push(part);
   }
 
-  delete(part: TrackedPart): void {
+  delete(part: Part): void {
     this.#cooling.delete(part);
     this.#queueFor(part).delete(part);
   }
@@ -38,11 +39,11 @@ export class PendingParts {
   }
 
   /** Returns the next part that may start. With `retriesOnly`, returns only a part whose item is retried. */
-  peek(retriesOnly: boolean): TrackedPart | undefined {
+  peek(retriesOnly: boolean): Part | undefined {
     return this.#retries.peek() ?? (retriesOnly ? undefined : this.#others.peek());
   }
 
-  #queueFor({ tries }: TrackedPart): PendingQueue<TrackedPart> {
+  #queueFor({ tries }: Part): PendingQueue<Part> {
     return tries > 0 ? this.#retries : this.#others;
   }
 }

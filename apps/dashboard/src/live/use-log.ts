@@ -1,7 +1,7 @@
 import type { JobView, LogLine, LogLines } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { get, queries } from '../api.js';
-import { useLiveJob } from '../live/connection.js';
+import { useLiveJob } from './connection.js';
 import { hasEnded } from './use-job.js';
 
 /** Maximum number of lines that the page keeps. The download contains all lines. */

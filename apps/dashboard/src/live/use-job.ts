@@ -2,7 +2,7 @@ import type { JobRow, JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { get, getSubmission, queries, useSupport } from '../api.js';
-import { useLiveJob, watch } from '../live/connection.js';
+import { useLiveJob, watch } from './connection.js';
 
 /** Returns whether a job has ended. An ended job never changes its state. */
 export const hasEnded = ({ state }: Pick<JobView, 'state'>): boolean =>

@@ -1,12 +1,17 @@
 import { type Assignment, type CommitRequest, type Failure, type JobSpec, Fault } from '@das/contracts';
-import { type Attempt, type PartOutcome, countDoneItems, emptyReport, toAttemptReport } from '@das/execution';
-import type { Cluster } from './cluster.js';
-import type { Executor } from './executor.js';
-import { MapWork } from './map-work.js';
-import { SplitWork } from './split-work.js';
-import { StepWork } from './step-work.js';
-import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from './store.js';
-import { type JobPlan, isOnce } from '../workload.js';
+import {
+  type Attempt,
+  type PartOutcome,
+  type AttemptKey,
+  type AttemptReport,
+  countDoneItems,
+  emptyReport,
+  toAttemptReport,
+} from '@das/execution';
+import type { Environment } from '../environment.js';
+import type { StoreRequest, OperationName, Outcome, Reply, StoreReply } from '../operations.js';
+import { type JobPlan, isOnce } from '../../workload.js';
+import type { Process } from '../machine.js';
 
 /** Output rows with their bytes, in the format of the real executor. */
 export interface Output {
@@ -29,6 +34,13 @@ export interface Work {
   countFinished?(): number;
 }
 
+/** The executor that runs an attempt. */
+interface AttemptOwner {
+  readonly process: Process;
+  handleWorkerEnd(key: AttemptKey): void;
+  end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void;
+}
+
 /** Pause before a request to the store is repeated for the first time (ms). It doubles with each further repetition. */
 const firstPauseMs = 50;
 /** Maximum pause before a request is repeated (ms). */
@@ -46,25 +58,24 @@ export class AttemptRun {
   #hasFinished = false;
 
   constructor(
-    readonly cluster: Cluster,
-    readonly executor: Executor,
+    readonly cluster: Environment,
+    readonly executor: AttemptOwner,
     readonly spec: JobSpec,
     private readonly attempt: Attempt,
   ) {
-    this.plan = cluster.users.requirePlan(spec.job);
+    this.plan = cluster.requirePlan(spec.job);
     this.run = cluster.createRunId();
     this.assignment = attempt.assignment;
   }
 
-  start(): void {
+  start(Worker: new (run: AttemptRun) => Work): void {
     this.#startedMs = this.executor.process.readClock();
     if (isOnce(this.spec)) {
       if (!this.cluster.claim(this.executor.process.name, this.attempt.key))
         return this.failPart({ code: 'COMMAND_LOST', message: 'the attempt was claimed before' });
       this.cluster.onCommandStarted(this.spec.job);
     }
-    const { kind } = this.assignment;
-    this.#work = kind === 'map' ? new MapWork(this) : kind === 'split' ? new SplitWork(this) : new StepWork(this);
+    this.#work = new Worker(this);
     this.#work.start();
   }
 

@@ -1,7 +1,7 @@
 import type { BlockHead } from '@das/contracts';
 import { toPartOutcome } from '@das/execution';
 import { type AttemptRun, type Work, noOutput } from './attempt-run.js';
-import { createBlocks } from '../script.js';
+import { createBlocks } from '../../script.js';
 
 /** A worker that runs `split`. If an earlier attempt stored the same blocks, the worker continues after them. */
 export class SplitWork implements Work {

@@ -1,5 +1,5 @@
 import type { AssignerState, LiveAttempt, TrackedNode } from '../state.js';
-import { canAssign } from '../conditions/compatibility.js';
+import { canAssign } from './compatibility.js';
 import { endAttempt, runsOnce } from '../parts.js';
 import { countOpen, isReserved } from '../slots.js';
 

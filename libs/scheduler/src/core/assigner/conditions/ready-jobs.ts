@@ -1,8 +1,8 @@
 import type { JobId } from '@das/kernel';
-import { canAssign, findNextRestriction, toPlacementKey } from '../conditions/compatibility.js';
+import { canAssign, findNextRestriction, toPlacementKey } from './compatibility.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
-import { isPaused } from '../conditions/store-errors.js';
+import { isPaused } from './store-errors.js';
 
 /*
  * Selects the jobs that a plan must check: jobs that changed, and jobs whose next review is due. All other jobs are skipped, so the cost of

@@ -11,7 +11,7 @@ import {
   toPairLine,
   createFailure,
   decodeText,
-} from '../script.js';
+} from '../../script.js';
 
 const crashed = { code: 'ITEM_CRASHED', message: 'the worker process was killed by SIGKILL' };
 
