@@ -1,14 +1,16 @@
-// Writes docs/configuration.md, docs/options.md, docs/errors.md and the list of settings for the command line. Their content comes from the
-// schemas and from the error catalogue.
+// Writes docs/configuration.md, docs/options.md, docs/errors.md, the table in docs/nats.md and the list of settings for the command line.
+// Their content comes from the schemas and from the error catalogue.
 // With `--check`, writes nothing and fails if the files are outdated.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
+  api,
   errorCodes,
   formatOptionUsage,
   optionFields,
   optionGroups,
   optionNeeds,
+  submissionSchema,
 } from '../libs/contracts/dist/index.js';
 import { apiConfig } from '../libs/api/dist/index.js';
 import { commonConfig } from '../libs/platform/dist/index.js';
@@ -165,6 +167,31 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 | \`JOB_RESTARTED\` | A later attempt of \`split\` returned different items, so the job restarted from zero. Clients that follow the results receive this code. |
 `;
 
+/** Describes the fields of a request. A submission has too many fields for a table, so they are only mentioned. */
+function formatFields(request) {
+  const { properties, required = [] } = z.toJSONSchema(request, { io: 'input' });
+  const isSubmission = 'params' in properties;
+  const fields = Object.entries(properties)
+    .filter(([name]) => !isSubmission || !(name in submissionSchema.shape))
+    .map(([name, field]) => {
+      const bounds = field.maximum === Number.MAX_SAFE_INTEGER ? '' : formatBounds(field);
+      const facts = [bounds, field.default === undefined ? '' : `default ${field.default}`].filter(Boolean).join('; ');
+      const meaning = name === 'job' || field.description === undefined ? '' : `: ${field.description}`;
+      return `${required.includes(name) ? `**\`${name}\`**` : `\`${name}\``}${facts && ` (${facts})`}${meaning}`;
+    });
+  return [...(isSubmission ? ['the fields of a submission'] : []), ...fields].join('<br>');
+}
+
+const operationRows = Object.values(api)
+  .filter(({ bus }) => bus !== undefined)
+  .sort((a, b) => a.bus.name.localeCompare(b.bus.name, 'en'))
+  .map(({ bus, summary, http }) => [`\`${bus.name}\``, summary, formatFields(bus.request), http ? `\`${http}\`` : ''])
+  .map((cells) => `| ${cells.map(escapeCell).join(' | ')} |`);
+const nats = readFileSync(join(root, 'docs/nats.md'), 'utf8').replace(
+  /(?<=<!-- generated: operations -->)[^]*(?=<!-- end of generated text -->)/,
+  () => `\n\n| subject | purpose | request | REST |\n| --- | --- | --- | --- |\n${operationRows.join('\n')}\n\n`,
+);
+
 const names = [...configuration.matchAll(/^\| `(DAS_\w+)`/gm)].map(([, name]) => name);
 const settingNames = `// \`node tools/generate-docs.mjs\` generates this file, because the command line must not import the schemas of the services.
 
@@ -177,6 +204,7 @@ for (const [path, text] of [
   ['docs/configuration.md', configuration],
   ['docs/options.md', options],
   ['docs/errors.md', errors],
+  ['docs/nats.md', nats],
   ['apps/cli/src/core/setting-names.ts', settingNames],
 ]) {
   const file = join(root, path);

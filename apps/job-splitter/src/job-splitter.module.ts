@@ -1,8 +1,8 @@
 import { Module } from '@nestjs/common';
-import { ApiModule } from '@das/api';
+import { ApiModule, UnknownRouteModule } from '@das/api';
 import { SubmissionModule } from './api/submission.module.js';
 import { LeaderModule } from './leader/leader.module.js';
 
 /** The API, the submission of jobs, and the scheduler that runs while this node is the leader. */
-@Module({ imports: [ApiModule, SubmissionModule, LeaderModule] })
+@Module({ imports: [ApiModule, SubmissionModule, LeaderModule, UnknownRouteModule] })
 export class JobSplitterModule {}

@@ -43,12 +43,6 @@ export class ProblemFilter implements ExceptionFilter {
   private toProblem(thrown: unknown, request: Request): Problem {
     if (thrown instanceof Fault) return toProblemDocument(thrown);
     const status = toStatus(thrown);
-    if (status === 404)
-      return toProblemDocument(
-        new Fault('NOT_FOUND', `the route ${request.method} ${request.path.slice(0, 200)} does not exist`, {
-          hint: 'GET /openapi.json lists all requests',
-        }),
-      );
     if (status >= 400 && status < 500)
       return toProblemDocument(new Fault('REQUEST_INVALID', 'the request could not be parsed'));
     const id = this.createId();

@@ -4,7 +4,7 @@ import { syntaxErrorSchema } from './execution.js';
 import { failureSchema, functionsSchema, jobStateSchema, notesSchema } from './job.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
-import { nodeViewSchema } from './api.js';
+import { nodeViewSchema } from './api-bodies.js';
 import { defineOperation } from './operation.js';
 import { alertSchema, changeSchema } from './telemetry.js';
 import { spansEventSchema } from './timeline.js';

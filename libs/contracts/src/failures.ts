@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { count, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
-import { defineOperation } from './operation.js';
+import { count, nodeIdSchema, partIdSchema } from './values/ids.js';
 
 /* The failed items of a job in the API. */
 
@@ -34,18 +33,3 @@ export const failuresViewSchema = z.object({
   more: count('number of failed items that are in no group'),
 });
 export type FailuresView = z.infer<typeof failuresViewSchema>;
-
-/**
- * Returns the failures of a job in groups. With `items`, returns the failures of the single items instead, one page at a time. The payload
- * of the reply contains only NDJSON, and its header `das-next` is the cursor of the next page.
- */
-export const jobsFailures = defineOperation(
-  'jobs.failures',
-  z.object({
-    job: jobIdSchema,
-    items: z.boolean().default(false).describe('return every failed item with its input'),
-    group: failureGroupIdSchema.optional().describe('return only the failed items of this group; implies `items`'),
-    cursor: z.string().max(100).optional().describe('`next` of the previous page'),
-  }),
-  z.union([failuresViewSchema, z.object({ next: z.string().optional() })]),
-);

@@ -22,7 +22,7 @@ export * from './election.js';
 export * from './telemetry.js';
 export * from './events.js';
 export * from './objects.js';
-export * from './api.js';
+export * from './api-bodies.js';
 export * from './locks.js';
 export * from './retry.js';
 export * from './running-item.js';

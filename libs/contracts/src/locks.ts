@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { defineOperation } from './operation.js';
 import { fenceSchema, lockLimits, lockNameSchema, lockTokenSchema } from './store/index.js';
 
 /* Locks in the public API. NATS clients use the same bodies as plain JSON on `das.v1.locks.*`. */
@@ -40,21 +39,3 @@ export const lockReleasedSchema = z.object({
   released: z.boolean().describe('false if the lock had expired, was already released, or has another token'),
 });
 export type LockReleased = z.infer<typeof lockReleasedSchema>;
-
-/** Acquires a lock: `nats req das.v1.locks.acquire '{"name":"stock","ttl":30}'`. @throws Fault LOCK_HELD. */
-export const locksAcquire = defineOperation(
-  'locks.acquire',
-  lockRequestSchema.extend({ name: lockNameSchema }),
-  lockViewSchema,
-);
-/** @throws Fault LOCK_LOST. */
-export const locksRenew = defineOperation(
-  'locks.renew',
-  z.strictObject({ name: lockNameSchema, token: lockTokenSchema, ttl: lockTtl }),
-  lockViewSchema,
-);
-export const locksRelease = defineOperation(
-  'locks.release',
-  z.strictObject({ name: lockNameSchema, token: lockTokenSchema }),
-  lockReleasedSchema,
-);

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { partKindSchema } from './job.js';
-import { defineOperation } from './operation.js';
-import { count, jobIdSchema, nodeIdSchema } from './values/ids.js';
+import { count, nodeIdSchema } from './values/ids.js';
 
 /*
  * A timeline shows which slot each attempt of a job used, and when. If it has many attempts, it contains bins: sums for periods of equal
@@ -177,12 +176,4 @@ export const reportSchema = z.object({
     .describe('what slowed the job down, and what would help'),
 });
 export type Report = z.infer<typeof reportSchema>;
-/** The same as `GET /v1/jobs/{id}/timeline`. */
-export const jobsTimeline = defineOperation(
-  'jobs.timeline',
-  z.object({ job: jobIdSchema, from: z.number().optional(), to: z.number().optional() }),
-  timelineSchema,
-);
-/** The same as `GET /v1/jobs/{id}/report`. */
-export const jobsReport = defineOperation('jobs.report', z.object({ job: jobIdSchema }), reportSchema);
 export type ReportNote = Report['notes'][number];

@@ -1,11 +1,10 @@
 import { EventEmitter } from 'node:events';
-import { PassThrough } from 'node:stream';
-import { Locks, LocksController } from '@das/api';
+import { Locks, LocksController, createHttpCall } from '@das/api';
 import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
 import { MemoryResultStore } from '@das/store';
 import type { ServiceBus } from '@das/messaging';
 import { FakeClock, natsServer, flushPromises } from '@das/testing';
-import type { Request, Response } from 'express';
+import type { Response } from 'express';
 import { testApi } from '../testing/test-api.js';
 
 describe('locks by REST and NATS', () => {
@@ -145,16 +144,15 @@ describe('a client that waits for a lock', () => {
     const asked: string[] = [];
     const call = async ({ name }: { name: string }) => ({ body: (asked.push(name), held), raw: new Uint8Array() });
     const locks = new Locks(clock, { request: call } as unknown as ServiceBus, () => 'token');
-    return { clock, asked, locks, controller: new LocksController(clock, locks) };
+    return { clock, asked, locks, controller: new LocksController(locks) };
   }
 
   it('does not acquire it after it disconnects', async () => {
     const { controller, clock } = createLocks();
-    const [body, response] = [new PassThrough(), new EventEmitter()];
+    const response = new EventEmitter();
     const waiting = controller
-      .acquire('stock', body as unknown as Request, response as Response)
+      .acquire({ name: 'stock', ttl: 30, wait: 30 }, createHttpCall(response as Response))
       .catch((e: Fault) => e);
-    body.end('{"wait":30}');
     await flushPromises();
     expect(clock.pending).toBe(1);
     response.emit('close');

@@ -2,25 +2,10 @@ import 'reflect-metadata';
 import { METHOD_METADATA, PATH_METADATA } from '@nestjs/common/constants.js';
 import { RequestMethod } from '@nestjs/common';
 import { compileErrors, validate } from '@readme/openapi-parser';
-import { z } from 'zod';
-import {
-  ClusterController,
-  EventsController,
-  FilesController,
-  LiveController,
-  LocksController,
-  MembersController,
-  NodesController,
-  ObjectsController,
-  OutputController,
-  PageController,
-  SessionController,
-  openApiDocument,
-  queries,
-} from '@das/api';
-import { CodeController } from './code.controller.js';
-import { JobsController } from './jobs.controller.js';
-import { ScriptsController } from './scripts.controller.js';
+import type { z } from 'zod';
+import { OPERATION, openApiDocument } from '@das/api';
+import { type ApiOperation, api } from '@das/contracts';
+import { JobSplitterModule } from '../job-splitter.module.js';
 
 interface Document {
   readonly paths: Record<
@@ -31,17 +16,29 @@ interface Document {
 }
 const document = openApiDocument() as Document;
 
-/** Returns the routes of a controller, such as `get /v1/jobs/{id}`. */
-function listRoutes(controller: { prototype: object }): string[] {
-  const base = Reflect.getMetadata(PATH_METADATA, controller) as string;
-  return Object.getOwnPropertyNames(controller.prototype).flatMap((name) => {
-    const handler: unknown = Reflect.get(controller.prototype, name);
-    if (typeof handler !== 'function' || !Reflect.hasMetadata(METHOD_METADATA, handler)) return [];
-    const method = RequestMethod[Reflect.getMetadata(METHOD_METADATA, handler) as RequestMethod];
-    const path = [base, Reflect.getMetadata(PATH_METADATA, handler) as string].filter((part) => part !== '/').join('/');
-    return [`${method.toLowerCase()} /${path.replace(/^\//, '').replace(/[:*](\w+)/g, '{$1}')}`];
-  });
+/** Returns the methods of the controllers of a module and of the modules that it imports. */
+function listMethods(module: object): object[] {
+  const list = (key: string) => (Reflect.getMetadata(key, module) ?? []) as { prototype: object }[];
+  const own = list('controllers').flatMap(({ prototype }) =>
+    Object.getOwnPropertyNames(prototype).map((name) => Reflect.get(prototype, name) as object),
+  );
+  return [...new Set([...own, ...list('imports').flatMap(listMethods)])];
 }
+const handlers = listMethods(JobSplitterModule);
+
+/** Returns the route of a method, such as `get /v1/jobs/{id}`. Omits the route for unknown requests. */
+function listRoutes(handler: object): string[] {
+  const method = Reflect.getMetadata(METHOD_METADATA, handler) as RequestMethod | undefined;
+  if (method === undefined || method === RequestMethod.ALL) return [];
+  const path = Reflect.getMetadata(PATH_METADATA, handler) as string;
+  return [`${RequestMethod[method].toLowerCase()} ${path.replace(/[:*](\w+)/g, '{$1}')}`];
+}
+
+describe('the table of operations', () => {
+  it.each(Object.entries<ApiOperation>(api))('has one handler for %s', (_, operation) => {
+    expect(handlers.filter((method) => Reflect.getMetadata(OPERATION, method) === operation)).toHaveLength(1);
+  });
+});
 
 describe('the OpenAPI document', () => {
   it('is valid', async () => {
@@ -53,8 +50,8 @@ describe('the OpenAPI document', () => {
     const operations = Object.values(document.paths).flatMap((methods) => Object.values(methods));
     const listed = operations.map(({ parameters }) => parameters.map(({ name }) => name));
     const isListed = (names: string[]): boolean => listed.some((all) => names.every((name) => all.includes(name)));
-    const parsed = Object.values<unknown>(queries).flatMap((one) =>
-      one instanceof z.ZodObject ? [Object.keys(one.shape)] : [],
+    const parsed = Object.values<ApiOperation>(api).flatMap(({ http, request }) =>
+      http?.startsWith('GET') ? [Object.keys((request as z.ZodObject).shape).filter((name) => name !== 'job')] : [],
     );
     expect(parsed.filter((names) => !isListed(names))).toEqual([]);
   });
@@ -63,26 +60,7 @@ describe('the OpenAPI document', () => {
     const listed = Object.entries(document.paths).flatMap(([path, methods]) =>
       Object.keys(methods).map((method) => `${method} ${path}`),
     );
-    expect(listed.sort()).toEqual(
-      [
-        JobsController,
-        CodeController,
-        EventsController,
-        ClusterController,
-        FilesController,
-        OutputController,
-        MembersController,
-        NodesController,
-        LocksController,
-        ObjectsController,
-        PageController,
-        SessionController,
-        LiveController,
-        ScriptsController,
-      ]
-        .flatMap(listRoutes)
-        .sort(),
-    );
+    expect(listed.sort()).toEqual([...new Set(handlers.flatMap(listRoutes))].sort());
   });
 
   it('describes the problem response and the parameters of every route', () => {

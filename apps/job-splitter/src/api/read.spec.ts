@@ -1,15 +1,5 @@
 import { apiLimits } from '@das/api';
-import {
-  type JobEvent,
-  type PartsPage,
-  Fault,
-  jobsCancel,
-  jobsGet,
-  jobsList,
-  jobsResults,
-  jobsSubmit,
-  jobsWaiting,
-} from '@das/contracts';
+import { type JobEvent, type PartsPage, Fault, jobsWaiting } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { createPart } from '@das/store';
 import type { MemoryJob } from '@das/store/memory';
@@ -324,11 +314,11 @@ describe('reading a job', () => {
     };
 
     it('submits, shows, lists and cancels a job as REST does', async () => {
-      const view = JSON.parse((await ask(jobsSubmit.subject, mapJob)).text) as { id: string };
-      const seen = JSON.parse((await ask(jobsGet.subject, { job: view.id })).text) as unknown;
+      const view = JSON.parse((await ask('das.v1.jobs.submit', mapJob)).text) as { id: string };
+      const seen = JSON.parse((await ask('das.v1.jobs.get', { job: view.id })).text) as unknown;
       expect(seen).toEqual((await get(`/v1/jobs/${view.id}`)).body);
-      expect(JSON.parse((await ask(jobsList.subject, { limit: 1 })).text)).toMatchObject({ jobs: [{ id: view.id }] });
-      expect(JSON.parse((await ask(jobsCancel.subject, { job: 'last' })).text)).toMatchObject({
+      expect(JSON.parse((await ask('das.v1.jobs.list', { limit: 1 })).text)).toMatchObject({ jobs: [{ id: view.id }] });
+      expect(JSON.parse((await ask('das.v1.jobs.cancel', { job: 'last' })).text)).toMatchObject({
         id: view.id,
         state: 'cancelled',
       });
@@ -341,7 +331,7 @@ describe('reading a job', () => {
       let all = '';
       let cursor: string | undefined;
       for (let pages = 0; pages === 0 || cursor !== undefined; pages++) {
-        const page = await ask(jobsResults.subject, { job: getJobId(job), cursor, waitMs: 1_000 });
+        const page = await ask('das.v1.jobs.results', { job: getJobId(job), cursor, waitMs: 1_000 });
         all += page.text;
         cursor = page.next;
       }
@@ -351,16 +341,18 @@ describe('reading a job', () => {
     it('reports errors with the same codes', async () => {
       const problemFor = async (subject: string, body: unknown) =>
         JSON.parse((await ask(subject, body)).text) as { code: string; field?: string };
-      expect(await problemFor(jobsSubmit.subject, { code: { text: '' } })).toMatchObject({ code: 'SCRIPT_EMPTY' });
-      expect(await problemFor(jobsSubmit.subject, { ...mapJob, retries: -1 })).toMatchObject({
+      expect(await problemFor('das.v1.jobs.submit', { code: { text: '' } })).toMatchObject({ code: 'SCRIPT_EMPTY' });
+      expect(await problemFor('das.v1.jobs.submit', { ...mapJob, retries: -1 })).toMatchObject({
         code: 'REQUEST_INVALID',
         field: 'retries',
       });
-      expect(await problemFor(jobsGet.subject, { job: parseJobId('j-none') })).toMatchObject({ code: 'JOB_NOT_FOUND' });
-      expect(await problemFor(jobsResults.subject, { job: getJobId(await submitJob()) })).toMatchObject({
+      expect(await problemFor('das.v1.jobs.get', { job: parseJobId('j-none') })).toMatchObject({
+        code: 'JOB_NOT_FOUND',
+      });
+      expect(await problemFor('das.v1.jobs.results', { job: getJobId(await submitJob()) })).toMatchObject({
         code: 'JOB_UNFINISHED',
       });
-      expect(await problemFor(jobsResults.subject, { job: 'last', cursor: 'x' })).toMatchObject({
+      expect(await problemFor('das.v1.jobs.results', { job: 'last', cursor: 'x' })).toMatchObject({
         code: 'REQUEST_INVALID',
         field: 'cursor',
       });

@@ -1,37 +1,26 @@
-import { Controller, Get, HttpCode, Inject, Param, Post, Query, Req, Res } from '@nestjs/common';
-import { JobStoreClient, itemsQuery, noQuery, parseQuery, readItemTexts, readJson } from '@das/api';
-import {
-  type OptionField,
-  type ScriptInspection,
-  inspectionRequestSchema,
-  optionFields,
-  parseValid,
-} from '@das/contracts';
+import { Controller, Res } from '@nestjs/common';
+import { Serves } from '@das/api';
+import { type RequestOf, type ScriptInspection, api, optionFields } from '@das/contracts';
 import { formatExactJson } from '@das/input';
-import { type Clock, getErrorMessage } from '@das/kernel';
-import { CLOCK } from '@das/platform';
-import type { Request, Response } from 'express';
+import { getErrorMessage } from '@das/kernel';
+import type { Response } from 'express';
 import { toParamsSchema } from '../submission/params.js';
 import { Scripts } from '../submission/scripts.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
-import { jsonBodyBytesMax } from '../submission/submission.js';
+import { CodeBundles } from '../submission/code-bundles.js';
 
-/** Requests that help to write a script: its functions, and the code and input of earlier jobs. */
-@Controller('v1')
+/** Requests that help to write a script: its functions, the options of a job, and the code of earlier jobs. */
+@Controller()
 export class ScriptsController {
   constructor(
-    @Inject(CLOCK) private readonly clock: Clock,
     private readonly scripts: Scripts,
     private readonly stored: StoredSubmissions,
-    private readonly store: JobStoreClient,
+    private readonly bundles: CodeBundles,
   ) {}
 
   /** Parses a script without running it. A syntax error is part of the response. */
-  @Post('scripts/inspect')
-  @HttpCode(200)
-  async inspect(@Req() request: Request): Promise<ScriptInspection> {
-    const body = await readJson(request, this.clock, jsonBodyBytesMax);
-    const { language, filename, text } = parseValid(inspectionRequestSchema, body, 'the body');
+  @Serves(api.inspectScript)
+  async inspect({ language, filename, text }: RequestOf<typeof api.inspectScript>): Promise<ScriptInspection> {
     const { functions, params, notes, fault } = await this.scripts.parse({ language, filename, codeText: text });
     if (params === undefined)
       return { ...(functions && { functions }), ...(notes && { notes }), ...(fault && { fault }) };
@@ -44,26 +33,18 @@ export class ScriptsController {
   }
 
   /** The page builds its form from this list, because it contains no schemas. */
-  @Get('job-options')
-  listOptions(@Query() query: unknown): { options: readonly OptionField[] } {
-    parseQuery(noQuery, query);
+  @Serves(api.listJobOptions)
+  listOptions() {
     return { options: optionFields };
   }
 
-  @Get('jobs/:id/submission')
-  async getSubmission(@Param('id') id: string, @Query() query: unknown, @Res() response: Response): Promise<void> {
-    parseQuery(noQuery, query);
-    response.type('json').send(formatExactJson(await this.stored.find(id)));
+  @Serves(api.getSubmission)
+  async getSubmission({ job }: RequestOf<typeof api.getSubmission>, @Res() response: Response): Promise<void> {
+    response.type('json').send(formatExactJson(await this.stored.find(job)));
   }
 
-  /** Returns items as NDJSON. */
-  @Get('jobs/:id/items')
-  async getItems(@Param('id') id: string, @Query() query: unknown, @Res() response: Response): Promise<void> {
-    const { from, limit } = parseQuery(itemsQuery, query);
-    const { record } = await this.store.readJob(id);
-    const count = Math.max(0, Math.min(limit, record.items - from));
-    const wanted = Array.from({ length: count }, (_, i) => from + i);
-    const texts = await readItemTexts(this.store, record, wanted);
-    response.type('application/x-ndjson').send([...texts.values()].map((text) => `${text}\n`).join(''));
+  @Serves(api.findCode)
+  findCode({ digest }: RequestOf<typeof api.findCode>) {
+    return this.bundles.find(digest);
   }
 }

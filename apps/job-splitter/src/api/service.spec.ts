@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { type IncomingMessage, request as httpRequest } from 'node:http';
+import { type ApiOperation, api as operations, toHttpRequest } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { startService } from '@das/platform';
 import { natsServer } from '@das/testing';
@@ -28,6 +31,37 @@ describe('the API', () => {
       expect(wrong.status).toBe(401);
     },
   );
+
+  it('rejects every operation that is not open before its body has arrived', async () => {
+    const routes = Object.values<ApiOperation>(operations).flatMap(({ http }) => http ?? []);
+    const passed: string[] = [];
+    for (const route of [...routes, 'OPTIONS /v1/jobs']) {
+      const [method, path] = route.replace(/\{\w+\}/g, 'x').split(' ');
+      const isSignIn = route === operations.signIn.http;
+      const sent = httpRequest(`${api.url}${path}`, { method, headers: { 'Content-Length': isSignIn ? 0 : 10 } });
+      sent.flushHeaders();
+      const [{ statusCode }] = (await once(sent, 'response')) as [IncomingMessage];
+      sent.destroy();
+      if (statusCode !== 401) passed.push(route);
+    }
+    expect(passed.sort()).toEqual([
+      'GET /',
+      'GET /assets/{name}',
+      'GET /health/live',
+      'GET /health/ready',
+      'POST /v1/session',
+    ]);
+  });
+
+  it('gives the same replies over NATS', async () => {
+    const { body: job } = await api.rest.post('/v1/jobs').send({ code: { text: 'def main(params): pass' } });
+    for (const { http, bus } of [operations.listParts, operations.listLogLines]) {
+      const { body } = await get(toHttpRequest(http, { job: job.id }).target);
+      expect(await api.ask(bus.subject, { job: job.id })).toEqual(body);
+    }
+    expect(await api.ask('das.v1.cluster.leader', {})).toEqual((await get('/v1/leader')).body);
+    expect(await api.ask('das.v1.jobs.results', { job: job.id, follow: true })).toMatchObject({ field: 'follow' });
+  });
 
   it('returns a problem document for an unknown route', async () => {
     const { status, body, headers } = await get('/v1/nothing');

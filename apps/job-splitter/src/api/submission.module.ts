@@ -8,15 +8,13 @@ import { Retrier } from '../submission/retrier.js';
 import { Scripts } from '../submission/scripts.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
 import { Submitter } from '../submission/submitter.js';
-import { CodeController } from './code.controller.js';
-import { JobsBusController } from './jobs.bus.controller.js';
-import { JobsController } from './jobs.controller.js';
+import { SubmitController } from './submit.controller.js';
 import { ScriptsController } from './scripts.controller.js';
 
 /** Creates jobs, and adds the controllers that need this to the API. */
 @Module({
   imports: [ApiModule],
-  controllers: [ScriptsController, JobsController, CodeController, JobsBusController],
+  controllers: [ScriptsController, SubmitController],
   providers: [Scripts, CodeBundles, RunningUploads, JobCreator, Uploads, Submitter, StoredSubmissions, Retrier],
 })
 export class SubmissionModule {}

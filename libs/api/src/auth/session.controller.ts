@@ -1,26 +1,23 @@
-import { Controller, Delete, Get, HttpCode, Inject, Post, Req, Res } from '@nestjs/common';
-import { Fault, type SessionView, type SignedIn, parseValid, sessionRequestSchema } from '@das/contracts';
+import { Controller, Inject, Res } from '@nestjs/common';
+import { Fault, type RequestOf, type SessionView, type SignedIn, api } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import { CLOCK, NODE_ID } from '@das/platform';
-import type { Request, Response } from 'express';
-import { readJson } from '../body/body.js';
+import type { Response } from 'express';
 import { type Credential, SessionKeys } from './session-keys.js';
 import { Sessions } from './sessions.js';
-import { routes } from '../openapi/routes.js';
-import type { SessionResponse } from './auth.middleware.js';
+import type { SessionResponse } from './auth.guard.js';
 import { TokenCheck } from './token-check.js';
-
-/** Maximum size of a sign-in request in bytes. Such a request has one token. */
-const bodyBytesMax = 2_048;
+import { Serves } from '../operations/serves.js';
+import { routes } from '../operations/openapi.js';
 
 /**
  * The requests that this node supports, for example `GET /v1/jobs/{id}`. The web page uses this list to check whether it can send a
  * request.
  */
-const requests = Object.keys(routes);
+const requests = routes.map(({ http }) => http);
 
 /** Signs browsers in and out. A session consists of a cookie that scripts cannot read, and a secret that the page stores. */
-@Controller('v1/session')
+@Controller()
 export class SessionController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -30,25 +27,22 @@ export class SessionController {
     private readonly sessions: Sessions,
   ) {}
 
-  @Post()
-  @HttpCode(200)
-  async signIn(@Req() request: Request, @Res({ passthrough: true }) response: Response): Promise<SignedIn> {
-    const given = parseValid(sessionRequestSchema, await readJson(request, this.clock, bodyBytesMax), 'the body');
+  @Serves(api.signIn)
+  async signIn(given: RequestOf<typeof api.signIn>, @Res({ passthrough: true }) response: Response): Promise<SignedIn> {
     const session = 'token' in given ? this.start(given.token) : await this.sessions.redeem(given.ticket);
     this.setCookie(response, this.keys.sign('cookie', session), session.until - this.clock.now());
     return { secret: this.keys.sign('secret', session) };
   }
 
-  @Delete()
-  @HttpCode(204)
-  async signOut(@Res({ passthrough: true }) response: SessionResponse): Promise<void> {
+  @Serves(api.signOut)
+  async signOut(_: object, @Res({ passthrough: true }) response: SessionResponse): Promise<void> {
     if (response.locals.session !== undefined) await this.sessions.end(response.locals.session);
     this.setCookie(response, '', 0);
   }
 
   /** Returns the node that serves the page, and a ticket. The ticket continues the session of the request, or opens a new one. */
-  @Get()
-  getSession(@Res({ passthrough: true }) response: SessionResponse): SessionView {
+  @Serves(api.getSession)
+  getSession(_: object, @Res({ passthrough: true }) response: SessionResponse): SessionView {
     response.set('Cache-Control', 'no-store');
     const ticket = this.sessions.createTicket(response.locals.session);
     return { node: this.node, cluster: this.keys.cluster, ticket, requests };

@@ -1,53 +1,56 @@
-import type { AlertsView } from '@das/contracts';
-import { Controller, Get, Header, Res } from '@nestjs/common';
-import type { Response } from 'express';
-import { Cluster, type LeaderView } from './cluster.js';
-import { Metrics } from '../shared/metrics.js';
-import { openApiDocument } from '../openapi/openapi.js';
+import { type RequestOf, api } from '@das/contracts';
+import { Controller } from '@nestjs/common';
+import { Serves } from '../operations/serves.js';
+import { Cluster } from './cluster.js';
+import { GossipKeyRotation } from './gossip-key-rotation.js';
+import { Nodes } from './nodes.js';
 
-/** Routes for the cluster, the health and metrics of this service, and the OpenAPI document. */
+/** The nodes and their maintenance, the members of the gossip protocol, and its encryption keys. */
 @Controller()
 export class ClusterController {
-  /** Created by the first request, because this takes 0.1 s of CPU time. */
-  #openApi: string | undefined;
-
   constructor(
     private readonly cluster: Cluster,
-    private readonly metrics: Metrics,
+    private readonly nodes: Nodes,
+    private readonly rotation: GossipKeyRotation,
   ) {}
 
-  @Get('v1/leader')
-  getLeader(): Promise<LeaderView> {
+  @Serves(api.listNodes)
+  listNodes() {
+    return this.cluster.readNodes();
+  }
+
+  @Serves(api.drainNode)
+  drain({ node }: RequestOf<typeof api.drainNode>) {
+    return this.nodes.setDrained(node, true);
+  }
+
+  @Serves(api.resumeNode)
+  resume({ node }: RequestOf<typeof api.resumeNode>) {
+    return this.nodes.setDrained(node, false);
+  }
+
+  @Serves(api.getLeader)
+  getLeader() {
     return this.cluster.readLeader();
   }
 
-  @Get('v1/alerts')
-  listAlerts(): Promise<AlertsView> {
+  @Serves(api.listAlerts)
+  listAlerts() {
     return this.cluster.readAlerts();
   }
 
-  /** Returns 200 while the process runs. Does not check dependencies. */
-  @Get('health/live')
-  checkLiveness(): { status: string } {
-    return { status: 'live' };
+  @Serves(api.listMembers)
+  listMembers() {
+    return this.cluster.readMembersView();
   }
 
-  /** Returns 200 if the service can accept jobs and the cluster can run them, otherwise 503 with the reasons. */
-  @Get('health/ready')
-  async checkReadiness(@Res() response: Response): Promise<void> {
-    const reasons = await this.cluster.checkReadiness();
-    response.status(reasons.length === 0 ? 200 : 503).json({ ready: reasons.length === 0, reasons });
+  @Serves(api.listGossipKeys)
+  listKeys() {
+    return this.rotation.list();
   }
 
-  @Get('metrics')
-  @Header('Content-Type', 'text/plain; version=0.0.4; charset=utf-8')
-  getMetrics(): string {
-    return this.metrics.format();
-  }
-
-  @Get('openapi.json')
-  @Header('Content-Type', 'application/json')
-  getOpenApi(): string {
-    return (this.#openApi ??= JSON.stringify(openApiDocument()));
+  @Serves(api.changeGossipKeys)
+  changeKeys(change: RequestOf<typeof api.changeGossipKeys>) {
+    return this.rotation.change(change);
   }
 }

@@ -4,15 +4,14 @@ import { SharedModule } from '../shared/shared.module.js';
 import { ClusterController } from './cluster.controller.js';
 import { Cluster } from './cluster.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
-import { MembersController } from './members.controller.js';
-import { NodesController } from './nodes.controller.js';
+import { ProcessController } from './process.controller.js';
 import { Nodes } from './nodes.js';
 import { RestAddress } from './rest-address.js';
 
 /** Nodes, members, gossip keys, and the health of this process. */
 @Module({
   imports: [SharedModule],
-  controllers: [ClusterController, MembersController, NodesController],
+  controllers: [ClusterController, ProcessController],
   providers: [
     Cluster,
     Nodes,

@@ -1,15 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import {
-  Fault,
-  type KeyAction,
-  type KeyChange,
-  type KeysView,
-  type Member,
-  gossipKeys,
-  keyChangeSchema,
-  parseValid,
-} from '@das/contracts';
+import { Fault, type KeyAction, type KeyChange, type KeysView, type Member, gossipKeys } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
@@ -51,9 +42,7 @@ export class GossipKeyRotation {
    * Performs one step of a key rotation on all available members. Several requests to this node are performed one after another.
    * @throws Fault REQUEST_INVALID; GOSSIP_KEY_NOT_INSTALLED or GOSSIP_KEY_IN_USE, before anything has changed.
    */
-  change(body: unknown): Promise<KeysView> {
-    const hint = 'like {"action":"install","key":"<base64>"}';
-    const change = parseValid(keyChangeSchema, body, 'the key change', hint);
+  change(change: KeyChange): Promise<KeysView> {
     const done = this.#turn.then(() => this.perform(change));
     this.#turn = done.catch(() => undefined);
     return done;

@@ -14,7 +14,7 @@ import { apiLimits } from '../shared/config.js';
 import { type BytesPage, JobStoreClient } from '../shared/job-store-client.js';
 import { type FailedPart, FailureGroups, countFailed, toGroupId } from './failure-groups.js';
 import { readItemTexts } from './item-texts.js';
-import { createRestartFault } from './results/restarts.js';
+import { createRestartFault } from '../shared/restarts.js';
 
 /** The last part of a page, and the generation of the job when the page was read. */
 interface FailuresPosition {
@@ -71,11 +71,6 @@ export class Failures {
     const last = isCut ? parts[lines.length - 1] : read.at(-1);
     const isComplete = last === undefined || (!more && !isCut);
     return { bytes: Buffer.concat(lines), next: isComplete ? undefined : `${generation}.${last.part}` };
-  }
-
-  /** Yields all failures, or those in one group. After the first page, retries while the store is unavailable. */
-  readAll(record: JobRecord, group?: string): AsyncGenerator<Uint8Array, void> {
-    return this.store.readPages((cursor: string | undefined) => this.readPage(record, cursor, group));
   }
 
   async #read(job: JobId, after: FailuresPosition | undefined, limit: number) {

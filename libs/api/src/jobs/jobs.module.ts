@@ -14,14 +14,16 @@ import { EventsController } from './streams/events.controller.js';
 import { JobStream } from './streams/job-stream.js';
 import { OutputController } from './streams/output.controller.js';
 import { WaitingReasons } from './waiting-reasons.js';
+import { JobsController } from './jobs.controller.js';
+import { ResultsController } from './results/results.controller.js';
 
-const services = [Jobs, JobSignals, WaitingReasons, Results, FollowResults, PartialResults, Failures, JobFiles];
+const services = [Jobs, JobSignals, WaitingReasons, Results];
 
 /** Existing jobs: their state, results, files, events and logs. */
 @Module({
   imports: [SharedModule, ObjectsModule],
-  controllers: [FilesController, EventsController, OutputController],
-  providers: [...services, JobStream, CommandOutput],
+  controllers: [JobsController, ResultsController, FilesController, EventsController, OutputController],
+  providers: [...services, FollowResults, PartialResults, Failures, JobFiles, JobStream, CommandOutput],
   exports: services,
 })
 export class JobsModule {}

@@ -1,7 +1,7 @@
 import { type JobRecord, jobViewSchema, getResultKind } from '@das/contracts';
 import { takeContiguousRows } from '@das/store';
 import { parseJobId, parseNodeId } from '@das/kernel';
-import { parseWait, waitMsMax } from '../openapi/query.js';
+import { parseWait, waitMsMax } from './parse-wait.js';
 import { toFailure, toJobView } from './view.js';
 
 const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };

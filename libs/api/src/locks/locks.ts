@@ -7,8 +7,7 @@ import {
   type LockView,
   type RequestOf,
   lockReleased,
-  type locksRelease,
-  type locksRenew,
+  type api,
 } from '@das/contracts';
 import { type Cancel, toIsoString, type Clock } from '@das/kernel';
 import { CLOCK, BUS, NEW_ID } from '@das/platform';
@@ -87,7 +86,7 @@ export class Locks implements OnModuleInit, OnModuleDestroy {
    * Extends the TTL.
    * @throws Fault LOCK_LOST if the token does not hold the lock.
    */
-  async renew({ name, token, ttl }: RequestOf<typeof locksRenew>): Promise<LockView> {
+  async renew({ name, token, ttl }: RequestOf<typeof api.renewLock>): Promise<LockView> {
     const reply = await this.#client.renew({ name, holder: { kind: 'client', token }, ttlMs: toMs(ttl) });
     if (reply.outcome === 'renewed') return toLockView(name, token, reply);
     throw new Fault('LOCK_LOST', `this token does not hold the lock ${name}; it was released, or its TTL expired`, {
@@ -96,7 +95,7 @@ export class Locks implements OnModuleInit, OnModuleDestroy {
   }
 
   /** Releases the lock. It is safe to repeat the request. */
-  async release({ name, token }: RequestOf<typeof locksRelease>): Promise<LockReleased> {
+  async release({ name, token }: RequestOf<typeof api.releaseLock>): Promise<LockReleased> {
     const { outcome } = await this.#client.release({ name, holder: { kind: 'client', token } });
     return { name, released: outcome === 'released' };
   }

@@ -1,47 +1,35 @@
-import { Controller, Get, Head, HttpCode, Inject, Param, Post, Put, Req, Res } from '@nestjs/common';
-import { Fault, type ObjectView, digestSchema, limits, missingObjectsSchema, parseValid } from '@das/contracts';
+import { Controller, Req, Res } from '@nestjs/common';
+import { Fault, type ObjectView, type RequestOf, api, limits } from '@das/contracts';
 import { ObjectClient, createObjectNotFoundFault } from '@das/objects';
-import { CLOCK } from '@das/platform';
-import type { Clock } from '@das/kernel';
 import type { Request, Response } from 'express';
-import { readJson } from '../body/body.js';
 import { readUpload } from '../body/upload-body.js';
 import { sendObject } from './send-object.js';
-
-/** Maximum size of a list of digests as JSON (bytes). */
-const listBytesMax = 128 * 1024;
+import { Serves } from '../operations/serves.js';
 
 /** Stores and returns objects: input files, output files and other data of jobs. */
-@Controller('v1/objects')
+@Controller()
 export class ObjectsController {
-  constructor(
-    @Inject(CLOCK) private readonly clock: Clock,
-    private readonly objects: ObjectClient,
-  ) {}
+  constructor(private readonly objects: ObjectClient) {}
 
-  @Post()
-  store(@Req() request: Request): Promise<ObjectView> {
+  @Serves(api.storeObject)
+  store(_: object, @Req() request: Request): Promise<ObjectView> {
     return this.objects.store(readUpload(request));
   }
 
-  @Post('missing')
-  @HttpCode(200)
-  async findMissing(@Req() request: Request): Promise<{ sha256: string[] }> {
-    const body = await readJson(request, this.clock, listBytesMax);
-    const { sha256 } = parseValid(missingObjectsSchema, body, 'the body');
+  @Serves(api.findMissingObjects)
+  async findMissing({ sha256 }: RequestOf<typeof api.findMissingObjects>) {
     const found = (await this.objects.find(sha256)).filter(({ doubted }) => doubted !== true);
     const stored = new Set(found.map((object) => object.sha256));
     return { sha256: [...new Set(sha256)].filter((name) => !stored.has(name)) };
   }
 
   /** Stores an object with a known digest. With `Content-Range`, continues an interrupted upload. */
-  @Put(':sha256')
+  @Serves(api.putObject)
   async put(
-    @Param('sha256') name: string,
+    { sha256 }: RequestOf<typeof api.putObject>,
     @Req() request: Request,
     @Res({ passthrough: true }) response: Response,
   ): Promise<ObjectView> {
-    const sha256 = parseName(name);
     const [stored] = await this.objects.find([sha256]);
     if (stored !== undefined && stored.doubted !== true) {
       response.status(200);
@@ -65,9 +53,8 @@ export class ObjectsController {
     });
   }
 
-  @Head(':sha256')
-  async check(@Param('sha256') name: string, @Res() response: Response): Promise<void> {
-    const sha256 = parseName(name);
+  @Serves(api.checkObject)
+  async check({ sha256 }: RequestOf<typeof api.checkObject>, @Res() response: Response): Promise<void> {
     const [stored] = await this.objects.find([sha256]);
     if (stored !== undefined && stored.doubted !== true) {
       response.setHeader('Content-Length', String(stored.bytes));
@@ -79,19 +66,14 @@ export class ObjectsController {
     throw createObjectNotFoundFault(sha256);
   }
 
-  @Get(':sha256')
-  async read(@Param('sha256') name: string, @Req() request: Request, @Res() response: Response): Promise<void> {
-    await sendObject(this.objects, await this.objects.get(parseName(name)), request, response);
+  @Serves(api.getObject)
+  async read(
+    { sha256 }: RequestOf<typeof api.getObject>,
+    @Req() request: Request,
+    @Res() response: Response,
+  ): Promise<void> {
+    await sendObject(this.objects, await this.objects.get(sha256), request, response);
   }
-}
-
-function parseName(name: string): string {
-  const parsed = digestSchema.safeParse(name);
-  if (parsed.success) return parsed.data;
-  throw new Fault('REQUEST_INVALID', 'the name of an object is its SHA-256', {
-    field: 'sha256',
-    expected: '64 characters (0-9, a-f)',
-  });
 }
 
 /**

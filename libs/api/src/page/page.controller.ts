@@ -1,8 +1,9 @@
-import { Controller, Get, Inject, Param, Res } from '@nestjs/common';
-import { Fault } from '@das/contracts';
+import { Controller, Inject, Res } from '@nestjs/common';
+import { Fault, type RequestOf, api } from '@das/contracts';
 import { NEW_ID } from '@das/platform';
 import type { Response } from 'express';
 import { PageFiles } from './page-files.js';
+import { Serves } from '../operations/serves.js';
 
 /** The content security policy of the page. The page can load only its own files, and send requests only to its own node. */
 const createPolicy = (nonce: string): string =>
@@ -20,8 +21,8 @@ export class PageController {
     private readonly files: PageFiles,
   ) {}
 
-  @Get()
-  async getPage(@Res() response: Response): Promise<void> {
+  @Serves(api.getPage)
+  async getPage(_: object, @Res() response: Response): Promise<void> {
     const text = await this.files.readIndex();
     if (text === undefined)
       throw new Fault('NOT_FOUND', 'the web page was not built', { hint: 'run npm run build, and restart the node' });
@@ -35,8 +36,8 @@ export class PageController {
   }
 
   /** The name of a file changes with its content, so browsers may keep it for a year. */
-  @Get('assets/:name')
-  async getAsset(@Param('name') name: string, @Res() response: Response): Promise<void> {
+  @Serves(api.getAsset)
+  async getAsset({ name }: RequestOf<typeof api.getAsset>, @Res() response: Response): Promise<void> {
     const file = await this.files.readAsset(name);
     if (file === undefined) throw new Fault('NOT_FOUND', `the page has no file ${JSON.stringify(name.slice(0, 80))}`);
     response.set({

@@ -14,6 +14,5 @@ import { Timelines } from './timeline/timelines.js';
   imports: [SharedModule, JobsModule, ClusterModule],
   controllers: [PageController, LiveController],
   providers: [PageFiles, LiveState, History, Timelines],
-  exports: [LiveState, Timelines],
 })
 export class PageModule {}

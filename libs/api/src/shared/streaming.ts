@@ -1,4 +1,5 @@
-import type { Response } from 'express';
+import type { Request, Response } from 'express';
+import { toTextPages } from './text-results.js';
 
 /** The destination of streamed text: the response of a request. */
 export interface TextSink {
@@ -23,6 +24,27 @@ export async function sendPages(
   response.end();
   return bytes;
 }
+
+/**
+ * Sends NDJSON, and returns the number of bytes sent. With `hasText`, a client that prefers plain text gets it. The headers are sent with
+ * the first page, so that an error before that page can still set another status. With `isLive`, they are sent at once.
+ */
+export function sendLines(
+  response: Response,
+  pages: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  { hasText = false, isLive = false },
+): Promise<number> {
+  const isText = hasText && prefersText(response.req);
+  response.status(200).type(isText ? 'text/plain' : 'application/x-ndjson');
+  if (isLive) response.flushHeaders();
+  return sendPages(response, isText ? toTextPages(pages) : pages);
+}
+
+/**
+ * Returns whether the `Accept` header names plain text first. Some HTTP clients accept text in every request, but name JSON first. They get
+ * JSON.
+ */
+export const prefersText = (request: Request): boolean => /^text\/plain\b/i.test(request.get('accept') ?? '');
 
 /** Resolves when the response can accept more data or the connection is closed. */
 function waitForDrain(response: Response): Promise<void> {

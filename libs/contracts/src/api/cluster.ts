@@ -1,16 +1,13 @@
 import { z } from 'zod';
-import { nodeViewSchema } from '../api.js';
+import { drainedNodeSchema, nodeViewSchema } from '../api-bodies.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
-import { nodeIdentity } from '../execution.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';
 import { alertsViewSchema } from '../telemetry.js';
-import { nodeIdSchema } from '../values/ids.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { anyQuery, noFields, text } from './fields.js';
 
 const ofNode = z.strictObject({ node: text.min(1).max(64).describe('name or ID of a node') });
-const changedNode = z.object({ name: nodeIdSchema, ...nodeIdentity });
 
 export const listNodes = defineApiOperation('nodes.list', {
   summary: 'List the nodes with their labels and load.',
@@ -27,7 +24,7 @@ export const drainNode = defineApiOperation('nodes.drain', {
   http: 'POST /v1/nodes/{node}/drain',
   scope: 'admin',
   request: ofNode,
-  reply: changedNode,
+  reply: drainedNodeSchema,
 });
 
 export const resumeNode = defineApiOperation('nodes.resume', {
@@ -35,7 +32,7 @@ export const resumeNode = defineApiOperation('nodes.resume', {
   http: 'POST /v1/nodes/{node}/resume',
   scope: 'admin',
   request: ofNode,
-  reply: changedNode,
+  reply: drainedNodeSchema,
 });
 
 export const getLeader = defineApiOperation('cluster.leader', {

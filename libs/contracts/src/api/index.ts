@@ -3,7 +3,7 @@ import type * as table from './table.js';
 
 export * as api from './table.js';
 export type { ApiOperation, InputOf } from './define.js';
-export { type HttpRequest, type HttpRoute, parseRoute, toHttpRequest } from './http.js';
+export { type HttpRequest, type HttpRoute, type ParsedRoute, parseRoute, toHttpRequest } from './http.js';
 
 /** Any operation that REST offers. */
 export type RestOperation = Extract<(typeof table)[keyof typeof table], { readonly http: HttpRoute }>;

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jobViewSchema } from '../api.js';
+import { jobViewSchema } from '../api-bodies.js';
 import { jobGroupSchema, jobRowsSchema, jobsSummarySchema, rowLimits } from '../dashboard.js';
 import { jobStateSchema } from '../job.js';
 import { partsPageSchema } from '../store/index.js';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { jobViewSchema, submissionSchema } from '../api.js';
+import { jobViewSchema, submissionSchema } from '../api-bodies.js';
 import { inspectionRequestSchema, scriptInspectionSchema } from '../dashboard.js';
 import { bundleSchema } from '../job.js';
 import { retryRequestSchema } from '../retry.js';

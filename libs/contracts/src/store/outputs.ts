@@ -62,17 +62,6 @@ export const fileListSchema = z.object({
 });
 export type FileList = z.infer<typeof fileListSchema>;
 
-/** Lists the files that a job has written: `nats req das.v1.jobs.files '{"job":"last"}'`. */
-export const jobsFiles = defineOperation(
-  'jobs.files',
-  z.object({
-    job: jobIdSchema,
-    limit: z.int().min(1).max(1_000).default(100),
-    after: z.string().max(60).optional().describe('`next` of the previous page'),
-  }),
-  fileListSchema,
-);
-
 /**
  * A stored row of output: NDJSON lines for the items [from, to). Several rows can have the same `from`: the rows of a result that is larger
  * than a page, and the rows of a step. `seq` is the position among these rows.

@@ -25,7 +25,12 @@ type MaybePromise<T> = T | Promise<T>;
 export function HandlesRequest<Request, Reply>(
   operation: Operation<Request, Reply>,
 ): TypedDecorator<Request, MaybePromise<Reply | TypedReply<Reply>>> {
-  return addHandler(MessagePattern(operation.subject, { operation }));
+  return addHandler(RequestPattern(operation));
+}
+
+/** Subscribes a method to an operation like {@link HandlesRequest}, but leaves its arguments and its filter to other decorators. */
+export function RequestPattern(operation: Operation<unknown, unknown>): MethodDecorator {
+  return MessagePattern(operation.subject, { operation });
 }
 
 /**

@@ -21,6 +21,10 @@ export function toRemoteContext(traceparent: string | undefined, base: Context =
   return trace.setSpanContext(base, { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true });
 }
 
+/** Runs `act` with the span of `traceparent` as the parent of its spans. A missing or malformed traceparent changes nothing. */
+export const continueTrace = <T>(traceparent: string | undefined, act: () => T): T =>
+  context.with(toRemoteContext(traceparent), act);
+
 /**
  * Runs `act`, in a new span if `parent` contains a span. Heartbeats and polls belong to no trace, so they create no spans. `tracer` is
  * undefined if tracing is off.

@@ -1,17 +1,17 @@
 import { basename } from 'node:path';
-import { Controller, Get, Param, Query, Req, Res } from '@nestjs/common';
-import type { FileList } from '@das/contracts';
+import { Controller, Req, Res } from '@nestjs/common';
+import { type RequestOf, api } from '@das/contracts';
 import { ObjectClient } from '@das/objects';
 import type { Request, Response } from 'express';
 import { JobStoreClient } from '../../shared/job-store-client.js';
 import { JobFiles } from './job-files.js';
 import { toTar } from './tar.js';
-import { fileQuery, filesQuery, parseQuery } from '../../openapi/query.js';
 import { sendObject } from '../../objects/send-object.js';
 import { sendPages } from '../../shared/streaming.js';
+import { Serves } from '../../operations/serves.js';
 
 /** The files that the script of a job has written. */
-@Controller('v1/jobs/:id')
+@Controller()
 export class FilesController {
   constructor(
     private readonly store: JobStoreClient,
@@ -19,29 +19,25 @@ export class FilesController {
     private readonly objects: ObjectClient,
   ) {}
 
-  @Get('files')
-  async list(@Param('id') id: string, @Query() query: unknown): Promise<FileList> {
-    const { limit, after } = parseQuery(filesQuery, query);
-    return this.files.readPage(await this.store.resolve(id), limit, after);
+  @Serves(api.listFiles)
+  async list({ job, limit, after }: RequestOf<typeof api.listFiles>) {
+    return this.files.readPage(await this.store.resolve(job), limit, after);
   }
 
-  @Get('files.tar')
-  async getArchive(@Param('id') id: string, @Res() response: Response): Promise<void> {
+  @Serves(api.getFilesAsTar)
+  async getArchive({ job: id }: RequestOf<typeof api.getFilesAsTar>, @Res() response: Response): Promise<void> {
     const { job } = (await this.store.readJob(id)).record.spec;
     response.type('application/x-tar').attachment(`${job}.tar`);
     await sendPages(response, toTar(this.files.list(job), this.objects));
   }
 
-  @Get('files/*path')
+  @Serves(api.getFile)
   async read(
-    @Param('id') id: string,
-    @Param('path') path: string | string[],
-    @Query() query: unknown,
+    { job, path, item }: RequestOf<typeof api.getFile>,
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    const { item } = parseQuery(fileQuery, query);
-    const file = await this.files.find(await this.store.resolve(id), [path].flat().join('/'), item);
+    const file = await this.files.find(await this.store.resolve(job), path, item);
     response.attachment(basename(file.path));
     await sendObject(this.objects, await this.objects.get(file.sha256), request, response);
   }

@@ -4,7 +4,7 @@ import { type ReadPosition, takeContiguousRows } from '@das/store';
 import { apiLimits } from '../../shared/config.js';
 import { JobStoreClient } from '../../shared/job-store-client.js';
 import { JobSignals } from '../job-end-signals.js';
-import { createRestartFault, formatFailure } from './restarts.js';
+import { createRestartFault, formatFailure } from '../../shared/restarts.js';
 import { Results } from './results.js';
 import { toFailure } from '../view.js';
 

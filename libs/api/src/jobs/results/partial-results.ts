@@ -3,7 +3,8 @@ import { Fault, type JobRecord, readOutput } from '@das/contracts';
 import type { RowPosition } from '@das/store';
 import { type BytesPage, JobStoreClient } from '../../shared/job-store-client.js';
 import { type LinePosition, labelLines } from '../item-lines.js';
-import { createRestartFault } from './restarts.js';
+import { createRestartFault } from '../../shared/restarts.js';
+import { parseCursor } from './cursor.js';
 
 /** Position in the partial results: the generation of the job, the last returned row, and the next line. */
 type PartialPosition = RowPosition & LinePosition & { readonly generation: number };
@@ -20,7 +21,8 @@ export class PartialResults {
    * @throws Fault REQUEST_INVALID if the job does not run `map`, or if `reduce` merges the results of the items; JOB_RESTARTED if the
    * position belongs to an earlier generation.
    */
-  async readPage({ spec }: JobRecord, after: PartialPosition | undefined): Promise<BytesPage<PartialPosition>> {
+  async readPage({ spec }: JobRecord, cursor: string | undefined): Promise<BytesPage<string>> {
+    const after = cursor === undefined ? undefined : parsePosition(cursor);
     const { map, reduce } = spec.functions;
     if (!map || reduce)
       throw new Fault('REQUEST_INVALID', `the items of job ${spec.job} have no results of their own`, {
@@ -36,28 +38,21 @@ export class PartialResults {
     const last = body.rows.at(-1);
     const next =
       body.more && last !== undefined
-        ? { generation, from: last.from, seq: last.seq, ...labelled.position }
+        ? formatPosition({ generation, from: last.from, seq: last.seq, ...labelled.position })
         : undefined;
     return { bytes: labelled.bytes, next };
-  }
-
-  /** Yields the results of all items that are done. After the first page, retries while the store is unavailable. */
-  readAll(record: JobRecord): AsyncGenerator<Uint8Array, void> {
-    return this.store.readPages((after: PartialPosition | undefined) => this.readPage(record, after));
   }
 }
 
 /**
- * Formats a position as a cursor for NATS clients: `<generation>.<from>.<seq>.<item>`. With `+` at the end, the next page begins in the
+ * Formats a position as a cursor: `<generation>.<from>.<seq>.<item>`. With `+` at the end, the next page begins in the
  * middle of the item's result.
  */
-export const formatPartialCursor = ({ generation, from, seq, item, isOpen }: PartialPosition): string =>
+const formatPosition = ({ generation, from, seq, item, isOpen }: PartialPosition): string =>
   `${generation}.${from}.${seq}.${item}${isOpen ? '+' : ''}`;
 
-/** Parses a cursor. Returns undefined if it is not valid. */
-export function parsePartialCursor(cursor: string): PartialPosition | undefined {
-  const match = /^(\d{1,15})\.(\d{1,15})\.(\d{1,15})\.(\d{1,15})(\+?)$/.exec(cursor);
-  if (match === null) return undefined;
-  const [generation = 0, from = 0, seq = 0, item = 0] = match.slice(1, 5).map(Number);
-  return { generation, from, seq, item, isOpen: match[5] === '+' };
+/** @throws Fault REQUEST_INVALID. */
+function parsePosition(cursor: string): PartialPosition {
+  const [generation = 0, from = 0, seq = 0, item = 0] = parseCursor(cursor.replace(/\+$/, ''), 4);
+  return { generation, from, seq, item, isOpen: cursor.endsWith('+') };
 }

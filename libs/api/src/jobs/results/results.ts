@@ -5,6 +5,7 @@ import type { TypedReply } from '@das/messaging';
 import { type BytesPage, JobStoreClient } from '../../shared/job-store-client.js';
 import { NoResultFault } from '../problem.js';
 import { toFailure, getHookName } from '../view.js';
+import { parseCursor } from './cursor.js';
 
 export type RowsPage = TypedReply<ReplyOf<typeof readOutput>>;
 
@@ -13,17 +14,22 @@ export type RowsPage = TypedReply<ReplyOf<typeof readOutput>>;
 export class Results {
   constructor(private readonly store: JobStoreClient) {}
 
-  /** Returns one page of the result of an ended job: NDJSON, byte for byte as the workers wrote it. */
-  async readPage(record: JobRecord, after: RowPosition | undefined): Promise<BytesPage<RowPosition>> {
-    const page = await this.readRows(record, after);
+  /**
+   * Returns one page of the result of an ended job: NDJSON, byte for byte as the workers wrote it. A cursor is the position of the last
+   * returned row: `<from>.<seq>`.
+   * @throws Fault REQUEST_INVALID if the cursor is not valid; the faults of {@link withResult}.
+   */
+  async readPage(record: JobRecord, cursor: string | undefined): Promise<BytesPage<string>> {
+    const [from, seq = 0] = cursor === undefined ? [] : parseCursor(cursor, 2);
+    const page = await this.readRows(withResult(record), from === undefined ? undefined : { from, seq });
     const last = page.body.rows.at(-1);
-    const next = page.body.more && last !== undefined ? { from: last.from, seq: last.seq } : undefined;
+    const next = page.body.more && last !== undefined ? `${last.from}.${last.seq}` : undefined;
     return { bytes: page.raw, next };
   }
 
   /** Yields the complete result of an ended job. Keeps one page in memory. After the first page, retries while the store is unavailable. */
   readAll(record: JobRecord): AsyncGenerator<Uint8Array, void> {
-    return this.store.readPages((after: RowPosition | undefined) => this.readPage(record, after));
+    return this.store.readPages((cursor: string | undefined) => this.readPage(record, cursor));
   }
 
   /**

@@ -1,5 +1,5 @@
-import { Controller, Get, Inject, Param, Query, Req, Res } from '@nestjs/common';
-import { Fault, type JobEvent, isJobEnded } from '@das/contracts';
+import { Controller, Inject, Req, Res } from '@nestjs/common';
+import { Fault, type JobEvent, type RequestOf, api, isJobEnded } from '@das/contracts';
 import type { LoggedEvent } from '@das/messaging';
 import { CLOCK } from '@das/platform';
 import type { Clock } from '@das/kernel';
@@ -8,14 +8,14 @@ import { apiLimits } from '../../shared/config.js';
 import { JobStoreClient } from '../../shared/job-store-client.js';
 import { type FollowOutcome, JobStream } from './job-stream.js';
 import { collectLines } from './log-lines.js';
-import { eventsQuery, followQuery, logLinesQuery, parseQuery } from '../../openapi/query.js';
 import { createSink, sendPages } from '../../shared/streaming.js';
+import { Serves } from '../../operations/serves.js';
 
 const eventKinds = ['state', 'progress', 'note'] as const;
 const logKinds = ['log'] as const;
 
 /** The events of a job as server-sent events, and the output of its script as text. */
-@Controller('v1/jobs/:id')
+@Controller()
 export class EventsController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -27,14 +27,12 @@ export class EventsController {
    * Sends the stored events of a job, then new ones, until its final state. With `?follow=0`, sends only the stored events. If the client
    * sends `Last-Event-ID`, starts after that event.
    */
-  @Get('events')
+  @Serves(api.followEvents)
   async followEvents(
-    @Param('id') id: string,
-    @Query() query: unknown,
+    { job: id, follow }: RequestOf<typeof api.followEvents>,
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    const { follow } = parseQuery(eventsQuery, query);
     const after = parseLastEventId(request);
     const { job } = (await this.store.readJob(id)).record.spec;
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
@@ -53,20 +51,14 @@ export class EventsController {
     }
   }
 
-  /** Sends lines of the form `[node part] line`, oldest first. */
-  @Get('logs')
-  async getLogs(
-    @Param('id') id: string,
-    @Query() query: Record<string, unknown>,
-    @Res() response: Response,
-  ): Promise<void> {
-    if (query['view'] !== undefined) {
-      const { after, limit } = parseQuery(logLinesQuery, query);
-      const { job } = (await this.store.readJob(id)).record.spec;
-      response.json(await collectLines(this.stream.readStoredEvents(job, logKinds, after), { after, limit }));
-      return;
-    }
-    const { follow } = parseQuery(followQuery, query);
+  @Serves(api.listLogLines)
+  async listLogLines({ job: id, after, limit }: RequestOf<typeof api.listLogLines>) {
+    const { job } = (await this.store.readJob(id)).record.spec;
+    return collectLines(this.stream.readStoredEvents(job, logKinds, after), { after, limit });
+  }
+
+  @Serves(api.getLogs)
+  async getLogs({ job: id, follow }: RequestOf<typeof api.getLogs>, @Res() response: Response): Promise<void> {
     const job = (await this.store.readJob(id)).record.spec.job;
     response.type('text/plain; charset=utf-8');
     if (!follow) {

@@ -1,20 +1,12 @@
-import { Controller, Get, Param, Query, Req, Res } from '@nestjs/common';
-import {
-  type OutputFrame,
-  type ReplyOf,
-  type RequestOf,
-  formatFrameHeader,
-  jobsOutput,
-  outputFramesType,
-} from '@das/contracts';
-import { HandlesRequest, type TypedReply } from '@das/messaging';
+import { Controller, Req, Res } from '@nestjs/common';
+import { type OutputFrame, type RequestOf, api, formatFrameHeader, outputFramesType } from '@das/contracts';
 import type { Request, Response } from 'express';
 import { CommandOutput } from './command-output.js';
-import { outputQuery, parseQuery } from '../../openapi/query.js';
 import { sendPages } from '../../shared/streaming.js';
+import { Serves } from '../../operations/serves.js';
 
 /** The output of commands that run once, over REST and NATS. */
-@Controller('v1/jobs/:id/output')
+@Controller()
 export class OutputController {
   constructor(private readonly output: CommandOutput) {}
 
@@ -22,15 +14,13 @@ export class OutputController {
    * Sends the output of a command. By default, sends only its bytes. If the client accepts frames, each frame names its stream (`stdout` or
    * `stderr`).
    */
-  @Get()
+  @Serves(api.getOutput)
   async get(
-    @Param('id') id: string,
-    @Query() query: unknown,
+    { job, follow, ...wanted }: RequestOf<typeof api.getOutput>,
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    const { follow, ...wanted } = parseQuery(outputQuery, query);
-    const record = await this.output.readJob(id);
+    const record = await this.output.readJob(job);
     const isFramed = (request.get('accept') ?? '').includes(outputFramesType);
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' });
     response.type(isFramed ? outputFramesType : 'application/octet-stream');
@@ -40,12 +30,8 @@ export class OutputController {
   }
 
   /** Returns a page with bytes of one stream. The message headers contain the name of the stream and the position of the next byte. */
-  @HandlesRequest(jobsOutput)
-  async getPage({
-    job,
-    waitMs,
-    ...wanted
-  }: RequestOf<typeof jobsOutput>): Promise<TypedReply<ReplyOf<typeof jobsOutput>>> {
+  @Serves(api.getOutputOverNats)
+  async getPage({ job, waitMs, ...wanted }: RequestOf<typeof api.getOutputOverNats>) {
     const record = await this.output.readJob(job);
     const page = await this.output.readPage(record, wanted, waitMs);
     const [first] = page.frames;

@@ -1,5 +1,5 @@
-import { Controller, Get, Inject, Param, Query, Res } from '@nestjs/common';
-import type { JobsSummary, Report, SlotHistoryView, Timeline } from '@das/contracts';
+import { Controller, Inject, Res } from '@nestjs/common';
+import { type RequestOf, api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
@@ -8,9 +8,9 @@ import { History } from './history.js';
 import { LiveState } from './live-state.js';
 import { LiveStream, parseSubjects } from './live-stream.js';
 import { LiveUpdates } from './live-updates.js';
-import { historyQuery, liveQuery, noQuery, parseQuery, summaryQuery, timelineQuery } from '../../openapi/query.js';
 import { Timelines } from '../timeline/timelines.js';
 import { createSink } from '../../shared/streaming.js';
+import { Serves } from '../../operations/serves.js';
 
 /**
  * Interval of the event `here`, which is sent even if nothing has changed (ms). If a web page receives no event for 10 s, it considers the
@@ -19,7 +19,7 @@ import { createSink } from '../../shared/streaming.js';
 const stillHereMs = 5_000;
 
 /** The data of the web page: one stream of changes, and the history of the cluster. */
-@Controller('v1')
+@Controller()
 export class LiveController {
   readonly #updates: LiveUpdates;
 
@@ -34,9 +34,9 @@ export class LiveController {
   }
 
   /** Sends the current state of everything that the page watches, and then each change, until the client disconnects. */
-  @Get('live')
-  async watch(@Query() query: unknown, @Res() response: Response): Promise<void> {
-    const subjects = parseSubjects(parseQuery(liveQuery, query).watch);
+  @Serves(api.watch)
+  async watch({ watch }: RequestOf<typeof api.watch>, @Res() response: Response): Promise<void> {
+    const subjects = parseSubjects(watch);
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
     response.flushHeaders();
     const sink = createSink(response);
@@ -54,25 +54,28 @@ export class LiveController {
     for (const stop of stops) stop();
   }
 
-  @Get('jobs/:id/timeline')
-  getTimeline(@Param('id') id: string, @Query() query: unknown): Promise<Timeline> {
-    return this.timelines.read(id, parseQuery(timelineQuery, query));
+  @Serves(api.getTimeline)
+  getTimeline({ job, ...period }: RequestOf<typeof api.getTimeline>) {
+    return this.timelines.read(job, period);
   }
 
-  @Get('jobs/:id/report')
-  getReport(@Param('id') id: string, @Query() query: unknown): Promise<Report> {
-    parseQuery(noQuery, query);
-    return this.timelines.readReport(id);
+  @Serves(api.getReport)
+  getReport({ job }: RequestOf<typeof api.getReport>) {
+    return this.timelines.readReport(job);
   }
 
-  @Get('history')
-  getHistory(@Query() query: unknown): Promise<SlotHistoryView> {
-    return this.history.read(parseQuery(historyQuery, query).minutes);
+  @Serves(api.getHistory)
+  getHistory({ minutes }: RequestOf<typeof api.getHistory>) {
+    return this.history.read(minutes);
   }
 
-  @Get('jobs/summary')
-  async summarizeJobs(@Query() query: unknown): Promise<JobsSummary> {
-    const { hours } = parseQuery(summaryQuery, query);
+  @Serves(api.listJobRows)
+  listRows({ state: groups = [], ...filter }: RequestOf<typeof api.listJobRows>) {
+    return this.state.listRows({ groups, ...filter });
+  }
+
+  @Serves(api.summarizeJobs)
+  async summarizeJobs({ hours }: RequestOf<typeof api.summarizeJobs>) {
     const summary = await this.state.getSummary();
     return { ...summary, hours: summary.hours.slice(-hours) };
   }

@@ -1,43 +1,33 @@
-import { Controller, Delete, Get, HttpCode, Inject, Param, Post, Query, Req, Res } from '@nestjs/common';
+import { Controller, Inject, Req, Res } from '@nestjs/common';
 import {
-  Failures,
-  FollowResults,
   type JobEndSignal,
   JobSignals,
-  JobStoreClient,
   type JobWithCounts,
   Jobs,
-  LiveState,
   Metrics,
-  PartialResults,
   Results,
-  endAtRestart,
-  failuresQuery,
-  listQuery,
-  noQuery,
-  parseQuery,
+  Serves,
+  parseJson,
   parseWait,
-  partsQuery,
+  prefersText,
   readJson,
   readMultipart,
-  resultsQuery,
-  rowsQuery,
-  sendPages,
-  submitQuery,
+  sendLines,
   toJobView,
-  toTextPages,
   withResult,
 } from '@das/api';
-import { type JobRecord, type JobRows, type JobView, isJobEnded } from '@das/contracts';
+import { type JobRecord, type RequestOf, api, isJobEnded, jobsUploading } from '@das/contracts';
 import { InputSummary } from '@das/input';
 import { CLOCK } from '@das/platform';
 import type { Clock } from '@das/kernel';
 import type { Request, Response } from 'express';
+import { type CallContext, HandlesRequest } from '@das/messaging';
 import { CodeBundles } from '../submission/code-bundles.js';
 import { parseKey } from '../submission/submission-key.js';
 import { jsonBodyBytesMax } from '../submission/submission.js';
 import { Retrier } from '../submission/retrier.js';
 import { type SubmitOptions, Submitter } from '../submission/submitter.js';
+import { RunningUploads } from '../submission/input/running-uploads.js';
 
 const ndjson = 'application/x-ndjson';
 
@@ -55,42 +45,62 @@ interface Waiting {
 /** Creates a job from the body of a request. */
 type Submit = (body: unknown, options: SubmitOptions) => Promise<JobRecord>;
 
-/** The job API over REST. ProblemFilter converts faults to problem documents. */
-@Controller('v1/jobs')
-export class JobsController {
+/** Creates jobs. Over REST, a request can upload code and input, and wait for the result. */
+@Controller()
+export class SubmitController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     private readonly submitter: Submitter,
     private readonly retrier: Retrier,
     private readonly signals: JobSignals,
-    private readonly store: JobStoreClient,
     private readonly jobs: Jobs,
     private readonly results: Results,
-    private readonly following: FollowResults,
-    private readonly partial: PartialResults,
-    private readonly failures: Failures,
     private readonly bundles: CodeBundles,
     private readonly metrics: Metrics,
-    private readonly live: LiveState,
+    private readonly running: RunningUploads,
   ) {}
 
-  @Post()
-  submit(@Req() request: Request, @Res() response: Response, @Query() query: unknown): Promise<void> {
+  @Serves(api.submitJob)
+  submit(query: RequestOf<typeof api.submitJob>, @Req() request: Request, @Res() response: Response): Promise<void> {
     return this.create(request, response, query, (body, options) => this.submitter.submit(body, options));
   }
 
-  @Post(':id/retry')
+  @Serves(api.retryJob)
   retry(
-    @Param('id') id: string,
+    { job, ...query }: RequestOf<typeof api.retryJob>,
     @Req() request: Request,
     @Res() response: Response,
-    @Query() query: unknown,
   ): Promise<void> {
-    return this.create(request, response, query, (body, options) => this.retrier.retry(id, body, options));
+    return this.create(request, response, query, (body, options) => this.retrier.retry(job, body, options));
   }
 
-  private async create(request: Request, response: Response, query: unknown, submit: Submit): Promise<void> {
-    const { wait, results } = parseQuery(submitQuery, query);
+  @Serves(api.submitJobOverNats)
+  async submitMessage({ idempotencyKey: key }: RequestOf<typeof api.submitJobOverNats>, message: CallContext) {
+    const options = { job: this.submitter.createJobId(), traceparent: message.traceparent, key };
+    return toJobView(await this.submitter.submit(readExactly(message), options), undefined);
+  }
+
+  @Serves(api.retryJobOverNats)
+  async retryMessage({ job, idempotencyKey: key }: RequestOf<typeof api.retryJobOverNats>, message: CallContext) {
+    const options = { job: this.submitter.createJobId(), traceparent: message.traceparent, key };
+    return toJobView(await this.retrier.retry(job, readExactly(message), options), undefined);
+  }
+
+  /**
+   * Reports whether this node is still receiving the input of a job. Another node asks this when it receives a submission with the
+   * submission key of that job.
+   */
+  @HandlesRequest(jobsUploading)
+  checkUpload({ job }: RequestOf<typeof jobsUploading>) {
+    return { uploading: this.running.has(job) };
+  }
+
+  private async create(
+    request: Request,
+    response: Response,
+    { wait, results }: RequestOf<typeof api.submitJob>,
+    submit: Submit,
+  ): Promise<void> {
     const waitMs = wait === undefined ? 0 : parseWait(wait);
     const job = this.submitter.createJobId();
     // Listen for the end of the job before the job is created. A short job may end before this node learns that the job was created.
@@ -153,61 +163,6 @@ export class JobsController {
     return submit(body, { job, traceparent, key });
   }
 
-  @Get()
-  list(@Query() query: Record<string, unknown>): Promise<{ jobs: JobView[]; next?: string } | JobRows> {
-    if (query['view'] !== undefined) {
-      const { view: _, state: groups = [], ...filter } = parseQuery(rowsQuery, query);
-      return this.live.listRows({ groups, ...filter });
-    }
-    return this.jobs.list(parseQuery(listQuery, query));
-  }
-
-  @Get(':id')
-  get(@Param('id') id: string, @Query() query: unknown): Promise<JobView> {
-    parseQuery(noQuery, query);
-    return this.jobs.read(id);
-  }
-
-  @Delete(':id')
-  cancel(@Param('id') id: string): Promise<JobView> {
-    return this.jobs.cancel(id);
-  }
-
-  @Post(':id/delete')
-  @HttpCode(200)
-  delete(@Param('id') id: string): Promise<{ deleted: string }> {
-    return this.jobs.delete(id);
-  }
-
-  @Get(':id/parts')
-  listParts(@Param('id') id: string, @Query() query: unknown) {
-    return this.jobs.readParts(id, parseQuery(partsQuery, query));
-  }
-
-  @Get(':id/results')
-  async getResults(@Param('id') id: string, @Query() query: unknown, @Res() response: Response): Promise<void> {
-    const { follow, partial } = parseQuery(resultsQuery, query);
-    const { record } = await this.store.readJob(id);
-    if (partial) return this.send(response, this.partial.readAll(record));
-    if (!follow) return this.sendResult(record, response);
-    if (isJobEnded(record.state)) withResult(record);
-    const pages = this.following.follow(record, () => response.destroyed);
-    await this.sendLines(response, pages, true);
-  }
-
-  @Get(':id/failures')
-  async listFailures(@Param('id') id: string, @Query() query: unknown, @Res() response: Response): Promise<void> {
-    const { items, group } = parseQuery(failuresQuery, query);
-    if (!items && group === undefined) return void response.json(await this.failures.readGroups(id));
-    await this.send(response, this.failures.readAll((await this.store.readJob(id)).record, group));
-  }
-
-  /** Sends NDJSON. The headers are sent with the first page, so that an error before that page can still set another status. */
-  private async send(response: Response, pages: AsyncIterable<Uint8Array>): Promise<void> {
-    response.status(200).type(ndjson);
-    await sendPages(response, endAtRestart(pages));
-  }
-
   /** Sends the result. If the job has not ended yet, sends the job instead. */
   private async answerResult(record: JobRecord, { result }: JobEndSignal, response: Response): Promise<void> {
     if (record.state === 'succeeded' && result !== undefined)
@@ -218,26 +173,17 @@ export class JobsController {
 
   private async sendResult(record: JobRecord, response: Response, known?: Iterable<Uint8Array>): Promise<void> {
     withResult(record);
-    await this.sendLines(response, known ?? this.results.readAll(record));
-  }
-
-  private async sendLines(
-    response: Response,
-    pages: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-    isLive = false,
-  ): Promise<void> {
-    const isText = prefersText(response.req);
-    response.status(200).type(isText ? 'text/plain' : ndjson);
-    if (isLive) response.flushHeaders();
-    this.metrics.count('das_results_bytes_total', await sendPages(response, isText ? toTextPages(pages) : pages));
+    const bytes = await sendLines(response, known ?? this.results.readAll(record), { hasText: true });
+    this.metrics.count('das_results_bytes_total', bytes);
   }
 }
 
-/**
- * Returns whether the `Accept` header names plain text first. Some HTTP clients accept text in every request, but name JSON first. They get
- * JSON.
- */
-const prefersText = (request: Request): boolean => /^text\/plain\b/i.test(request.get('accept') ?? '');
+/** Parses the JSON text of a message again, in a way that keeps all digits of the numbers in items and parameters. */
+function readExactly({ json }: CallContext): object {
+  const message = parseJson(Buffer.from(json).toString(), 'the message') as Record<string, unknown>;
+  const { job: _, idempotencyKey: __, ...request } = message;
+  return request;
+}
 
 /** Returns whether the `Accept` header names the type. A header that accepts any type does not count. */
 function accepts(request: Request, type: string): boolean {

@@ -1,17 +1,13 @@
-import { Inject, Injectable, type NestMiddleware } from '@nestjs/common';
-import { Fault } from '@das/contracts';
+import { type CanActivate, type ExecutionContext, Inject, Injectable } from '@nestjs/common';
+import { type ApiOperation, Fault } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
-import type { NextFunction, Request, Response } from 'express';
+import type { Request, Response } from 'express';
+import { Reflector } from '@nestjs/core';
 import type { Credential } from './session-keys.js';
 import { Sessions } from './sessions.js';
 import { TokenCheck } from './token-check.js';
-
-/**
- * The requests that need no credentials: health checks, the files of the web page, and signing in. The middleware tests the original URL,
- * so that URL rewriting cannot bypass authentication.
- */
-const open = /^(?:GET|HEAD) \/(?:health\/(?:live|ready)|assets\/[\w.-]+)?(?:\?|$)|^POST \/v1\/session(?:\?|$)/;
+import { OPERATION } from '../operations/serves.js';
 
 /** Name of the header and of the query parameter that contain the secret of a session. */
 const secretName = 'das-session';
@@ -26,27 +22,31 @@ const isolation = { 'Cross-Origin-Resource-Policy': 'same-origin', 'X-Content-Ty
 export type SessionResponse = Response<unknown, { session?: Credential }>;
 
 /**
- * Rejects requests that have neither the cluster's token nor a session. This happens before routing, so that the responses do not reveal
- * which routes exist.
+ * Rejects REST requests that have neither the cluster's token nor a session. The guard is global, so a route is open only if its operation
+ * has the scope `open`.
  */
 @Injectable()
-export class AuthMiddleware implements NestMiddleware {
+export class AuthGuard implements CanActivate {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
+    private readonly reflector: Reflector,
     private readonly tokens: TokenCheck,
     private readonly sessions: Sessions,
   ) {}
 
   /**
-   * Passes on a request that has valid credentials or needs none.
+   * Accepts a request that has valid credentials or needs none.
    * @throws Fault UNAUTHORIZED for any other request; the faults of the store if a session cannot be checked.
    */
-  async use(request: Request, response: SessionResponse, next: NextFunction): Promise<void> {
-    const { originalUrl, method, headers } = request;
-    response.set(isolation);
-    if (!open.test(`${method} ${originalUrl}`) && !this.hasToken(headers.authorization))
+  async canActivate(context: ExecutionContext): Promise<boolean> {
+    // The NATS server authenticates its clients when they connect.
+    if (context.getType() === 'rpc') return true;
+    const request = context.switchToHttp().getRequest<Request>();
+    const response = context.switchToHttp().getResponse<SessionResponse>().set(isolation);
+    const operation = this.reflector.get<ApiOperation | undefined>(OPERATION, context.getHandler());
+    if (operation?.scope !== 'open' && !this.hasToken(request.headers.authorization))
       response.locals.session = await this.requireSession(request, response);
-    next();
+    return true;
   }
 
   private hasToken(header: string | undefined): boolean {

@@ -1,14 +1,7 @@
 import { z } from 'zod';
 import { commandOptionsSchema, commandSchema } from './command.js';
 import { runningItemSchema } from './running-item.js';
-import {
-  bundlePathSchema,
-  digestSchema,
-  jobCursorSchema,
-  jobIdSchema,
-  nodeIdSchema,
-  idempotencyKeySchema,
-} from './values/ids.js';
+import { bundlePathSchema, digestSchema, jobIdSchema, nodeIdSchema } from './values/ids.js';
 import {
   bundleSchema,
   commandRunSchema,
@@ -26,17 +19,14 @@ import { languages } from './values/language.js';
 import { nodeIdentity } from './execution.js';
 import { fileItemSchema } from './objects.js';
 import { limits } from './values/limits.js';
-import { outputStreams } from './values/output-frames.js';
 import { placementSchema } from './values/placement.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
-import { defineNodeOperation, defineOperation } from './operation.js';
+import { defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 
-/*
- * The public API: the bodies of REST requests and replies. NATS clients use the same bodies as plain JSON on `das.v1.jobs.*`.
- */
+/* The bodies of requests and replies of the public API. The folder `api` declares the operations. */
 
 const codeSchema = z.strictObject({
   language: z
@@ -198,17 +188,9 @@ export const nodeViewSchema = z.object({
 });
 export type NodeView = z.infer<typeof nodeViewSchema>;
 
-const nodeWord = z.object({ node: z.string().min(1).max(64).describe('name or ID of a node') });
-const drainedNode = z.object({ name: nodeIdSchema, ...nodeIdentity });
+export const drainedNodeSchema = z.object({ name: nodeIdSchema, ...nodeIdentity });
 /** A node after it was drained or resumed. */
-export type DrainedNode = z.infer<typeof drainedNode>;
-
-/** Lists the nodes: `nats req das.v1.nodes.list '{}'`. */
-export const nodesList = defineOperation('nodes.list', z.object({}), z.object({ nodes: z.array(nodeViewSchema) }));
-/** Stops new work on a node. The request can be repeated. @throws Fault NODE_NOT_FOUND. */
-export const nodesDrain = defineOperation('nodes.drain', nodeWord, drainedNode);
-/** Allows new work on a drained node. The request can be repeated. @throws Fault NODE_NOT_FOUND. */
-export const nodesResume = defineOperation('nodes.resume', nodeWord, drainedNode);
+export type DrainedNode = z.infer<typeof drainedNodeSchema>;
 
 /** A problem document (RFC 9457) with an error code of {@link errorCodes}. */
 export const problemSchema = z.object({
@@ -225,14 +207,6 @@ export const problemSchema = z.object({
 });
 export type Problem = z.infer<typeof problemSchema>;
 
-/** Submits a job. Any NATS client can send the request as plain JSON: `nats req das.v1.jobs.submit '{…}'`. */
-export const jobsSubmit = defineOperation(
-  'jobs.submit',
-  submissionSchema.extend({
-    idempotencyKey: idempotencyKeySchema,
-  }),
-  jobViewSchema,
-);
 /**
  * Returns whether a node is still receiving the input of a job. If the node has restarted or does not reply, the caller must treat the
  * upload as failed.
@@ -242,55 +216,4 @@ export const jobsUploading = defineNodeOperation(
   'uploading',
   z.object({ job: jobIdSchema }),
   z.object({ uploading: z.boolean() }),
-);
-export const jobsGet = defineOperation('jobs.get', z.object({ job: jobIdSchema }), jobViewSchema);
-export const jobsList = defineOperation(
-  'jobs.list',
-  z.object({
-    state: jobStateSchema.optional(),
-    once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
-    sample: z.boolean().optional().describe('only trials, which other lists omit'),
-    limit: z.int().min(1).max(1000).default(50),
-    cursor: jobCursorSchema.optional(),
-  }),
-  z.object({ jobs: z.array(jobViewSchema), next: z.string().optional() }),
-);
-export const jobsCancel = defineOperation('jobs.cancel', z.object({ job: jobIdSchema }), jobViewSchema);
-/** Deletes an ended job with its results and files. */
-export const jobsDelete = defineOperation(
-  'jobs.delete',
-  z.object({ job: jobIdSchema }),
-  z.object({ deleted: jobIdSchema.describe('ID of the deleted job') }),
-);
-/**
- * Returns one page of a finished job's result. The payload of the reply contains only NDJSON. The reply's header `das-next` is the cursor
- * of the next page.
- */
-export const jobsResults = defineOperation(
-  'jobs.results',
-  z.object({
-    job: jobIdSchema,
-    cursor: z.string().max(100).optional(),
-    partial: z
-      .boolean()
-      .default(false)
-      .describe('return {"item":…,"value":…} for each item that is done, in any state of the job'),
-    waitMs: z.int().min(0).max(60_000).default(0),
-  }),
-  z.object({ next: z.string().optional() }),
-);
-
-/**
- * Returns a page of the output of a command that runs once. The payload of the reply contains bytes of one stream. The headers of the reply
- * are `das-stream`, `das-next` (the value of `from` for the next page) and `das-end` (only on the last page).
- */
-export const jobsOutput = defineOperation(
-  'jobs.output',
-  z.object({
-    job: jobIdSchema,
-    stream: z.enum(outputStreams).optional().describe('stdout or stderr (default: both)'),
-    from: z.int().min(0).default(0).describe('number of the first byte; with `stream`, of this stream only'),
-    waitMs: z.int().min(0).max(60_000).default(0).describe('maximum time to wait for output (ms)'),
-  }),
-  z.object({ next: z.string(), stream: z.enum(outputStreams).optional(), end: z.string().optional() }),
 );

@@ -1,0 +1,42 @@
+import { api } from '@das/contracts';
+import { Controller, Header, Res } from '@nestjs/common';
+import type { Response } from 'express';
+import { openApiDocument } from '../operations/openapi.js';
+import { Serves } from '../operations/serves.js';
+import { Metrics } from '../shared/metrics.js';
+import { Cluster } from './cluster.js';
+
+/** The health and the metrics of this process, and the OpenAPI document. */
+@Controller()
+export class ProcessController {
+  /** Created by the first request, because this takes 0.1 s of CPU time. */
+  #openApi: string | undefined;
+
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly metrics: Metrics,
+  ) {}
+
+  @Serves(api.isLive)
+  checkLiveness(): { status: string } {
+    return { status: 'live' };
+  }
+
+  @Serves(api.isReady)
+  async checkReadiness(_: object, @Res() response: Response): Promise<void> {
+    const reasons = await this.cluster.checkReadiness();
+    response.status(reasons.length === 0 ? 200 : 503).json({ ready: reasons.length === 0, reasons });
+  }
+
+  @Serves(api.getMetrics)
+  @Header('Content-Type', 'text/plain; version=0.0.4; charset=utf-8')
+  getMetrics(): string {
+    return this.metrics.format();
+  }
+
+  @Serves(api.getOpenApi)
+  @Header('Content-Type', 'application/json')
+  getOpenApi(): string {
+    return (this.#openApi ??= JSON.stringify(openApiDocument()));
+  }
+}

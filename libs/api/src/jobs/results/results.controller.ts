@@ -1,0 +1,59 @@
+import { type JobRecord, type RequestOf, api, isJobEnded } from '@das/contracts';
+import { Controller, Res } from '@nestjs/common';
+import type { Response } from 'express';
+import { Pages } from '../../operations/pages.js';
+import { Serves } from '../../operations/serves.js';
+import { JobStoreClient } from '../../shared/job-store-client.js';
+import { Metrics } from '../../shared/metrics.js';
+import { sendLines } from '../../shared/streaming.js';
+import { JobSignals } from '../job-end-signals.js';
+import { Jobs } from '../jobs.js';
+import { FollowResults } from './follow-results.js';
+import { PartialResults } from './partial-results.js';
+import { Results, withResult } from './results.js';
+
+/** The results of jobs. */
+@Controller()
+export class ResultsController {
+  constructor(
+    private readonly store: JobStoreClient,
+    private readonly signals: JobSignals,
+    private readonly jobs: Jobs,
+    private readonly results: Results,
+    private readonly following: FollowResults,
+    private readonly partial: PartialResults,
+    private readonly metrics: Metrics,
+  ) {}
+
+  @Serves(api.followResults)
+  async follow({ job }: RequestOf<typeof api.followResults>, @Res() response: Response): Promise<void> {
+    const { record } = await this.store.readJob(job);
+    if (isJobEnded(record.state)) withResult(record);
+    const pages = this.following.follow(record, () => response.destroyed);
+    this.metrics.count('das_results_bytes_total', await sendLines(response, pages, { hasText: true, isLive: true }));
+  }
+
+  @Serves(api.getResults)
+  async get({ job, partial, waitMs }: RequestOf<typeof api.getResults>) {
+    const record =
+      partial || waitMs === 0 ? (await this.store.readJob(job)).record : await this.waitForEnd(job, waitMs);
+    if (partial) return new Pages((cursor) => this.partial.readPage(record, cursor));
+    const read = async (cursor: string | undefined) => {
+      const page = await this.results.readPage(record, cursor);
+      this.metrics.count('das_results_bytes_total', page.bytes.length);
+      return page;
+    };
+    return new Pages(read, { hasText: true });
+  }
+
+  private async waitForEnd(id: string, waitMs: number): Promise<JobRecord> {
+    const job = await this.store.resolve(id);
+    const signal = this.signals.expect(job);
+    try {
+      const { record } = await this.store.readJob(job);
+      return isJobEnded(record.state) ? record : (await this.jobs.waitForEnd(job, signal, waitMs)).record;
+    } finally {
+      signal.close();
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import { type ApiOperation, type HttpRoute, parseValid } from '@das/contracts';
+import type { Clock } from '@das/kernel';
+import { CLOCK } from '@das/platform';
+import { type ExecutionContext, Inject, Injectable, type PipeTransform } from '@nestjs/common';
+import type { Request } from 'express';
+import type { z } from 'zod';
+import { readJson } from '../body/body.js';
+import { type RequestParts, convertTexts, splitRequest } from './request-parts.js';
+
+/** A request that is not read yet. */
+export interface RawRequest {
+  readonly operation: ApiOperation;
+  readonly context: ExecutionContext;
+}
+
+/** Maximum size of a JSON body in bytes, unless the operation permits more. Most requests have a few short fields. */
+const bodyBytesDefault = 1_024;
+
+/** Reads and validates the request of an operation. Nest runs pipes after guards, so no body is read before the authentication. */
+@Injectable()
+export class RequestPipe implements PipeTransform<RawRequest> {
+  /** zod compiles a schema at its first use, so the parts of each route are kept. */
+  readonly #parts = new Map<HttpRoute, RequestParts>();
+
+  constructor(@Inject(CLOCK) private readonly clock: Clock) {}
+
+  /** @throws Fault REQUEST_INVALID with the name of the field; the faults of {@link readJson}. */
+  async transform({ operation, context }: RawRequest): Promise<unknown> {
+    const { http, bodyBytesMax = bodyBytesDefault } = operation;
+    // The bus validates every message with the same schema.
+    if (context.getType() !== 'http' || http === undefined) return context.switchToRpc().getData();
+    const parts = this.#parts.get(http) ?? splitRequest(http, operation);
+    this.#parts.set(http, parts);
+    const request = context.switchToHttp().getRequest<Request>();
+    const path = parseTexts(parts.inPath, readPath(parts, request), 'the path');
+    const others =
+      parts.place === 'body'
+        ? parseValid(parts.others, await readJson(request, this.clock, bodyBytesMax), 'the body')
+        : parseTexts(parts.others, readQuery(parts, request), 'the query');
+    return Object.assign({}, others, path);
+  }
+}
+
+const parseTexts = (schema: z.ZodType, texts: object, what: string): unknown =>
+  parseValid(schema, convertTexts(schema, texts), what, 'GET /openapi.json lists the parameters of each route');
+
+/** Express returns a parameter that contains slashes as a list. */
+const readPath = ({ parameters }: RequestParts, { params }: Request): object =>
+  Object.fromEntries(parameters.map(({ name, field }) => [field, [params[name]].flat().join('/')]));
+
+const readQuery = ({ selector }: RequestParts, { query }: Request): object =>
+  Object.fromEntries(Object.entries(query).filter(([name]) => !selector?.startsWith(`${name}=`)));

@@ -1,0 +1,87 @@
+import { type ApiOperation, type HttpRoute, type ReplyOf, type RequestOf, parseRoute } from '@das/contracts';
+import { type CallContext, HandlesRequest, RequestPattern, type TypedReply } from '@das/messaging';
+import {
+  type ExecutionContext,
+  HttpCode,
+  RequestMapping,
+  RequestMethod,
+  Res,
+  SetMetadata,
+  UseInterceptors,
+  Version,
+  applyDecorators,
+  createParamDecorator,
+} from '@nestjs/common';
+import type { Response } from 'express';
+import { type Pages, PagesInterceptor } from './pages.js';
+import { type RawRequest, RequestPipe } from './request.pipe.js';
+import { TraceInterceptor } from './trace.interceptor.js';
+
+/** Key of the metadata that contains the operation of a handler. */
+export const OPERATION = Symbol('Operation');
+
+/** What a handler knows about its caller. */
+export interface Call {
+  /** Aborted when the client disconnects. NATS does not report this. */
+  readonly signal?: AbortSignal;
+}
+
+type Result<O> = ReplyOf<O> | (O extends { paged: true } ? Pages : never);
+type Handler<O> = O extends { bus: object; http: HttpRoute }
+  ? (request: RequestOf<O>, call: Call) => Result<O> | Promise<Result<O>>
+  : O extends { bus: object }
+    ? (request: RequestOf<O>, message: CallContext) => Promise<ReplyOf<O> | TypedReply<ReplyOf<O>>>
+    : (request: RequestOf<O>, ...decorated: never[]) => unknown;
+
+/**
+ * Makes a controller's method the handler of an operation, on every transport that the table names. The first argument is the validated
+ * request. The handler of an upload or a stream adds `@Req()` and `@Res()` after it.
+ */
+export function Serves<O extends ApiOperation>(
+  operation: O,
+): <M extends Handler<O>>(target: object, key: string, descriptor: TypedPropertyDescriptor<M>) => void {
+  const { http, bus, paged } = operation;
+  return (target, key, descriptor: PropertyDescriptor) => {
+    const apply = (...decorators: MethodDecorator[]): void => applyDecorators(...decorators)(target, key, descriptor);
+    apply(SetMetadata(OPERATION, operation));
+    if (http === undefined) return bus && HandlesRequest(bus)(target, key, descriptor);
+    apply(...toRouteDecorators(http, operation));
+    RequestParameter(operation, RequestPipe)(target, key, 0);
+    if (bus === undefined) return;
+    apply(RequestPattern(bus), UseInterceptors(TraceInterceptor));
+    CallParameter()(target, key, 1);
+    if (!paged) return;
+    apply(UseInterceptors(PagesInterceptor));
+    // This tells Nest to send no response, because the interceptor sends it.
+    Res()(target, key, 2);
+  };
+}
+
+function toRouteDecorators(http: HttpRoute, { statuses = { 200: '' } }: ApiOperation): MethodDecorator[] {
+  const { method, path, selector } = parseRoute(http);
+  return [
+    // The path of a file can contain slashes.
+    RequestMapping({
+      method: RequestMethod[method],
+      path: path.replace('{path}', '*path').replace(/\{(\w+)\}/g, ':$1'),
+    }),
+    HttpCode(Number(Object.keys(statuses)[0])),
+    ...(selector === undefined ? [] : [Version(selector)]),
+  ];
+}
+
+const RequestParameter = createParamDecorator((operation: ApiOperation, context: ExecutionContext): RawRequest => ({
+  operation,
+  context,
+}));
+
+const CallParameter = createParamDecorator((_, context: ExecutionContext): Call =>
+  context.getType() === 'http' ? createHttpCall(context.switchToHttp().getResponse()) : {},
+);
+
+/** Returns the call of a REST request. */
+export function createHttpCall(response: Response): Call {
+  const gone = new AbortController();
+  response.once('close', () => response.writableFinished || gone.abort());
+  return { signal: gone.signal };
+}
