@@ -17,7 +17,9 @@ export const getResults = defineApiOperation('jobs.results', {
   request: ofJob.extend({
     partial,
     waitMs: waitMs('the end of the job'),
-    follow: follow.refine((isSet) => !isSet, 'only REST can follow a job; use waitMs').describe('only over REST'),
+    follow: follow
+      .refine((isSet) => !isSet, 'only REST can follow a job; use waitMs')
+      .describe('continue until the job ends; only over REST'),
   }),
   paged: true,
   download: { 'text/plain': text.describe('strings without quotes') },
