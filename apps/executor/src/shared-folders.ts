@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
-import { ConfigError, type ConfigFault, type Env } from '@das/platform';
+import { ConfigError, type InvalidSetting, type Env } from '@das/platform';
 import { isInsideFolder, listSystemSettings, systemPaths } from '@das/sandbox';
 import { type ExecutorConfig, getCodeCacheFolder, getScratchFolder, getSpoolFolder } from './config.js';
 
@@ -43,12 +43,12 @@ const listSecrets = (config: ExecutorConfig, env: Env, node: string): Setting[] 
 const toSettings = (paths: Env): Setting[] =>
   Object.entries(paths).flatMap(([variable, path]) => (path ? [[variable, path] as const] : []));
 
-const checkExists = ([variable, path]: Setting): ConfigFault[] =>
+const checkExists = ([variable, path]: Setting): InvalidSetting[] =>
   existsSync(path)
     ? []
     : [{ variable, message: `${path} does not exist or is not accessible; create it, or correct the setting` }];
 
-function checkHidesSecrets([variable, path]: Setting, secrets: readonly Setting[]): ConfigFault[] {
+function checkHidesSecrets([variable, path]: Setting, secrets: readonly Setting[]): InvalidSetting[] {
   const found = secrets.find(([, secret]) => contains(path, secret) || contains(secret, path));
   if (found === undefined) return [];
   const problem = `${path} would show scripts the private files of the cluster in ${resolve(found[1])}`;
@@ -58,7 +58,7 @@ function checkHidesSecrets([variable, path]: Setting, secrets: readonly Setting[
 }
 
 /** A script could replace a folder below a writable one by a link to any other folder. Later workers would then get that folder. */
-function checkNotReplaceable([variable, path]: Setting, writable: readonly Setting[]): ConfigFault[] {
+function checkNotReplaceable([variable, path]: Setting, writable: readonly Setting[]): InvalidSetting[] {
   const [, parent] = writable.find(([, folder]) => contains(folder, dirname(path))) ?? [];
   if (parent === undefined) return [];
   return [
@@ -69,7 +69,7 @@ function checkNotReplaceable([variable, path]: Setting, writable: readonly Setti
   ];
 }
 
-function checkOutsidePrograms(secrets: readonly Setting[], programs: readonly string[]): ConfigFault[] {
+function checkOutsidePrograms(secrets: readonly Setting[], programs: readonly string[]): InvalidSetting[] {
   for (const [variable, path] of secrets) {
     const folder = programs.find((program) => contains(program, path));
     const problem = `${resolve(path)} is in ${folder}, which scripts can read because it contains programs and libraries`;
@@ -79,7 +79,7 @@ function checkOutsidePrograms(secrets: readonly Setting[], programs: readonly st
 }
 
 /** The rules for /etc cannot recognize a file that contains only a token. */
-function checkOutsideSettings([variable, path]: Setting): ConfigFault[] {
+function checkOutsideSettings([variable, path]: Setting): InvalidSetting[] {
   const target = followLinks(resolve(path));
   if (!listSystemSettings(false).some((shown) => isInsideFolder(target, shown.path))) return [];
   const problem = `scripts can read ${target}, like all settings that every user may read`;

@@ -8,7 +8,6 @@ import { count, nodeIdSchema } from './values/ids.js';
  * durations that the node measured.
  */
 
-/** Limits of a timeline. */
 export const timelineLimits = {
   /** Maximum number of attempts in a timeline without bins. */
   attemptsMax: 20_000,

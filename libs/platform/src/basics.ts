@@ -5,7 +5,7 @@
 export { frozenAfterMs, replyToPings, watchChild } from './service/child-watch.js';
 export { SystemClock } from './clock.js';
 export { createId, createUuid, createRandomKey } from './ids.js';
-export { ConfigError, type ConfigFault, type Env, loadConfig } from './config.js';
+export { ConfigError, type InvalidSetting, type Env, loadConfig } from './config.js';
 export { readEnvironment } from './environment.js';
 export { findProgram } from './find-program.js';
 export { replaceFile } from './replace-file.js';

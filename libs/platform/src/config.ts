@@ -4,7 +4,7 @@ import type { z } from 'zod';
 export type Env = Readonly<Record<string, string | undefined>>;
 
 /** An invalid setting. */
-export interface ConfigFault {
+export interface InvalidSetting {
   readonly variable: string;
   readonly message: string;
 }
@@ -16,7 +16,7 @@ export interface ConfigFault {
 export class ConfigError extends DasError {
   readonly code = 'CONFIG_INVALID';
   readonly retryable = false;
-  constructor(readonly faults: readonly ConfigFault[]) {
+  constructor(readonly faults: readonly InvalidSetting[]) {
     super(faults.map(({ variable, message }) => `${variable}: ${message}`).join('\n'), {
       hint: 'docs/configuration.md lists every setting',
     });

@@ -12,7 +12,6 @@ function createInteger({ min, max }: Range) {
   return max === undefined ? integer : integer.max(max);
 }
 
-/** A setting with an integer. */
 export const integerSetting = (range: Range & { readonly default: number }, meaning: string) =>
   createInteger(range).default(range.default).describe(meaning);
 

@@ -3,7 +3,7 @@ export {
   type MemoryData,
   type MemoryJob,
   type MemoryOperation,
-  type MemoryWorld,
+  type MemoryContext,
   createEmptyData,
 } from './memory/data.js';
 export * from './memory/input.js';

@@ -12,8 +12,8 @@ export const decodeText = (bytes: Uint8Array): string => decoder.decode(bytes);
 export const splitLines = (text: string): string[] => (text === '' ? [] : text.slice(0, -1).split('\n'));
 export const joinLines = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join('');
 
-/** Returns the stored text of an item. `fickle` means that `split` returns other items in this try, see `JobPlan.fickleTries`. */
-export const formatItem = (item: number, fickle: boolean): string => `"${fickle ? 'u' : 'v'}${item}"`;
+/** Returns the stored text of an item. `unstable` means that `split` returns other items in this try, see `JobPlan.unstableTries`. */
+export const formatItem = (item: number, unstable: boolean): string => `"${unstable ? 'u' : 'v'}${item}"`;
 
 export const mapLine = (text: string): string => `"r${text.slice(1)}`;
 export const parseKey = (text: string): number => Number(text.slice(2, -1)) % keys;
@@ -43,13 +43,13 @@ export const createFailure = (item: number): Failure & { readonly item: number }
   item,
 });
 
-/** Returns the blocks that `split` or an upload stores. With `fickle`, the blocks contain other items than usual. */
-export function createBlocks(plan: JobPlan, fickle: boolean): { head: BlockHead; raw: Uint8Array }[] {
-  const items = fickle ? Math.floor(plan.items / 2) + 1 : plan.items;
+/** Returns the blocks that `split` or an upload stores. With `unstable`, the blocks contain other items than usual. */
+export function createBlocks(plan: JobPlan, unstable: boolean): { head: BlockHead; raw: Uint8Array }[] {
+  const items = unstable ? Math.floor(plan.items / 2) + 1 : plan.items;
   const blocks = [];
   for (let from = 0; from < items; from += plan.blockItems) {
     const to = Math.min(items, from + plan.blockItems);
-    const text = joinLines(Array.from({ length: to - from }, (_, i) => formatItem(from + i, fickle)));
+    const text = joinLines(Array.from({ length: to - from }, (_, i) => formatItem(from + i, unstable)));
     const digest = createHash('sha256').update(text).digest('hex');
     blocks.push({ head: { no: blocks.length, from, to, digest }, raw: encodeText(text) });
   }

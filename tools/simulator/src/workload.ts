@@ -7,15 +7,15 @@ type InjectedFailures = ReadonlyMap<number, number>;
 /** A job to simulate: the script, its input, and all parameters that determine its result. */
 export interface JobPlan {
   readonly spec: JobSpec;
-  /** Number of items. In its first `fickleTries` tries, `split` returns a different number. */
+  /** Number of items. In its first `unstableTries` tries, `split` returns a different number. */
   readonly items: number;
   /** Number of items in a stored block. */
   readonly blockItems: number;
   readonly msPerItem: number;
   readonly raises: InjectedFailures;
   readonly crashes: InjectedFailures;
-  /** In its first `fickleTries` tries, `split` returns other items and then crashes. The job must then restart with a new generation. */
-  readonly fickleTries: number;
+  /** In its first `unstableTries` tries, `split` returns other items and then crashes. The job must then restart with a new generation. */
+  readonly unstableTries: number;
   /** The output is staged before its commit. */
   readonly staged: boolean;
   /** Time at which the user submits the job (ms). */
@@ -53,7 +53,7 @@ const shapes: readonly ((rng: Rng, items: number) => Shape)[] = [
   (rng) => ({
     functions: { map: true, split: true },
     input: 'split',
-    fickleTries: drawBetween(rng, 1, 2),
+    unstableTries: drawBetween(rng, 1, 2),
     msPerItem: drawBetween(rng, 40, 250),
   }),
   (rng) => ({ functions: { map: true, reduce: true }, input: 'range', options: { buckets: drawBetween(rng, 1, 3) } }),
@@ -141,7 +141,7 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
     contact,
     ...(once && { language: 'command', command: onceSpec }),
   };
-  const noFaults = { raises: new Map(), crashes: new Map(), fickleTries: 0, staged: false, cancelAfterMs: undefined };
+  const noFaults = { raises: new Map(), crashes: new Map(), unstableTries: 0, staged: false, cancelAfterMs: undefined };
   const pace = { blockItems: drawBetween(rng, 4, 20), msPerItem: drawBetween(rng, 5, 120) };
   return { spec, ...noFaults, ...pace, ...more, items, submitAtMs };
 }

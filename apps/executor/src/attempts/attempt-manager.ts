@@ -138,9 +138,9 @@ export class ExecutorShell {
     this.#handle({ kind: 'returned', key });
     this.#runs.delete(key);
     this.spool.drop(key);
-    const renounced = run?.renounce();
+    const prevented = run?.preventStart();
     await run?.stop();
-    this.#reporter.tell(key, assignment, { ...emptyReport, outcome: 'abandoned', reason, ...renounced });
+    this.#reporter.tell(key, assignment, { ...emptyReport, outcome: 'abandoned', reason, ...prevented });
   }
 
   #handle(event: ExecutorEvent, spec?: JobSpec): Verdict {
@@ -174,7 +174,7 @@ export class ExecutorShell {
   /** Reports to the leader that this node will not start an attempt. */
   #refuse(key: AttemptKey, assignment: Assignment, run: AttemptRun | undefined): void {
     const reason = this.#state.draining ? 'the node stops' : 'the node was drained';
-    this.#reporter.tell(key, assignment, { ...emptyReport, outcome: 'abandoned', reason, ...run?.renounce() });
+    this.#reporter.tell(key, assignment, { ...emptyReport, outcome: 'abandoned', reason, ...run?.preventStart() });
   }
 
   readonly #createRun = (assignment: Assignment, spec: JobSpec): AttemptRun =>
@@ -232,7 +232,7 @@ export class ExecutorShell {
       outcome: isJobEndedFault(error) ? 'jobEnded' : 'abandoned',
       reason: getErrorMessage(error),
       ...toIncompatibility(error),
-      ...run.renounce(),
+      ...run.preventStart(),
     });
   }
 

@@ -137,8 +137,8 @@ export class AttemptRun {
    * Ensures that a command that runs once does not start after this call. Must be called before the attempt is returned to the leader.
    * Returns `unstarted: false` if the command may have started already. For all other parts, returns an empty object.
    */
-  renounce(): { readonly unstarted?: boolean } {
-    return this.#command === undefined ? {} : { unstarted: this.#command.renounce() };
+  preventStart(): { readonly unstarted?: boolean } {
+    return this.#command === undefined ? {} : { unstarted: this.#command.preventStart() };
   }
 
   /**

@@ -14,7 +14,7 @@ const keptMs = 24 * 3_600_000;
 const checkedMax = 1_000;
 const outputEnding = '.output';
 /** Content of the claim's file if the attempt will never start. The files of all other claims are empty. */
-const renounced = 'renounced';
+const prevented = 'prevented';
 
 /**
  * Ensures that a command never runs twice. Before the command starts, its attempt is claimed: a file with the name of the attempt is
@@ -59,9 +59,9 @@ export class CommandClaims {
    * also after a restart of the service.
    * @throws the system error if the disk rejects the file.
    */
-  renounce(attempt: AttemptRef): boolean {
+  preventStart(attempt: AttemptRef): boolean {
     const path = this.#getPath(attempt);
-    return createSyncedFile(path, renounced) || readFileSync(path, 'utf8') === renounced;
+    return createSyncedFile(path, prevented) || readFileSync(path, 'utf8') === prevented;
   }
 
   /** Returns the path of the file for the output of an attempt. */

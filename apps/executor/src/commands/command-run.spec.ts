@@ -87,17 +87,17 @@ describe('the run of a command', () => {
   });
 
   it('can run on another node if it was returned before its start, also if the report was lost and the node restarted', () => {
-    expect(open().renounce()).toBe(true);
-    expect(open().renounce()).toBe(true);
+    expect(open().preventStart()).toBe(true);
+    expect(open().preventStart()).toBe(true);
     const again = open();
     expect(() => again.start(createWorker())).toThrow('returned');
-    expect(again.renounce()).toBe(true);
+    expect(again.preventStart()).toBe(true);
   });
 
   it('has possibly started if it is returned after its start', async () => {
     const run = open();
     run.start(createWorker());
-    expect([run.renounce(), open().renounce(), open().start(createWorker())]).toEqual([false, false, false]);
+    expect([run.preventStart(), open().preventStart(), open().start(createWorker())]).toEqual([false, false, false]);
     await run.end();
     await run.waitUntilSent();
   });
@@ -106,6 +106,6 @@ describe('the run of a command', () => {
     const run = open();
     rmSync(folder, { recursive: true });
     expect(() => run.start(createWorker())).toThrow('ENOENT');
-    expect(run.renounce()).toBe(false);
+    expect(run.preventStart()).toBe(false);
   });
 });

@@ -74,7 +74,7 @@ export class CommandRun {
    */
   start(worker: PooledWorker): boolean {
     if (!this.context.claims.claim(this.assignment)) {
-      if (this.renounce()) throw new Error('the node had already returned the command');
+      if (this.preventStart()) throw new Error('the node had already returned the command');
       return false;
     }
     this.#worker = worker;
@@ -86,9 +86,9 @@ export class CommandRun {
   }
 
   /** Ensures that the attempt never starts. Returns false if it may have started already. Can be called more than once. */
-  renounce(): boolean {
+  preventStart(): boolean {
     try {
-      return this.context.claims.renounce(this.assignment);
+      return this.context.claims.preventStart(this.assignment);
     } catch {
       // The disk is full or broken, so this node cannot guarantee that the command never starts.
       return false;

@@ -91,7 +91,7 @@ export class Scheduler {
       case 'send':
         return void this.#send(effect);
       case 'stop':
-        return void this.#drop(effect);
+        return void this.#stop(effect);
       case 'advance':
         return void this.#advance(effect);
       case 'readJobs':
@@ -143,7 +143,7 @@ export class Scheduler {
     }
   }
 
-  async #drop({ node, request }: Of<'stop'>): Promise<void> {
+  async #stop({ node, request }: Of<'stop'>): Promise<void> {
     try {
       await this.context.bus.request(stopAttempts, request, { node });
     } catch (error) {

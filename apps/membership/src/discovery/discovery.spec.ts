@@ -6,29 +6,29 @@ import { FakeClock, createTestLog } from '@das/testing';
 import { membershipLimits } from '../limits.js';
 import { GossipNotes } from '../gossip-notes.js';
 import { Seeds } from './seeds.js';
-import { GossipWorld } from '../testing/gossip-world.js';
+import { GossipCluster } from '../testing/gossip-cluster.js';
 
 describe('discovery', () => {
   const [a, b] = [parseNodeId('node-a'), parseNodeId('node-b')];
   let clock: FakeClock;
-  let world: GossipWorld;
+  let cluster: GossipCluster;
 
   beforeEach(async () => {
     clock = new FakeClock();
-    world = await new GossipWorld(clock).begin();
+    cluster = await new GossipCluster(clock).begin();
   });
-  afterEach(() => world.end());
+  afterEach(() => cluster.end());
   afterEach(() => jest.restoreAllMocks());
 
   it('does not join nodes of another cluster on the same bus', async () => {
-    await world.start(a);
+    await cluster.start(a);
     const elsewhere = { node: parseNodeId('elsewhere'), address: '127.0.0.1:9', startedAt: 1, edition: 9 };
-    world.bus.publish(memberPresence, { ...elsewhere, label: 'other' });
-    await world.pass(2_000);
-    expect((await world.stats(a)).notes).toEqual({});
-    world.bus.publish(memberPresence, { ...elsewhere, label: '' });
-    await world.pass(3_000);
-    expect((await world.stats(a)).notes['joinFailed']).toBe(1);
+    cluster.bus.publish(memberPresence, { ...elsewhere, label: 'other' });
+    await cluster.pass(2_000);
+    expect((await cluster.stats(a)).notes).toEqual({});
+    cluster.bus.publish(memberPresence, { ...elsewhere, label: '' });
+    await cluster.pass(3_000);
+    expect((await cluster.stats(a)).notes['joinFailed']).toBe(1);
   });
 
   it('releases timers and sockets if the subscription fails at the start', async () => {
@@ -39,14 +39,14 @@ describe('discovery', () => {
         ? Promise.reject(new Error('no room for a subscription'))
         : Promise.resolve(() => undefined),
     );
-    await expect(world.start(a, { DAS_GOSSIP_PORT: '45001' })).rejects.toThrow('no room');
-    await world.pass(6_000);
+    await expect(cluster.start(a, { DAS_GOSSIP_PORT: '45001' })).rejects.toThrow('no room');
+    await cluster.pass(6_000);
     expect(clock.pending).toBe(before);
-    const { datagrams } = world.network.traffic;
-    await world.pass(6_000);
-    expect(world.network.traffic.datagrams).toBe(datagrams);
+    const { datagrams } = cluster.network.traffic;
+    await cluster.pass(6_000);
+    expect(cluster.network.traffic.datagrams).toBe(datagrams);
     jest.restoreAllMocks();
-    await world.start(b, { DAS_GOSSIP_PORT: '45001' });
+    await cluster.start(b, { DAS_GOSSIP_PORT: '45001' });
   });
 });
 

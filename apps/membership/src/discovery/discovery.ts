@@ -108,7 +108,7 @@ export class Discovery {
 
   #onKeysRequested(found: FoundNode, adopted: boolean): void {
     if (adopted) {
-      this.#queue.forgive();
+      this.#queue.resetBackoff();
       // Announce that this node now has the newer keys. Other nodes with old keys can then request them from this node.
       this.#publishPresence();
     }

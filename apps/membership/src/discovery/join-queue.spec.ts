@@ -77,7 +77,7 @@ describe('the join queue', () => {
     queue.add(createFoundNode('a', 2));
     await clock.advanceAsync(0);
     expect(joins).toHaveLength(at.length + 1);
-    queue.forgive();
+    queue.resetBackoff();
     queue.add(createFoundNode('a'));
     await clock.advanceAsync(0);
     expect(joins).toHaveLength(at.length + 2);

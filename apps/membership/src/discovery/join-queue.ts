@@ -55,7 +55,7 @@ export class JoinQueue {
    * Ends the pauses after failed joins. Call this method if the reason for the failures may be gone, for example because this node has new
    * keys.
    */
-  forgive(): void {
+  resetBackoff(): void {
     this.#backOff.clear();
   }
 

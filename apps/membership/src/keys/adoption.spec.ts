@@ -4,7 +4,7 @@ import { type NodeId, parseNodeId } from '@das/kernel';
 import { FakeClock } from '@das/testing';
 import type { KeyRing } from '../core/key-ring.js';
 import { membershipLimits } from '../limits.js';
-import { GossipWorld, someKey } from '../testing/gossip-world.js';
+import { GossipCluster, someKey } from '../testing/gossip-cluster.js';
 import { KeyAdoption } from './key-adoption.js';
 
 /** Nodes that missed a key rotation adopt the newer keys. The order in which the nodes start does not matter. */
@@ -12,27 +12,27 @@ describe('newer gossip keys', () => {
   const [a, b, c, d] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c'), parseNodeId('node-d')];
   const old: KeyRing = { edition: 1, keys: [someKey(1)] };
   const fresh: KeyRing = { edition: 3, keys: [someKey(2)] };
-  let world: GossipWorld;
+  let cluster: GossipCluster;
 
   beforeEach(async () => {
-    world = await new GossipWorld(new FakeClock()).begin();
+    cluster = await new GossipCluster(new FakeClock()).begin();
   });
-  afterEach(() => world.end());
+  afterEach(() => cluster.end());
 
   const startWith = async (ring: KeyRing, ...nodes: NodeId[]): Promise<void> => {
     for (const node of nodes) {
-      await world.writeKeyring(node, ring);
-      await world.start(node);
+      await cluster.writeKeyring(node, ring);
+      await cluster.start(node);
     }
   };
   const readKeyring = async (node: NodeId): Promise<unknown> =>
-    JSON.parse(await readFile(join(world.home(node), 'gossip', `${node}.keyring`), 'utf8')) as unknown;
+    JSON.parse(await readFile(join(cluster.home(node), 'gossip', `${node}.keyring`), 'utf8')) as unknown;
   const untilConverged = async (withinMs: number, ...nodes: NodeId[]): Promise<void> => {
     const whole = Object.fromEntries(nodes.map((node) => [node, 'alive']));
     for (const node of nodes)
-      await world.until(
+      await cluster.until(
         async () =>
-          JSON.stringify(Object.entries(await world.states(node)).sort()) === JSON.stringify(Object.entries(whole)),
+          JSON.stringify(Object.entries(await cluster.states(node)).sort()) === JSON.stringify(Object.entries(whole)),
         withinMs,
       );
   };
@@ -50,17 +50,17 @@ describe('newer gossip keys', () => {
 
   it('are not replaced by old keys if the cluster restarts and a stale node starts first', async () => {
     await startWith(old, a);
-    await world.pass(5_000);
+    await cluster.pass(5_000);
     await startWith(fresh, b, c);
     await untilConverged(30_000, a, b, c);
     await allHave(fresh, a, b, c);
-    expect(world.lines.filter((line) => line.includes('adopted the newer gossip keys'))).toEqual([
+    expect(cluster.lines.filter((line) => line.includes('adopted the newer gossip keys'))).toEqual([
       expect.stringContaining('node-a: adopted the newer gossip keys of node-') as string,
     ]);
   });
 
   it('replace keys that nodes derived from the token because no other node was running', async () => {
-    await Promise.all([world.start(c), world.start(d)]);
+    await Promise.all([cluster.start(c), cluster.start(d)]);
     await untilConverged(3_000, c, d);
     await startWith({ ...fresh, edition: 1 }, a);
     await untilConverged(30_000, a, c, d);
@@ -71,64 +71,64 @@ describe('newer gossip keys', () => {
     await startWith(old, a);
     await startWith(fresh, b);
     await untilConverged(30_000, a, b);
-    const { address } = await world.stats(a);
+    const { address } = await cluster.stats(a);
     const cannotDecrypt = async (name: string): Promise<boolean> => {
-      const count = async () => (await world.stats(a)).notes['wire.decrypt'] ?? 0;
+      const count = async () => (await cluster.stats(a)).notes['wire.decrypt'] ?? 0;
       const before = await count();
-      const late = world.foreign({ name, secretKey: new Uint8Array(32).fill(1) }, new Uint8Array(0));
-      await world.during(late.join([address]).catch(() => undefined));
+      const late = cluster.foreign({ name, secretKey: new Uint8Array(32).fill(1) }, new Uint8Array(0));
+      await cluster.during(late.join([address]).catch(() => undefined));
       return (await count()) > before;
     };
     expect(await cannotDecrypt('late')).toBe(false);
-    await world.pass(membershipLimits.retireKeysMs + 1_000);
+    await cluster.pass(membershipLimits.retireKeysMs + 1_000);
     expect(await cannotDecrypt('too-late')).toBe(true);
-    expect((await world.keys(a, 'list')).keys).toHaveLength(1);
+    expect((await cluster.keys(a, 'list')).keys).toHaveLength(1);
   });
 
   it('are requested by a member that missed only the last step', async () => {
     const both = [someKey(2), someKey(1)];
     await startWith({ edition: 2, keys: both }, a, b);
     await untilConverged(3_000, a, b);
-    await world.keys(a, 'remove', someKey(1));
-    await world.until(async () => (await world.keys(b, 'list')).keys.length === 1, 15_000);
+    await cluster.keys(a, 'remove', someKey(1));
+    await cluster.until(async () => (await cluster.keys(b, 'list')).keys.length === 1, 15_000);
     await allHave(fresh, a, b);
-    expect(world.told.filter((line) => /suspected|dead/.test(line))).toEqual([]);
+    expect(cluster.told.filter((line) => /suspected|dead/.test(line))).toEqual([]);
   });
 
   it('never replace the file of an operator, and the log explains what to do', async () => {
     await startWith(fresh, a);
-    const file = await world.keyring('by hand', old.keys);
-    await world.start(b, { DAS_GOSSIP_KEYRING_FILE: file });
-    await world.pass(12_000);
+    const file = await cluster.keyring('by hand', old.keys);
+    await cluster.start(b, { DAS_GOSSIP_KEYRING_FILE: file });
+    await cluster.pass(12_000);
     expect(JSON.parse(await readFile(file, 'utf8'))).toEqual(old.keys);
-    expect(await world.states(b)).toEqual({ [b]: 'alive' });
-    expect(world.lines).toContainEqual(expect.stringMatching(/^node-b: node node-a has newer gossip keys .*by hand/));
+    expect(await cluster.states(b)).toEqual({ [b]: 'alive' });
+    expect(cluster.lines).toContainEqual(expect.stringMatching(/^node-b: node node-a has newer gossip keys .*by hand/));
     await allHave(fresh, a);
   });
 
   it('are not adopted if the editions are equal, and the remedy in the log works', async () => {
     await startWith(fresh, a);
     await startWith({ ...fresh, keys: [someKey(5)] }, b);
-    await world.pass(12_000);
+    await cluster.pass(12_000);
     await allHave(fresh, a);
-    expect(world.lines).toContainEqual(expect.stringMatching(/different gossip keys of the same .*keys install/));
-    await world.keys(b, 'install', someKey(2));
-    await world.keys(b, 'use', someKey(2));
+    expect(cluster.lines).toContainEqual(expect.stringMatching(/different gossip keys of the same .*keys install/));
+    await cluster.keys(b, 'install', someKey(2));
+    await cluster.keys(b, 'use', someKey(2));
     await untilConverged(30_000, a, b);
     // Either node may reply to the request below, so wait until both have the new edition of the keys.
     for (const node of [a, b])
-      await world.until(async () => ((await readKeyring(node)) as KeyRing).edition === 4, 30_000);
-    expect((await world.bootstrap()).edition).toBe(4);
+      await cluster.until(async () => ((await readKeyring(node)) as KeyRing).edition === 4, 30_000);
+    expect((await cluster.bootstrap()).edition).toBe(4);
   });
 
   it('change nothing if they cannot be written, and the node reports it', async () => {
     await startWith(fresh, a);
-    await world.writeKeyring(b, old);
-    const fault = join(world.home(b), 'gossip', `${b}.keyring.new`);
+    await cluster.writeKeyring(b, old);
+    const fault = join(cluster.home(b), 'gossip', `${b}.keyring.new`);
     await mkdir(fault);
     await writeFile(join(fault, 'in the way'), '');
-    await world.start(b);
-    await world.until(async () => ((await world.stats(b)).notes['keysStale'] ?? 0) > 0, 15_000);
+    await cluster.start(b);
+    await cluster.until(async () => ((await cluster.stats(b)).notes['keysStale'] ?? 0) > 0, 15_000);
     await allHave(old, b);
   });
 });

@@ -4,61 +4,61 @@ import { parseNodeId } from '@das/kernel';
 import { ConfigError, StartError } from '@das/platform';
 import { FakeClock } from '@das/testing';
 import { toKeyFingerprint } from './key-text.js';
-import { GossipWorld, someKey } from '../testing/gossip-world.js';
+import { GossipCluster, someKey } from '../testing/gossip-cluster.js';
 
 /** Sources, storage and rotation of the gossip keys. */
 describe('the gossip keys', () => {
   const [a, b, c] = [parseNodeId('node-a'), parseNodeId('node-b'), parseNodeId('node-c')];
   const [first, second] = [someKey(1), someKey(2)];
-  let world: GossipWorld;
+  let cluster: GossipCluster;
 
   beforeEach(async () => {
-    world = await new GossipWorld(new FakeClock()).begin();
+    cluster = await new GossipCluster(new FakeClock()).begin();
   });
-  afterEach(() => world.end());
+  afterEach(() => cluster.end());
 
   const startWith = async (node: typeof a, keys: readonly string[]): Promise<void> => {
-    await world.start(node, { DAS_GOSSIP_KEYRING_FILE: await world.keyring(`${node}.keyring`, keys) });
+    await cluster.start(node, { DAS_GOSSIP_KEYRING_FILE: await cluster.keyring(`${node}.keyring`, keys) });
   };
   const readKeyring = async (file: string): Promise<unknown> => JSON.parse(await readFile(file, 'utf8')) as unknown;
   const meet = (one: typeof a, other: typeof a, withinMs = 3_000) =>
-    world.until(async () => (await world.states(one))[other] === 'alive', withinMs);
+    cluster.until(async () => (await cluster.states(one))[other] === 'alive', withinMs);
 
   it('are derived from the cluster token by nodes that start together, and stored for the owner only', async () => {
-    await Promise.all([world.start(a), world.start(b)]);
+    await Promise.all([cluster.start(a), cluster.start(b)]);
     await meet(a, b);
-    const file = join(world.home(a), 'gossip', `${a}.keyring`);
-    expect(await readKeyring(file)).toEqual(await readKeyring(join(world.home(b), 'gossip', `${b}.keyring`)));
+    const file = join(cluster.home(a), 'gossip', `${a}.keyring`);
+    expect(await readKeyring(file)).toEqual(await readKeyring(join(cluster.home(b), 'gossip', `${b}.keyring`)));
     expect((await stat(file)).mode & 0o777).toBe(0o600);
-    expect((await world.stats(a)).encrypted).toBe(true);
+    expect((await cluster.stats(a)).encrypted).toBe(true);
   });
 
   it('are requested from the cluster by a node without keys before its gossip starts', async () => {
     await startWith(a, [second, first]);
-    await world.start(b);
+    await cluster.start(b);
     await meet(a, b);
-    expect(await readKeyring(join(world.home(b), 'gossip', `${b}.keyring`))).toEqual({
+    expect(await readKeyring(join(cluster.home(b), 'gossip', `${b}.keyring`))).toEqual({
       edition: 0,
       keys: [second, first],
     });
-    expect(world.lines.filter((line) => line.includes('does not have'))).toEqual([]);
+    expect(cluster.lines.filter((line) => line.includes('does not have'))).toEqual([]);
   });
 
   it('are read from an existing keyring file', async () => {
-    const home = join(world.home(a), 'gossip');
+    const home = join(cluster.home(a), 'gossip');
     await mkdir(home, { recursive: true });
     await writeFile(join(home, `${a}.keyring`), JSON.stringify([first]), { mode: 0o600 });
-    await world.start(a);
-    expect((await world.keys(a, 'list')).keys).toEqual([
+    await cluster.start(a);
+    expect((await cluster.keys(a, 'list')).keys).toEqual([
       { fingerprint: toKeyFingerprint(first), bytes: 32, primary: true },
     ]);
   });
 
   it('are optional on a loopback address, with a warning, and required on any other address', async () => {
-    await world.start(a, { DAS_NATS_TOKEN: '' });
-    expect(world.lines).toContainEqual(expect.stringContaining('gossip is not encrypted'));
-    expect((await world.stats(a)).notes['plaintext']).toBe(1);
-    const refusal = world.start(b, { DAS_NATS_TOKEN: '', DAS_GOSSIP_BIND: '10.0.0.1', DAS_GOSSIP_LABEL: 'b' });
+    await cluster.start(a, { DAS_NATS_TOKEN: '' });
+    expect(cluster.lines).toContainEqual(expect.stringContaining('gossip is not encrypted'));
+    expect((await cluster.stats(a)).notes['plaintext']).toBe(1);
+    const refusal = cluster.start(b, { DAS_NATS_TOKEN: '', DAS_GOSSIP_BIND: '10.0.0.1', DAS_GOSSIP_LABEL: 'b' });
     await expect(refusal).rejects.toBeInstanceOf(StartError);
   });
 
@@ -71,9 +71,9 @@ describe('the gossip keys', () => {
     ['127.looks.local', 1],
     ['localhost', 1],
   ])('cause a warning if encryption is off on %s and other machines can reach it', async (bind, noted) => {
-    world.hosts.set('here', '127.0.0.7').set('127.looks.local', '10.0.0.1').set('localhost', '10.0.0.1');
-    await world.start(c, { DAS_GOSSIP_ENCRYPTION: 'off', DAS_GOSSIP_BIND: bind });
-    const { encrypted, notes } = await world.stats(c);
+    cluster.hosts.set('here', '127.0.0.7').set('127.looks.local', '10.0.0.1').set('localhost', '10.0.0.1');
+    await cluster.start(c, { DAS_GOSSIP_ENCRYPTION: 'off', DAS_GOSSIP_BIND: bind });
+    const { encrypted, notes } = await cluster.stats(c);
     expect([encrypted, notes['plaintext']]).toEqual([false, noted]);
   });
 
@@ -90,17 +90,17 @@ describe('the gossip keys', () => {
     ['the file has no edition', 0o600, JSON.stringify({ keys: [first] }), 'is invalid'],
     ['the file is too large', 0o600, ' '.repeat(20_000), 'is larger than'],
   ])('are rejected if %s, and do not appear in the error', async (_reason, mode, content, words) => {
-    const file = world.file('keys');
+    const file = cluster.file('keys');
     await writeFile(file, content);
     await chmod(file, mode);
-    const refusal: unknown = await world.start(a, { DAS_GOSSIP_KEYRING_FILE: file }).catch((error: unknown) => error);
+    const refusal: unknown = await cluster.start(a, { DAS_GOSSIP_KEYRING_FILE: file }).catch((error: unknown) => error);
     expect(refusal).toBeInstanceOf(ConfigError);
     expect((refusal as Error).message).toContain(words);
     expect((refusal as Error).message).not.toMatch(/secret|AQEBAQ/);
   });
 
   it('must exist if DAS_GOSSIP_KEYRING_FILE is set', async () => {
-    const refusal = world.start(a, { DAS_GOSSIP_KEYRING_FILE: world.file('nowhere') });
+    const refusal = cluster.start(a, { DAS_GOSSIP_KEYRING_FILE: cluster.file('nowhere') });
     await expect(refusal).rejects.toThrow(/keyring file .*nowhere does not exist/);
   });
 
@@ -110,38 +110,38 @@ describe('the gossip keys', () => {
     await meet(a, b);
     for (const action of ['install', 'use', 'remove'] as const) {
       for (const node of [a, b]) {
-        expect((await world.keys(node, action, action === 'remove' ? first : second)).outcome).toBe('done');
-        await world.pass(2_000);
+        expect((await cluster.keys(node, action, action === 'remove' ? first : second)).outcome).toBe('done');
+        await cluster.pass(2_000);
       }
     }
     // `use` and `remove` each increase the edition by one. `install` does not change it.
-    expect(await readKeyring(world.file(`${a}.keyring`))).toEqual({ edition: 2, keys: [second] });
-    expect((await stat(world.file(`${a}.keyring`))).mode & 0o777).toBe(0o600);
-    await world.pass(5_000);
-    expect(await world.states(b)).toEqual({ [a]: 'alive', [b]: 'alive' });
-    expect(world.told.filter((line) => /suspected|dead/.test(line))).toEqual([]);
-    expect(world.lines.filter((line) => line.includes(first) || line.includes(second))).toEqual([]);
+    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual({ edition: 2, keys: [second] });
+    expect((await stat(cluster.file(`${a}.keyring`))).mode & 0o777).toBe(0o600);
+    await cluster.pass(5_000);
+    expect(await cluster.states(b)).toEqual({ [a]: 'alive', [b]: 'alive' });
+    expect(cluster.told.filter((line) => /suspected|dead/.test(line))).toEqual([]);
+    expect(cluster.lines.filter((line) => line.includes(first) || line.includes(second))).toEqual([]);
   });
 
   it('stay unchanged if an action is refused, and the reply has the reason', async () => {
     await startWith(a, [first]);
-    expect(await world.keys(a, 'use', second)).toMatchObject({
+    expect(await cluster.keys(a, 'use', second)).toMatchObject({
       outcome: 'refused',
       reason: expect.stringContaining('install it first'),
     });
-    expect(await world.keys(a, 'remove', toKeyFingerprint(first))).toMatchObject({ outcome: 'refused' });
-    expect(await world.keys(a, 'install', 'c2hvcnQ=')).toMatchObject({
+    expect(await cluster.keys(a, 'remove', toKeyFingerprint(first))).toMatchObject({ outcome: 'refused' });
+    expect(await cluster.keys(a, 'install', 'c2hvcnQ=')).toMatchObject({
       outcome: 'refused',
       reason: expect.stringContaining('not a key'),
     });
-    expect(await readKeyring(world.file(`${a}.keyring`))).toEqual([first]);
+    expect(await readKeyring(cluster.file(`${a}.keyring`))).toEqual([first]);
   });
 
   it('are not changed in memory if the file cannot be written', async () => {
     await startWith(a, [first]);
-    await mkdir(world.file(`${a}.keyring.new`));
-    await writeFile(join(world.file(`${a}.keyring.new`), 'in the way'), '');
-    const reply = await world.keys(a, 'install', second);
+    await mkdir(cluster.file(`${a}.keyring.new`));
+    await writeFile(join(cluster.file(`${a}.keyring.new`), 'in the way'), '');
+    const reply = await cluster.keys(a, 'install', second);
     expect(reply).toMatchObject({ outcome: 'refused', reason: expect.stringContaining('cannot be written') });
     expect(reply.keys).toHaveLength(1);
   });

@@ -6,7 +6,6 @@ const groupsMax = 50;
 /** Maximum number of items that a group lists. */
 const numbersMax = 5;
 
-/** A failed part with its failure. */
 export type FailedPart = PartView & { readonly failure: Failure };
 
 /** Returns the number of failed items in a part. A failed step has no items. */

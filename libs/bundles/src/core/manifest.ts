@@ -1,7 +1,6 @@
 import { limits } from '@das/contracts';
 import { comparePaths, findPathProblem, listFolders } from './paths.js';
 
-/** A file of a bundle. */
 export interface BundleFile {
   /** Path in the bundle, with `/` as separator. */
   readonly path: string;

@@ -5,7 +5,6 @@ import { attemptRefSchema } from './attempt.js';
 
 /* Locks of users: mutual exclusion by name, with a TTL and a fencing token. The clock of the database decides when a lock expires. */
 
-/** Limits of locks. */
 export const lockLimits = {
   /** Default time until a lock expires (ms). */
   ttlMsDefault: 30_000,

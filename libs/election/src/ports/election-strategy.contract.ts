@@ -1,6 +1,6 @@
 import type { StrategyName } from '../core/state.js';
-import { World } from '../sim/world.js';
-import type { WorldOptions } from '../sim/world-options.js';
+import { SimCluster } from '../sim/sim-cluster.js';
+import type { ClusterOptions } from '../sim/cluster-options.js';
 
 /** Properties that differ between strategies: the time that they need, and whether a part of the cluster without a majority may lead. */
 export interface ContractTimes {
@@ -20,22 +20,22 @@ const tenMinutes = 600_000;
  */
 export function electionStrategyContract(strategy: StrategyName, times: ContractTimes): void {
   describe(`ElectionStrategy contract: ${strategy}`, () => {
-    const world = (change: Partial<WorldOptions> = {}): World =>
-      new World({ seed: 7, nodes: ['a', 'b', 'c'], latencyMs: [1, 10], strategy, ...change });
-    const startWorld = (change: Partial<WorldOptions> = {}): { w: World; leader: string } => {
-      const w = world(change);
+    const cluster = (change: Partial<ClusterOptions> = {}): SimCluster =>
+      new SimCluster({ seed: 7, nodes: ['a', 'b', 'c'], latencyMs: [1, 10], strategy, ...change });
+    const startCluster = (change: Partial<ClusterOptions> = {}): { w: SimCluster; leader: string } => {
+      const w = cluster(change);
       w.startAll();
       w.time.runUntil(times.startMs + 2_000);
       return { w, leader: leaderIn(w) };
     };
-    const run = (w: World, ms: number): void => w.time.runUntil(w.time.now + ms);
-    const leaderIn = (w: World): string => {
+    const run = (w: SimCluster, ms: number): void => w.time.runUntil(w.time.now + ms);
+    const leaderIn = (w: SimCluster): string => {
       const [leader, ...others] = w.listActingLeaders();
       expect(others).toEqual([]);
       expect(w.listReportedLeaders()).toEqual(w.names.filter((name) => w.isUp(name)).map(() => leader));
       return leader as string;
     };
-    const cutOff = (w: World, name: string, how: 'both' | 'in' | 'out'): void => {
+    const cutOff = (w: SimCluster, name: string, how: 'both' | 'in' | 'out'): void => {
       for (const other of [...w.names.filter((node) => node !== name), 'store', 'kv']) {
         if (how !== 'in') w.links.cutOneWay(name, other);
         if (how !== 'out') w.links.cutOneWay(other, name);
@@ -43,13 +43,13 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     };
 
     it.each([1, 3, 5])('has one leader soon after %i nodes start, and all nodes follow it', (count) => {
-      const { w } = startWorld({ nodes: five.slice(0, count) });
+      const { w } = startCluster({ nodes: five.slice(0, count) });
       expect(w.checker.steppedUpAt[0]?.at).toBeLessThanOrEqual(times.startMs);
     });
 
     it('has another leader soon after a crash of the leader', () => {
       for (let seed = 1; seed <= 20; seed += 1) {
-        const { w, leader } = startWorld({ seed, nodes: five });
+        const { w, leader } = startCluster({ seed, nodes: five });
         run(w, seed * 37);
         const killed = w.time.now;
         w.crash(leader);
@@ -60,7 +60,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('rejects the writes of a leader that was suspended beyond its lease, and makes it follow', () => {
-      const { w, leader } = startWorld();
+      const { w, leader } = startCluster();
       w.pause(leader);
       run(w, times.crashMs + 3_000);
       const next = w.listActingLeaders();
@@ -72,7 +72,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('recovers from a network partition without intervention', () => {
-      const { w, leader } = startWorld();
+      const { w, leader } = startCluster();
       cutOff(w, leader, 'both');
       run(w, times.crashMs + 1_000);
       const next = w.listActingLeaders().filter((name) => name !== leader);
@@ -83,7 +83,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it.each(['in', 'out'] as const)('recovers after its leader lost messages in one direction: %s', (how) => {
-      const { w, leader } = startWorld({ nodes: five });
+      const { w, leader } = startCluster({ nodes: five });
       cutOff(w, leader, how);
       run(w, times.crashMs + 4_000);
       expect(w.listActingLeaders().filter((name) => name !== leader).length).toBeLessThanOrEqual(1);
@@ -94,7 +94,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
 
     it('keeps its leader for ten minutes when 10 % of all messages are lost', () => {
       for (let seed = 1; seed <= 10; seed += 1) {
-        const w = world({ seed, loss: 0.1, clockRate: 0.05, trace: false });
+        const w = cluster({ seed, loss: 0.1, clockRate: 0.05, trace: false });
         w.startAll();
         w.time.runUntil(60_000);
         const changes = w.checker.steppedUpAt.length;
@@ -105,7 +105,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
 
     it('hands over within half a second when the leader resigns or is stopped', () => {
       for (const how of ['resign', 'stop'] as const) {
-        const { w, leader } = startWorld();
+        const { w, leader } = startCluster();
         const before = w.checker.steppedUpAt.length;
         if (how === 'stop') w.stop(leader);
         else w.deliverHint(leader, { kind: 'resign' });
@@ -116,7 +116,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('resigns in favour of the node that is named', () => {
-      const { w, leader } = startWorld({ nodes: five });
+      const { w, leader } = startCluster({ nodes: five });
       const named = w.names.find((name) => name !== leader) as string;
       w.deliverHint(leader, { kind: 'resign', to: w.getNode(named).name });
       run(w, 500);
@@ -124,7 +124,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('has a leader soon after each step of a rolling restart', () => {
-      const { w } = startWorld();
+      const { w } = startCluster();
       for (const name of w.names) {
         w.stop(name);
         run(w, 500);
@@ -136,7 +136,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('keeps its leader when another node reconnects after an hour', () => {
-      const { w, leader } = startWorld({ trace: false });
+      const { w, leader } = startCluster({ trace: false });
       const alone = w.names.find((name) => name !== leader) as string;
       cutOff(w, alone, 'both');
       run(w, 3_600_000);
@@ -153,7 +153,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
         ? 'leads only on the side of a majority'
         : 'lets a single node lead when all others have failed',
       () => {
-        const { w } = startWorld({ nodes: five });
+        const { w } = startCluster({ nodes: five });
         for (const name of five.slice(1)) w.crash(name);
         run(w, times.crashMs + 5_000);
         expect(w.listActingLeaders()).toEqual(times.needsMajority ? [] : ['a']);
@@ -164,7 +164,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     );
 
     it('has no leader while the store is unavailable, and elects one when it is available again', () => {
-      const { w } = startWorld();
+      const { w } = startCluster();
       w.store.away = true;
       run(w, 4_000);
       expect(w.listActingLeaders()).toEqual([]);
@@ -174,7 +174,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('claims the next term for a new instance of the job-splitter, and keeps the leader', () => {
-      const { w, leader } = startWorld();
+      const { w, leader } = startCluster();
       w.restartSplitter(leader);
       run(w, 500);
       expect(leaderIn(w)).toBe(leader);
@@ -182,14 +182,14 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('elects another leader when the job-splitter of the leader becomes silent', () => {
-      const { w, leader } = startWorld();
+      const { w, leader } = startCluster();
       w.silenceSplitter(leader);
       run(w, 4_000);
       expect(leaderIn(w)).not.toBe(leader);
     });
 
     it('ignores false reports about members', () => {
-      const { w, leader } = startWorld();
+      const { w, leader } = startCluster();
       for (let i = 0; i < 40; i += 1) {
         for (const name of w.names) {
           const kind = i % 2 === 0 ? 'memberDead' : 'memberAlive';
@@ -202,7 +202,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
     });
 
     it('leaves no timer and sends nothing after it was stopped', () => {
-      const { w, leader } = startWorld();
+      const { w, leader } = startCluster();
       for (const name of w.names) w.stop(name);
       expect(w.getState(leader).deadlines).toEqual({});
       const said = w.transcript.length;
@@ -212,7 +212,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
 
     it('writes the same log for the same seed, byte for byte', () => {
       const story = (): string => {
-        const w = world({ seed: 11, loss: 0.1, duplicates: 0.05, stragglers: 0.01, clockRate: 0.05 });
+        const w = cluster({ seed: 11, loss: 0.1, duplicates: 0.05, stragglers: 0.01, clockRate: 0.05 });
         w.startAll();
         run(w, 20_000);
         for (const name of w.listActingLeaders()) w.crash(name);

@@ -73,10 +73,10 @@ export class Ballots {
     const own = findQuorumLease(state);
     if (own === undefined) return;
     if (!this.#forgetful) this.#checkWin(node, own.round, state.quorumLease !== undefined);
-    if (now >= node.clock.toWorldTime(own.until) || this.#forgotten.has(toLeaseName(node, own.round))) return;
+    if (now >= node.clock.toTrueTime(own.until) || this.#forgotten.has(toLeaseName(node, own.round))) return;
     for (const other of others) {
       const theirs = findQuorumLease(other.state);
-      if (theirs === undefined || now >= other.clock.toWorldTime(theirs.until)) continue;
+      if (theirs === undefined || now >= other.clock.toTrueTime(theirs.until)) continue;
       if (this.#forgotten.has(toLeaseName(other, theirs.round))) continue;
       this.fail(`${node.name} (round ${own.round}) and ${other.name} (round ${theirs.round}) both hold a valid lease`);
     }

@@ -7,8 +7,8 @@ import type { ElectionEffect } from '../core/types.js';
 import type { ElectorState } from '../core/state.js';
 import type { ElectionStrategy } from '../core/election-strategy.js';
 import { Probe, RaftProbe } from './probe.js';
-import type { Mutation } from './world-options.js';
-import { World } from './world.js';
+import type { Mutation } from './cluster-options.js';
+import { SimCluster } from './sim-cluster.js';
 
 /**
  * A scenario that tests one safety rule of elections, and that rarely occurs in random runs. The scenario throws an error if `weaken`
@@ -105,14 +105,14 @@ export const askBoundVoter: DirectedScenario = (weaken) => {
 
 /** A node is disconnected for an hour. It must not start new rounds during this time. */
 export const aloneForAnHour: DirectedScenario = (weaken) => {
-  const world = new World({ seed: 3, nodes: ['a', 'b', 'c'], strategy: 'raft', weaken, trace: false });
-  world.startAll();
-  world.time.runUntil(6_000);
-  const [alone] = world.names.filter((name) => !world.listActingLeaders().includes(name));
-  const { round } = world.getState<RaftState>(alone as string).vote;
-  for (const other of world.names) world.links.cut(alone as string, other);
-  world.time.runUntil(3_606_000);
-  expectThat(world.getState<RaftState>(alone as string).vote.round === round, 'a disconnected node raised its round');
+  const cluster = new SimCluster({ seed: 3, nodes: ['a', 'b', 'c'], strategy: 'raft', weaken, trace: false });
+  cluster.startAll();
+  cluster.time.runUntil(6_000);
+  const [alone] = cluster.names.filter((name) => !cluster.listActingLeaders().includes(name));
+  const { round } = cluster.getState<RaftState>(alone as string).vote;
+  for (const other of cluster.names) cluster.links.cut(alone as string, other);
+  cluster.time.runUntil(3_606_000);
+  expectThat(cluster.getState<RaftState>(alone as string).vote.round === round, 'a disconnected node raised its round');
 };
 
 /** A leader is suspended while one of its writes is pending. When it continues, another node leads, so the store must reject the write. */
@@ -120,14 +120,21 @@ const sleeper =
   (strategy: 'raft' | 'lease'): DirectedScenario =>
   (weaken) => {
     for (let seed = 1; seed <= 20; seed += 1) {
-      const world = new World({ seed, nodes: ['a', 'b', 'c'], latencyMs: [20, 60], strategy, weaken, trace: false });
-      world.startAll();
-      world.time.runUntil(8_000 + seed * 31);
-      for (const name of world.listActingLeaders()) {
-        world.pause(name);
-        world.time.runAfter(10_000, () => world.resume(name));
+      const cluster = new SimCluster({
+        seed,
+        nodes: ['a', 'b', 'c'],
+        latencyMs: [20, 60],
+        strategy,
+        weaken,
+        trace: false,
+      });
+      cluster.startAll();
+      cluster.time.runUntil(8_000 + seed * 31);
+      for (const name of cluster.listActingLeaders()) {
+        cluster.pause(name);
+        cluster.time.runAfter(10_000, () => cluster.resume(name));
       }
-      world.time.runUntil(30_000);
+      cluster.time.runUntil(30_000);
     }
   };
 export const sleepingLeader = { raft: sleeper('raft'), lease: sleeper('lease') };

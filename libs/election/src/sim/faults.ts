@@ -1,75 +1,75 @@
 import type { NodeId } from '@das/kernel';
 import type { RaftState } from '../core/raft/types.js';
 import type { StrategyName } from '../core/state.js';
-import type { World } from './world.js';
+import type { SimCluster } from './sim-cluster.js';
 
-type Fault = (world: World, name: string, other: string) => void;
+type Fault = (cluster: SimCluster, name: string, other: string) => void;
 
 /** Faults for all strategies. Each one ends after some time, so that no fault lasts forever by chance. */
 const common: readonly Fault[] = [
-  (world, name) => {
-    world.crash(name);
-    world.time.runAfter(20 + world.rng() * 4_000, () => world.start(name));
+  (cluster, name) => {
+    cluster.crash(name);
+    cluster.time.runAfter(20 + cluster.rng() * 4_000, () => cluster.start(name));
   },
   // Restarts a node before other nodes notice the crash. The others may still rely on state that this node has lost.
-  (world, name) => {
-    world.crash(name);
-    world.time.runAfter(1 + world.rng() * 60, () => world.start(name));
+  (cluster, name) => {
+    cluster.crash(name);
+    cluster.time.runAfter(1 + cluster.rng() * 60, () => cluster.start(name));
   },
-  (world, name) => {
-    world.stop(name);
-    world.time.runAfter(500, () => world.start(name));
+  (cluster, name) => {
+    cluster.stop(name);
+    cluster.time.runAfter(500, () => cluster.start(name));
   },
-  (world, name) => {
-    world.pause(name);
-    world.time.runAfter(world.rng() * 5_000, () => world.resume(name));
+  (cluster, name) => {
+    cluster.pause(name);
+    cluster.time.runAfter(cluster.rng() * 5_000, () => cluster.resume(name));
   },
-  (world, name, other) => world.links.cut(name, other),
-  (world, name, other) => world.links.cutOneWay(name, other),
-  (world, name) => world.names.forEach((other) => world.links.cut(name, other)),
-  (world, name) => world.names.forEach((other) => world.links.cutOneWay(name, other)),
-  (world, name) => world.names.forEach((other) => world.links.cutOneWay(other, name)),
-  (world, name) => world.links.cutOneWay(name, 'store'),
-  (world) => {
-    world.store.away = true;
-    world.time.runAfter(world.rng() * 4_000, () => (world.store.away = false));
+  (cluster, name, other) => cluster.links.cut(name, other),
+  (cluster, name, other) => cluster.links.cutOneWay(name, other),
+  (cluster, name) => cluster.names.forEach((other) => cluster.links.cut(name, other)),
+  (cluster, name) => cluster.names.forEach((other) => cluster.links.cutOneWay(name, other)),
+  (cluster, name) => cluster.names.forEach((other) => cluster.links.cutOneWay(other, name)),
+  (cluster, name) => cluster.links.cutOneWay(name, 'store'),
+  (cluster) => {
+    cluster.store.away = true;
+    cluster.time.runAfter(cluster.rng() * 4_000, () => (cluster.store.away = false));
   },
-  (world) => world.healAll(),
-  (world, name, other) => world.deliverHint(name, { kind: 'memberDead', node: other as NodeId }),
-  (world, name, other) => world.deliverHint(name, { kind: 'memberAlive', node: other as NodeId }),
-  (world, name) => world.deliverHint(name, { kind: 'resign' }),
-  (world, name) => world.restartSplitter(name),
-  (world, name) => {
-    world.deliverHint(name, { kind: 'disconnected' });
-    world.time.runAfter(world.rng() * 2_000, () => world.deliverHint(name, { kind: 'connected' }));
+  (cluster) => cluster.healAll(),
+  (cluster, name, other) => cluster.deliverHint(name, { kind: 'memberDead', node: other as NodeId }),
+  (cluster, name, other) => cluster.deliverHint(name, { kind: 'memberAlive', node: other as NodeId }),
+  (cluster, name) => cluster.deliverHint(name, { kind: 'resign' }),
+  (cluster, name) => cluster.restartSplitter(name),
+  (cluster, name) => {
+    cluster.deliverHint(name, { kind: 'disconnected' });
+    cluster.time.runAfter(cluster.rng() * 2_000, () => cluster.deliverHint(name, { kind: 'connected' }));
   },
-  (world, name) => {
-    world.deliverHint(name, { kind: 'health', score: 6 });
-    world.time.runAfter(world.rng() * 5_000, () => world.deliverHint(name, { kind: 'health', score: 0 }));
+  (cluster, name) => {
+    cluster.deliverHint(name, { kind: 'health', score: 6 });
+    cluster.time.runAfter(cluster.rng() * 5_000, () => cluster.deliverHint(name, { kind: 'health', score: 0 }));
   },
 ];
 
 const ofRaft: readonly Fault[] = [
   // Simulates the loss of one disk at a time, and only while all other voters know their votes. The protocol does not survive the loss of
   // more disks.
-  (world, name) => {
+  (cluster, name) => {
     const hasVotes = (other: string): boolean =>
-      world.isUp(other) && world.getState<RaftState>(other).recovery === undefined;
-    if (world.names.length === 1 || world.store.term === 0 || !world.names.every(hasVotes)) return;
-    world.crash(name);
-    world.loseDisk(name);
-    world.time.runAfter(20 + world.rng() * 2_000, () => world.start(name));
+      cluster.isUp(other) && cluster.getState<RaftState>(other).recovery === undefined;
+    if (cluster.names.length === 1 || cluster.store.term === 0 || !cluster.names.every(hasVotes)) return;
+    cluster.crash(name);
+    cluster.loseDisk(name);
+    cluster.time.runAfter(20 + cluster.rng() * 2_000, () => cluster.start(name));
   },
 ];
 
 const ofLease: readonly Fault[] = [
-  (world, name) => world.links.cutOneWay(name, 'kv'),
-  (world) => {
-    world.kv.away = true;
-    world.time.runAfter(world.rng() * 6_000, () => (world.kv.away = false));
+  (cluster, name) => cluster.links.cutOneWay(name, 'kv'),
+  (cluster) => {
+    cluster.kv.away = true;
+    cluster.time.runAfter(cluster.rng() * 6_000, () => (cluster.kv.away = false));
   },
 ];
-const dataLoss: readonly Fault[] = [(world) => world.loseBucket('tail'), (world) => world.loseBucket('all')];
+const dataLoss: readonly Fault[] = [(cluster) => cluster.loseBucket('tail'), (cluster) => cluster.loseBucket('all')];
 
 /**
  * Returns the possible faults of a run. A bucket that loses data assigns rounds twice, so the order of rounds cannot be checked in such a

@@ -1,7 +1,7 @@
-import type { WorldOptions } from './world-options.js';
+import type { ClusterOptions } from './cluster-options.js';
 
-/** Delays and loss of messages. See {@link WorldOptions}. */
-export type LinkOptions = Pick<WorldOptions, 'latencyMs' | 'loss' | 'duplicates' | 'stragglers'>;
+/** Delays and loss of messages. See {@link ClusterOptions}. */
+export type LinkOptions = Pick<ClusterOptions, 'latencyMs' | 'loss' | 'duplicates' | 'stragglers'>;
 
 /** A straggler is a message with an unusually long delay. Its delay is multiplied by this factor. */
 const stragglerFactor = 10;

@@ -5,7 +5,7 @@ import type { ElectionStrategy } from '../core/election-strategy.js';
 import { SimClock } from './sim-clock.js';
 import { SimDisk } from './sim-disk.js';
 import type { SimNode } from './sim-node.js';
-import type { WorldOptions } from './world-options.js';
+import type { ClusterOptions } from './cluster-options.js';
 
 /** Creates the nodes of a simulated cluster from its options and its seed. */
 export class Machines {
@@ -13,7 +13,7 @@ export class Machines {
   readonly timings: typeof defaultTimings;
 
   constructor(
-    private readonly options: WorldOptions,
+    private readonly options: ClusterOptions,
     private readonly rng: () => number,
   ) {
     const real = strategies[options.strategy ?? 'bully'];

@@ -7,7 +7,7 @@ import type { ElectionEvent, StepFunction } from '../core/types.js';
 import type { Mono, ElectorState, StrategyName } from '../core/state.js';
 import * as directed from './directed.js';
 import type { DirectedScenario } from './directed.js';
-import type { Mutation } from './world-options.js';
+import type { Mutation } from './cluster-options.js';
 
 /**
  * A deliberate defect in simulated elections: one safety rule is removed, such as the store's check of terms. Tests check that the

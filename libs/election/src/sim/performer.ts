@@ -3,7 +3,7 @@ import type { Vote } from '../core/raft/types.js';
 import type { ElectionEffect, ElectionMessage, ElectionEvent } from '../core/types.js';
 import type { SimNode } from './sim-node.js';
 import { formatEffect } from './format-effect.js';
-import type { Mutation } from './world-options.js';
+import type { Mutation } from './cluster-options.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Links } from './links.js';
 import type { SimKv } from './sim-kv.js';
@@ -33,12 +33,12 @@ const syncMaxMs = 12;
 /** Does what the simulated nodes decide, for example sends their messages. Messages can be lost, delayed or duplicated. */
 export class Performer {
   constructor(
-    private readonly world: PerformerHost,
+    private readonly cluster: PerformerHost,
     private readonly weaken: Mutation,
   ) {}
 
   perform(node: SimNode, effect: ElectionEffect): void {
-    const { world } = this;
+    const { cluster } = this;
     const { name } = node;
     switch (effect.kind) {
       case 'send':
@@ -46,45 +46,45 @@ export class Performer {
       case 'announce':
         return this.#announce(node, effect);
       case 'claimTerm':
-        world.say(`${name}: claims a term above ${effect.above}`);
-        return world.store.claim(world.toAsker(node), effect.above);
+        cluster.say(`${name}: claims a term above ${effect.above}`);
+        return cluster.store.claim(cluster.toAsker(node), effect.above);
       case 'renewTerm':
-        return world.store.renew(world.toAsker(node), effect.term);
+        return cluster.store.renew(cluster.toAsker(node), effect.term);
       case 'loadVote':
         return this.#load(node);
       case 'saveVote':
         return this.#save(node, effect.vote);
       case 'performKvRequest':
-        if (effect.ask.op !== 'readRecord') world.say(`${name}: ${JSON.stringify(effect.ask)}`);
-        return world.kv.ask(world.toAsker(node), effect.id, effect.ask);
+        if (effect.ask.op !== 'readRecord') cluster.say(`${name}: ${JSON.stringify(effect.ask)}`);
+        return cluster.kv.ask(cluster.toAsker(node), effect.id, effect.ask);
       case 'setTimer':
         return this.#setTimer(node, effect);
       case 'steppedUp':
-        world.say(`${name}: leads in term ${effect.term}`);
-        return world.checker.checkStepUp(name, effect.term);
+        cluster.say(`${name}: leads in term ${effect.term}`);
+        return cluster.checker.checkStepUp(name, effect.term);
       case 'steppedDown':
-        return world.say(`${name}: no longer leads in term ${effect.term} (${effect.reason})`);
+        return cluster.say(`${name}: no longer leads in term ${effect.term} (${effect.reason})`);
       case 'log':
-        return world.say(`${name}: ${effect.message}`);
+        return cluster.say(`${name}: ${effect.message}`);
       case 'defect':
-        return world.checker.reportDefect(name, effect.message);
+        return cluster.checker.reportDefect(name, effect.message);
     }
   }
 
   #sendOne(node: SimNode, { to, message }: Of<'send'>): void {
-    const { world } = this;
+    const { cluster } = this;
     const text = formatEffect(to, message);
-    if (text !== undefined) world.say(`${node.name}: ${text}`);
-    if (message.kind === 'voteReply') world.checker.ballots.checkVote(node.name, message, to);
+    if (text !== undefined) cluster.say(`${node.name}: ${text}`);
+    if (message.kind === 'voteReply') cluster.checker.ballots.checkVote(node.name, message, to);
     this.#send(node.name, to, message);
   }
 
   #announce(node: SimNode, { term, resigned, to }: Of<'announce'>): void {
-    const { world } = this;
+    const { cluster } = this;
     const { name } = node;
-    if (resigned) world.say(`${name}: Coordinator, term ${term} resigned${to === undefined ? '' : ` for ${to}`}`);
+    if (resigned) cluster.say(`${name}: Coordinator, term ${term} resigned${to === undefined ? '' : ` for ${to}`}`);
     else this.#write(node, term);
-    for (const other of world.names)
+    for (const other of cluster.names)
       this.#send(name, other as NodeId, { kind: 'coordinator', leader: name, term, resigned, to });
   }
 
@@ -93,59 +93,59 @@ export class Performer {
    * suspended in between, it sends the write when it continues.
    */
   #write(node: SimNode, term: number): void {
-    const { world } = this;
-    world.checker.checkWrite(node.name, term, node.clock.toMono(world.time.now));
+    const { cluster } = this;
+    cluster.checker.checkWrite(node.name, term, node.clock.toMono(cluster.time.now));
     const { life } = node;
     const send = (): void => {
-      const current = world.getNode(node.name);
+      const current = cluster.getNode(node.name);
       if (current.life !== life || !current.up) return;
-      if (current.paused) return world.time.runAfter(world.links.chooseDelay() + 10, send);
-      world.time.runAfter(world.links.chooseDelay(), () => world.store.act(node.name, term));
+      if (current.paused) return cluster.time.runAfter(cluster.links.chooseDelay() + 10, send);
+      cluster.time.runAfter(cluster.links.chooseDelay(), () => cluster.store.act(node.name, term));
     };
-    world.time.runAfter(world.links.chooseDelay(), send);
+    cluster.time.runAfter(cluster.links.chooseDelay(), send);
   }
 
   #send(from: NodeId, to: NodeId, message: ElectionMessage): void {
-    const { world } = this;
-    if (!world.names.includes(to)) return;
-    const { life } = world.getNode(to);
-    for (let copies = world.links.countCopies(from, to); copies > 0; copies -= 1) {
-      world.time.runAfter(world.links.chooseDelay(), () => world.deliver(to, life, { kind: 'message', message }));
+    const { cluster } = this;
+    if (!cluster.names.includes(to)) return;
+    const { life } = cluster.getNode(to);
+    for (let copies = cluster.links.countCopies(from, to); copies > 0; copies -= 1) {
+      cluster.time.runAfter(cluster.links.chooseDelay(), () => cluster.deliver(to, life, { kind: 'message', message }));
     }
   }
 
   #load({ name, life, disk }: SimNode): void {
-    const { world } = this;
-    world.time.runAfter(world.rng() * syncMaxMs, () => {
+    const { cluster } = this;
+    cluster.time.runAfter(cluster.rng() * syncMaxMs, () => {
       const found = disk.load();
       const vote: Vote | 'empty' | 'corrupt' =
         this.weaken.noPersistence === true ? { round: 0, votedFor: undefined } : found;
       if (typeof vote !== 'string' && this.weaken.noPersistence !== true)
-        world.checker.ballots.checkStoredRound(name, vote.round);
-      world.deliver(name, life, { kind: 'voteLoaded', vote });
+        cluster.checker.ballots.checkStoredRound(name, vote.round);
+      cluster.deliver(name, life, { kind: 'voteLoaded', vote });
     });
   }
 
   #save({ name, life, disk }: SimNode, vote: Vote): void {
-    const { world } = this;
+    const { cluster } = this;
     if (this.weaken.noPersistence !== true) disk.write(vote);
-    world.time.runAfter(world.rng() * syncMaxMs, () => {
-      const node = world.getNode(name);
+    cluster.time.runAfter(cluster.rng() * syncMaxMs, () => {
+      const node = cluster.getNode(name);
       if (node.life !== life || !node.up) return;
       if (this.weaken.noPersistence !== true) {
         disk.sync();
-        world.checker.ballots.checkStoredRound(name, vote.round);
+        cluster.checker.ballots.checkStoredRound(name, vote.round);
       }
-      world.deliver(name, life, { kind: 'voteSaved', vote, ok: true });
+      cluster.deliver(name, life, { kind: 'voteSaved', vote, ok: true });
     });
   }
 
   #setTimer(node: SimNode, effect: Of<'setTimer'>): void {
-    const { world } = this;
+    const { cluster } = this;
     const { name, life, clock } = node;
     // Timers are never cancelled, so the simulation also tests that stale timers are harmless. If the clock of the node is not exact, the
     // timer fires slightly late, so that its deadline has passed by that clock.
-    const wait = clock.toWorldDuration(effect.afterMs) + (clock.rate === 1 ? 0 : 0.01);
-    world.time.runAfter(wait, () => world.deliver(name, life, { kind: 'timer', timer: effect.timer }));
+    const wait = clock.toTrueDuration(effect.afterMs) + (clock.rate === 1 ? 0 : 0.01);
+    cluster.time.runAfter(wait, () => cluster.deliver(name, life, { kind: 'timer', timer: effect.timer }));
   }
 }

@@ -1,7 +1,7 @@
 import type { StrategyName } from '../core/state.js';
 import { planFaults } from './faults.js';
-import { World } from './world.js';
-import type { WorldOptions } from './world-options.js';
+import { SimCluster } from './sim-cluster.js';
+import type { ClusterOptions } from './cluster-options.js';
 
 /** Duration of the first phase of a run, in which faults occur (ms). */
 const faultPeriodMs = 40_000;
@@ -13,43 +13,43 @@ const quietPeriodMs: Record<StrategyName, number> = { bully: 12_000, raft: 12_00
 const names = ['a', 'b', 'c', 'd', 'e'];
 
 /** Simulates a cluster with one seed: first a phase with faults of every kind, then a phase without faults. */
-export function runFaults(seed: number, nodeCount: number, change: Partial<WorldOptions> = {}): World {
+export function runFaults(seed: number, nodeCount: number, change: Partial<ClusterOptions> = {}): SimCluster {
   const strategy = change.strategy ?? 'bully';
   const faultRate = { latencyMs: [1, 60], loss: 0.1, duplicates: 0.05, stragglers: 0.01, clockRate: 0.05 } as const;
-  const world = new World({ seed, nodes: names.slice(0, nodeCount), ...faultRate, trace: false, ...change });
+  const cluster = new SimCluster({ seed, nodes: names.slice(0, nodeCount), ...faultRate, trace: false, ...change });
   const faults = planFaults(strategy, seed);
-  world.startAll();
+  cluster.startAll();
   const injectFault = (): void => {
-    if (world.time.now > faultPeriodMs) return;
-    pick(world, faults)(world, pick(world, world.names), pick(world, world.names));
-    world.time.runAfter(50 + Math.floor(world.rng() * 1_500), injectFault);
+    if (cluster.time.now > faultPeriodMs) return;
+    pick(cluster, faults)(cluster, pick(cluster, cluster.names), pick(cluster, cluster.names));
+    cluster.time.runAfter(50 + Math.floor(cluster.rng() * 1_500), injectFault);
   };
-  world.time.runAfter(500, injectFault);
-  world.time.runUntil(faultPeriodMs + 1_500);
-  world.say('-- calm');
-  world.healAll();
-  world.links.loss = 0;
-  for (const name of world.names) world.start(name);
-  world.time.runUntil(faultPeriodMs + 1_500 + quietPeriodMs[strategy]);
-  return world;
+  cluster.time.runAfter(500, injectFault);
+  cluster.time.runUntil(faultPeriodMs + 1_500);
+  cluster.say('-- calm');
+  cluster.healAll();
+  cluster.links.loss = 0;
+  for (const name of cluster.names) cluster.start(name);
+  cluster.time.runUntil(faultPeriodMs + 1_500 + quietPeriodMs[strategy]);
+  return cluster;
 }
 
-function pick<T>(world: World, list: readonly T[]): T {
-  return list[Math.floor(world.rng() * list.length)] as T;
+function pick<T>(cluster: SimCluster, list: readonly T[]): T {
+  return list[Math.floor(cluster.rng() * list.length)] as T;
 }
 
 /**
  * Checks at the end of a run that one node leads and that all nodes agree on it. If they disagree, a leader may just be handing over to
  * another node. So the nodes get another 1.5 s to agree.
  */
-export function hasAgreed(world: World): World {
-  if (!hasOneLeader(world)) world.time.runUntil(world.time.now + 1_500);
-  if (!hasOneLeader(world))
-    world.checker.fail(`after the quiet phase the nodes report ${world.listReportedLeaders().join(', ')}`);
-  return world;
+export function hasAgreed(cluster: SimCluster): SimCluster {
+  if (!hasOneLeader(cluster)) cluster.time.runUntil(cluster.time.now + 1_500);
+  if (!hasOneLeader(cluster))
+    cluster.checker.fail(`after the quiet phase the nodes report ${cluster.listReportedLeaders().join(', ')}`);
+  return cluster;
 }
 
-function hasOneLeader(world: World): boolean {
-  const [acting, ...others] = world.listActingLeaders();
-  return acting !== undefined && others.length === 0 && world.listReportedLeaders().every((view) => view === acting);
+function hasOneLeader(cluster: SimCluster): boolean {
+  const [acting, ...others] = cluster.listActingLeaders();
+  return acting !== undefined && others.length === 0 && cluster.listReportedLeaders().every((view) => view === acting);
 }

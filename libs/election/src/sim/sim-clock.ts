@@ -5,15 +5,15 @@ export class SimClock {
     readonly offset: number,
   ) {}
 
-  toMono(worldMs: number): number {
-    return this.offset + worldMs * this.rate;
+  toMono(trueMs: number): number {
+    return this.offset + trueMs * this.rate;
   }
   /** Returns the simulation time at which this clock shows `mono`. */
-  toWorldTime(mono: number): number {
+  toTrueTime(mono: number): number {
     return (mono - this.offset) / this.rate;
   }
   /** Converts a duration of this clock to simulation time. */
-  toWorldDuration(ownMs: number): number {
+  toTrueDuration(ownMs: number): number {
     return ownMs / this.rate;
   }
 }

@@ -3,7 +3,7 @@ import type { ElectionEvent } from '../core/types.js';
 import type { Links } from './links.js';
 import type { Asker } from './sim-store.js';
 import type { VirtualTime } from './virtual-time.js';
-import type { Mutation } from './world-options.js';
+import type { Mutation } from './cluster-options.js';
 
 /** Timeout of a request (ms). */
 const answerMs = 300;

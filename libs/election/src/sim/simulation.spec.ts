@@ -1,6 +1,6 @@
 import type { ElectorState, StrategyName } from '../core/state.js';
 import { hasAgreed, runFaults } from './run-faults.js';
-import { World } from './world.js';
+import { SimCluster } from './sim-cluster.js';
 
 const strategies: readonly StrategyName[] = ['bully', 'raft', 'lease'];
 
@@ -37,18 +37,25 @@ describe('election under faults', () => {
   it.each(strategies)(
     `%s limits its state over ${hours} hours with 1 %% loss and a restart every ten minutes`,
     (strategy) => {
-      const world = new World({ seed: 9, nodes: ['a', 'b', 'c'], strategy, loss: 0.01, clockRate: 0.05, trace: false });
-      world.startAll();
+      const cluster = new SimCluster({
+        seed: 9,
+        nodes: ['a', 'b', 'c'],
+        strategy,
+        loss: 0.01,
+        clockRate: 0.05,
+        trace: false,
+      });
+      cluster.startAll();
       for (let minute = 10; minute <= hours * 60; minute += 10) {
-        const name = world.names[(minute / 10) % world.names.length] as string;
-        world.time.runUntil(minute * 60_000);
-        world.crash(name);
-        world.time.runUntil(minute * 60_000 + 2_000);
-        world.start(name);
-        for (const node of world.names) expect(largest(world.getState(node))).toBeLessThanOrEqual(64);
+        const name = cluster.names[(minute / 10) % cluster.names.length] as string;
+        cluster.time.runUntil(minute * 60_000);
+        cluster.crash(name);
+        cluster.time.runUntil(minute * 60_000 + 2_000);
+        cluster.start(name);
+        for (const node of cluster.names) expect(largest(cluster.getState(node))).toBeLessThanOrEqual(64);
       }
-      world.time.runUntil(world.time.now + 15_000);
-      hasAgreed(world);
+      cluster.time.runUntil(cluster.time.now + 15_000);
+      hasAgreed(cluster);
     },
     timeoutMs,
   );
@@ -67,45 +74,45 @@ function largest(state: ElectorState): number {
 
 describe('bully with faults', () => {
   it('elects a leader on the side of a partition that reaches the store', () => {
-    const world = new World({ seed: 5, nodes: ['a', 'b', 'c'] });
-    world.startAll();
-    world.time.runUntil(4_000);
-    for (const other of ['a', 'b', 'store']) world.links.cut('c', other);
-    world.time.runUntil(9_000);
-    expect(world.listActingLeaders()).toEqual(['b']);
-    world.healAll();
-    world.time.runUntil(14_000);
-    expect(world.listActingLeaders()).toEqual(['b']);
-    expect(world.listReportedLeaders()).toEqual(['b', 'b', 'b']);
+    const cluster = new SimCluster({ seed: 5, nodes: ['a', 'b', 'c'] });
+    cluster.startAll();
+    cluster.time.runUntil(4_000);
+    for (const other of ['a', 'b', 'store']) cluster.links.cut('c', other);
+    cluster.time.runUntil(9_000);
+    expect(cluster.listActingLeaders()).toEqual(['b']);
+    cluster.healAll();
+    cluster.time.runUntil(14_000);
+    expect(cluster.listActingLeaders()).toEqual(['b']);
+    expect(cluster.listReportedLeaders()).toEqual(['b', 'b', 'b']);
   });
 
   it('ignores the highest-ranked node if it replies but cannot reach the store', () => {
-    const world = new World({ seed: 6, nodes: ['a', 'b', 'c'] });
-    world.links.cutOneWay('c', 'store');
-    world.startAll();
-    world.time.runUntil(4_500);
-    expect(world.listActingLeaders()).toEqual(['b']);
+    const cluster = new SimCluster({ seed: 6, nodes: ['a', 'b', 'c'] });
+    cluster.links.cutOneWay('c', 'store');
+    cluster.startAll();
+    cluster.time.runUntil(4_500);
+    expect(cluster.listActingLeaders()).toEqual(['b']);
   });
 
   it('ignores the highest-ranked node if only some nodes can reach it', () => {
-    const world = new World({ seed: 6, nodes: ['a', 'b', 'c', 'd', 'e'] });
-    for (const name of ['a', 'b', 'store']) world.links.cut('e', name);
-    world.startAll();
-    world.time.runUntil(6_000);
-    expect(world.listActingLeaders()).toHaveLength(1);
-    expect(world.listActingLeaders()).not.toEqual(['e']);
+    const cluster = new SimCluster({ seed: 6, nodes: ['a', 'b', 'c', 'd', 'e'] });
+    for (const name of ['a', 'b', 'store']) cluster.links.cut('e', name);
+    cluster.startAll();
+    cluster.time.runUntil(6_000);
+    expect(cluster.listActingLeaders()).toHaveLength(1);
+    expect(cluster.listActingLeaders()).not.toEqual(['e']);
   });
 
   it('hands over directly to the highest-ranked node after several higher-ranked nodes joined', () => {
-    const world = new World({ seed: 4, nodes: ['a', 'b', 'c', 'd'] });
-    world.start('a');
-    world.time.runUntil(4_000);
-    for (const name of ['b', 'd', 'c']) world.start(name);
-    world.time.runUntil(25_000);
-    expect(world.listActingLeaders()).toEqual(['a']);
-    world.time.runUntil(45_000);
-    expect(world.listActingLeaders()).toEqual(['d']);
-    expect(world.checker.steppedUpAt.map(({ node }) => node)).toEqual(['a', 'd']);
+    const cluster = new SimCluster({ seed: 4, nodes: ['a', 'b', 'c', 'd'] });
+    cluster.start('a');
+    cluster.time.runUntil(4_000);
+    for (const name of ['b', 'd', 'c']) cluster.start(name);
+    cluster.time.runUntil(25_000);
+    expect(cluster.listActingLeaders()).toEqual(['a']);
+    cluster.time.runUntil(45_000);
+    expect(cluster.listActingLeaders()).toEqual(['d']);
+    expect(cluster.checker.steppedUpAt.map(({ node }) => node)).toEqual(['a', 'd']);
   });
 
   it('changes its leader less often than every 30 s when the highest-ranked node restarts repeatedly for an hour', () => {
@@ -115,33 +122,33 @@ describe('bully with faults', () => {
       [45_000, 5_000],
       [90_000, 15_000],
     ] as const) {
-      const world = new World({ seed: 8, nodes: ['a', 'b', 'c'], trace: false });
-      world.startAll();
-      while (world.time.now < hour) {
-        world.time.runUntil(world.time.now + upMs);
-        world.crash('c');
-        world.time.runUntil(world.time.now + downMs);
-        world.start('c');
+      const cluster = new SimCluster({ seed: 8, nodes: ['a', 'b', 'c'], trace: false });
+      cluster.startAll();
+      while (cluster.time.now < hour) {
+        cluster.time.runUntil(cluster.time.now + upMs);
+        cluster.crash('c');
+        cluster.time.runUntil(cluster.time.now + downMs);
+        cluster.start('c');
       }
-      expect(world.checker.steppedUpAt.length).toBeLessThan(hour / 30_000);
+      expect(cluster.checker.steppedUpAt.length).toBeLessThan(hour / 30_000);
       // If the leader has changed often, a leader waits longer before it hands over. So the leader changes rarely, except after crashes.
-      expect(world.checker.steppedUpAt.length).toBeLessThan(40);
+      expect(cluster.checker.steppedUpAt.length).toBeLessThan(40);
     }
   });
 
   it('replaces an unhealthy leader, and elects it again only if no other node is left', () => {
-    const world = new World({ seed: 8, nodes: ['a', 'b', 'c'] });
-    world.startAll();
-    world.time.runUntil(40_000);
-    expect(world.listActingLeaders()).toEqual(['c']);
-    for (let i = 0; i < 3; i += 1) world.deliverHint('c', { kind: 'loopLag', lagMs: 400 });
-    world.time.runUntil(41_000);
-    expect(world.listActingLeaders()).toEqual(['b']);
-    world.crash('b');
-    world.time.runUntil(44_000);
-    expect(world.listActingLeaders()).toEqual(['a']);
-    world.crash('a');
-    world.time.runUntil(50_000);
-    expect(world.listActingLeaders()).toEqual(['c']);
+    const cluster = new SimCluster({ seed: 8, nodes: ['a', 'b', 'c'] });
+    cluster.startAll();
+    cluster.time.runUntil(40_000);
+    expect(cluster.listActingLeaders()).toEqual(['c']);
+    for (let i = 0; i < 3; i += 1) cluster.deliverHint('c', { kind: 'loopLag', lagMs: 400 });
+    cluster.time.runUntil(41_000);
+    expect(cluster.listActingLeaders()).toEqual(['b']);
+    cluster.crash('b');
+    cluster.time.runUntil(44_000);
+    expect(cluster.listActingLeaders()).toEqual(['a']);
+    cluster.crash('a');
+    cluster.time.runUntil(50_000);
+    expect(cluster.listActingLeaders()).toEqual(['c']);
   });
 });

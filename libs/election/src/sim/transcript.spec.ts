@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { StrategyName } from '../core/state.js';
-import { World } from './world.js';
+import { SimCluster } from './sim-cluster.js';
 
 const three = ['a', 'b', 'c'];
-const world = (strategy: StrategyName = 'bully'): World => new World({ seed: 7, nodes: three, strategy });
+const cluster = (strategy: StrategyName = 'bully'): SimCluster => new SimCluster({ seed: 7, nodes: three, strategy });
 
-function startSettledWorld(strategy: StrategyName = 'bully'): World {
-  const w = world(strategy);
+function startSettledCluster(strategy: StrategyName = 'bully'): SimCluster {
+  const w = cluster(strategy);
   w.startAll();
   w.time.runUntil(5_000);
   w.say('--');
@@ -18,28 +18,28 @@ function startSettledWorld(strategy: StrategyName = 'bully'): World {
  * Scenarios by name. The test compares the transcript of each scenario, which contains the messages of all nodes, with a stored text file.
  * `UPDATE_TRANSCRIPTS=1` rewrites the files.
  */
-const scenarios: Record<string, () => World> = {
+const scenarios: Record<string, () => SimCluster> = {
   'three nodes start': () => {
-    const w = world();
+    const w = cluster();
     w.startAll();
     w.time.runUntil(5_000);
     return w;
   },
   'the leader dies': () => {
-    const w = startSettledWorld();
+    const w = startSettledCluster();
     w.crash('c');
     w.time.runUntil(12_000);
     return w;
   },
   'two die': () => {
-    const w = startSettledWorld();
+    const w = startSettledCluster();
     w.crash('c');
     w.crash('b');
     w.time.runUntil(12_000);
     return w;
   },
   'a node dies during an election': () => {
-    const w = startSettledWorld();
+    const w = startSettledCluster();
     w.crash('c');
     const kill = (): void => {
       // `b` has just objected to the election that `a` called.
@@ -51,7 +51,7 @@ const scenarios: Record<string, () => World> = {
     return w;
   },
   'an old leader wakes': () => {
-    const w = startSettledWorld();
+    const w = startSettledCluster();
     w.pause('c');
     w.time.runUntil(11_000);
     w.resume('c');
@@ -59,7 +59,7 @@ const scenarios: Record<string, () => World> = {
     return w;
   },
   'the store is away for 5 s': () => {
-    const w = startSettledWorld();
+    const w = startSettledCluster();
     w.store.away = true;
     w.say('the store is away');
     w.time.runUntil(10_000);
@@ -69,13 +69,13 @@ const scenarios: Record<string, () => World> = {
     return w;
   },
   'the leader is stopped': () => {
-    const w = startSettledWorld();
+    const w = startSettledCluster();
     w.stop('c');
     w.time.runUntil(8_000);
     return w;
   },
   'the job-splitter of the leader restarts, then another falls silent': () => {
-    const w = startSettledWorld();
+    const w = startSettledCluster();
     w.restartSplitter('c');
     w.time.runUntil(8_000);
     w.silenceSplitter('c');
@@ -83,7 +83,7 @@ const scenarios: Record<string, () => World> = {
     return w;
   },
   'a higher-ranked node joins': () => {
-    const w = world();
+    const w = cluster();
     w.start('a');
     w.start('b');
     w.time.runUntil(5_000);
@@ -93,32 +93,32 @@ const scenarios: Record<string, () => World> = {
     return w;
   },
   'raft starts, its leader dies': () => {
-    const w = startSettledWorld('raft');
+    const w = startSettledCluster('raft');
     w.crash(w.listActingLeaders()[0] as string);
     w.time.runUntil(9_000);
     return w;
   },
   'raft hands over': () => {
-    const w = startSettledWorld('raft');
+    const w = startSettledCluster('raft');
     w.stop(w.listActingLeaders()[0] as string);
     w.time.runUntil(6_000);
     return w;
   },
   'raft without a majority': () => {
-    const w = startSettledWorld('raft');
+    const w = startSettledCluster('raft');
     const leader = w.listActingLeaders()[0] as string;
     for (const name of three.filter((other) => other !== leader)) w.crash(name);
     w.time.runUntil(14_000);
     return w;
   },
   'lease starts, its holder dies': () => {
-    const w = startSettledWorld('lease');
+    const w = startSettledCluster('lease');
     w.crash(w.listActingLeaders()[0] as string);
     w.time.runUntil(14_000);
     return w;
   },
   'lease hands over': () => {
-    const w = startSettledWorld('lease');
+    const w = startSettledCluster('lease');
     w.stop(w.listActingLeaders()[0] as string);
     w.time.runUntil(6_000);
     return w;
@@ -128,7 +128,7 @@ const scenarios: Record<string, () => World> = {
 describe('the transcript of an election', () => {
   it.each(Object.keys(scenarios))('is unchanged: %s', (name) => {
     const file = join(__dirname, 'testdata', `${name.replaceAll(/[^a-z0-9]+/g, '-')}.txt`);
-    const text = `# ${name}\n${(scenarios[name] as () => World)().transcript.join('\n')}\n`;
+    const text = `# ${name}\n${(scenarios[name] as () => SimCluster)().transcript.join('\n')}\n`;
     if (process.env['UPDATE_TRANSCRIPTS'] === '1') writeFileSync(file, text);
     expect(text).toBe(readFileSync(file, 'utf8'));
   });

@@ -263,7 +263,6 @@ export const countFreeSlots = (state: ExecutorState): number =>
     ? 0
     : Math.max(0, state.slots - countInState(state, 'running') - countInState(state, 'queued'));
 
-/** Returns the number of attempts in a state. */
 export function countInState(state: ExecutorState, wanted: Attempt['state']): number {
   let count = 0;
   for (const attempt of state.attempts.values()) if (attempt.state === wanted) count += 1;

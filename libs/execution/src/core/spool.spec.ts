@@ -151,17 +151,17 @@ describe('the spool', () => {
     const step = fc.record({ pick: fc.nat(), what: fc.nat({ max: 3 }), bytes: fc.integer({ min: 1, max: 120 }) });
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const world = new World();
-        for (const each of steps) world.happens(each);
-        world.quietPhase();
-        expect([world.files.size, world.state.entries.size]).toEqual([0, 0]);
+        const model = new SpoolModel();
+        for (const each of steps) model.happens(each);
+        model.quietPhase();
+        expect([model.files.size, model.state.entries.size]).toEqual([0, 0]);
       }),
     );
   });
 });
 
 /** A fake disk and a fake store. They perform the effects of the spool when the test tells them to. */
-class World {
+class SpoolModel {
   state = createSpool(bounds);
   readonly files = new Set<string>();
   readonly #sizes = new Map<string, number>();

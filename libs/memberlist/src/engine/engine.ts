@@ -13,13 +13,13 @@ import { getNextWake, step } from '../core/protocol/step.js';
 import type { Address, Rng } from '../core/types.js';
 import { Alarm } from './alarm.js';
 import { RequestResponder } from './request-responder.js';
-import type { Carrier, ExchangeResult } from './exchange.js';
+import type { ExchangeContext, ExchangeResult } from './exchange.js';
 import { type ExchangeRequest, Exchanges } from './exchanges.js';
 import { type EngineListener, type EngineNote, notifyListener } from './listener.js';
 import { Pending } from './pending.js';
 
 /** The configuration, the callbacks and the environment of a node. */
-export interface EngineOptions extends Carrier {
+export interface EngineOptions extends ExchangeContext {
   readonly config: Config;
   readonly hooks: Omit<Hooks, 'wireOverhead'>;
   readonly rng: Rng;

@@ -11,7 +11,7 @@ export type ExchangeResult =
   { readonly ok: true; readonly answer: StreamMessage | undefined } | { readonly ok: false; readonly problem: string };
 
 /** The network, the clock and the wire format that an exchange uses. */
-export interface Carrier {
+export interface ExchangeContext {
   readonly transport: Transport;
   readonly clock: Clock;
   readonly wire: Wire;
@@ -28,7 +28,7 @@ export class Exchange {
 
   /** `awaitsAnswer` is false for messages without a reply, such as user messages. */
   constructor(
-    { transport, clock, wire }: Carrier,
+    { transport, clock, wire }: ExchangeContext,
     to: Address,
     message: StreamMessage,
     deadline: number,

@@ -1,6 +1,6 @@
 import type { StreamMessage } from '../core/codec/stream-message.js';
 import type { Address } from '../core/types.js';
-import { type Carrier, Exchange, type ExchangeResult } from './exchange.js';
+import { type ExchangeContext, Exchange, type ExchangeResult } from './exchange.js';
 
 /** A request to start an exchange over a stream. */
 export interface ExchangeRequest {
@@ -16,11 +16,11 @@ export interface ExchangeRequest {
 export class Exchanges {
   readonly #open = new Set<Exchange>();
 
-  constructor(private readonly carrier: Carrier) {}
+  constructor(private readonly context: ExchangeContext) {}
 
   begin(request: ExchangeRequest, done: (result: ExchangeResult) => void): void {
     const { to, message, deadline, awaitsAnswer } = request;
-    const exchange: Exchange = new Exchange(this.carrier, to, message, deadline, awaitsAnswer, (result) => {
+    const exchange: Exchange = new Exchange(this.context, to, message, deadline, awaitsAnswer, (result) => {
       this.#open.delete(exchange);
       done(result);
     });

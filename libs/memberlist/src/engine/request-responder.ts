@@ -3,7 +3,7 @@ import { StreamReader } from '../core/codec/stream-reader.js';
 import { limits } from '../core/limits.js';
 import type { Cancel } from '../ports/clock.js';
 import type { Stream, StreamHandler } from '../ports/transport.js';
-import type { Carrier } from './exchange.js';
+import type { ExchangeContext } from './exchange.js';
 import type { EngineNote } from './listener.js';
 
 /** Callbacks and settings for streams that other nodes open. */
@@ -29,7 +29,7 @@ export class RequestResponder {
   #buffered = 0;
 
   constructor(
-    private readonly carrier: Carrier,
+    private readonly context: ExchangeContext,
     private readonly owner: ResponderOwner,
   ) {}
 
@@ -40,7 +40,7 @@ export class RequestResponder {
       stream.abort();
       return { onData: () => undefined, onClosed: () => undefined };
     }
-    const { clock, wire } = this.carrier;
+    const { clock, wire } = this.context;
     const reader = new StreamReader(wire, 'dialler');
     const cancel = clock.callAt(clock.now() + this.owner.tcpTimeoutMs, () => this.#end(stream));
     this.#open.set(stream, { reader, cancel });
@@ -112,7 +112,7 @@ export class RequestResponder {
   }
 
   #send(stream: Stream, message: StreamMessage): void {
-    stream.send(encodeStream(message, this.carrier.wire));
+    stream.send(encodeStream(message, this.context.wire));
   }
 
   #end(stream: Stream): void {

@@ -72,8 +72,8 @@ describe('streams that other nodes open', () => {
     const { transport } = simulation.add('node');
     const notes: string[] = [];
     let [closed, dropped] = [0, 0];
-    const carrier = { transport, clock: new VirtualClock(simulation.time), wire: createWire() };
-    const responder = new RequestResponder(carrier, {
+    const context = { transport, clock: new VirtualClock(simulation.time), wire: createWire() };
+    const responder = new RequestResponder(context, {
       name: 'node',
       tcpTimeoutMs: 10_000,
       merge: () => undefined,

@@ -33,9 +33,7 @@ export function isTracedRange(from: number, to: number): boolean {
 
 const toSpanId = (key: string): string => createHash('sha256').update(key).digest('hex').slice(0, 16);
 
-/** Returns the ID of the span of a job. */
 export const toJobSpanId = (job: string): string => toSpanId(job);
-/** Returns the ID of the span of an attempt. */
 export const toAttemptSpanId = ({ job, generation, part, attempt }: AttemptRef): string =>
   toSpanId(`${job}/${generation}/${part}/${attempt}`);
 

@@ -1,7 +1,7 @@
 import process from 'node:process';
 import type { SandboxMode } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { type RejectedSandbox, suggestFix, formatRejections } from '../core/rejections.js';
+import { type RefusedSandbox, suggestFix, formatRefusals } from '../core/refusals.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
 import { DirectLauncher } from '../launch/direct-launcher.js';
 import { NoSandboxError } from '../launch/errors.js';
@@ -57,12 +57,12 @@ interface CandidateMode {
  * @throws NoSandboxError with the reason of each mode. After an error, no process is left.
  */
 export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
-  const refusals: RejectedSandbox[] = [];
+  const refusals: RefusedSandbox[] = [];
   for (const { layer, name, open } of listCandidateModes(options)) {
     const opened = open();
     try {
       await options.probe(opened.launcher);
-      const refused = formatRejections(refusals);
+      const refused = formatRefusals(refusals);
       return { layer, refused, advice: suggestFix(refused), readable: listReadable(layer, options), ...opened };
     } catch (error) {
       await opened.close();
@@ -71,7 +71,7 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
       refusals.push({ layer: name, reason: getErrorMessage(error) });
     }
   }
-  const refused = formatRejections(refusals);
+  const refused = formatRefusals(refusals);
   throw new NoSandboxError(options.choice, refused, suggestFix(refused));
 }
 

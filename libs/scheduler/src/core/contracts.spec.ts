@@ -81,7 +81,7 @@ class CheckedScheduler {
     const done = { kind: 'map' as const, node, items: 1, busyMs: 0.01, children: [], failed: [] };
     this.handle({ kind: 'attemptFinished', finished: { attempt: live.ref, ...done, ...outcome } });
   }
-  /** Sends the store's reply to the current save. `refused` means a permanent rejection, and `lost` means no reply. */
+  /** Sends the store's reply to the current save. `refused` means a permanent refusal, and `lost` means no reply. */
   reply(outcome: 'saved' | 'refused' | 'lost'): void {
     const writeSeq = this.#saving;
     if (writeSeq === undefined) return;

@@ -136,7 +136,7 @@ function onSaved(
 ): SchedulerEffect[] {
   const { saving } = scheduler;
   if (saving?.writeSeq !== writeSeq) return [];
-  if (refusal !== undefined) return onSaveRejected(scheduler, saving, refusal);
+  if (refusal !== undefined) return onSaveRefused(scheduler, saving, refusal);
   if (reply === undefined) return reset(scheduler, now);
   scheduler.saving = undefined;
   if (reply.outcome === 'staleTerm') return endTerm(scheduler, reply.term);
@@ -147,7 +147,7 @@ function onSaved(
 }
 
 /** Handles a rejected save. The plan is divided until the job that causes the error is found, so that the other jobs continue. */
-function onSaveRejected(
+function onSaveRefused(
   scheduler: SchedulerState,
   { planned, rest }: NonNullable<SchedulerState['saving']>,
   failure: Failure,

@@ -95,7 +95,7 @@ describe('a store error', () => {
     expect(cluster.advances('a').at(-1)?.failure).toEqual(refusal);
   });
 
-  it('stops the retries after several rejections, and the followers of the job are notified', () => {
+  it('stops the retries after several refusals, and the followers of the job are notified', () => {
     const cluster = new FakeCluster((effect) =>
       effect.kind === 'advance' ? { ...effect, kind: 'advanceReplied', reply: undefined, refusal } : undefined,
     );

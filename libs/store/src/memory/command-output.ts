@@ -15,8 +15,8 @@ export const appendCommandOutput: MemoryOperation<'appendCommandOutput'> = (
   return { outcome: 'stored' };
 };
 
-export const readCommandOutput: MemoryOperation<'readCommandOutput'> = (world, { job: id, from, stream }) => {
-  const job = requireJob(world, id);
+export const readCommandOutput: MemoryOperation<'readCommandOutput'> = (context, { job: id, from, stream }) => {
+  const job = requireJob(context, id);
   const getPosition = (row: { from: number; stdoutBytes: number }): number =>
     stream === undefined ? row.from : stream === 'stdout' ? row.stdoutBytes : row.from - row.stdoutBytes;
   const first = job.printed.findLastIndex((row) => getPosition(row) <= from);
@@ -31,7 +31,7 @@ export const readCommandOutput: MemoryOperation<'readCommandOutput'> = (world, {
       more: page.length < rest.length,
       state,
       ...(command && { run: command }),
-      ...(finishedAt !== undefined && { endedAgoMs: world.clock.now() - finishedAt }),
+      ...(finishedAt !== undefined && { endedAgoMs: context.clock.now() - finishedAt }),
     },
     raw: Buffer.concat(page.map(({ data }) => data)),
   };

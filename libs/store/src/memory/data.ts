@@ -113,19 +113,19 @@ export const createEmptyData = (): MemoryData => ({
 });
 
 /** The tables and the clock that each operation uses. */
-export interface MemoryWorld {
+export interface MemoryContext {
   readonly data: MemoryData;
   readonly clock: Clock;
 }
 
 /** An operation of {@link ResultStore} on the tables in memory. */
 export type MemoryOperation<Name extends keyof ResultStore> = (
-  world: MemoryWorld,
+  context: MemoryContext,
   ...request: Parameters<ResultStore[Name]>
 ) => Awaited<ReturnType<ResultStore[Name]>>;
 
 /** @throws Fault JOB_NOT_FOUND */
-export function requireJob({ data }: MemoryWorld, id: JobId): MemoryJob {
+export function requireJob({ data }: MemoryContext, id: JobId): MemoryJob {
   const job = data.jobs.get(id);
   if (!job) throw new Fault('JOB_NOT_FOUND', `job ${id} does not exist`);
   return job;
@@ -138,7 +138,7 @@ export function toJobFacts(job: MemoryJob): JobFacts {
   return { ...facts, ...getDefinedHooks(spec), decision };
 }
 
-export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryWorld, 'clock'>): JobRecord {
+export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'clock'>): JobRecord {
   const { spec, state, generation, sealed, items, cut, failure, decision, hookFailure, createdAt, finishedAt } = job;
   const sandboxes = job.sandboxes && [...job.sandboxes];
   return {
@@ -185,8 +185,8 @@ export function comparePosition(a: StoredPart, b: StoredPart): number {
  * Changes the state of a job and adds an event to the outbox. If `to` is `finalizing` or a final state, the open parts of the job are
  * cancelled.
  */
-export function moveJob(world: MemoryWorld, job: MemoryJob, to: JobState, failure?: Failure): void {
-  const now = toEpochMs(world.clock.now());
+export function moveJob(context: MemoryContext, job: MemoryJob, to: JobState, failure?: Failure): void {
+  const now = toEpochMs(context.clock.now());
   job.state = move(jobTransitions, job, to, 'the store').state;
   if (isJobEnded(to)) {
     job.finishedAt = now;
@@ -197,16 +197,24 @@ export function moveJob(world: MemoryWorld, job: MemoryJob, to: JobState, failur
       if (isPartOpen(part)) job.parts.set(part.part, { ...part, state: 'cancelled' });
     job.staged.clear();
   }
-  publishState(world, job);
+  publishState(context, job);
 }
 
-export function publishState(world: MemoryWorld, job: MemoryJob): void {
+export function publishState(context: MemoryContext, job: MemoryJob): void {
   const { state, generation, failure, hookFailure, decision, spec } = job;
   const told = { ...(failure && { failure }), ...(hookFailure && { hookFailure }) };
   const outcome = state === 'finalizing' && decision ? { outcome: decision.outcome } : {};
-  publishEvent(world, { event: 'state', job: spec.job, at: world.clock.now(), state, generation, ...outcome, ...told });
+  publishEvent(context, {
+    event: 'state',
+    job: spec.job,
+    at: context.clock.now(),
+    state,
+    generation,
+    ...outcome,
+    ...told,
+  });
 }
 
-export function publishEvent({ data }: MemoryWorld, event: JobEvent): void {
+export function publishEvent({ data }: MemoryContext, event: JobEvent): void {
   data.outbox.push({ seq: ++data.outboxSeq, event });
 }

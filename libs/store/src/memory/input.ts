@@ -11,7 +11,7 @@ import { releaseKey, findJobByKey, sealKey, claimKey, compareStoredKey } from '.
 import {
   type MemoryOperation,
   type MemoryJob,
-  type MemoryWorld,
+  type MemoryContext,
   toJobFacts,
   requireJob,
   moveJob,
@@ -22,13 +22,13 @@ import {
 
 type Ask<O> = RequestOf<O>;
 
-export const createJob: MemoryOperation<'createJob'> = (world, request, raw) => {
+export const createJob: MemoryOperation<'createJob'> = (context, request, raw) => {
   const { spec, codeText, block } = request;
-  const existing = world.data.jobs.get(spec.job) ?? findJobByKey(world, request);
-  if (existing) return { job: toJobRecord(existing, world), existed: true, ...compareStoredKey(world, request) };
+  const existing = context.data.jobs.get(spec.job) ?? findJobByKey(context, request);
+  if (existing) return { job: toJobRecord(existing, context), existed: true, ...compareStoredKey(context, request) };
   checkSpec(spec);
   if (spec.bundle === undefined) checkDigest('spec.code', spec.code, codeText);
-  else if (findCopies(world, [spec.code]).length === 0) throw createBundleNotFoundFault(spec.code);
+  else if (findCopies(context, [spec.code]).length === 0) throw createBundleNotFoundFault(spec.code);
   if (block) checkBlock(block, raw);
   const job: MemoryJob = {
     spec,
@@ -41,7 +41,7 @@ export const createJob: MemoryOperation<'createJob'> = (world, request, raw) => 
     sandboxes: undefined,
     command: undefined,
     printed: [],
-    createdAt: world.clock.now(),
+    createdAt: context.clock.now(),
     finishedAt: undefined,
     blocks: block ? [{ ...block, data: raw.slice() }] : [],
     parts: new Map(),
@@ -52,18 +52,18 @@ export const createJob: MemoryOperation<'createJob'> = (world, request, raw) => 
     kept: 0,
     objects: new Set(request.objects),
   };
-  if (spec.retry !== undefined) continueJob(job, requireJob(world, spec.retry.of), spec.retry.items);
-  if (spec.bundle === undefined) world.data.blobs.set(spec.code, new TextEncoder().encode(codeText));
-  world.data.jobs.set(spec.job, job);
-  const started = startJob(world, job, request);
-  claimKey(world, request);
-  publishState(world, job);
-  return { job: toJobRecord(job, world), existed: false, ...(started && { started }) };
+  if (spec.retry !== undefined) continueJob(job, requireJob(context, spec.retry.of), spec.retry.items);
+  if (spec.bundle === undefined) context.data.blobs.set(spec.code, new TextEncoder().encode(codeText));
+  context.data.jobs.set(spec.job, job);
+  const started = startJob(context, job, request);
+  claimKey(context, request);
+  publishState(context, job);
+  return { job: toJobRecord(job, context), existed: false, ...(started && { started }) };
 };
 
 /** Assigns the only part of the job to the node that the request names. Returns undefined if the leader must assign the parts. */
 function startJob(
-  { data: { term } }: MemoryWorld,
+  { data: { term } }: MemoryContext,
   job: MemoryJob,
   request: Ask<typeof contracts.createJob>,
 ): ReplyOf<typeof contracts.createJob>['started'] {
@@ -88,8 +88,8 @@ function continueJob(job: MemoryJob, before: MemoryJob, items: 'failed' | 'all')
 
 const isGap = ({ kind, state }: StoredPart): boolean => kind === 'map' && (state === 'failed' || state === 'cancelled');
 
-export const appendBlock: MemoryOperation<'appendBlock'> = (world, request, raw) => {
-  const job = requireJob(world, request.job);
+export const appendBlock: MemoryOperation<'appendBlock'> = (context, request, raw) => {
+  const job = requireJob(context, request.job);
   checkBlock(request.block, raw);
   const outcome = decideAppend({
     job: toJobFacts(job),
@@ -106,70 +106,72 @@ export const appendBlock: MemoryOperation<'appendBlock'> = (world, request, raw)
   return { outcome };
 };
 
-export const sealJob: MemoryOperation<'sealJob'> = (world, request) => {
-  const job = requireJob(world, request.job);
+export const sealJob: MemoryOperation<'sealJob'> = (context, request) => {
+  const job = requireJob(context, request.job);
   const decision = decideSeal(toJobFacts(job), request);
   if (decision === 'seal') {
     job.sealed = true;
-    sealKey(world, request);
-    moveJob(world, job, 'running');
+    sealKey(context, request);
+    moveJob(context, job, 'running');
   }
-  return { outcome: decision === 'jobEnded' ? 'jobEnded' : 'sealed', job: toJobRecord(job, world) };
+  return { outcome: decision === 'jobEnded' ? 'jobEnded' : 'sealed', job: toJobRecord(job, context) };
 };
 
-export const abandonJob: MemoryOperation<'abandonJob'> = (world, request) => {
-  if (world.data.jobs.get(request.job)?.state !== 'submitted') return {};
-  world.data.jobs.delete(request.job);
-  releaseKey(world, request.job);
+export const abandonJob: MemoryOperation<'abandonJob'> = (context, request) => {
+  if (context.data.jobs.get(request.job)?.state !== 'submitted') return {};
+  context.data.jobs.delete(request.job);
+  releaseKey(context, request.job);
   return {};
 };
 
-export const deleteJob: MemoryOperation<'deleteJob'> = (world, request) => {
-  const job = world.data.jobs.get(request.job);
+export const deleteJob: MemoryOperation<'deleteJob'> = (context, request) => {
+  const job = context.data.jobs.get(request.job);
   if (job?.finishedAt === undefined) return { outcome: job === undefined ? 'unknown' : 'unfinished' };
-  const users = [...world.data.jobs.values()].filter((other) => other.inputOf === job || other.resultsOf.includes(job));
+  const users = [...context.data.jobs.values()].filter(
+    (other) => other.inputOf === job || other.resultsOf.includes(job),
+  );
   const retries = users.reverse().map(({ spec }) => spec.job);
   if (retries.length > 0) return { outcome: 'referenced', retries: retries.slice(0, pages.retriesMax) };
-  world.data.jobs.delete(request.job);
-  releaseKey(world, request.job);
+  context.data.jobs.delete(request.job);
+  releaseKey(context, request.job);
   return { outcome: 'deleted' };
 };
 
-export const restartSplit: MemoryOperation<'restartSplit'> = (world, { attempt, reason }) => {
-  const job = requireJob(world, attempt.job);
+export const restartSplit: MemoryOperation<'restartSplit'> = (context, { attempt, reason }) => {
+  const job = requireJob(context, attempt.job);
   const decision = decideRestart(toJobFacts(job), job.parts.get(attempt.part), attempt.attempt, attempt.generation);
   if (decision.outcome !== 'restarted') return { outcome: decision.outcome };
   const { generation, part } = decision;
   Object.assign(job, { generation, sealed: false, items: 0, cut: 0, blocks: [] });
   Object.assign(job, { parts: new Map([[part.part, part]]), outputs: new Map(), staged: new Map() });
-  publishEvent(world, {
+  publishEvent(context, {
     event: 'note',
     job: attempt.job,
-    at: world.clock.now(),
+    at: context.clock.now(),
     message: formatRestartNote(generation, reason),
   });
-  publishState(world, job);
+  publishState(context, job);
   return { outcome: 'restarted', generation };
 };
 
-export const readItems: MemoryOperation<'readItems'> = (world, request) => {
-  const job = requireJob(world, request.job);
+export const readItems: MemoryOperation<'readItems'> = (context, request) => {
+  const job = requireJob(context, request.job);
   const blocks =
     request.generation === job.generation ? (job.inputOf ?? job).blocks.map((b) => ({ ...b, bytes: b.data })) : [];
   const { to, pieces } = takeItemsPage(blocks, request.from, request.to, limits.pageBytesMax);
   return { body: { from: request.from, to }, raw: Buffer.concat(pieces) };
 };
 
-export const listBlocks: MemoryOperation<'listBlocks'> = (world, { job: id, generation, after }) => {
-  const job = requireJob(world, id);
+export const listBlocks: MemoryOperation<'listBlocks'> = (context, { job: id, generation, after }) => {
+  const job = requireJob(context, id);
   const rest = generation === job.generation ? (job.inputOf ?? job).blocks.slice(after + 1) : [];
   const page = rest.slice(0, pages.blocksMax).map(({ data, ...head }) => ({ ...head, bytes: data.length }));
   return { blocks: page, more: rest.length > page.length };
 };
 
 /** Returns one page of a script. */
-export const readBlob: MemoryOperation<'readBlob'> = (world, { digest, chunk }) => {
-  const blob = world.data.blobs.get(digest);
+export const readBlob: MemoryOperation<'readBlob'> = (context, { digest, chunk }) => {
+  const blob = context.data.blobs.get(digest);
   const size = limits.pageBytesMax;
   const chunks = blob ? Math.max(1, Math.ceil(blob.length / size)) : 0;
   const raw = blob?.subarray(chunk * size, (chunk + 1) * size) ?? new Uint8Array();

@@ -1,30 +1,34 @@
 import type { LockHolder } from '@das/contracts';
 import { isAttemptLive } from '../core/input.js';
 import { type LockDecision, decideAcquire, decideRelease, decideRenew } from '../core/locks.js';
-import type { MemoryOperation, MemoryWorld } from './data.js';
+import type { MemoryOperation, MemoryContext } from './data.js';
 
-export const acquireLock: MemoryOperation<'acquireLock'> = (world, request) => {
-  const { locks, fenceFloor: floor } = world.data;
+export const acquireLock: MemoryOperation<'acquireLock'> = (context, request) => {
+  const { locks, fenceFloor: floor } = context.data;
   const stored = locks.get(request.name);
-  const askerLive = isLive(world, request.holder);
-  const holderLive = isLive(world, stored?.holder);
-  const now = world.clock.now();
-  return applyDecision(world, request.name, decideAcquire({ stored, floor, request, askerLive, holderLive, now }));
+  const askerLive = isLive(context, request.holder);
+  const holderLive = isLive(context, stored?.holder);
+  const now = context.clock.now();
+  return applyDecision(context, request.name, decideAcquire({ stored, floor, request, askerLive, holderLive, now }));
 };
 
-export const renewLock: MemoryOperation<'renewLock'> = (world, request) => {
-  const stored = world.data.locks.get(request.name);
+export const renewLock: MemoryOperation<'renewLock'> = (context, request) => {
+  const stored = context.data.locks.get(request.name);
   return applyDecision(
-    world,
+    context,
     request.name,
-    decideRenew(stored, request, isLive(world, request.holder), world.clock.now()),
+    decideRenew(stored, request, isLive(context, request.holder), context.clock.now()),
   );
 };
 
-export const releaseLock: MemoryOperation<'releaseLock'> = (world, request) =>
-  applyDecision(world, request.name, decideRelease(world.data.locks.get(request.name), request, world.clock.now()));
+export const releaseLock: MemoryOperation<'releaseLock'> = (context, request) =>
+  applyDecision(
+    context,
+    request.name,
+    decideRelease(context.data.locks.get(request.name), request, context.clock.now()),
+  );
 
-export function deleteIdleLocks({ data, clock }: MemoryWorld, keptMs: number): void {
+export function deleteIdleLocks({ data, clock }: MemoryContext, keptMs: number): void {
   for (const [name, { until, fence }] of data.locks) {
     if (until >= clock.now() - keptMs) continue;
     data.locks.delete(name);
@@ -32,12 +36,12 @@ export function deleteIdleLocks({ data, clock }: MemoryWorld, keptMs: number): v
   }
 }
 
-function applyDecision<Reply>({ data }: MemoryWorld, name: string, { write, reply }: LockDecision<Reply>): Reply {
+function applyDecision<Reply>({ data }: MemoryContext, name: string, { write, reply }: LockDecision<Reply>): Reply {
   if (write !== undefined) data.locks.set(name, write);
   return reply;
 }
 
-function isLive({ data }: MemoryWorld, holder: LockHolder | undefined): boolean {
+function isLive({ data }: MemoryContext, holder: LockHolder | undefined): boolean {
   if (holder?.kind !== 'attempt') return holder !== undefined;
   const job = data.jobs.get(holder.job);
   return job !== undefined && isAttemptLive(job, job.parts.get(holder.part), holder);

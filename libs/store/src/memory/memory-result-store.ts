@@ -1,6 +1,6 @@
 import type { Clock } from '@das/kernel';
 import { type OutboxRow, type ResultStore, StoreAdapter } from '../ports/result-store.js';
-import { type MemoryData, type MemoryWorld, createEmptyData } from './data.js';
+import { type MemoryData, type MemoryContext, createEmptyData } from './data.js';
 import * as credentials from './credentials.js';
 import * as input from './input.js';
 import * as terms from './terms.js';
@@ -30,28 +30,28 @@ const handlers = {
  * The in-memory implementation of the store, for tests and simulations. It applies the same rules as the store with a database. It is
  * deterministic, because it uses the given clock and no random numbers.
  */
-export class MemoryResultStore extends StoreAdapter<MemoryWorld> implements ResultStore {
-  readonly #world: MemoryWorld;
+export class MemoryResultStore extends StoreAdapter<MemoryContext> implements ResultStore {
+  readonly #context: MemoryContext;
 
   /** Pass the `data` of another instance to simulate two stores with one database. */
   constructor(clock: Clock, data: MemoryData = createEmptyData()) {
-    const world = { data, clock };
-    super(world, handlers);
-    this.#world = world;
+    const context = { data, clock };
+    super(context, handlers);
+    this.#context = context;
   }
 
   /** Returns another store instance with the same data. */
   copy(): MemoryResultStore {
-    return new MemoryResultStore(this.#world.clock, this.#world.data);
+    return new MemoryResultStore(this.#context.clock, this.#context.data);
   }
 
   /** Deletes locks that were unused for `keptMs`, but keeps their highest fence. The store with a database does this periodically. */
   forgetLocks(keptMs: number): void {
-    locks.deleteIdleLocks(this.#world, keptMs);
+    locks.deleteIdleLocks(this.#context, keptMs);
   }
 
   async drainOutbox(limit: number, publish: (rows: readonly OutboxRow[]) => Promise<number>): Promise<number> {
-    const { data } = this.#world;
+    const { data } = this.#context;
     const rows = data.outbox.slice(0, limit);
     const published = rows.slice(0, rows.length > 0 ? await publish(rows) : 0);
     data.outbox = data.outbox.filter((row) => !published.includes(row));

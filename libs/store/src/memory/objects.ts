@@ -1,10 +1,10 @@
 import type { StoredObject } from '@das/contracts';
 import { checkPage } from '../ports/request-checks.js';
 import type { JobId } from '@das/kernel';
-import type { MemoryOperation, MemoryWorld } from './data.js';
+import type { MemoryOperation, MemoryContext } from './data.js';
 
 /** Returns one complete copy of each object. Prefers copies that no client has reported as damaged. */
-export function findCopies({ data }: MemoryWorld, names: readonly string[]): StoredObject[] {
+export function findCopies({ data }: MemoryContext, names: readonly string[]): StoredObject[] {
   const copies = [...data.objects.values()].flatMap(({ stored }) => stored ?? []);
   return names.flatMap((name) => {
     const own = copies.filter(({ sha256 }) => sha256 === name);
@@ -12,22 +12,22 @@ export function findCopies({ data }: MemoryWorld, names: readonly string[]): Sto
   });
 }
 
-function refer({ data }: MemoryWorld, job: JobId | undefined, sha256: string): void {
+function refer({ data }: MemoryContext, job: JobId | undefined, sha256: string): void {
   if (job !== undefined) data.jobs.get(job)?.objects.add(sha256);
 }
 
 /** Returns whether a job, or a job that it continues, refers to the object. */
-function isHeld({ data }: MemoryWorld, id: JobId, sha256: string): boolean {
+function isHeld({ data }: MemoryContext, id: JobId, sha256: string): boolean {
   const job = data.jobs.get(id);
   return [job, job?.inputOf, ...(job?.resultsOf ?? [])].some((one) => one?.objects.has(sha256) === true);
 }
 
-export const findObjects: MemoryOperation<'findObjects'> = (world, { objects, job, heldBy, partial }) => {
-  const allowed = heldBy === undefined ? objects : objects.filter((sha256) => isHeld(world, heldBy, sha256));
-  const found = { objects: findCopies(world, allowed) };
-  for (const { sha256 } of found.objects) refer(world, job, sha256);
+export const findObjects: MemoryOperation<'findObjects'> = (context, { objects, job, heldBy, partial }) => {
+  const allowed = heldBy === undefined ? objects : objects.filter((sha256) => isHeld(context, heldBy, sha256));
+  const found = { objects: findCopies(context, allowed) };
+  for (const { sha256 } of found.objects) refer(context, job, sha256);
   if (partial !== true) return found;
-  const open = [...world.data.objects].filter(
+  const open = [...context.data.objects].filter(
     ([, copy]) => !copy.stored && !copy.isDoubted && copy.sha256 === objects[0],
   );
   const [best] = open.sort(([, a], [, b]) => b.confirmed - a.confirmed);
@@ -43,9 +43,9 @@ export const putObjectPage: MemoryOperation<'putObjectPage'> = ({ data }, { key,
   return {};
 };
 
-export const sealObject: MemoryOperation<'sealObject'> = (world, { key, sha256, bytes, files, job }) => {
-  const { data } = world;
-  refer(world, job, sha256);
+export const sealObject: MemoryOperation<'sealObject'> = (context, { key, sha256, bytes, files, job }) => {
+  const { data } = context;
+  refer(context, job, sha256);
   const others = [...data.objects].filter(([, { stored }]) => stored?.sha256 === sha256);
   if (others.some(([, { stored }]) => stored?.doubted !== true)) {
     if (data.objects.get(key)?.stored === undefined) data.objects.delete(key);

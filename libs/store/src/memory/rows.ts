@@ -1,25 +1,25 @@
 import { type StoredRow, formatJobCursor, isJobEnded, parseJobCursor, getResultKind, rowLimits } from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import { toJobGroup } from '../core/job-groups.js';
-import { type MemoryOperation, type MemoryJob, type MemoryWorld, toJobCounts } from './data.js';
+import { type MemoryOperation, type MemoryJob, type MemoryContext, toJobCounts } from './data.js';
 
 const hourMs = 3_600_000;
 
 /** Returns all jobs except trials. */
-const listJobs = ({ data }: MemoryWorld): MemoryJob[] =>
+const listJobs = ({ data }: MemoryContext): MemoryJob[] =>
   [...data.jobs.values()].filter(({ spec }) => spec.options.sample === undefined);
 
 /** Lists jobs, newest first, without their code and parameters. */
-export const listJobRows: MemoryOperation<'listJobRows'> = (world, request) => {
+export const listJobRows: MemoryOperation<'listJobRows'> = (context, request) => {
   const { limit, cursor, before = Infinity, groups } = request;
   if (request.lastEnded === true) {
-    const ended = listJobs(world).filter(({ finishedAt }) => finishedAt !== undefined);
+    const ended = listJobs(context).filter(({ finishedAt }) => finishedAt !== undefined);
     ended.sort((a, b) => (b.finishedAt ?? 0) - (a.finishedAt ?? 0));
-    return { rows: ended.slice(0, limit).map(toRow), now: world.clock.now() };
+    return { rows: ended.slice(0, limit).map(toRow), now: context.clock.now() };
   }
   const after = cursor === undefined ? undefined : parseJobCursor(cursor);
   const running = new Set(request.running);
-  const found = listJobs(world)
+  const found = listJobs(context)
     .sort((a, b) => b.createdAt - a.createdAt || (a.spec.job < b.spec.job ? 1 : -1))
     .filter(({ createdAt }) => createdAt < before)
     .filter(
@@ -31,7 +31,7 @@ export const listJobRows: MemoryOperation<'listJobRows'> = (world, request) => {
   const rows = found.slice(0, limit).map(toRow);
   const last = rows.at(-1);
   const next = found.length > limit && last ? { next: formatJobCursor(last.createdAt, last.job) } : {};
-  return { rows, ...next, now: world.clock.now() };
+  return { rows, ...next, now: context.clock.now() };
 };
 
 function hasText({ spec, failure, parts }: MemoryJob, search = ''): boolean {
@@ -69,9 +69,9 @@ const toShortFailure = ({ code, message, item }: contracts.Failure): NonNullable
 });
 
 /** Counts the jobs by state, and by the hour of their creation. */
-export const summarizeJobs: MemoryOperation<'summarizeJobs'> = (world, { hours }) => {
-  const jobs = listJobs(world);
-  const from = (Math.floor(world.clock.now() / hourMs) - hours + 1) * hourMs;
+export const summarizeJobs: MemoryOperation<'summarizeJobs'> = (context, { hours }) => {
+  const jobs = listJobs(context);
+  const from = (Math.floor(context.clock.now() / hourMs) - hours + 1) * hourMs;
   const count = (among: readonly MemoryJob[]) => ({
     succeeded: among.filter(({ state }) => state === 'succeeded').length,
     failed: among.filter(({ state }) => state === 'failed').length,

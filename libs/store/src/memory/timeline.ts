@@ -11,11 +11,11 @@ import { type SlotAttempt, listSlotAttempts } from '../core/timeline/slot-attemp
 import { createTimeline, groupBy, listSlots, toSlotKey } from '../core/timeline/timeline.js';
 import { type MemoryOperation, requireJob } from './data.js';
 
-export const readTimeline: MemoryOperation<'readTimeline'> = (world, request) => {
+export const readTimeline: MemoryOperation<'readTimeline'> = (context, request) => {
   const { job: id, from, to, recentMs = Infinity, attemptsMax } = request;
-  const job = requireJob(world, id);
+  const job = requireJob(context, id);
   const times = {
-    now: world.clock.now(),
+    now: context.clock.now(),
     startedAt: job.createdAt,
     ...(job.finishedAt !== undefined && { endedAt: job.finishedAt }),
   };

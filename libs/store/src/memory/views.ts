@@ -19,32 +19,32 @@ import { type MemoryOperation, type MemoryJob, comparePosition, toJobCounts, req
 const sortByCreation = (jobs: Iterable<MemoryJob>): MemoryJob[] =>
   [...jobs].sort((a, b) => a.createdAt - b.createdAt || (a.spec.job < b.spec.job ? -1 : 1));
 
-export const loadJobs: MemoryOperation<'loadJobs'> = (world, { after, job }) => {
-  const toView = (j: MemoryJob) => ({ record: toJobRecord(j, world), counts: toJobCounts(j) });
+export const loadJobs: MemoryOperation<'loadJobs'> = (context, { after, job }) => {
+  const toView = (j: MemoryJob) => ({ record: toJobRecord(j, context), counts: toJobCounts(j) });
   if (job !== undefined) {
-    const only = world.data.jobs.get(job);
+    const only = context.data.jobs.get(job);
     return { jobs: only ? [toView(only)] : [], more: false };
   }
-  const all = sortByCreation(world.data.jobs.values());
+  const all = sortByCreation(context.data.jobs.values());
   const rest = all
     .slice(all.findIndex((j) => j.spec.job === after) + 1)
     .filter(({ state }) => state !== 'submitted' && !isJobEnded(state));
   return { jobs: rest.slice(0, pages.jobsMax).map(toView), more: rest.length > pages.jobsMax };
 };
 
-export const loadParts: MemoryOperation<'loadParts'> = (world, request) => {
-  const job = requireJob(world, request.job);
+export const loadParts: MemoryOperation<'loadParts'> = (context, request) => {
+  const job = requireJob(context, request.job);
   if (request.generation !== job.generation) return { parts: [], more: false };
   const { page, more } = listPartsAfter(job, isPartOpen, request.after, pages.openPartsMax);
   const parts = takeFittingParts(
-    page.map((part): OpenPart => toOpenPart(part, calculateHookCooldown(part, world.clock.now()))),
+    page.map((part): OpenPart => toOpenPart(part, calculateHookCooldown(part, context.clock.now()))),
     limits.pageBytesMax,
   );
   return { parts, more: more || parts.length < page.length };
 };
 
-export const listParts: MemoryOperation<'listParts'> = (world, request) => {
-  const job = requireJob(world, request.job);
+export const listParts: MemoryOperation<'listParts'> = (context, request) => {
+  const job = requireJob(context, request.job);
   const isListed = ({ state }: StoredPart): boolean =>
     request.failedOnly === true ? state === 'failed' : state !== 'replaced';
   const { page, more } = listPartsAfter(job, isListed, request.after, request.limit);
@@ -59,8 +59,8 @@ function listPartsAfter(job: MemoryJob, wanted: (part: StoredPart) => boolean, a
   return { page: rest.slice(0, max), more: rest.length > max };
 }
 
-export const readOutput: MemoryOperation<'readOutput'> = (world, request) => {
-  const job = requireJob(world, request.job);
+export const readOutput: MemoryOperation<'readOutput'> = (context, request) => {
+  const job = requireJob(context, request.job);
   const { after, kind, bucket } = request;
   const earlier = isOutputOfItems(request) ? job.resultsOf.flatMap(({ outputs }) => [...outputs.values()]) : [];
   const rows = [...job.outputs.values(), ...earlier.filter(({ failed }) => !failed)]
@@ -76,17 +76,17 @@ export const readOutput: MemoryOperation<'readOutput'> = (world, request) => {
   };
 };
 
-export const getJob: MemoryOperation<'getJob'> = (world, request) => {
-  const job = world.data.jobs.get(request.job);
-  return job ? { job: toJobRecord(job, world), counts: toJobCounts(job) } : {};
+export const getJob: MemoryOperation<'getJob'> = (context, request) => {
+  const job = context.data.jobs.get(request.job);
+  return job ? { job: toJobRecord(job, context), counts: toJobCounts(job) } : {};
 };
 
 /** Lists jobs, newest first. */
-export const listJobs: MemoryOperation<'listJobs'> = (world, request) => {
+export const listJobs: MemoryOperation<'listJobs'> = (context, request) => {
   const after = request.cursor === undefined ? undefined : parseJobCursor(request.cursor);
   const isAfter = ({ createdAt, spec }: MemoryJob): boolean =>
     after === undefined || createdAt < after.createdAt || (createdAt === after.createdAt && spec.job < after.job);
-  const rest = sortByCreation(world.data.jobs.values())
+  const rest = sortByCreation(context.data.jobs.values())
     .reverse()
     .filter(isAfter)
     .filter(({ state }) => request.state === undefined || state === request.state)
@@ -94,7 +94,7 @@ export const listJobs: MemoryOperation<'listJobs'> = (world, request) => {
     .filter(({ spec }) => (spec.options.sample !== undefined) === (request.sample ?? false));
   const views = rest
     .slice(0, request.limit)
-    .map((job) => ({ record: toJobRecord(job, world), counts: toListedCounts(job) }));
+    .map((job) => ({ record: toJobRecord(job, context), counts: toListedCounts(job) }));
   const page = takeFittingJson(views, limits.pageBytesMax);
   const last = page.at(-1);
   return {

@@ -13,7 +13,7 @@ import {
   type MemoryOperation,
   type MemoryJob,
   type MemoryRow,
-  type MemoryWorld,
+  type MemoryContext,
   toJobCounts,
   toJobFacts,
   requireJob,
@@ -24,8 +24,8 @@ import { restartSplit } from './input.js';
 
 type Ask<O> = RequestOf<O>;
 
-export const savePlan: MemoryOperation<'savePlan'> = (world, request) => {
-  const { data, clock } = world;
+export const savePlan: MemoryOperation<'savePlan'> = (context, request) => {
+  const { data, clock } = context;
   const { term } = data;
   if (request.leaderRef.term !== term) return { outcome: 'staleTerm', term, stale: [] };
   const acts = [...request.parts, ...request.cuts, ...request.attempts, ...request.ended];
@@ -41,16 +41,16 @@ export const savePlan: MemoryOperation<'savePlan'> = (world, request) => {
   return { outcome: 'saved', term, stale };
 };
 
-export const advanceJob: MemoryOperation<'advanceJob'> = (world, request) => {
-  if (request.leaderRef.term !== world.data.term) return { outcome: 'staleTerm' };
-  const job = requireJob(world, request.job);
+export const advanceJob: MemoryOperation<'advanceJob'> = (context, request) => {
+  if (request.leaderRef.term !== context.data.term) return { outcome: 'staleTerm' };
+  const job = requireJob(context, request.job);
   const tally = { ...toTally(job), done: hasDoneItem(job), hook: findHookFailure(job) };
-  const decided = decideAdvance(toJobFacts(job), tally, request, world.clock.now());
+  const decided = decideAdvance(toJobFacts(job), tally, request, context.clock.now());
   job.decision ??= decided.decision;
   job.hookFailure ??= decided.hookFailure;
-  if (decided.to) moveJob(world, job, decided.to, decided.failure);
+  if (decided.to) moveJob(context, job, decided.to, decided.failure);
   for (const part of decided.parts) job.parts.set(part.part, part);
-  return { outcome: decided.outcome, job: toJobRecord(job, world) };
+  return { outcome: decided.outcome, job: toJobRecord(job, context) };
 };
 
 function toTally(job: MemoryJob): PartTally {
@@ -64,16 +64,16 @@ const hasDoneItem = (job: MemoryJob): boolean =>
 const findHookFailure = (job: MemoryJob) =>
   [...job.parts.values()].find(({ kind, state }) => kind === 'hook' && state === 'failed')?.failure;
 
-export const cancelJob: MemoryOperation<'cancelJob'> = (world, request) => {
-  const job = world.data.jobs.get(request.job);
+export const cancelJob: MemoryOperation<'cancelJob'> = (context, request) => {
+  const job = context.data.jobs.get(request.job);
   const outcome = decideCancel(job?.state);
   if (!job) return { outcome };
-  if (outcome === 'cancelled') moveJob(world, job, 'cancelled', cancelFailure(request.reason));
-  return { outcome, job: toJobRecord(job, world) };
+  if (outcome === 'cancelled') moveJob(context, job, 'cancelled', cancelFailure(request.reason));
+  return { outcome, job: toJobRecord(job, context) };
 };
 
-export const stageOutput: MemoryOperation<'stageOutput'> = (world, { attempt, runId, rows }, raw) => {
-  const job = requireJob(world, attempt.job);
+export const stageOutput: MemoryOperation<'stageOutput'> = (context, { attempt, runId, rows }, raw) => {
+  const job = requireJob(context, attempt.job);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   const part = job.parts.get(attempt.part);
   if (attempt.generation !== job.generation || !part || !mayCommit(part, attempt.attempt))
@@ -96,13 +96,13 @@ function toMemoryRows(rows: readonly OutputRow[], raw: Uint8Array): MemoryRow[] 
   return rows.map((row, i) => ({ ...row, failed: false, data: (data[i] ?? new Uint8Array()).slice() }));
 }
 
-export const commitPart: MemoryOperation<'commitPart'> = (world, request, raw) => {
-  const job = requireJob(world, request.attempt.job);
+export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw) => {
+  const job = requireJob(context, request.attempt.job);
   const rows = toMemoryRows(request.rows, raw);
   const part = job.parts.get(request.attempt.part);
-  const decision = decideCommit({ job: toJobFacts(job), part, request, now: world.clock.now() });
+  const decision = decideCommit({ job: toJobFacts(job), part, request, now: context.clock.now() });
   if (decision.outcome === 'itemsDiffer') {
-    restartSplit(world, { attempt: request.attempt, reason: decision.reason });
+    restartSplit(context, { attempt: request.attempt, reason: decision.reason });
     return { outcome: 'staleAttempt', children: [], failed: [] };
   }
   if (decision.outcome === 'alreadyCommitted') {
@@ -116,9 +116,9 @@ export const commitPart: MemoryOperation<'commitPart'> = (world, request, raw) =
   }
   if (decision.outcome === 'committed') {
     const staged = [...job.staged.keys()].some((key) => key.startsWith(`${request.attempt.part} `));
-    apply(world, job, request, rows, decision);
+    apply(context, job, request, rows, decision);
     const told = { children: decision.children.map(toOpenPart), failed: [...decision.failed] };
-    if (request.mayEndJob !== true || !part || !endIfOver(world, job, part.kind))
+    if (request.mayEndJob !== true || !part || !endIfOver(context, job, part.kind))
       return { outcome: 'committed', ...told };
     return {
       outcome: 'committed',
@@ -130,14 +130,14 @@ export const commitPart: MemoryOperation<'commitPart'> = (world, request, raw) =
   return { outcome: decision.outcome, children: [], failed: [] };
 };
 
-function endIfOver(world: MemoryWorld, job: MemoryJob, kind: PartKind): boolean {
+function endIfOver(context: MemoryContext, job: MemoryJob, kind: PartKind): boolean {
   const over = completesJob(kind, { ...toJobFacts(job), gathers: job.spec.functions.gather }, toTally(job));
-  if (over) moveJob(world, job, 'succeeded');
+  if (over) moveJob(context, job, 'succeeded');
   return over;
 }
 
 function apply(
-  world: MemoryWorld,
+  context: MemoryContext,
   job: MemoryJob,
   request: Ask<typeof contracts.commitPart>,
   rows: readonly MemoryRow[],
@@ -152,7 +152,7 @@ function apply(
   if (isWeak(request.sandbox)) job.sandboxes = [...new Set([...(job.sandboxes ?? []), request.sandbox])].sort();
   if (decision.sealed === undefined) return;
   job.sealed = true;
-  moveJob(world, job, 'running');
+  moveJob(context, job, 'running');
 }
 
 function toErrorRow({ item, text }: { item: number; text: string }): MemoryRow {

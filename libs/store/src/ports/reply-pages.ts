@@ -50,5 +50,4 @@ export const createStagedRowsFault = (): Fault =>
 export const formatRestartNote = (generation: number, reason: string): string =>
   `the items restart from zero (generation ${generation}): ${reason}`;
 
-/** Returns the failure of a cancelled job. */
 export const cancelFailure = (reason: string) => ({ code: 'JOB_CANCELLED', message: reason });

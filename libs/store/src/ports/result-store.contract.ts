@@ -1,5 +1,5 @@
 /// <reference types="jest" />
-import { actRules } from './contract/save-plan.contract.js';
+import { savePlanRules } from './contract/save-plan.contract.js';
 import { objectRules } from './contract/objects.contract.js';
 import { commandOutputRules } from './contract/command-output.contract.js';
 import { commitRules } from './contract/commits.contract.js';
@@ -39,7 +39,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       objectRules,
       keyRules,
       splitRules,
-      actRules,
+      savePlanRules,
       commitRules,
       lastCommitRules,
       outcomeRules,

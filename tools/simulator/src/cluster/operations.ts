@@ -9,15 +9,15 @@ export interface StoreReply<Reply> {
 }
 export const noBytes = new Uint8Array();
 const withoutBytes =
-  <Q, R>(act: (world: memory.MemoryWorld, request: Q, raw: Uint8Array) => R) =>
-  (world: memory.MemoryWorld, request: Q, raw: Uint8Array): StoreReply<R> => ({
-    reply: act(world, request, raw),
+  <Q, R>(act: (context: memory.MemoryContext, request: Q, raw: Uint8Array) => R) =>
+  (context: memory.MemoryContext, request: Q, raw: Uint8Array): StoreReply<R> => ({
+    reply: act(context, request, raw),
     raw: noBytes,
   });
 const withBytes =
-  <Q, R>(act: (world: memory.MemoryWorld, request: Q) => WithRaw<R>) =>
-  (world: memory.MemoryWorld, request: Q): StoreReply<R> => {
-    const { body, raw } = act(world, request);
+  <Q, R>(act: (context: memory.MemoryContext, request: Q) => WithRaw<R>) =>
+  (context: memory.MemoryContext, request: Q): StoreReply<R> => {
+    const { body, raw } = act(context, request);
     return { reply: body, raw };
   };
 
@@ -44,7 +44,7 @@ export const operations = {
 } as const;
 export type Operations = {
   -readonly [K in OperationName]: (
-    world: memory.MemoryWorld,
+    context: memory.MemoryContext,
     request: StoreRequest<K>,
     raw: Uint8Array,
   ) => StoreReply<Reply<K>>;

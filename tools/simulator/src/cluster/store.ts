@@ -39,7 +39,7 @@ export class SimStore {
   away = false;
   /** Share of requests that the store performs without sending a reply. */
   deafness = 0;
-  readonly #world: memory.MemoryWorld;
+  readonly #context: memory.MemoryContext;
   readonly #operations: Operations;
 
   constructor(
@@ -49,7 +49,7 @@ export class SimStore {
   ) {
     const { time } = cluster;
     const clock = { now: () => toEpochMs(time.now), monotonic: () => time.now as DurationMs };
-    this.#world = {
+    this.#context = {
       data: this.data,
       clock: { ...clock, callAfter: refuseTimer, callEvery: refuseTimer } satisfies Clock,
     };
@@ -98,7 +98,7 @@ export class SimStore {
     const valid = contracts[op].request.safeParse(request);
     if (!valid.success) this.cluster.onInvalidRequest(op, from, valid.error.message);
     try {
-      const result = this.#operations[op](this.#world, request, raw);
+      const result = this.#operations[op](this.#context, request, raw);
       this.data.outbox = [];
       this.cluster.onTransaction({ op, from, request, reply: result.reply });
       return result;

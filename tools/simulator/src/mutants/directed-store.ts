@@ -1,7 +1,7 @@
 import type { LeaderRef, JobSpec } from '@das/contracts';
 import { type DurationMs, type PartId, toEpochMs, parseNodeId } from '@das/kernel';
 import { createEmptyData } from '@das/store/memory';
-import { type Directed, expectThat, createSpec } from './directed.js';
+import { type DirectedScenario, expectThat, createSpec } from './directed.js';
 import { encodeText } from '../script.js';
 import {
   type StoreRequest,
@@ -103,35 +103,35 @@ const digests = {
   '"b"\n': 'c531b3dea7338c636959fdcd858e87d848fddc3601ee3d4851536fe72fc75824',
 };
 
-export const advanceOfALowerTerm: Directed = (weaken) => {
+export const advanceOfALowerTerm: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken);
   store.claimTerm();
   expectThat(store.advance('failed').outcome === 'staleTerm', 'a leader of an earlier term advances a job');
 };
-export const commitEndedAttempt: Directed = (weaken) => {
+export const commitEndedAttempt: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken);
   store.start();
   store.end();
   expectThat(store.commit().outcome === 'staleAttempt', 'an ended attempt commits');
 };
-export const advanceEndedJob: Directed = (weaken) => {
+export const advanceEndedJob: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken);
   store.ask('cancelJob', { job: store.job, reason: 'no longer needed' });
   expectThat(store.advance('failed').outcome === 'jobEnded', 'an ended job advances');
 };
-export const openPartsAreLeft: Directed = (weaken) => {
+export const openPartsAreLeft: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken);
   store.start();
   expectThat(store.advance('succeeded').outcome === 'partsOpen', 'a job succeeds with open parts');
 };
-export const endEarlyAfterASuccess: Directed = (weaken) => {
+export const endEarlyAfterASuccess: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken);
   store.start();
   store.commit();
   const { outcome } = store.advance('failed', { unlessDone: true });
   expectThat(outcome === 'partsOpen', 'a job ends early although an item has succeeded');
 };
-export const savePartsWithGap: Directed = (weaken) => {
+export const savePartsWithGap: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken);
   store.ask('savePlan', {
     leaderRef: store.act,
@@ -146,16 +146,16 @@ export const savePartsWithGap: Directed = (weaken) => {
 const splitSpec = (): JobSpec =>
   createSpec({ input: { kind: 'split' }, functions: { ...createSpec().functions, split: true } });
 
-export const advanceIncompleteJob: Directed = (weaken) => {
+export const advanceIncompleteJob: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken, splitSpec());
   expectThat(store.advance('succeeded').outcome === 'partsOpen', 'a job succeeds before its input is complete');
 };
-export const splitYieldsOthers: Directed = (weaken) => {
+export const splitYieldsOthers: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken, splitSpec());
   const attempt = store.startSplit();
   expectThat(store.append(attempt, '"b"\n').outcome === 'different', 'different items are accepted as equal');
 };
-export const commitOfAnEarlierGeneration: Directed = (weaken) => {
+export const commitOfAnEarlierGeneration: DirectedScenario = (weaken) => {
   const store = new StoreHarness(weaken, splitSpec());
   const attempt = store.startSplit();
   if (attempt === undefined) return;

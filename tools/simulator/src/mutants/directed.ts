@@ -18,7 +18,7 @@ import { drawJob } from '../workload.js';
  * Runs a fixed sequence of events that random runs rarely reach. Each sequence tests one safety rule of the product. It throws an error if
  * `weaken` disables this rule, and does not throw otherwise.
  */
-export type Directed = (weaken: Mutation) => void;
+export type DirectedScenario = (weaken: Mutation) => void;
 
 export const expectThat = (holds: boolean, text: string): void => {
   if (!holds) throw new Error(text);
@@ -80,13 +80,13 @@ class SchedulerHarness {
 const has = (effects: readonly SchedulerEffect[], kind: SchedulerEffect['kind']): boolean =>
   effects.some((effect) => effect.kind === kind);
 
-export const saveIsNotAnswered: Directed = (weaken) => {
+export const saveIsNotAnswered: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   const effects = harness.do({ kind: 'saved', writeSeq: harness.startSave(), reply: undefined });
   expectThat(!has(effects, 'send') && has(effects, 'wait'), 'an assignment was sent although its save may have failed');
 };
 
-export const assignDuringReload: Directed = (weaken) => {
+export const assignDuringReload: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   harness.confirmSave(harness.startSave());
   harness.do({ kind: 'jobsStale', jobs: [createSpec().job] });
@@ -96,7 +96,7 @@ export const assignDuringReload: Directed = (weaken) => {
   );
 };
 
-export const heartbeatsDuringSave: Directed = (weaken) => {
+export const heartbeatsDuringSave: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   const writeSeq = harness.startSave();
   for (const now of [1_600, 2_600, 3_600]) harness.sendHeartbeat(now);
@@ -108,7 +108,7 @@ export const heartbeatsDuringSave: Directed = (weaken) => {
   );
 };
 
-export const answerOfAnEarlierLife: Directed = (weaken) => {
+export const answerOfAnEarlierLife: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   harness.do({ kind: 'poll' });
   harness.do({ kind: 'eventFailed' });
@@ -117,7 +117,7 @@ export const answerOfAnEarlierLife: Directed = (weaken) => {
   expectThat(effects.length === 0, 'a job that was read before a reset was added after it');
 };
 
-export const termIsOver: Directed = (weaken) => {
+export const termIsOver: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   const reply = { outcome: 'staleTerm' as const, term: 4, stale: [] };
   expectThat(
@@ -126,7 +126,7 @@ export const termIsOver: Directed = (weaken) => {
   );
 };
 
-export const leaderIsDisconnected: Directed = (weaken) => {
+export const leaderIsDisconnected: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   harness.confirmSave(harness.startSave());
   for (let now = 500; now <= 3_500; now += 500) harness.sendHeartbeat(now, true);
@@ -138,14 +138,14 @@ export const leaderIsDisconnected: Directed = (weaken) => {
   }
 };
 
-export const newsIsLost: Directed = (weaken) => {
+export const newsIsLost: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   harness.do({ kind: 'poll' });
   harness.do({ kind: 'jobsRead', epoch: 0, jobs: [] });
   expectThat(has(harness.do({ kind: 'poll' }), 'readJobs'), 'a change whose notification was lost is never found');
 };
 
-export const advanceIsNotAnswered: Directed = (weaken) => {
+export const advanceIsNotAnswered: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   const advance = harness.addJob({ items: 0 }).find((effect) => effect.kind === 'advance');
   if (advance === undefined) throw new Error('an empty job does not advance');
@@ -158,7 +158,7 @@ export const advanceIsNotAnswered: Directed = (weaken) => {
   expectThat(has(effects, 'readJob'), 'a job is not read again after an advance without a reply');
 };
 
-export const finishInEarlierGeneration: Directed = (weaken) => {
+export const finishInEarlierGeneration: DirectedScenario = (weaken) => {
   const harness = new SchedulerHarness(weaken);
   harness.addJob({ generation: 2 });
   const save = harness.sendHeartbeat().find((effect) => effect.kind === 'save');
@@ -180,7 +180,7 @@ export const finishInEarlierGeneration: Directed = (weaken) => {
   expectThat(parts?.has(attempt.part) === true, 'a part counts as done because another generation committed it');
 };
 
-export const termOfAnEarlierInstance: Directed = (weaken) => {
+export const termOfAnEarlierInstance: DirectedScenario = (weaken) => {
   const step = weaken.wrapCoordinator?.(onCoordinator) ?? onCoordinator;
   const message = { leader: node, term: 2, resigned: false, trustMs: 3_000, epoch: 'before' };
   const { effects } = step(createLeadership(node, 'now'), message, 0);
@@ -199,7 +199,7 @@ const assignment: Assignment = {
 };
 const createAssignedEvent = (term: number) => ({ kind: 'assigned' as const, term, assignments: [assignment] });
 
-export const lowerTermAfterARestart: Directed = (weaken) => {
+export const lowerTermAfterARestart: DirectedScenario = (weaken) => {
   const step = weaken.wrapExecutor?.(executorStep) ?? executorStep;
   const savedTerm = weaken.replaceKeptTerm?.(5) ?? 5;
   expectThat(
@@ -208,7 +208,7 @@ export const lowerTermAfterARestart: Directed = (weaken) => {
   );
 };
 
-export const endIsAskedAgain: Directed = (weaken) => {
+export const endIsAskedAgain: DirectedScenario = (weaken) => {
   const step = weaken.wrapExecutor?.(executorStep) ?? executorStep;
   let { state } = step(createExecutor(2, 0), createAssignedEvent(1));
   const [key = ''] = state.attempts.keys();
@@ -220,7 +220,7 @@ export const endIsAskedAgain: Directed = (weaken) => {
   );
 };
 
-export const jobEnds: Directed = (weaken) => {
+export const jobEnds: DirectedScenario = (weaken) => {
   const step = weaken.wrapExecutor?.(executorStep) ?? executorStep;
   const { state } = step(createExecutor(2, 0), createAssignedEvent(1));
   const { effects } = step(state, { kind: 'jobEnded', job: assignment.job });

@@ -1,5 +1,5 @@
 import type { StrategyName } from '@das/election';
-import type { Directed } from './directed.js';
+import type { DirectedScenario } from './directed.js';
 import { InvariantViolation } from '../cluster/invariant-checker.js';
 import { type Mutant } from './mutant.js';
 import { mutants } from './mutants.js';
@@ -44,7 +44,7 @@ function detectMutant({ weaken, seedsMax = 0, directed }: Mutant): string | unde
   return directed === undefined ? undefined : 'its scenario';
 }
 
-function isFailing(directed: Directed, weaken: Mutation): boolean {
+function isFailing(directed: DirectedScenario, weaken: Mutation): boolean {
   try {
     directed(weaken);
     return false;

@@ -1,4 +1,4 @@
-import type { Directed } from './directed.js';
+import type { DirectedScenario } from './directed.js';
 import type { Mutation } from '../cluster/mutation.js';
 
 /**
@@ -13,5 +13,5 @@ export interface Mutant {
    * A fixed scenario that detects the mutant. Needed if random runs rarely detect it, for example because another safety rule prevents the
    * same error.
    */
-  readonly directed?: Directed;
+  readonly directed?: DirectedScenario;
 }

@@ -1,5 +1,5 @@
 import { type JobFacts, type StoredPart, createPart, isPartOpen } from '@das/store';
-import type { MemoryJob, MemoryWorld } from '@das/store/memory';
+import type { MemoryJob, MemoryContext } from '@das/store/memory';
 import * as directed from './directed-store.js';
 import type { Mutant } from './mutant.js';
 import type { StoreRequest, Operations } from '../cluster/operations.js';
@@ -19,8 +19,11 @@ const replaceOperation = <K extends keyof Operations>(op: K, wrap: Wrap<K>): Mut
 });
 
 type CommitRequest = StoreRequest<'commitPart'>;
-const findPart = (world: MemoryWorld, { attempt }: CommitRequest): [MemoryJob | undefined, StoredPart | undefined] => {
-  const job = world.data.jobs.get(attempt.job);
+const findPart = (
+  context: MemoryContext,
+  { attempt }: CommitRequest,
+): [MemoryJob | undefined, StoredPart | undefined] => {
+  const job = context.data.jobs.get(attempt.job);
   return [job, job?.parts.get(attempt.part)];
 };
 
@@ -29,8 +32,8 @@ const findPart = (world: MemoryWorld, { attempt }: CommitRequest): [MemoryJob | 
  * opened again and its attempt becomes live, so the store accepts the commit.
  */
 const preparePart = (isSelected: (part: StoredPart, state: string | undefined) => boolean): Mutation =>
-  replaceOperation('commitPart', (real, world, request, raw) => {
-    const [job, part] = findPart(world, request);
+  replaceOperation('commitPart', (real, context, request, raw) => {
+    const [job, part] = findPart(context, request);
     const { attempt: number, generation } = request.attempt;
     const attempt = part?.attempts.find((a) => a.attempt === number);
     if (job !== undefined && part !== undefined && generation === job.generation && isSelected(part, attempt?.state)) {
@@ -45,7 +48,7 @@ const preparePart = (isSelected: (part: StoredPart, state: string | undefined) =
       };
       job.parts.set(part.part, { ...part, state: 'assigned', attempts: [...others, ownAttempt] });
     }
-    return real(world, request, raw);
+    return real(context, request, raw);
   });
 
 /**
@@ -65,20 +68,20 @@ const hasEnded = (job: MemoryJob | undefined): boolean => job?.finishedAt !== un
 
 export const storeMutants: Readonly<Record<string, Mutant>> = {
   'a save needs no current term': {
-    weaken: replaceOperation('savePlan', (real, world, request, raw) =>
-      real(world, { ...request, leaderRef: { ...request.leaderRef, term: world.data.term } }, raw),
+    weaken: replaceOperation('savePlan', (real, context, request, raw) =>
+      real(context, { ...request, leaderRef: { ...request.leaderRef, term: context.data.term } }, raw),
     ),
     seedsMax: 40,
   },
   'an advance needs no current term': {
-    weaken: replaceOperation('advanceJob', (real, world, request, raw) =>
-      real(world, { ...request, leaderRef: { ...request.leaderRef, term: world.data.term } }, raw),
+    weaken: replaceOperation('advanceJob', (real, context, request, raw) =>
+      real(context, { ...request, leaderRef: { ...request.leaderRef, term: context.data.term } }, raw),
     ),
     directed: directed.advanceOfALowerTerm,
   },
   'every claim of a term is granted': {
-    weaken: replaceOperation('claimTerm', (real, world, request, raw) => {
-      const { reply } = real(world, request, raw);
+    weaken: replaceOperation('claimTerm', (real, context, request, raw) => {
+      const { reply } = real(context, request, raw);
       return { reply: { ...reply, granted: true }, raw };
     }),
     seedsMax: 100,
@@ -89,24 +92,24 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
   },
   'a part may be committed twice': { weaken: preparePart((part) => !isPartOpen(part)), seedsMax: 40 },
   'parts of an ended job may be committed': {
-    weaken: replaceOperation('commitPart', (real, world, request, raw) => {
-      const [job, part] = findPart(world, request);
-      if (!hasEnded(job) || part?.state !== 'cancelled') return real(world, request, raw);
+    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+      const [job, part] = findPart(context, request);
+      if (!hasEnded(job) || part?.state !== 'cancelled') return real(context, request, raw);
       job?.parts.set(part.part, { ...part, state: 'assigned' });
-      return withFacts(job, { state: 'running' }, () => real(world, request, raw));
+      return withFacts(job, { state: 'running' }, () => real(context, request, raw));
     }),
     seedsMax: 100,
   },
   'a commit of an earlier generation is accepted': {
-    weaken: replaceOperation('commitPart', (real, world, request, raw) => {
-      const generation = world.data.jobs.get(request.attempt.job)?.generation ?? 1;
-      return real(world, { ...request, attempt: { ...request.attempt, generation } }, raw);
+    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+      const generation = context.data.jobs.get(request.attempt.job)?.generation ?? 1;
+      return real(context, { ...request, attempt: { ...request.attempt, generation } }, raw);
     }),
     directed: directed.commitOfAnEarlierGeneration,
   },
   'a repeated commit is reported as stale': {
-    weaken: replaceOperation('commitPart', (real, world, request, raw) => {
-      const result = real(world, request, raw);
+    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+      const result = real(context, request, raw);
       const { outcome } = result.reply;
       return outcome === 'alreadyCommitted'
         ? { ...result, reply: { ...result.reply, outcome: 'staleAttempt' } }
@@ -115,12 +118,12 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     seedsMax: 40,
   },
   'a job may advance with open parts': {
-    weaken: replaceOperation('advanceJob', (real, world, request, raw) => {
-      const job = world.data.jobs.get(request.job);
-      if (job === undefined) return real(world, request, raw);
+    weaken: replaceOperation('advanceJob', (real, context, request, raw) => {
+      const job = context.data.jobs.get(request.job);
+      if (job === undefined) return real(context, request, raw);
       const open = [...job.parts.values()].filter(isPartOpen);
       for (const { part } of open) job.parts.delete(part);
-      const result = real(world, { ...request, failed: undefined }, raw);
+      const result = real(context, { ...request, failed: undefined }, raw);
       for (const part of open) if (!job.parts.has(part.part)) job.parts.set(part.part, part);
       return result;
     }),
@@ -128,21 +131,21 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.openPartsAreLeft,
   },
   'a job may advance before its input is complete': {
-    weaken: replaceOperation('advanceJob', (real, world, request, raw) => {
-      const job = world.data.jobs.get(request.job);
-      if (job === undefined) return real(world, request, raw);
+    weaken: replaceOperation('advanceJob', (real, context, request, raw) => {
+      const job = context.data.jobs.get(request.job);
+      if (job === undefined) return real(context, request, raw);
       const { sealed, items } = job;
       Object.assign(job, { sealed: true, items: job.cut });
-      const result = real(world, request, raw);
+      const result = real(context, request, raw);
       if (job.finishedAt === undefined || sealed) Object.assign(job, { sealed, items });
       return result;
     }),
     directed: directed.advanceIncompleteJob,
   },
   'every commit completes its job': {
-    weaken: replaceOperation('commitPart', (real, world, request, raw) => {
-      const result = real(world, request, raw);
-      const job = world.data.jobs.get(request.attempt.job);
+    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+      const result = real(context, request, raw);
+      const job = context.data.jobs.get(request.attempt.job);
       if (result.reply.outcome !== 'committed' || job === undefined) return result;
       Object.assign(job, { state: 'succeeded', finishedAt: job.createdAt });
       return { ...result, reply: { ...result.reply, ended: true } };
@@ -150,25 +153,25 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     seedsMax: 40,
   },
   'a job ends early although an item has succeeded': {
-    weaken: replaceOperation('advanceJob', (real, world, request, raw) =>
-      real(world, { ...request, unlessDone: undefined }, raw),
+    weaken: replaceOperation('advanceJob', (real, context, request, raw) =>
+      real(context, { ...request, unlessDone: undefined }, raw),
     ),
     directed: directed.endEarlyAfterASuccess,
   },
   'an ended job may advance': {
-    weaken: replaceOperation('advanceJob', (real, world, request, raw) => {
-      const job = world.data.jobs.get(request.job);
-      if (!hasEnded(job)) return real(world, request, raw);
-      return withFacts(job, { state: 'running' }, () => real(world, request, raw));
+    weaken: replaceOperation('advanceJob', (real, context, request, raw) => {
+      const job = context.data.jobs.get(request.job);
+      if (!hasEnded(job)) return real(context, request, raw);
+      return withFacts(job, { state: 'running' }, () => real(context, request, raw));
     }),
     directed: directed.advanceEndedJob,
   },
   'new parts may leave a gap': {
-    weaken: replaceOperation('savePlan', (real, world, request, raw) => {
-      const result = real(world, request, raw);
+    weaken: replaceOperation('savePlan', (real, context, request, raw) => {
+      const result = real(context, request, raw);
       if (result.reply.outcome !== 'saved') return result;
       for (const { job: id, part, kind, from, to, tries } of request.parts) {
-        const job = world.data.jobs.get(id);
+        const job = context.data.jobs.get(id);
         if (job !== undefined && !hasEnded(job) && !job.parts.has(part))
           job.parts.set(part, createPart(kind, from, to, tries));
       }
@@ -177,8 +180,8 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.savePartsWithGap,
   },
   'a split with other items continues in the same generation': {
-    weaken: replaceOperation('appendBlock', (real, world, request, raw) => {
-      const result = real(world, request, raw);
+    weaken: replaceOperation('appendBlock', (real, context, request, raw) => {
+      const result = real(context, request, raw);
       return result.reply.outcome === 'different' ? { ...result, reply: { outcome: 'same' } } : result;
     }),
     directed: directed.splitYieldsOthers,

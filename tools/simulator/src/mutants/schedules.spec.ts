@@ -26,7 +26,7 @@ function submit(cluster: Cluster, msPerItem: number, hook: 'on_success' | 'none'
   const input = { kind: 'range' as const, from: 0, to: 12 };
   const hooks = { ...functions, on_success: hook === 'on_success' };
   const spec = createSpec({ input, functions: hooks, options: { ...options, itemsPerPart: 1 } });
-  const noFaults = { raises: new Map(), crashes: new Map(), fickleTries: 0, staged: false, cancelAfterMs: undefined };
+  const noFaults = { raises: new Map(), crashes: new Map(), unstableTries: 0, staged: false, cancelAfterMs: undefined };
   const plan: JobPlan = { spec, items: 12, blockItems: 4, msPerItem, submitAtMs: cluster.time.now, ...noFaults };
   cluster.users.submit(plan);
   cluster.runUntil(cluster.time.now + 500);

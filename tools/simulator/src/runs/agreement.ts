@@ -81,7 +81,7 @@ export function checkResult(cluster: Cluster, client: Client): void {
 }
 
 /**
- * Returns the items that the job should have. If the plan lets `split` return other items in its first tries (`fickleTries`), returns the
+ * Returns the items that the job should have. If the plan lets `split` return other items in its first tries (`unstableTries`), returns the
  * stored items, because they depend on the try that succeeded.
  */
 function listItemTexts(cluster: Cluster, { plan }: Client): string[] {
@@ -90,7 +90,7 @@ function listItemTexts(cluster: Cluster, { plan }: Client): string[] {
   const found = cluster.store.data.jobs.get(job);
   const blocks = (found?.inputOf ?? found)?.blocks ?? [];
   const stored = blocks.flatMap(({ data }) => splitLines(decodeText(data)));
-  if (plan.fickleTries > 0) return stored;
+  if (plan.unstableTries > 0) return stored;
   const known = Array.from({ length: plan.items }, (_, i) => `"v${i}"`);
   if (input.kind === 'blocks' && stored.join() !== known.join())
     cluster.checker.fail('no input is lost or stored twice', `${job} has ${stored.length} of ${known.length} items`);

@@ -23,7 +23,6 @@ export interface OutputQuery {
   readonly from: number;
 }
 
-/** A page of output. */
 export interface OutputPage {
   readonly frames: readonly OutputFrame[];
   /** Number of the first byte after this page. */

@@ -11,7 +11,6 @@ type MapKind = (typeof mapKinds)[number];
 /** A message that is encoded as a map: its kind and its fields. */
 export type MapMessage = { [K in MapKind]: { readonly kind: K } & Fields<K> }[MapKind];
 
-/** A message of one kind. */
 export type MessageOf<K extends MapKind> = Extract<MapMessage, { kind: K }>;
 
 /** A message of the application. The protocol does not interpret its bytes. */

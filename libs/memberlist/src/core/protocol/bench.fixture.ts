@@ -4,7 +4,7 @@ import type { Effect } from '../effects.js';
 import type { NodeEvent } from '../events.js';
 import type { Hooks } from '../hooks.js';
 import { createRng } from '../random.js';
-import { Alone, createAddress, vsn } from './alone.fixture.js';
+import { SingleNode, createAddress, vsn } from './single-node.fixture.js';
 
 /** A datagram sent by the node under test. */
 export interface Sent {
@@ -15,7 +15,7 @@ export interface Sent {
 }
 
 /** A node named `me` at 127.0.0.1. Its peers p2, p3 … at 127.0.0.2, 127.0.0.3 … never reply. The test sends messages in their name. */
-export class Bench extends Alone {
+export class Bench extends SingleNode {
   readonly sent: Sent[] = [];
   readonly effects: Effect[] = [];
 

@@ -1,11 +1,11 @@
 import { encodeAscii } from '../../golden.fixture.js';
-import { Alone, createAddress, listChanges, vsn } from './alone.fixture.js';
+import { SingleNode, createAddress, listChanges, vsn } from './single-node.fixture.js';
 import type { NodeState } from '../codec/stream-message.js';
 import type { step } from './step.js';
 
 describe('an update of the local attributes', () => {
   it('is an alive with the next incarnation, and is finished at once if there are no other members', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     const effects = bench.run({ kind: 'update', meta: encodeAscii('new'), token: 7 });
     expect(bench.getMember('me')).toMatchObject({ incarnation: 2, meta: encodeAscii('new') });
     expect([listChanges(effects), effects.at(-1)]).toEqual([['update me'], { kind: 'broadcastDone', token: 7 }]);
@@ -17,11 +17,11 @@ describe('an update of the local attributes', () => {
 
   it('is finished at once if it is not sent: after leaving, or if the delegate rejects this node', () => {
     const matchDone = (token: number): object => expect.arrayContaining([{ kind: 'broadcastDone', token }]);
-    const left = new Alone();
+    const left = new SingleNode();
     left.hearAlive('b');
     left.run({ kind: 'leave', token: 1 });
     expect(left.run({ kind: 'update', meta: encodeAscii('new'), token: 2 })).toEqual(matchDone(2));
-    const refused = new Alone({}, { aliveProblem: ({ name }) => (name === 'me' ? 'no' : undefined) });
+    const refused = new SingleNode({}, { aliveProblem: ({ name }) => (name === 'me' ? 'no' : undefined) });
     refused.hearAlive('b');
     expect(refused.run({ kind: 'update', meta: encodeAscii('new'), token: 3 })).toEqual(matchDone(3));
     expect(refused.run({ kind: 'leave', token: 4 })).toEqual(matchDone(4));
@@ -43,7 +43,7 @@ describe('a merge', () => {
   });
 
   it('accepts newer incarnations and departures, and suspects members that are reported dead', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     for (const name of ['b', 'c', 'd', 'e']) bench.hearAlive(name);
     const states = [
       state('b', 2, 0),
@@ -67,7 +67,7 @@ describe('a merge', () => {
   });
 
   it('is rejected completely if the versions are incompatible, or if the delegate rejects a join', () => {
-    const bench = new Alone({}, { mergeProblem: () => 'not with you' });
+    const bench = new SingleNode({}, { mergeProblem: () => 'not with you' });
     const old = { ...state('b', 1, 0), vsn: Uint8Array.of(1, 1, 1, 0, 0, 0) };
     expect(bench.run(remote([old]))).toMatchObject([
       { kind: 'mergeRefused', reason: expect.stringContaining("Node 'me'") },
@@ -80,7 +80,7 @@ describe('a merge', () => {
 
 describe('a pause of this process', () => {
   it('lowers the local health and suspects no member, although the probe had no ack', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     while (bench.node.probe === undefined) bench.pass(10);
     bench.now += 30_000;

@@ -1,5 +1,5 @@
 import { encodeAscii } from '../../golden.fixture.js';
-import { createAddress, vsn } from './alone.fixture.js';
+import { createAddress, vsn } from './single-node.fixture.js';
 import { Bench } from './bench.fixture.js';
 import type { Node } from '../node.js';
 

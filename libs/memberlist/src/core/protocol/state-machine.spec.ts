@@ -1,17 +1,17 @@
 import { encodeAscii } from '../../golden.fixture.js';
-import { Alone, createAddress, listChanges, elsewhere, vsn } from './alone.fixture.js';
+import { SingleNode, createAddress, listChanges, elsewhere, vsn } from './single-node.fixture.js';
 import { createPushPull } from './push-pull.js';
 
 describe('alive', () => {
   it('adds an unknown node, reports it and broadcasts it', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     expect(listChanges(bench.hearAlive('b'))).toEqual(['join b']);
     expect(bench.getMember('b')).toMatchObject({ state: 'alive', incarnation: 1, vsn, stateChange: 0 });
     expect(bench.queued).toEqual(['alive b 1']);
   });
 
   it('is idempotent: a repetition changes nothing, not even the time', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     bench.node.queue.reset();
     bench.now = 500;
@@ -22,7 +22,7 @@ describe('alive', () => {
   });
 
   it('clears a suspicion only with a higher incarnation, and does not count as a join', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     bench.suspect('b');
     bench.hearAlive('b', 1);
@@ -35,7 +35,7 @@ describe('alive', () => {
   });
 
   it('removes a suspicion completely, so that the next one has its full duration', () => {
-    const bench = new Alone({ probeIntervalMs: 3_000 });
+    const bench = new SingleNode({ probeIntervalMs: 3_000 });
     bench.hearAlive('b');
     bench.suspect('b');
     bench.pass(11_000);
@@ -50,20 +50,20 @@ describe('alive', () => {
   });
 
   it('reports new attributes', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     expect(listChanges(bench.hearAlive('b', 2, { meta: encodeAscii('new') }))).toEqual(['update b']);
   });
 
   it('about this node with other attributes is refuted, and this node keeps its attributes', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('me', 2, { meta: encodeAscii('wrong') });
     expect(bench.getMember('me')).toMatchObject({ incarnation: 3, meta: new Uint8Array(0) });
     expect([bench.queued, bench.node.awareness.score]).toEqual([['alive me 3'], 1]);
   });
 
   it('from another address is a conflict until the name is free', () => {
-    const bench = new Alone({ deadNodeReclaimMs: 1_000 });
+    const bench = new SingleNode({ deadNodeReclaimMs: 1_000 });
     bench.hearAlive('b');
     const conflict = bench.hearAlive('b', 2, { addr: elsewhere.addr });
     expect(conflict).toMatchObject([{ kind: 'conflict', existing: { name: 'b' }, other: elsewhere }]);
@@ -77,7 +77,7 @@ describe('alive', () => {
   });
 
   it('from another address is accepted at once if the owner has left', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     bench.hearDead('b', 1, 'b');
     expect(bench.getMember('b').state).toBe('left');
@@ -85,7 +85,7 @@ describe('alive', () => {
   });
 
   it('keeps the address bytes unchanged', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     const mapped = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 127, 0, 0, 98);
     bench.hearAlive('b', 1, { addr: mapped });
     expect(bench.getMember('b').addr).toEqual(mapped);
@@ -97,16 +97,16 @@ describe('alive', () => {
     ['no address', { addr: undefined }],
     ['attributes that are too large', { meta: new Uint8Array(513) }],
   ])('with %s is ignored', (_, rest) => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     expect(bench.hearAlive('b', 1, rest)).toMatchObject([{ kind: 'note' }]);
     expect(bench.node.table.size).toBe(1);
   });
 
   it('is ignored if the delegate or the allowed networks reject it', () => {
-    const rejecting = new Alone({}, { aliveProblem: ({ name }) => (name === 'b' ? 'no b here' : undefined) });
+    const rejecting = new SingleNode({}, { aliveProblem: ({ name }) => (name === 'b' ? 'no b here' : undefined) });
     expect(rejecting.hearAlive('b')).toMatchObject([{ code: 'aliveRefused', detail: 'b: no b here' }]);
     expect(listChanges(rejecting.hearAlive('c'))).toEqual(['join c']);
-    const restricted = new Alone({ cidrsAllowed: ['127.0.0.0/25'] });
+    const restricted = new SingleNode({ cidrsAllowed: ['127.0.0.0/25'] });
     expect(restricted.hearAlive('b', 1, { addr: Uint8Array.of(127, 0, 0, 200) })).toMatchObject([
       { code: 'addressRefused' },
     ]);
@@ -115,7 +115,7 @@ describe('alive', () => {
 
 describe('suspect', () => {
   it('has no effect for an unknown member, for an older incarnation, or if it is repeated', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     expect(bench.suspect('b')).toEqual([]);
     bench.hearAlive('b', 5);
     expect(bench.suspect('b', 4)).toEqual([]);
@@ -125,7 +125,7 @@ describe('suspect', () => {
   });
 
   it('is broadcast, and the member is declared dead unless it refutes', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     bench.node.queue.reset();
     bench.suspect('b');
@@ -137,7 +137,7 @@ describe('suspect', () => {
   });
 
   it('is broadcast again for each new confirmation, which shortens the suspicion', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     for (const name of ['b', 'c', 'd', 'e']) bench.hearAlive(name);
     bench.suspect('b', 1, 'c');
     bench.pass(1_000);
@@ -150,7 +150,7 @@ describe('suspect', () => {
   });
 
   it('ends at once, and only once, if a late confirmation moves its end into the past', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     for (const name of ['b', 'c', 'd', 'e']) bench.hearAlive(name);
     bench.suspect('b', 1, 'c');
     // A suspicion lasts 4 s if enough members confirm it, and 24 s if none does. The second confirmation arrives after 6 s.
@@ -163,7 +163,7 @@ describe('suspect', () => {
   });
 
   it('about this node is refuted with a higher incarnation and lowers the local health', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.suspect('me', 7);
     expect(bench.getMember('me')).toMatchObject({ state: 'alive', incarnation: 8 });
     expect([bench.queued, bench.node.awareness.score]).toEqual([['alive me 8'], 1]);
@@ -172,7 +172,7 @@ describe('suspect', () => {
 
 describe('dead', () => {
   it('has no effect for an unknown member, for an older incarnation, or if it is repeated', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     expect(bench.hearDead('b')).toEqual([]);
     bench.hearAlive('b', 5);
     expect(bench.hearDead('b', 4)).toEqual([]);
@@ -182,7 +182,7 @@ describe('dead', () => {
   });
 
   it('is not reverted by an alive of the same incarnation', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     bench.hearDead('b');
     expect(bench.hearAlive('b')).toEqual([]);
@@ -190,7 +190,7 @@ describe('dead', () => {
   });
 
   it('about this node is refuted, except when this node leaves', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     bench.hearDead('me', 1);
     expect(bench.getMember('me')).toMatchObject({ state: 'alive', incarnation: 2 });
@@ -202,7 +202,7 @@ describe('dead', () => {
   });
 
   it('keeps the member as long as dead members receive gossip, and then removes it', () => {
-    const bench = new Alone();
+    const bench = new SingleNode();
     bench.hearAlive('b');
     bench.hearDead('b');
     bench.pass(29_000);

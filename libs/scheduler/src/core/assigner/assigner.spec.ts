@@ -491,7 +491,7 @@ describe('late, repeated and unknown events', () => {
     expect(cluster.listAttempts(parseNodeId('node-1'))).toHaveLength(1);
   });
 
-  it('ignores a rejection by an unknown node, and of unknown attempts', () => {
+  it('ignores a refusal by an unknown node, and of unknown attempts', () => {
     const { cluster, attempt } = oneAttempt();
     const { node, ...ref } = attempt;
     expect(

@@ -20,7 +20,7 @@ export interface StoreErrors {
   readonly count: number;
   /** Number of failed requests that the store permanently rejected. */
   readonly refusals: number;
-  /** Reason of the last rejection. */
+  /** Reason of the last refusal. */
   readonly failure: Failure | undefined;
   /** Until this time, no request is sent for the job (monotonic clock of the service). */
   readonly pausedUntil: number;

@@ -34,7 +34,7 @@ export interface StoreRefusal {
 
 /**
  * Handles a request that the store permanently rejected. If the request was for the parts of the job, the next poll repeats it. After
- * several rejections, the leader fails the job, even if it does not know the parts.
+ * several refusals, the leader fails the job, even if it does not know the parts.
  */
 export function onStoreRejected(state: AssignerState, event: StoreRefusal, now: number): void {
   const { job: id, failure, unread } = event;

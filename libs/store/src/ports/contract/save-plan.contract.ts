@@ -3,7 +3,7 @@ import { parseJobId } from '@das/kernel';
 import { formatPartId } from '@das/contracts';
 import { type NewScenario, type Scenario, node1, node2, createJobSpec } from './scenario.js';
 
-export function actRules(given: NewScenario): void {
+export function savePlanRules(given: NewScenario): void {
   describe('the plan of a leader', () => {
     let s: Scenario;
     beforeEach(async () => void (s = await given()));

@@ -6,13 +6,13 @@ import { createBlocks } from '../../script.js';
 /** A worker that runs `split`. If an earlier attempt stored the same blocks, the worker continues after them. */
 export class SplitWork implements Work {
   #hasEnded = false;
-  readonly #fickle: boolean;
+  readonly #unstable: boolean;
   readonly #blocks: ReturnType<typeof createBlocks>;
 
   constructor(private readonly run: AttemptRun) {
     const { plan, assignment } = run;
-    this.#fickle = assignment.generation === 1 && assignment.tries < plan.fickleTries;
-    this.#blocks = createBlocks(plan, this.#fickle);
+    this.#unstable = assignment.generation === 1 && assignment.tries < plan.unstableTries;
+    this.#blocks = createBlocks(plan, this.#unstable);
   }
 
   start(): void {
@@ -42,7 +42,7 @@ export class SplitWork implements Work {
     const items = block === undefined ? 1 : block.head.to - block.head.from;
     this.run.runAfter(items * plan.msPerItem * 0.2, () => {
       if (this.#hasEnded) return;
-      if (this.#fickle && no > this.run.assignment.tries) return this.crash();
+      if (this.#unstable && no > this.run.assignment.tries) return this.crash();
       if (block === undefined) this.#finish();
       else this.#append(no, block);
     });

@@ -7,7 +7,7 @@ type Attempt = Plan['attempts'][number];
 
 const options = { priority: 1_000, retries: 2, tolerate: 0, buckets: 4, itemsPerPart: 1 };
 const missingVenv = (node: string) => ({ code: 'VENV_UNAVAILABLE', message: `no /v on ${node}`, hint: 'make it' });
-const rejection = (node: string) => ({
+const refusal = (node: string) => ({
   outcome: 'abandoned' as const,
   reason: 'no /v',
   incompatible: missingVenv(node),
@@ -29,12 +29,12 @@ describe('a job that some nodes cannot run', () => {
     cluster.sendHeartbeat('node-1', 2);
     const [first, second] = load().attempts;
     cluster.sendHeartbeat('node-2', 2);
-    const planned = cluster.finish(first!, rejection('node-1'));
+    const planned = cluster.finish(first!, refusal('node-1'));
     expect([planned.notes, planned.attempts]).toMatchObject([
       [{ message: 'node-1 cannot run this job: no /v on node-1' }],
       [],
     ]);
-    expect(cluster.finish(second!, rejection('node-1')).notes).toEqual([]);
+    expect(cluster.finish(second!, refusal('node-1')).notes).toEqual([]);
     for (let round = 0; round < 5; round += 1) {
       const [running] = cluster.plans.flatMap(({ attempts }) => attempts).slice(-1);
       expect(cluster.finish(running!, { busyMs: 1_000 }).attempts).toMatchObject([{ node: 'node-2' }]);
@@ -45,7 +45,7 @@ describe('a job that some nodes cannot run', () => {
     cluster.sendHeartbeat('node-1', 1);
     const [first] = load().attempts;
     cluster.sendHeartbeat('node-2', 1);
-    cluster.finish(first!, rejection('node-1'));
+    cluster.finish(first!, refusal('node-1'));
     expect(load(10, 'other', 1).attempts).toMatchObject([{ job: 'other', node: 'node-1' }]);
   });
 
@@ -53,8 +53,8 @@ describe('a job that some nodes cannot run', () => {
     cluster.sendHeartbeat('node-1', 1);
     cluster.sendHeartbeat('node-2', 1);
     const [first, second] = load().attempts;
-    expect(cluster.finish(first!, rejection(first!.node)).advances).toEqual([]);
-    expect(cluster.finish(second!, rejection(second!.node)).advances).toMatchObject([
+    expect(cluster.finish(first!, refusal(first!.node)).advances).toEqual([]);
+    expect(cluster.finish(second!, refusal(second!.node)).advances).toMatchObject([
       {
         to: 'failed',
         failure: {
@@ -70,7 +70,7 @@ describe('a job that some nodes cannot run', () => {
     cluster = new Scenario();
     cluster.sendHeartbeat('node-1', 1);
     const [early] = load().attempts;
-    expect(cluster.finish(early!, rejection('node-1')).advances).toEqual([]);
+    expect(cluster.finish(early!, refusal('node-1')).advances).toEqual([]);
     expect(cluster.sendHeartbeat('node-2', 1).attempts).toMatchObject([{ node: 'node-2' }]);
   });
 
@@ -78,7 +78,7 @@ describe('a job that some nodes cannot run', () => {
     cluster.sendHeartbeat('node-1', 1);
     const [first] = load().attempts;
     cluster.sendHeartbeat('node-2', 1);
-    cluster.finish(first!, rejection('node-1'));
+    cluster.finish(first!, refusal('node-1'));
     expect(cluster.sendHeartbeat('node-1', 1).attempts).toEqual([]);
     const restarted = cluster.do({
       kind: 'heartbeat',
@@ -91,7 +91,7 @@ describe('a job that some nodes cannot run', () => {
     cluster.sendHeartbeat('node-1', 1);
     const [first] = load().attempts;
     cluster.sendHeartbeat('node-2', 1);
-    cluster.finish(first!, rejection('node-1'));
+    cluster.finish(first!, refusal('node-1'));
     cluster.do({ kind: 'jobsStale', jobs: [first!.job] });
     load();
     expect(cluster.plans.slice(-1)[0]?.attempts.filter(({ node }) => node === 'node-1')).toEqual([]);
@@ -103,7 +103,7 @@ describe('a job that some nodes cannot run', () => {
     const functions = { ...createJobRecord('j', 1).spec.functions, on_success: true };
     const record = createJobRecord('j', 1, { state: 'finalizing', cut: 1, decision, spec: { functions } });
     const [attempt] = cluster.load(record, {}, [openPart('hook', 0, 1)]).attempts;
-    expect(cluster.finish(attempt!, rejection('node-1')).advances).toEqual([]);
+    expect(cluster.finish(attempt!, refusal('node-1')).advances).toEqual([]);
     expect(cluster.wait(awayMs).sendHeartbeat('node-1', 1).advances).toMatchObject([
       { to: 'succeeded', failure: { code: 'VENV_UNAVAILABLE' } },
     ]);
@@ -125,7 +125,7 @@ describe('a job that no available node can run', () => {
     cluster.sendHeartbeat(node, 1);
     const [first] = cluster.load(record()).attempts;
     const [running] = other === undefined ? [] : cluster.sendHeartbeat(other, 1).attempts;
-    return { running: running!, planned: cluster.finish(first!, rejection(node)) };
+    return { running: running!, planned: cluster.finish(first!, refusal(node)) };
   };
 
   it('waits for an unavailable node, and reports this once', () => {
@@ -149,13 +149,13 @@ describe('a job that no available node can run', () => {
     cluster.wait(1_000);
     lose('node-2');
     const [last] = cluster.wait(awayMs - 1_001).sendHeartbeat('node-1', 1).attempts;
-    expect(cluster.finish(last!, rejection('node-1')).advances).toEqual([]);
+    expect(cluster.finish(last!, refusal('node-1')).advances).toEqual([]);
     expect(cluster.wait(1).sendHeartbeat('node-1', 1).advances).toMatchObject(failed);
   });
 
   it('fails immediately if the unavailable nodes rejected it too, or were lost long ago', () => {
     const { running } = rejectJob('node-1', 'node-2');
-    cluster.finish(running, rejection('node-2'));
+    cluster.finish(running, refusal('node-2'));
     expect(cluster.plans.at(-1)?.advances).toMatchObject(failed);
 
     cluster = new Scenario();
@@ -168,10 +168,10 @@ describe('a job that no available node can run', () => {
     cluster.wait(5_000);
     const second = rejectJob('node-1', 'node-2').running;
     cluster.sendHeartbeat('node-3', 1);
-    cluster.finish(second, rejection('node-2'));
+    cluster.finish(second, refusal('node-2'));
     lose('node-2');
     const [third] = cluster.plans.flatMap(({ attempts }) => attempts).slice(-1);
-    expect(cluster.finish(third!, rejection('node-3')).advances).toMatchObject(failed);
+    expect(cluster.finish(third!, refusal('node-3')).advances).toMatchObject(failed);
   });
 
   it('waits for 5 minutes after its last run if the node that ran the job now rejects it', () => {
@@ -180,7 +180,7 @@ describe('a job that no available node can run', () => {
     cluster.wait(1_000);
     cluster.sendHeartbeat('node-2', 1, [{ ...toRef(next!), phase: 'running', items: 0, runningMs: 900 }]);
     cluster.wait(awayMs - 1);
-    const rejected = cluster.finish(next!, rejection('node-2'));
+    const rejected = cluster.finish(next!, refusal('node-2'));
     expect([rejected.advances, rejected.notes]).toMatchObject([
       [],
       [{}, { message: expect.stringContaining('waits up to 5 minutes for a suitable node. node-1: ') }],
@@ -188,7 +188,7 @@ describe('a job that no available node can run', () => {
     // One minute after node-1 rejected the job, the leader sends node-1 one attempt, to test whether node-1 still rejects the job.
     const [trial] = rejected.attempts;
     cluster.wait(1);
-    expect(cluster.finish(trial!, rejection('node-1')).advances).toMatchObject(failed);
+    expect(cluster.finish(trial!, refusal('node-1')).advances).toMatchObject(failed);
   });
 
   const functions = { ...createJobRecord('j', 1).spec.functions, split: true };
@@ -197,7 +197,7 @@ describe('a job that no available node can run', () => {
     const unsplit = record({ state: 'splitting', items: 0, sealed: false, spec: { functions } });
     cluster.load(unsplit);
     const [split] = cluster.plans.at(-1)!.attempts;
-    expect(cluster.finish(split!, rejection('node-1')).advances).toMatchObject(failed);
+    expect(cluster.finish(split!, refusal('node-1')).advances).toMatchObject(failed);
   });
 
   it.each([
@@ -208,11 +208,11 @@ describe('a job that no available node can run', () => {
     cluster.sendHeartbeat('node-1', 1);
     const parts = found.state === 'gathering' ? [openPart('gather', 0, 1)] : [];
     const [first] = cluster.load(found, counts, parts).attempts;
-    expect(cluster.finish(first!, rejection('node-1')).advances).toEqual([]);
+    expect(cluster.finish(first!, refusal('node-1')).advances).toEqual([]);
     cluster.do({ kind: 'jobsStale', jobs: [first!.job] });
     cluster.wait(awayMs / 2);
     const [trial] = cluster.load(found, counts, parts).attempts;
-    expect(cluster.finish(trial!, rejection('node-1')).advances).toEqual([]);
+    expect(cluster.finish(trial!, refusal('node-1')).advances).toEqual([]);
     expect(cluster.wait(awayMs / 2).sendHeartbeat('node-1', 1).advances).toMatchObject(failed);
   });
 });
@@ -223,9 +223,9 @@ describe('a node that rejected a job and has older parts of it', () => {
     cluster.wait(5_000).sendHeartbeat('node-1', 2);
     const [first, older] = cluster.load(createJobRecord('j', 100, { spec: { options } })).attempts;
     cluster.sendHeartbeat('node-2', 1);
-    cluster.finish(first!, rejection('node-1'));
+    cluster.finish(first!, refusal('node-1'));
     expect(cluster.wait(recheckAfterMs).sendHeartbeat('node-1', 2).attempts).toHaveLength(1);
-    cluster.finish(older!, rejection('node-1'));
+    cluster.finish(older!, refusal('node-1'));
     expect(cluster.wait(recheckAfterMs).sendHeartbeat('node-1', 2).attempts).toEqual([]);
   });
 });
@@ -240,7 +240,7 @@ describe('a node that rejected a job', () => {
     cluster.sendHeartbeat('node-1', 4);
     const [first, ...others] = cluster.load(createJobRecord('j', 100, { spec: { options } })).attempts;
     [running] = cluster.sendHeartbeat('node-2', 1).attempts as [Attempt];
-    for (const each of [first!, ...others]) cluster.finish(each, rejection('node-1'));
+    for (const each of [first!, ...others]) cluster.finish(each, refusal('node-1'));
     expect(cluster.wait(recheckAfterMs - 1).sendHeartbeat('node-1', 4).attempts).toEqual([]);
     cluster.wait(1);
   });
@@ -250,7 +250,7 @@ describe('a node that rejected a job', () => {
     expect([trial, more]).toMatchObject([{ node: 'node-1' }, []]);
     expect(cluster.finish(running, slow).attempts).toMatchObject([{ node: 'node-2' }]);
     expect(cluster.wait(recheckAfterMs).sendHeartbeat('node-1', 4).attempts).toEqual([]);
-    const rejected = cluster.finish(trial!, rejection('node-1'));
+    const rejected = cluster.finish(trial!, refusal('node-1'));
     expect([rejected.notes, rejected.attempts]).toEqual([[], []]);
     expect(cluster.wait(recheckAfterMs - 1).sendHeartbeat('node-1', 4).attempts).toEqual([]);
     expect(cluster.wait(1).sendHeartbeat('node-1', 4).attempts).toMatchObject([{ node: 'node-1' }]);
@@ -265,13 +265,13 @@ describe('a node that rejected a job', () => {
 
   it('can use all its slots when the trial attempt is committed, but not when an earlier attempt is committed', () => {
     const [trial] = cluster.sendHeartbeat('node-1', 4).attempts;
-    cluster.finish(trial!, rejection('node-1'));
+    cluster.finish(trial!, refusal('node-1'));
     cluster.wait(recheckAfterMs);
     const [again] = cluster.sendHeartbeat('node-1', 4).attempts;
     cluster.finish(again!, slow);
     const assigned = cluster.plans.at(-1)!.attempts.filter(({ node }) => node === 'node-1');
     expect(assigned).toHaveLength(4);
-    cluster.finish(assigned[0]!, rejection('node-1'));
+    cluster.finish(assigned[0]!, refusal('node-1'));
     expect(cluster.finish(assigned[1]!, slow).attempts).toEqual([]);
   });
 
@@ -297,6 +297,6 @@ describe('a node that rejected a job', () => {
     const [trial] = cluster.sendHeartbeat('node-1', 4).attempts;
     cluster.do({ kind: 'nodeLost', node: parseNodeId('node-2'), reason: 'dead' });
     expect(cluster.wait(awayMs).sendHeartbeat('node-1', 4).advances).toEqual([]);
-    expect(cluster.finish(trial!, rejection('node-1')).advances).toMatchObject([{ to: 'failed' }]);
+    expect(cluster.finish(trial!, refusal('node-1')).advances).toMatchObject([{ to: 'failed' }]);
   });
 });

@@ -64,7 +64,7 @@ export function markIncompatible(
 }
 
 /**
- * Records that an attempt of the job ran on the node. An earlier rejection by the node is removed only if this attempt was sent to test the
+ * Records that an attempt of the job ran on the node. An earlier refusal by the node is removed only if this attempt was sent to test the
  * node again.
  */
 export function markCompatible(job: TrackedJob, node: NodeId, ref: AttemptRef, now: number): void {
@@ -78,8 +78,8 @@ export function markCompatible(job: TrackedJob, node: NodeId, ref: AttemptRef, n
  * has run for {@link startMsMax}.
  */
 export function showsCompatibility(job: TrackedJob, node: NodeId, { items, runningMs }: NodeAttempt): boolean {
-  const rejection = job.incompatible.get(node);
-  const mayWait = rejection !== undefined && (isStorageAway(rejection) || rejection.returns !== undefined);
+  const refusal = job.incompatible.get(node);
+  const mayWait = refusal !== undefined && (isStorageAway(refusal) || refusal.returns !== undefined);
   return items > 0 || runningMs > (mayWait ? startMsMax : 0);
 }
 
@@ -91,7 +91,7 @@ export function hasRun({ state, spec, items, kept = 0, decision }: JobRecord, { 
 
 /**
  * Handles the start or the loss of a node. The next plan checks all jobs that cannot run on every node, because such a job possibly waits
- * for this node, or must fail without it. If the node has started, its earlier rejections are deleted, because the missing software was
+ * for this node, or must fail without it. If the node has started, its earlier refusals are deleted, because the missing software was
  * possibly installed.
  */
 export function reviewRestrictedJobs(state: AssignerState, started?: NodeId): void {
@@ -103,7 +103,7 @@ export function reviewRestrictedJobs(state: AssignerState, started?: NodeId): vo
 
 /** Copies the data about suitable nodes from a job to its reloaded version. */
 export function copyCompatibility(before: TrackedJob, after: TrackedJob): void {
-  for (const [node, rejection] of before.incompatible) after.incompatible.set(node, rejection);
+  for (const [node, refusal] of before.incompatible) after.incompatible.set(node, refusal);
   after.compatibleAt = before.compatibleAt;
   after.unplacedSince = before.unplacedSince;
   after.reportedIncompatible = before.reportedIncompatible;
@@ -142,7 +142,7 @@ export function toPlacementKey(state: AssignerState, job: TrackedJob, now: numbe
  */
 export function findNextRestriction(state: AssignerState, job: TrackedJob, now: number): number {
   if (!isRestricted(job)) return Number.POSITIVE_INFINITY;
-  const rechecks = [...job.incompatible.values()].map((rejection) => rejection.askedAt + recheckPauseMs(rejection));
+  const rechecks = [...job.incompatible.values()].map((refusal) => refusal.askedAt + recheckPauseMs(refusal));
   const lost = job.reportedIncompatible ? [...state.lost.values()].map(({ at }) => at + awayMs) : [];
   const never = Number.NEGATIVE_INFINITY;
   const waits = [job.unplacedSince ?? never, job.compatibleAt ?? never].map((since) => since + awayMs);
@@ -157,21 +157,21 @@ export const canAssign = (job: TrackedJob, node: TrackedNode, now: number): bool
   isPlacedOn(job, node) && acceptsPart(job, node, now);
 
 function acceptsPart(job: TrackedJob, node: TrackedNode, now: number): boolean {
-  const rejection = job.incompatible.get(node.node);
-  if (rejection === undefined) return true;
-  return now - rejection.askedAt >= recheckPauseMs(rejection) && !isTrialRunning(job, node);
+  const refusal = job.incompatible.get(node.node);
+  if (refusal === undefined) return true;
+  return now - refusal.askedAt >= recheckPauseMs(refusal) && !isTrialRunning(job, node);
 }
 
-function recheckPauseMs(rejection: Incompatibility): number {
-  if (isBriefly(rejection)) return recheckReturnMs;
-  return isStorageAway(rejection) ? recheckStorageMs : recheckAfterMs;
+function recheckPauseMs(refusal: Incompatibility): number {
+  if (isBriefly(refusal)) return recheckReturnMs;
+  return isStorageAway(refusal) ? recheckStorageMs : recheckAfterMs;
 }
 
 /** If the node rejected the job earlier, records that this attempt tests whether the node still rejects the job. */
 export function recordTrial(job: TrackedJob, live: LiveAttempt, now: number): void {
-  const rejection = job.incompatible.get(live.node);
-  if (rejection !== undefined)
-    job.incompatible.set(live.node, { ...rejection, askedAt: now, trial: toAttemptKey(live.ref) });
+  const refusal = job.incompatible.get(live.node);
+  if (refusal !== undefined)
+    job.incompatible.set(live.node, { ...refusal, askedAt: now, trial: toAttemptKey(live.ref) });
 }
 
 function isTrialRunning(job: TrackedJob, node: TrackedNode): boolean {
@@ -187,18 +187,17 @@ function isTrialRunning(job: TrackedJob, node: TrackedNode): boolean {
  */
 export function failUnrunnableJob(state: AssignerState, job: TrackedJob, now: number): void {
   if (!isRestricted(job) || now < state.graceUntil || failUnplacedJob(state, job, now)) return;
-  const rejections: Array<readonly [NodeId, Failure]> = [];
+  const refusals: Array<readonly [NodeId, Failure]> = [];
   for (const node of state.nodes.values()) {
     if (!isPermitted(job.record.spec.options.placement, node.labelled)) continue;
-    const rejection = job.incompatible.get(node.node);
-    if (rejection === undefined) job.reportedIncompatible = false;
-    if (rejection === undefined || isBriefly(rejection) || isStorageAway(rejection) || isTrialRunning(job, node))
-      return;
-    rejections.push([node.node, rejection.reason]);
+    const refusal = job.incompatible.get(node.node);
+    if (refusal === undefined) job.reportedIncompatible = false;
+    if (refusal === undefined || isBriefly(refusal) || isStorageAway(refusal) || isTrialRunning(job, node)) return;
+    refusals.push([node.node, refusal.reason]);
   }
-  const [first] = rejections;
+  const [first] = refusals;
   if (first === undefined) return;
-  const reasons = rejections.map(([node, { message }]) => `${node}: ${message}`).join('; ');
+  const reasons = refusals.map(([node, { message }]) => `${node}: ${message}`).join('; ');
   const unavailable = findLostCandidates(state, job, now);
   if (unavailable.length > 0 || (job.compatibleAt !== undefined && now - job.compatibleAt < awayMs))
     return notifyWaiting(state, job, unavailable, reasons);
@@ -234,8 +233,8 @@ function failJob(job: TrackedJob, failure: Failure): void {
 function findLostCandidates(state: AssignerState, job: TrackedJob, now: number): NodeId[] {
   const unavailable: NodeId[] = [];
   for (const [node, { at }] of state.lost) {
-    const rejection = job.incompatible.get(node);
-    if (now - at < awayMs && (rejection === undefined || isBriefly(rejection))) unavailable.push(node);
+    const refusal = job.incompatible.get(node);
+    if (now - at < awayMs && (refusal === undefined || isBriefly(refusal))) unavailable.push(node);
   }
   return unavailable;
 }

@@ -34,9 +34,9 @@ export function recordReturn(
 /** Returns whether another available node can possibly run the job. */
 function hasOtherNode({ nodes }: AssignerState, job: TrackedJob, live: LiveAttempt): boolean {
   for (const node of nodes.values()) {
-    const rejection = job.incompatible.get(node.node);
-    const isRejecting = rejection !== undefined && rejection.returns === undefined;
-    if (node.node !== live.node && node.slots > 0 && !node.draining && !isRejecting && isPlacedOn(job, node))
+    const refusal = job.incompatible.get(node.node);
+    const isRefusing = refusal !== undefined && refusal.returns === undefined;
+    if (node.node !== live.node && node.slots > 0 && !node.draining && !isRefusing && isPlacedOn(job, node))
       return true;
   }
   return false;

@@ -9,11 +9,11 @@ import type { AssignerState, TrackedJob } from '../state.js';
  */
 
 /**
- * Number of consecutive rejections after which a job fails. Unexpected errors also count as rejections, so one or two of them must not fail
+ * Number of consecutive refusals after which a job fails. Unexpected errors also count as refusals, so one or two of them must not fail
  * the job.
  */
 export const refusalsMax = 3;
-/** Number of consecutive rejections after which the leader no longer tries to end the job. */
+/** Number of consecutive refusals after which the leader no longer tries to end the job. */
 export const endRefusalsMax = 8;
 /** Pause before the second retry of a request to the store (ms). It doubles with each later retry. The first retry has no pause. */
 const retryPauseMs = 500;
@@ -38,13 +38,13 @@ export function recordStoreError(
   failure: Failure | undefined,
   now: number,
 ): void {
-  const { count = 0, refusals = 0, failure: before } = job.storeErrors ?? {};
-  const rejections = refusals + (failure === undefined ? 0 : 1);
-  const isGivenUp = rejections >= endRefusalsMax;
+  const { count = 0, refusals: earlier = 0, failure: before } = job.storeErrors ?? {};
+  const refusals = earlier + (failure === undefined ? 0 : 1);
+  const isGivenUp = refusals >= endRefusalsMax;
   const pauseMs = count === 0 ? 0 : getBackoffMs(retryPauseMs, count - 1, retryPauseMaxMs);
   job.storeErrors = {
     count: count + 1,
-    refusals: rejections,
+    refusals,
     failure: failure ?? before,
     pausedUntil: isGivenUp ? Number.POSITIVE_INFINITY : now + pauseMs,
   };
@@ -53,7 +53,7 @@ export function recordStoreError(
   state.notes.push({ job: job.record.spec.job, message: message.slice(0, limits.messageChars) });
 }
 
-/** Returns the reason of the last rejection if the store rejected {@link refusalsMax} requests for the job in a row. */
+/** Returns the reason of the last refusal if the store rejected {@link refusalsMax} requests for the job in a row. */
 export function findStoreFailure({ storeErrors, record }: TrackedJob): Failure | undefined {
   if (storeErrors === undefined || storeErrors.refusals < refusalsMax) return undefined;
   // If the outcome of the job is already saved, only the hook can fail. The failure then names the part of the hook.

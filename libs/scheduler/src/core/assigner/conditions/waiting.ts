@@ -110,13 +110,13 @@ function explainNoWork({ record, parts }: TrackedJob): Waiting | undefined {
 
 function explainPlacement(state: AssignerState, job: TrackedJob, now: number, epochMs: number): Waiting {
   const until = job.unplacedSince === undefined ? {} : { until: epochMs + job.unplacedSince + awayMs - now };
-  const [rejection] = job.incompatible.values();
-  if (rejection !== undefined && isStorageAway(rejection))
-    return { code: 'files', text: `Its files cannot be read: ${rejection.reason.message}`.slice(0, 300) };
+  const [refusal] = job.incompatible.values();
+  if (refusal !== undefined && isStorageAway(refusal))
+    return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
   const { placement } = job.record.spec.options;
   const nodes = [...state.nodes.values()].map(({ labelled }) => labelled);
   const none = placement === undefined ? 'no node is available' : explainNoneFits(placement, nodes);
-  return { code: 'placement', text: `No node fits: ${rejection?.reason.message ?? none}.`.slice(0, 300), ...until };
+  return { code: 'placement', text: `No node fits: ${refusal?.reason.message ?? none}.`.slice(0, 300), ...until };
 }
 
 const count = (value: number, what: string): string => `${value} ${what}${value === 1 ? '' : 's'}`;

@@ -13,7 +13,7 @@ export const createAddress = (last: number): Address => ({ addr: Uint8Array.of(1
 export const elsewhere = createAddress(99);
 
 /** A node named `me` that receives messages only from the test. */
-export class Alone {
+export class SingleNode {
   readonly node: Node;
   now = 0;
 

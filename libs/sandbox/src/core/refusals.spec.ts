@@ -1,4 +1,4 @@
-import { suggestFix, formatRejections } from './rejections.js';
+import { suggestFix, formatRefusals } from './refusals.js';
 
 const prefix = 'a worker process could not be started: ';
 const forkServer = `${prefix}the fork server ended (exit code 1): bwrap: `;
@@ -12,7 +12,7 @@ describe('the reasons for rejected sandbox modes', () => {
       reason: forkServer + denied + manualReference,
     }));
     const other = { layer: 'landlock', reason: `${prefix}this kernel has no Landlock` };
-    expect(formatRejections([...both, other])).toEqual([
+    expect(formatRefusals([...both, other])).toEqual([
       `bwrap, bwrap without /proc: ${denied}`,
       'landlock: this kernel has no Landlock',
     ]);

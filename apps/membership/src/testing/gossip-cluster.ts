@@ -40,7 +40,7 @@ const stepMs = 10;
 export const someKey = (seed: number): string => Buffer.alloc(32, seed).toString('base64');
 
 /** Runs membership services on an in-memory bus and network with virtual time. Each node has its own folder. */
-export class GossipWorld implements GossipNetwork {
+export class GossipCluster implements GossipNetwork {
   readonly time = new VirtualTime();
   readonly network = new MemoryNetwork(this.time, createRng(7));
   readonly hub: MemoryHub;

@@ -9,10 +9,10 @@ import { SimKv } from './sim-kv.js';
 import { type SimNode, takeInbox } from './sim-node.js';
 import { SimStore } from './sim-store.js';
 import { VirtualTime } from './virtual-time.js';
-import type { WorldOptions } from './world-options.js';
+import type { ClusterOptions } from './cluster-options.js';
 
 /** Several nodes on virtual time, with a lossy bus, one store and one bucket. The seed makes every run reproducible. */
-export class World {
+export class SimCluster {
   readonly time = new VirtualTime();
   readonly checker: InvariantChecker;
   readonly transcript: string[] = [];
@@ -24,7 +24,7 @@ export class World {
   readonly #performer: Performer;
   readonly #nodes = new Map<string, SimNode>();
 
-  constructor(readonly options: WorldOptions) {
+  constructor(readonly options: ClusterOptions) {
     this.rng = createRng(options.seed);
     const weaken = options.weaken ?? {};
     const label = `${options.strategy ?? 'bully'}, seed ${options.seed}`;

@@ -3,7 +3,7 @@ import type { Timings } from '../core/timings.js';
 import type { ElectionStrategy } from '../core/election-strategy.js';
 
 /** One simulated cluster. The seed decides everything that is random. */
-export interface WorldOptions {
+export interface ClusterOptions {
   readonly seed: number;
   readonly nodes: readonly string[];
   /** @default bully */

@@ -1,5 +1,5 @@
 /** A sandbox mode that was tried and rejected, with the reason. */
-export interface RejectedSandbox {
+export interface RefusedSandbox {
   readonly layer: string;
   readonly reason: string;
 }
@@ -13,9 +13,9 @@ const noise = [
 ];
 
 /** Returns one line for each reason. Modes that were rejected for the same reason share a line. */
-export function formatRejections(rejections: readonly RejectedSandbox[]): string[] {
+export function formatRefusals(refusals: readonly RefusedSandbox[]): string[] {
   const modes = new Map<string, string[]>();
-  for (const { layer, reason } of rejections) {
+  for (const { layer, reason } of refusals) {
     const shortReason = noise.reduce((text, pattern) => text.replace(pattern, ''), reason);
     modes.set(shortReason, [...(modes.get(shortReason) ?? []), layer]);
   }
