@@ -27,11 +27,11 @@ export function toProblem(fault: Fault): Problem {
     status: fault.status,
     detail: fault.message,
     code: fault.code,
-    ...(field === undefined ? {} : { field }),
-    ...(expected === undefined ? {} : { expected }),
-    ...(fault.hint === undefined ? {} : { hint: fault.hint }),
-    ...(line === undefined ? {} : { line }),
-    ...(text === undefined ? {} : { text }),
+    field,
+    expected,
+    hint: fault.hint,
+    line,
+    text,
   };
 }
 

@@ -29,7 +29,7 @@ export function ScriptPanel({ draft, change, inspection, marked, trial, notice, 
   const { line, column, message } = marked ?? {};
   // Creates a new object only if the error has changed, because the editor draws the error again for each new object.
   const shown = useMemo(
-    () => (line === undefined ? undefined : { line, message: message ?? '', ...(column !== undefined && { column }) }),
+    () => (line === undefined ? undefined : { line, message: message ?? '', column }),
     [line, column, message],
   );
   return (

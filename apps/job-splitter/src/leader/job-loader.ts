@@ -53,7 +53,7 @@ export class JobLoader {
       const request = {
         job: record.spec.job,
         generation: record.generation,
-        ...(after === undefined ? {} : { after }),
+        after,
       };
       const { body } = await this.bus.request(loadParts, request);
       parts.push(...body.parts);

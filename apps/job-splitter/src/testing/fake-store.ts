@@ -136,7 +136,7 @@ export class FakeStore {
   end(job: MemoryJob, state: JobState, options: { failure?: Failure; silently?: boolean; result?: string } = {}): void {
     const { failure, silently = false, result } = options;
     Object.assign(job, { state, failure, finishedAt: toEpochMs(job.createdAt + 5) });
-    if (!silently) this.bus.publish(jobEnded, { job: job.spec.job, state, ...(result !== undefined && { result }) });
+    if (!silently) this.bus.publish(jobEnded, { job: job.spec.job, state, result });
   }
 
   #checkFault(): void {

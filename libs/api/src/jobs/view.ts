@@ -25,8 +25,8 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     code: { digest: spec.code, entry: spec.filename, ...(spec.bundle && { bundle: spec.bundle }) },
     ...(spec.command === undefined || spec.command.once === true ? {} : { outputFormat: spec.command.results }),
     ...(spec.command?.once === true ? { command: toCommandView(record.command) } : {}),
-    ...(spec.options.venv === undefined ? {} : { venv: spec.options.venv }),
-    ...(spec.options.placement === undefined ? {} : { placement: spec.options.placement }),
+    venv: spec.options.venv,
+    placement: spec.options.placement,
     functions: spec.functions,
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     items: {
@@ -39,11 +39,11 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     createdAt: toIsoString(record.createdAt),
     ...(spec.options.deadlineMs && { deadlineAt: toIsoString(record.createdAt + spec.options.deadlineMs) }),
     ...finished,
-    ...(spec.options.limits === undefined ? {} : { limits: spec.options.limits }),
-    ...(record.sandboxes === undefined ? {} : { sandboxes: record.sandboxes }),
-    ...(record.failure === undefined ? {} : { failure: record.failure }),
+    limits: spec.options.limits,
+    sandboxes: record.sandboxes,
+    failure: record.failure,
     ...(record.decision === undefined ? {} : { decision: toDecisionView(record.decision) }),
-    ...(record.hookFailure === undefined ? {} : { hookFailure: record.hookFailure }),
+    hookFailure: record.hookFailure,
   };
 }
 

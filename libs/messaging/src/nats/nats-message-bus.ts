@@ -67,7 +67,7 @@ export class NatsMessageBus implements MessageBus {
     if (this.#closing !== undefined) throw createBusUnavailableFault('the connection is closed');
     const running = new RunningHandlers();
     const subscription = this.connection.subscribe(subject, {
-      ...(options.queue === undefined ? {} : { queue: options.queue }),
+      queue: options.queue,
       callback: (error, msg) => {
         if (error) this.log.error({ subject, err: error }, 'the server rejected a subscription');
         else void this.#deliver(msg, running, handler);

@@ -22,7 +22,7 @@ export function toFirstAssignment(job: JobRecord, open: OpenPart, lines?: string
     to,
     tries,
     items: job.items,
-    ...(lines !== undefined && { lines }),
+    lines,
     ...(canEndWith(job, kind) && { mayEndJob: true }),
   };
 }

@@ -56,7 +56,7 @@ function toRow(job: MemoryJob): StoredRow {
     committed,
     failed,
     createdAt,
-    ...(finishedAt === undefined ? {} : { finishedAt }),
+    finishedAt,
     ...(failure === undefined ? {} : { failure: toShortFailure(failure) }),
     ...(state === 'succeeded' ? { result: { bytes, complete: true } } : {}),
   };
@@ -65,7 +65,7 @@ function toRow(job: MemoryJob): StoredRow {
 const toShortFailure = ({ code, message, item }: contracts.Failure): NonNullable<StoredRow['failure']> => ({
   code,
   message,
-  ...(item === undefined ? {} : { item }),
+  item,
 });
 
 /** Counts the jobs by state, and by the hour of their creation. */

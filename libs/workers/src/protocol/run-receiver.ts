@@ -146,7 +146,7 @@ export class RunReceiver {
     if (fatal !== undefined) return this.#finish({ kind: 'fatal', failure: fatal });
     if (failure !== undefined) return this.#finish({ kind: 'failed', failure: this.controls.explain(failure) });
     if (differs !== undefined) return this.#finish({ kind: 'differs', reason: differs });
-    this.#finish({ kind: 'ended', items, ...(left !== undefined && { left }) });
+    this.#finish({ kind: 'ended', items, left });
   }
 
   /**

@@ -59,7 +59,7 @@ export function send(
   probe?: number,
 ): void {
   const crc = receiver !== undefined && getNewestProtocol(receiver.vsn) >= crcProtocol;
-  context.effects.push({ kind: 'packet', to, messages, crc, ...(probe !== undefined && { probe }) });
+  context.effects.push({ kind: 'packet', to, messages, crc, probe });
 }
 
 /** Returns the size of label and encryption, in bytes. */
