@@ -57,7 +57,7 @@ export function readHeaders(
     else if (header === 'das-body') bodyBytes = Number(value);
     else (headers ??= {})[header] = value;
   }
-  return { envelope, bodyBytes, headers };
+  return { envelope, ...(bodyBytes === undefined ? {} : { bodyBytes }), ...(headers === undefined ? {} : { headers }) };
 }
 
 /** Returns the size that NATS compares with `max_payload`: the headers, the payload and the raw bytes. */

@@ -26,7 +26,7 @@ describe('the pools of a node', () => {
   let faults: unknown[];
   let able: boolean;
   const slots = 3;
-  const waitForStart = async (): Promise<void> => until(() => pools.size >= slots);
+  const waitForStart = () => until(() => pools.size >= slots);
 
   beforeEach(async () => {
     clock = new FakeClock();

@@ -132,7 +132,7 @@ export class Process {
   /** Calls `run` after `ms` by the machine's own clock. The timer cannot be cancelled, so a late call must be harmless. */
   runAfter(ms: number, run: () => void): void {
     if (!this.alive) return;
-    const waitMs = this.machine.clock.toWorldDuration(Math.max(0, ms)) + timerLateMs;
+    const waitMs = this.machine.clock.toTrueDuration(Math.max(0, ms)) + timerLateMs;
     this.time.runAfter(waitMs, () => this.machine.take(this, run, true));
   }
 
