@@ -5,7 +5,7 @@
 const common = ['@nestjs/*', 'reflect-metadata', 'rxjs', 'zod'];
 const bus = ['@nats-io/*'];
 const tracing = ['@opentelemetry/*'];
-const database = ['typeorm', 'pg'];
+const database = ['typeorm', 'pg', 'sql-template-tag'];
 const services = ['kernel', 'contracts', 'messaging', 'platform'];
 
 /**

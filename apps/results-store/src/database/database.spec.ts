@@ -4,6 +4,7 @@ import pg from 'pg';
 import { storeDatabasePerTest } from '../testing/test-store.js';
 import { createDataSource } from './connect.js';
 import { Database } from './database.js';
+import { sql } from './sql.js';
 
 const postgres = storeDatabasePerTest();
 const quiet = { warn: () => undefined };
@@ -20,42 +21,58 @@ describe('a transaction with pipelined statements', () => {
 
   const readKept = async (): Promise<number[]> =>
     (await pool.query<{ n: number }>('select n from kept order by n')).rows.map(({ n }) => n);
-  const insert = 'insert into kept (n) values ($1)';
+  const insert = (n: number) => sql`insert into kept (n) values (${n})`;
 
   it('commits its last write', async () => {
-    const done = db.runTransaction(async (query, lastly) => {
-      await query(insert, [1]);
-      lastly(insert, [2]);
+    const done = db.runTransaction(async (query, writeAtCommit) => {
+      await query(insert(1));
+      writeAtCommit(insert(2));
       return 'done';
     });
     expect([await done, await readKept()]).toEqual(['done', [1, 2]]);
   });
 
   it('fails if its last statement fails, although the commit was already sent', async () => {
-    const failed = db.runTransaction(async (query, lastly) => {
-      await query(insert, [1]);
-      lastly(insert, [1]);
+    const failed = db.runTransaction(async (query, writeAtCommit) => {
+      await query(insert(1));
+      writeAtCommit(insert(1));
     });
     await expect(failed).rejects.toMatchObject({ code: '23505' });
     expect(await readKept()).toEqual([]);
   });
 
   it('reports the first error, not the errors that follow from it', async () => {
-    const failed = db.runTransaction(async (query, lastly) => {
-      await query(insert, [1]);
-      lastly(insert, [1]);
-      await query('select 1');
+    const failed = db.runTransaction(async (query, writeAtCommit) => {
+      await query(insert(1));
+      writeAtCommit(insert(1));
+      await query(sql`select 1`);
     });
     await expect(failed).rejects.toMatchObject({ code: '23505' });
     expect(await readKept()).toEqual([]);
   });
 
   it('is rolled back if the caller throws an error', async () => {
-    const failed = db.runTransaction(async (_, lastly) => {
-      lastly(insert, [1]);
+    const failed = db.runTransaction(async (_, writeAtCommit) => {
+      writeAtCommit(insert(1));
       throw new RangeError('given up');
     });
     await expect(failed).rejects.toThrow('given up');
+    expect(await readKept()).toEqual([]);
+  });
+
+  it('prepares a statement once for all values', async () => {
+    for (const n of [1, 2]) await db.query(insert(n));
+    expect((await pool.query('select statement from pg_prepared_statements')).rows).toEqual([
+      { statement: 'insert into kept (n) values ($1)' },
+    ]);
+  });
+
+  it('includes the statements of the entity manager', async () => {
+    const failed = db.changeEntities(async (entities, query) => {
+      await entities.query('insert into kept (n) values (1)');
+      await query(insert(1));
+    });
+    await expect(failed).rejects.toMatchObject({ code: '23505' });
     expect(await readKept()).toEqual([]);
   });
 
@@ -67,10 +84,10 @@ describe('a transaction with pipelined statements', () => {
       stream._write = (chunk, ...rest) => (writes.push('one'), write(chunk, ...rest));
       stream._writev = (chunks, done) => (writes.push('many'), writev?.(chunks, done));
     });
-    await db.runTransaction(async (query, lastly) => {
-      await query(insert, [1]);
-      lastly(insert, [2]);
-      lastly(insert, [3]);
+    await db.runTransaction(async (query, writeAtCommit) => {
+      await query(insert(1));
+      writeAtCommit(insert(2));
+      writeAtCommit(insert(3));
     });
     expect(writes).toEqual(['many', 'many']);
   });

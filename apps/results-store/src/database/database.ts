@@ -3,26 +3,33 @@ import { InvalidRequestError, toStoreFault } from '@das/store';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import process from 'node:process';
 import type { Writable } from 'node:stream';
-import type { Client, Pool, PoolClient, QueryResultRow } from 'pg';
-import { type DataSource, type EntityManager, QueryFailedError } from 'typeorm';
 import { sleep } from '@das/platform';
+import type { Pool, PoolClient, QueryResultRow } from 'pg';
+import {
+  type DataSource,
+  type EntityManager,
+  type ObjectLiteral,
+  QueryFailedError,
+  type SelectQueryBuilder,
+} from 'typeorm';
+import { type Sql, sql, toPrepared } from './sql.js';
 
 /** Maximum number of times that a transaction runs if it fails because of deadlocks or serialization failures. */
 const conflictTriesMax = 6;
 /** Pause before the first retry in milliseconds. Each further pause is longer by the same amount. */
 const conflictWaitMs = 3;
 
-/** Runs a statement, in a transaction or on its own. With `name`, Postgres prepares the statement once per connection. */
-export type Query = <Row extends QueryResultRow>(
-  text: string,
-  values?: readonly unknown[],
-  name?: string,
-) => Promise<Row[]>;
+/** Runs a prepared statement, in a transaction or on its own. */
+export type Query = <Row extends QueryResultRow>(statement: Sql) => Promise<Row[]>;
 
 /**
  * Sends a statement together with the commit of the transaction, which saves a round trip. If the statement fails, the transaction fails.
  */
-export type WriteAtCommit = (text: string, values?: readonly unknown[], name?: string) => undefined;
+export type WriteAtCommit = (statement: Sql) => undefined;
+
+/** Resolves with the connection of a transaction, after `begin` has succeeded. */
+type Connect = () => Promise<PoolClient>;
+type Transaction<T> = (query: Query, writeAtCommit: WriteAtCommit, connect: Connect) => Promise<T>;
 
 /**
  * Makes the commit of its transaction wait until the synchronous standbys have everything that the transaction has read. Does nothing on a
@@ -30,7 +37,7 @@ export type WriteAtCommit = (text: string, values?: readonly unknown[], name?: s
  * A commit that waits for a standby becomes visible if its session ends or Postgres restarts, and a failover can then still lose it. So a
  * row that can be read does not justify the reply "already stored". Postgres waits only for transactions that have written to its log.
  */
-export const waitForStandbySql = `select pg_logical_emit_message(true, 'das', '')
+export const waitForStandbySql = sql`select pg_logical_emit_message(true, 'das', '')
   where current_setting('synchronous_standby_names') <> '' and current_setting('synchronous_commit') <> 'off'`;
 
 /** The connection pool. It converts database errors to faults that callers can handle. */
@@ -45,32 +52,36 @@ export class Database {
    * Runs one statement as its own transaction. If it writes nothing, it can return rows that a standby does not have yet.
    * @throws Fault STORE_UNAVAILABLE. It is then unknown whether the statement was executed.
    */
-  readonly query: Query = async (text, values = [], name) => {
+  readonly query: Query = async (statement) => {
     try {
-      return await this.#useClient((client) => queryRows(client, text, values, name));
+      return await this.#useClient((client) => queryRows(client, statement));
     } catch (thrown) {
       throw toDatabaseFault(thrown);
     }
   };
 
   /**
-   * Runs `act` with the repositories and query builders of TypeORM, on one connection of the pool.
+   * Runs `act` with the repositories and query builders of TypeORM. Each statement is its own transaction, as in {@link query}.
    * @throws Fault STORE_UNAVAILABLE if the database is unavailable; any error of `act`.
    */
   async useEntities<T>(act: (entities: EntityManager) => Promise<T>): Promise<T> {
-    const runner = this.dataSource.createQueryRunner();
-    let client: Client | undefined;
     try {
-      client = (await runner.connect()) as Client;
-      return await act(runner.manager);
+      return await this.#useClient((client) => this.#useManager({ connect: () => Promise.resolve(client) }, act));
     } catch (thrown) {
-      const cause: unknown = thrown instanceof QueryFailedError ? thrown.driverError : thrown;
-      // The server does not reply. Close the connection, so that the pool does not use it for the next statement.
-      if (silent.test(getErrorMessage(cause))) void client?.end();
-      throw toDatabaseFault(cause);
-    } finally {
-      await runner.release();
+      throw toDatabaseFault(thrown);
     }
+  }
+
+  /** Like {@link useEntities}, but in one transaction with the guarantees of {@link runTransaction}. `query` runs in the same transaction. */
+  changeEntities<T>(act: (entities: EntityManager, query: Query) => Promise<T>): Promise<T> {
+    return this.runTransaction((query, _, connect) =>
+      this.#useManager({ connect, isTransactionActive: true }, (entities) => act(entities, query)),
+    );
+  }
+
+  /** Creates a query builder without a connection. `toSubquery` makes it part of a statement. */
+  createQueryBuilder(): SelectQueryBuilder<ObjectLiteral> {
+    return this.dataSource.createQueryBuilder();
   }
 
   /**
@@ -81,7 +92,7 @@ export class Database {
    * Resolves when the synchronous standbys have everything that `act` has written or read.
    * @throws Fault STORE_UNAVAILABLE (the transaction may have been committed anyway); any error of `act`, after a rollback.
    */
-  async runTransaction<T>(act: (query: Query, lastly: WriteAtCommit) => Promise<T>): Promise<T> {
+  async runTransaction<T>(act: Transaction<T>): Promise<T> {
     for (let tries = 1; ; tries++) {
       try {
         return await this.#useClient((client) => runOnClient(client, act), tryRollback);
@@ -89,6 +100,18 @@ export class Database {
         if (!isConflict(thrown) || tries >= conflictTriesMax) throw toDatabaseFault(thrown);
         await sleep(this.clock, conflictWaitMs * tries);
       }
+    }
+  }
+
+  /** Lends a connection to TypeORM. Its own transactions would not wait for the standby, and would not be repeated after a conflict. */
+  async #useManager<T>(
+    session: { readonly connect: Connect; readonly isTransactionActive?: true },
+    act: (entities: EntityManager) => Promise<T>,
+  ): Promise<T> {
+    try {
+      return await act(Object.assign(this.dataSource.createQueryRunner(), session).manager);
+    } catch (thrown) {
+      throw thrown instanceof QueryFailedError ? thrown.driverError : thrown;
     }
   }
 
@@ -129,10 +152,7 @@ export class Database {
  * the same order.
  * @throws the first error. After this error, Postgres rejects all later statements of the transaction, and `commit` rolls it back.
  */
-async function runOnClient<T>(
-  client: PoolClient,
-  act: (query: Query, lastly: WriteAtCommit) => Promise<T>,
-): Promise<T> {
+async function runOnClient<T>(client: PoolClient, act: Transaction<T>): Promise<T> {
   const sent: Promise<unknown>[] = [];
   const send = <R>(ask: () => Promise<R>): Promise<R> => {
     batchWrites(client);
@@ -146,16 +166,16 @@ async function runOnClient<T>(
     for (const answer of sent) await answer;
   };
   const began = send(() => client.query('begin'));
-  const query: Query = async (text, values = [], name) => {
-    const rows = send(() => queryRows<never>(client, text, values, name));
+  const query: Query = async (statement) => {
+    const rows = send(() => queryRows<never>(client, statement));
     await began;
     return rows;
   };
-  const lastly: WriteAtCommit = (text, values = [], name) => void send(() => queryRows(client, text, values, name));
+  const writeAtCommit: WriteAtCommit = (statement) => void send(() => queryRows(client, statement));
   try {
-    const result = await act(query, lastly);
+    const result = await act(query, writeAtCommit, () => began.then(() => client));
     await began;
-    lastly(waitForStandbySql, [], 'wait-for-standby');
+    writeAtCommit(waitForStandbySql);
     void send(() => client.query('commit'));
     await waitForAnswers();
     return result;
@@ -175,13 +195,8 @@ function batchWrites(client: PoolClient): void {
   process.nextTick(() => stream.uncork());
 }
 
-async function queryRows<Row extends QueryResultRow>(
-  on: Pick<PoolClient, 'query'>,
-  text: string,
-  values: readonly unknown[],
-  name: string | undefined,
-): Promise<Row[]> {
-  return (await on.query<Row>({ text, values: [...values], ...(name && { name }) })).rows;
+async function queryRows<Row extends QueryResultRow>(client: PoolClient, statement: Sql): Promise<Row[]> {
+  return (await client.query<Row>(toPrepared(statement))).rows;
 }
 
 const tryRollback = (client: PoolClient): Promise<boolean> =>

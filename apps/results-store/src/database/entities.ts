@@ -63,7 +63,7 @@ abstract class LinesEntity extends GenerationEntity {
 }
 
 @Entity('blocks')
-class BlockEntity extends LinesEntity {
+export class BlockEntity extends LinesEntity {
   @PrimaryColumn('int') no!: number;
   @Column('bigint') from_item!: number;
   @Column('text') digest!: string;
@@ -140,7 +140,7 @@ export class BlobEntity {
 
 /** A copy of an object. While the object is being uploaded, `pages` is the number of pages that are confirmed as stored. */
 @Entity('objects')
-class ObjectEntity {
+export class ObjectEntity {
   @PrimaryColumn('text') key!: string;
   @Column('text', { nullable: true }) sha256!: string | null;
   @Column('bigint') bytes!: number;
@@ -153,13 +153,13 @@ class ObjectEntity {
 
 /** A copy of an object that is being deleted. */
 @Entity('gone_objects')
-class GoneObjectEntity {
+export class GoneObjectEntity {
   @PrimaryColumn('text') key!: string;
 }
 
 /** An object to which a job refers. */
 @Entity('job_objects')
-class JobObjectEntity {
+export class JobObjectEntity {
   @PrimaryColumn('int') job_no!: number;
   @PrimaryColumn('text') sha256!: string;
 }
@@ -179,7 +179,7 @@ class RenewalEntity {
 
 /** A lock that scripts and clients can acquire. It has no holder after a release. */
 @Entity('user_locks')
-class UserLockEntity {
+export class UserLockEntity {
   @PrimaryColumn('text') name!: string;
   @Column('bigint') fence!: number;
   @Column('bigint') until!: number;
@@ -187,14 +187,14 @@ class UserLockEntity {
 }
 
 @Entity('fence_floor')
-class FenceFloorEntity {
+export class FenceFloorEntity {
   @PrimaryColumn('smallint') id!: number;
   @Column('bigint') fence!: number;
 }
 
 /** A ticket that was used, or a session whose browser has signed out. */
 @Entity('revoked_credentials')
-class RevokedCredentialEntity {
+export class RevokedCredentialEntity {
   @PrimaryColumn('text') id!: string;
   @Column('text') request!: string;
   @Column('bigint') until!: number;

@@ -1,7 +1,7 @@
 import type { MigrationInterface, QueryRunner } from 'typeorm';
+import { nowMs } from './sql.js';
 
-/** Current time of the database in milliseconds. All store instances share this clock. */
-const now = '(extract(epoch from clock_timestamp()) * 1000)::bigint';
+const now = nowMs.text;
 
 /**
  * Tables with one row per part are optimized for size. Columns with a fixed width come first, starting with the widest. No column is null,

@@ -6,6 +6,7 @@ import pg from 'pg';
 import { storeDatabasePerTest } from '../testing/test-store.js';
 import { createDataSource } from './connect.js';
 import { Database } from './database.js';
+import { sql } from './sql.js';
 
 const postgres = storeDatabasePerTest();
 
@@ -47,9 +48,9 @@ describe('a store that is blocked within a transaction, over TCP', () => {
   const runBlocked = (next: 'select' | 'commit'): Promise<unknown> =>
     new Database(pool, new SystemClock(), createDataSource(pool, { warn: () => undefined }))
       .runTransaction(async (query) => {
-        const [session] = await query<{ pid: number }>('select pg_backend_pid() as pid');
+        const [session] = await query<{ pid: number }>(sql`select pg_backend_pid() as pid`);
         blockUntilClosed(session?.pid ?? 0);
-        if (next === 'select') await query('select 1');
+        if (next === 'select') await query(sql`select 1`);
       })
       .catch((thrown: unknown) => thrown);
 

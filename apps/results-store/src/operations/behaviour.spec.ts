@@ -3,6 +3,7 @@ import { Scenario, createLines, none, createJobSpec } from '@das/store/contract'
 import type { PartId } from '@das/kernel';
 import { createHash } from 'node:crypto';
 import type { Database } from '../database/database.js';
+import { sql as statement } from '../database/sql.js';
 import { openTestDatabase, storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import type { DataSource } from 'typeorm';
 import { readCommandOutput } from './reads/command-output.js';
@@ -148,10 +149,10 @@ describe('the store in Postgres', () => {
       const lock = (first: number, second: number) =>
         db.runTransaction(async (query) => {
           runs++;
-          await query('select from locks where n = $1 for update', [first]);
+          await query(statement`select from locks where n = ${first} for update`);
           if (++arrived === 2) meet();
           await met;
-          await query('select from locks where n = $1 for update', [second]);
+          await query(statement`select from locks where n = ${second} for update`);
           return 'done';
         });
       return Promise.all([lock(1, 2), lock(2, 1)]);

@@ -8,16 +8,16 @@ import { moveJob, countParts } from './move-job.js';
 /** Ends each job that these commits complete, in the same transaction. Such a job needs no further request of the leader. */
 export async function endJobs(
   query: Query,
-  lastly: WriteAtCommit,
-  judged: readonly CommitOutcome[],
+  writeAtCommit: WriteAtCommit,
+  accepted: readonly CommitOutcome[],
 ): Promise<ReadonlyMap<CommitTask | undefined, Pick<CommitReply, 'ended' | 'whole'>>> {
   const over = new Map<CommitTask, Pick<CommitReply, 'ended' | 'whole'>>();
   // Check each job once, even if the batch contains several of its commits. The check sees the changes of all these commits.
-  const last = new Map(judged.filter(({ task }) => task.request.mayEndJob).map((one) => [one.job.no, one])).values();
+  const last = new Map(accepted.filter(({ task }) => task.request.mayEndJob).map((one) => [one.job.no, one])).values();
   const end = async ({ task, job, found }: CommitOutcome): Promise<void> => {
     const tally = await countParts(query, job);
     if (!completesJob(found.part.kind, job, tally)) return;
-    moveJob(lastly, job, 'succeeded');
+    moveJob(writeAtCommit, job, 'succeeded');
     over.set(task, {
       ended: true,
       ...(!found.staged && isWholeResult(found.part, job, task.request.rows) && { whole: true }),
@@ -31,12 +31,12 @@ export async function endJobs(
  * Records which jobs ran parts in a weaker sandbox mode than `bwrap`. Updates the jobs in the order of their numbers, which prevents
  * deadlocks.
  */
-export function recordSandboxes(lastly: WriteAtCommit, judged: readonly CommitOutcome[]): void {
+export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
   const news = new Map<string, { readonly job: FactsRow; readonly layer: WeakSandbox }>();
-  for (const { job, task } of judged) {
+  for (const { job, task } of accepted) {
     const layer = task.request.sandbox;
     if (isWeak(layer) && !toWeakSandboxes(job).includes(layer)) news.set(`${job.no} ${layer}`, { job, layer });
   }
   for (const { job, layer } of [...news.values()].sort((a, b) => a.job.no - b.job.no))
-    recordSandbox(lastly, job, layer);
+    recordSandbox(writeAtCommit, job, layer);
 }

@@ -3,6 +3,7 @@ import { toStoreFault, decideCommit, hasEndedJob, toOpenPart, sliceRows } from '
 import type { JobId, PartId } from '@das/kernel';
 import { encodeOutputKind } from '../tables/codes.js';
 import type { Database, WriteAtCommit, Query } from '../database/database.js';
+import { type Sql, sql, toTable } from '../database/sql.js';
 import { type Packed, pack } from '../tables/pack.js';
 import { restart, seal } from './input.js';
 import { endJobs, recordSandboxes } from './commit-jobs.js';
@@ -16,7 +17,9 @@ import {
   lockPartsOfAttempts,
   openJson,
   toEndedPartJson,
-  sql,
+  createEndedInsert,
+  createOpenDelete,
+  createOpenInsert,
 } from '../tables/part-rows.js';
 import { commitStaged } from './staged.js';
 import type { CommitRequest, CommitReply, CommitTask, CommitOutcome } from './commit-task.js';
@@ -42,7 +45,7 @@ interface NewOutput {
  * If a commit is rejected, its result is an Error. The other commits are not affected.
  */
 export function commitBatch(db: Database, tasks: readonly CommitTask[]): Promise<(CommitReply | Error)[]> {
-  return db.runTransaction(async (query, lastly) => {
+  return db.runTransaction(async (query, writeAtCommit) => {
     const ids = [...new Set(tasks.map(({ request }) => request.attempt.job))];
     const moving = tasks.some(({ request }) => request.sealed !== undefined || request.mayEndJob === true);
     const attempts = tasks.map(({ request }) => request.attempt);
@@ -51,11 +54,11 @@ export function commitBatch(db: Database, tasks: readonly CommitTask[]): Promise
       lockPartsOfAttempts(query, attempts),
     ]);
     const parts = await withEnded(query, open, attempts, jobs);
-    const judged: CommitOutcome[] = [];
+    const accepted: CommitOutcome[] = [];
     const replies: (CommitReply | Error)[] = [];
-    for (const task of tasks) replies.push(await checkCommit(query, task, jobs, parts, judged));
-    await write(query, lastly, judged);
-    const over = await endJobs(query, lastly, judged);
+    for (const task of tasks) replies.push(await checkCommit(query, task, jobs, parts, accepted));
+    await write(query, writeAtCommit, accepted);
+    const over = await endJobs(query, writeAtCommit, accepted);
     return replies.map((reply, i) => (over.has(tasks[i]) ? { ...reply, ...over.get(tasks[i]) } : reply));
   });
 }
@@ -89,7 +92,7 @@ async function checkCommit(
   task: CommitTask,
   jobs: ReadonlyMap<JobId, FactsRow>,
   parts: ReadonlyMap<string, FoundPart>,
-  judged: CommitOutcome[],
+  accepted: CommitOutcome[],
 ): Promise<CommitReply | Error> {
   const { attempt } = task.request;
   const job = jobs.get(attempt.job);
@@ -103,7 +106,7 @@ async function checkCommit(
     }
     if (decision.outcome === 'alreadyCommitted') return await repeatReply(query, task, job, decision);
     if (decision.outcome !== 'committed' || !found) return createEmptyReply(decision.outcome);
-    judged.push({ task, job, found, decision });
+    accepted.push({ task, job, found, decision });
     return { outcome: 'committed', children: decision.children.map(toOpenPart), failed: [...decision.failed] };
   } catch (thrown) {
     const refusal = toStoreFault(thrown);
@@ -136,25 +139,21 @@ async function repeatReply(
   };
 }
 
-async function write(query: Query, lastly: WriteAtCommit, judged: readonly CommitOutcome[]): Promise<void> {
-  if (judged.length === 0) return;
-  const gone = judged.map(({ job, found }) => createPartKey(job.no, job.generation, found.part));
-  const collectRows = <T>(each: (judged: CommitOutcome) => readonly T[]): T[] => judged.flatMap(each);
+async function write(query: Query, writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): Promise<void> {
+  if (accepted.length === 0) return;
+  const gone = accepted.map(({ job, found }) => createPartKey(job.no, job.generation, found.part));
+  const collectRows = <T>(each: (accepted: CommitOutcome) => readonly T[]): T[] => accepted.flatMap(each);
   const settled = collectRows(({ job, decision }) =>
     decision.settled.map((part) => toEndedPartJson(createPartKey(job.no, job.generation, part), part)),
   );
-  const outputs = collectRows(collectOutputs);
-  lastly(
-    `with gone as (${sql.deleteOpen(1)}), ended as (${sql.insertSettled(2)}) ${insertOutputs}`,
-    [JSON.stringify(gone), JSON.stringify(settled), ...toOutputArguments(outputs)],
-    'commit',
-  );
+  const outputs = createOutputInsert(collectRows(collectOutputs));
+  writeAtCommit(sql`with gone as (${createOpenDelete(gone)}), ended as (${createEndedInsert(settled)}) ${outputs}`);
   const children = collectRows(({ job, decision }) =>
     decision.children.map((part) => openJson(createPartKey(job.no, job.generation, part), part)),
   );
-  if (children.length > 0) lastly(sql.insertOpen(1), [JSON.stringify(children)]);
-  recordSandboxes(lastly, judged);
-  for (const { job, found, task, decision } of judged) {
+  if (children.length > 0) writeAtCommit(createOpenInsert(children));
+  recordSandboxes(writeAtCommit, accepted);
+  for (const { job, found, task, decision } of accepted) {
     if (found.staged) await commitStaged(query, job, found.part, task.request);
     if (decision.sealed !== undefined) await seal(query, job);
   }
@@ -177,12 +176,7 @@ function collectOutputs({ task, job, decision }: CommitOutcome): NewOutput[] {
  * Sends the bytes of all rows as one binary parameter. The statement divides it into rows. If the parameter were an array of `bytea`, the
  * driver would send it as hexadecimal text, which needs twice the size.
  */
-const insertOutputs = `insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data)
-  select j, g, k, b, f, t, s, n, p, e, substring($4::bytea from o + 1 for l)
-  from json_to_recordset($3::json) as x(j int, g smallint, k smallint, b smallint, f bigint, t bigint, s int, n int,
-    p boolean, e boolean, o int, l int)`;
-
-function toOutputArguments(outputs: readonly NewOutput[]): [string, Buffer] {
+function createOutputInsert(outputs: readonly NewOutput[]): Sql {
   let offset = 0;
   const heads = outputs.map(({ job, row, failed, data }) => {
     const place = { o: offset, l: data.data.length };
@@ -190,5 +184,9 @@ function toOutputArguments(outputs: readonly NewOutput[]): [string, Buffer] {
     const key = { j: job.no, g: job.generation, k: encodeOutputKind(row.kind), b: row.bucket, f: row.from, t: row.to };
     return { ...key, s: row.seq, n: row.bytes, p: data.packed, e: failed, ...place };
   });
-  return [JSON.stringify(heads), Buffer.concat(outputs.map(({ data }) => data.data))];
+  const bytes = Buffer.concat(outputs.map(({ data }) => data.data));
+  const columns =
+    'j int, g smallint, k smallint, b smallint, f bigint, t bigint, s int, n int, p boolean, e boolean, o int, l int';
+  return sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data)
+    select j, g, k, b, f, t, s, n, p, e, substring(${bytes}::bytea from o + 1 for l) from ${toTable(heads, columns)}`;
 }

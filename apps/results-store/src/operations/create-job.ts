@@ -1,4 +1,4 @@
-import { Fault, type JobRecord, limits } from '@das/contracts';
+import { Fault, type JobRecord } from '@das/contracts';
 import {
   createBundleNotFoundFault,
   checkBlock,
@@ -6,68 +6,18 @@ import {
   checkSpec,
   findOnlyPart,
   getFirstState,
-  getDefinedHooks,
   startOnlyPart,
   toOpenPart,
 } from '@das/store';
 import type { JobId } from '@das/kernel';
 import type { Query } from '../database/database.js';
-import { encodePartKind } from '../tables/codes.js';
-import { pack } from '../tables/pack.js';
+import { nowMs, sql } from '../database/sql.js';
+import { createJobInsert } from './job-insert.js';
 import { findStored } from './objects/objects.js';
-import { findRecord, nowMs, toColumnText } from '../tables/job-rows.js';
+import { findRecord } from '../tables/job-rows.js';
 import type { StoreOperation, StoreReply, StoreRequest } from './operation.js';
 import { insertRetry } from './retries.js';
 import { type SubmissionKeyRow, lockKey, compareStoredKey } from '../tables/submission-keys.js';
-
-/**
- * Stores the submission key of a new job. If another job already has this key, the job is not created. Concurrent statements with the same
- * key wait for each other.
- */
-const takeKeySql = `
-  key as (
-    insert into submission_keys (owner, key, job, digest) values ($24, $25, $1, $26)
-    on conflict do nothing returning job),`;
-
-/**
- * SQL expression for the current term. A leader's writes read the term with a lock. This statement needs no lock, because no leader knows
- * the new job before the statement has ended.
- */
-const currentTerm = '(select term from leadership_term where id = 1)';
-
-/**
- * Stores the submission key, job, code, first block and event in one statement, which is its own transaction. This is the fastest way to
- * start a job.
- */
-const createSql = (keyed: boolean): string => `
-  with ${keyed ? takeKeySql : ''}
-  job as (
-    insert into jobs (id, state, sealed, items, retries, reduces, code, spec, on_success, on_failure, gathers, command, name, is_sample, cut)
-    select $1::text, $2::text, $3::boolean, $4::bigint, $5::int, $6::boolean, $7::text, $8::text, $15::boolean, $16::boolean, $17::boolean,
-      $19::json, $20::text, $21::boolean, case when $22::smallint is null then 0 else $4::bigint end
-    ${keyed ? 'from key' : ''} on conflict (id) do nothing returning no, created_at),
-  code as (
-    insert into blobs (digest, chunk, data)
-    select $7, n, substring($9::bytea from n * $10::int + 1 for $10::int)
-    from generate_series(0, greatest(0, (octet_length($9::bytea) - 1) / $10::int)) as n where $9::bytea is not null and exists (select from job)
-    on conflict (digest, chunk) do update set touched_at = excluded.touched_at),
-  block as (
-    insert into blocks (job_no, generation, no, from_item, to_item, bytes, packed, digest, data)
-    select no, 1, 0, 0, $4, $11, $12, $13, $14 from job where $13::text is not null),
-  objects as (
-    insert into job_objects (job_no, sha256) select distinct no, unnest($18::text[]) from job),
-  part as (
-    insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
-    select no, 1, $22, 0, 1, 0, json_build_array(json_build_array(1, $23::text, ${currentTerm}, created_at))::text, '' from job
-    where $22 is not null),
-  told as (
-    insert into outbox (event) select json_build_object('event', 'state', 'job', $1::text, 'at', created_at, 'state', $2::text, 'generation', 1) from job)
-  select no, created_at, ${currentTerm} as term from job`;
-
-const statements = {
-  plain: { text: createSql(false), name: 'create-job' },
-  keyed: { text: createSql(true), name: 'create-job-keyed' },
-};
 
 export const createJob: StoreOperation<'createJob'> = async (db, request, raw) => {
   const { spec, codeText, block, key } = request;
@@ -90,7 +40,7 @@ export const createJob: StoreOperation<'createJob'> = async (db, request, raw) =
     const held = await lockKey(query, key);
     const verdict = compareStoredKey(held, { job: spec.job, digest: key.digest });
     if (held && verdict !== 'free') return toKeyReply(query, held, verdict);
-    if (held) await query('delete from submission_keys where owner = $1 and key = $2', [key.owner, key.key]);
+    if (held) await query(sql`delete from submission_keys where owner = ${key.owner} and key = ${key.key}`);
     const late = await insert(query);
     return late ? toCreatedReply(request, first, late) : { job: await requireRecord(query, spec.job), existed: true };
   });
@@ -102,7 +52,7 @@ export const createJob: StoreOperation<'createJob'> = async (db, request, raw) =
 
 /** Records that an upload is still active. So a slow upload is not deleted before its first block is complete. */
 async function touchUpload(query: Query, job: JobId): Promise<void> {
-  await query(`update jobs set touched_at = ${nowMs} where id = $1 and state = 'submitted'`, [job], 'touch-upload');
+  await query(sql`update jobs set touched_at = ${nowMs} where id = ${job} and state = 'submitted'`);
 }
 
 type Reply = Awaited<StoreReply<'createJob'>>;
@@ -115,39 +65,9 @@ async function prepareInsert(
   first: First,
   raw: Uint8Array,
 ): Promise<(query: Query) => Promise<Made | undefined>> {
-  const { spec, codeText, block, key, objects, startOn } = request;
-  const only = findOnlyPart(request, first);
-  const stored = block ? await pack(raw) : undefined;
-  const { onSuccess, onFailure } = getDefinedHooks(spec);
-  const { text, name } = key ? statements.keyed : statements.plain;
-  const values = [
-    spec.job,
-    first.state,
-    first.sealed,
-    first.items,
-    spec.options.retries,
-    spec.functions.reduce,
-    spec.code,
-    JSON.stringify(spec),
-    spec.bundle ? null : Buffer.from(codeText),
-    limits.pageBytesMax,
-    block ? raw.length : null,
-    stored?.packed ?? null,
-    block?.digest ?? null,
-    stored ? Buffer.from(stored.data) : null,
-    onSuccess,
-    onFailure,
-    spec.functions.gather,
-    objects ?? null,
-    spec.command?.once === true ? '{}' : null,
-    toColumnText(spec.name),
-    spec.options.sample !== undefined,
-    only === undefined ? null : encodePartKind(only),
-    startOn ?? null,
-    ...(key ? [key.owner, key.key, key.digest ?? null] : []),
-  ];
-  const insert = async (query: Query): Promise<Made | undefined> => (await query<Made>(text, values, name))[0];
-  const { retry } = spec;
+  const statement = await createJobInsert(request, first, raw);
+  const insert = async (query: Query): Promise<Made | undefined> => (await query<Made>(statement))[0];
+  const { retry } = request.spec;
   return retry === undefined ? insert : (query) => insertRetry(query, retry, insert);
 }
 

@@ -1,4 +1,4 @@
-import { limits } from '@das/contracts';
+import { type BlockHead, limits } from '@das/contracts';
 import {
   type ItemBlock,
   checkBlock,
@@ -9,7 +9,10 @@ import {
   pages,
   formatRestartNote,
 } from '@das/store';
+import { MoreThan } from 'typeorm';
 import type { Database, Query } from '../database/database.js';
+import { BlockEntity } from '../database/entities.js';
+import { inline, nowMs, raw, sql } from '../database/sql.js';
 import { pack, unpack } from '../tables/pack.js';
 import type { BlockCache } from './block-cache.js';
 import {
@@ -17,27 +20,25 @@ import {
   findJob,
   findRecord,
   lockJob,
-  nowMs,
   createStateEvent,
   createOutboxInsert,
 } from '../tables/job-rows.js';
 import type { StoreOperation, StoreReply, StoreRequest } from './operation.js';
 import { findInput } from './retries.js';
-import { createPartKey, openJson, openPartOfAttempt, sql } from '../tables/part-rows.js';
+import { createPartKey, openJson, openPartOfAttempt, createOpenInsert } from '../tables/part-rows.js';
 import { sealKey } from '../tables/submission-keys.js';
 
-const headColumns = 'no, from_item as "from", to_item as "to", digest';
+const headColumns = sql`no, from_item as "from", to_item as "to", digest`;
 
-export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, raw) => {
+export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, lines) => {
   const { block, attempt } = request;
-  checkBlock(block, raw);
-  const stored = await pack(raw);
+  checkBlock(block, lines);
+  const stored = await pack(lines);
   return db.runTransaction(async (query) => {
     const job = await lockJob(query, request.job, 'no key update');
-    const heads = await query<{ no: number; from: number; to: number; digest: string }>(
-      `(select ${headColumns} from blocks where job_no = $1 and generation = $2 and no = $3) union all
-       (select ${headColumns} from blocks where job_no = $1 and generation = $2 order by no desc limit 1)`,
-      [job.no, request.generation, block.no],
+    const blocks = sql`select ${headColumns} from blocks where job_no = ${job.no} and generation = ${request.generation}`;
+    const heads = await query<BlockHead>(
+      sql`(${blocks} and no = ${block.no}) union all (${blocks} order by no desc limit 1)`,
     );
     const outcome = decideAppend({
       job,
@@ -47,30 +48,18 @@ export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, ra
       part: attempt && (await openPartOfAttempt(query, job.no, attempt)),
     });
     if (outcome === 'stored')
-      await query(
-        `with moved as (update jobs set items = $5, touched_at = ${nowMs} where no = $1)
-         insert into blocks (job_no, generation, no, from_item, to_item, bytes, packed, digest, data)
-         values ($1, $2, $3, $4, $5, $6, $7, $8, $9)`,
-        [
-          job.no,
-          job.generation,
-          block.no,
-          block.from,
-          block.to,
-          raw.length,
-          stored.packed,
-          block.digest,
-          Buffer.from(stored.data),
-        ],
-      );
+      await query(sql`
+        with moved as (update jobs set items = ${block.to}, touched_at = ${nowMs} where no = ${job.no})
+        insert into blocks (job_no, generation, no, from_item, to_item, bytes, packed, digest, data)
+        values (${job.no}, ${job.generation}, ${block.no}, ${block.from}, ${block.to}, ${lines.length}, ${stored.packed},
+          ${block.digest}, ${Buffer.from(stored.data)})`);
     if (outcome === 'stored' && request.objects !== undefined)
-      await query('insert into job_objects (job_no, sha256) select $1, unnest($2::text[]) on conflict do nothing', [
-        job.no,
-        request.objects,
-      ]);
+      await query(
+        sql`insert into job_objects (job_no, sha256) select ${job.no}, unnest(${request.objects}::text[]) on conflict do nothing`,
+      );
     // A repeated block shows that a slow upload is still active, so the upload must not be deleted as abandoned.
     if (outcome === 'same' && job.state === 'submitted')
-      await query(`update jobs set touched_at = ${nowMs} where no = $1`, [job.no]);
+      await query(sql`update jobs set touched_at = ${nowMs} where no = ${job.no}`);
     return { outcome };
   });
 };
@@ -89,29 +78,8 @@ export const sealJob: StoreOperation<'sealJob'> = (db, request) =>
 
 /** Makes the items final and starts the job. The caller must hold the lock on the job's row. */
 export async function seal(query: Query, job: FactsRow): Promise<void> {
-  await query(`update jobs set sealed = true, state = 'running' where no = $1`, [job.no]);
-  await query(...createOutboxInsert([createStateEvent(job.id, job.now, 'running', job.generation)]));
-}
-
-export const abandonJob: StoreOperation<'abandonJob'> = async (db, { job }) => {
-  await db.runTransaction(async (query) => {
-    const [found] = await query<{ no: number }>(
-      `select no from jobs where id = $1 and state = 'submitted' for update`,
-      [job],
-    );
-    if (found) await dropUpload(query, found.no);
-  });
-  return {};
-};
-
-/** Deletes a job that is still `submitted`, and frees its submission key. The caller must have locked the job's row for update. */
-export async function dropUpload(query: Query, no: number): Promise<void> {
-  for (const table of ['blocks', 'job_objects']) await query(`delete from ${table} where job_no = $1`, [no]);
-  await query(
-    `with gone as (delete from jobs where no = $1 returning id)
-     delete from submission_keys where job in (select id from gone)`,
-    [no],
-  );
+  await query(sql`update jobs set sealed = true, state = 'running' where no = ${job.no}`);
+  await query(createOutboxInsert([createStateEvent(job.id, job.now, 'running', job.generation)]));
 }
 
 export const restartSplit: StoreOperation<'restartSplit'> = (db, { attempt, reason }) =>
@@ -135,15 +103,14 @@ export async function restart(
   if (decision.outcome !== 'restarted') return { outcome: decision.outcome };
   const { generation, part: split } = decision;
   for (const table of ['open_parts', 'parts', 'outputs', 'staged_outputs', 'blocks'])
-    await query(`delete from ${table} where job_no = $1`, [job.no]);
+    await query(sql`delete from ${raw(table)} where job_no = ${job.no}`);
   await query(
-    `update jobs set generation = $2, state = 'splitting', sealed = false, items = 0, cut = 0 where no = $1`,
-    [job.no, generation],
+    sql`update jobs set generation = ${generation}, state = 'splitting', sealed = false, items = 0, cut = 0 where no = ${job.no}`,
   );
-  await query(sql.insertOpen(1), [JSON.stringify([openJson(createPartKey(job.no, generation, split), split)])]);
+  await query(createOpenInsert([openJson(createPartKey(job.no, generation, split), split)]));
   const restarted = createStateEvent(job.id, job.now, 'splitting', generation);
   const note = { event: 'note' as const, job: job.id, at: job.now, message: formatRestartNote(generation, reason) };
-  await query(...createOutboxInsert([note, restarted]));
+  await query(createOutboxInsert([note, restarted]));
   return { outcome: 'restarted', generation };
 }
 
@@ -168,10 +135,9 @@ export async function readItems(
   const job = await findJob(db.query, request.job);
   const input = await findInput(db.query, job);
   const heads = await db.query<HeadRow>(
-    `select no, from_item as "from", to_item as "to" from blocks
-     where job_no = $1 and generation = $2 and to_item > $3 order by to_item limit ${blocksPerReadMax}`,
-    [input.no, generation === job.generation ? input.generation : 0, from],
-    'find-blocks',
+    sql`select no, from_item as "from", to_item as "to" from blocks
+     where job_no = ${input.no} and generation = ${generation === job.generation ? input.generation : 0} and to_item > ${from}
+     order by to_item limit ${inline(blocksPerReadMax)}`,
   );
   const wanted = heads.filter((head) => head.from < to);
   const blocks = await withBytes(db, cache, input.no, input.generation, wanted);
@@ -192,9 +158,7 @@ async function withBytes(
   const missing = heads.filter(({ no }) => !known.get(no)).map(({ no }) => no);
   if (missing.length > 0) {
     const rows = await db.query<{ no: number; packed: boolean; data: Buffer }>(
-      'select no, packed, data from blocks where job_no = $1 and generation = $2 and no = any($3::int[])',
-      [jobNo, generation, missing],
-      'read-blocks',
+      sql`select no, packed, data from blocks where job_no = ${jobNo} and generation = ${generation} and no = any(${missing}::int[])`,
     );
     for (const row of rows) known.set(row.no, cache.put(name(row.no), await unpack(row)));
   }
@@ -207,10 +171,18 @@ async function withBytes(
 export const listBlocks: StoreOperation<'listBlocks'> = async (db, { job: id, generation, after }) => {
   const job = await findJob(db.query, id);
   const input = await findInput(db.query, job);
-  const blocks = await db.query<HeadRow & { digest: string; bytes: number }>(
-    `select no, from_item as "from", to_item as "to", digest, bytes from blocks
-     where job_no = $1 and generation = $2 and no > $3 order by no limit $4`,
-    [input.no, generation === job.generation ? input.generation : 0, after, pages.blocksMax + 1],
+  const rows = await db.useEntities((entities) =>
+    entities.find(BlockEntity, {
+      select: { no: true, from_item: true, to_item: true, digest: true, bytes: true },
+      where: {
+        job_no: input.no,
+        generation: generation === job.generation ? input.generation : 0,
+        no: MoreThan(after),
+      },
+      order: { no: 'ASC' },
+      take: pages.blocksMax + 1,
+    }),
   );
+  const blocks = rows.map(({ no, from_item: from, to_item: to, digest, bytes }) => ({ no, from, to, digest, bytes }));
   return { blocks: blocks.slice(0, pages.blocksMax), more: blocks.length > pages.blocksMax };
 };

@@ -3,6 +3,7 @@ import type { ObjectStorage } from '@das/objects';
 import { type OutboxRow, type ResultStore, StoreAdapter } from '@das/store';
 import type { JobId } from '@das/kernel';
 import type { Database } from '../database/database.js';
+import { sql } from '../database/sql.js';
 import * as plans from './save-plan.js';
 import { BlockCache } from './block-cache.js';
 import * as code from './code.js';
@@ -19,7 +20,7 @@ import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
-import { deleteExpired, deleteJob } from './retention.js';
+import { abandonJob, deleteExpired, deleteJob } from './retention.js';
 import { stageOutput } from './staged.js';
 import * as terms from './terms.js';
 import * as views from './reads/views.js';
@@ -36,6 +37,7 @@ const handlers = {
   ...plans,
   ...terms,
   ...views,
+  abandonJob,
   createJob,
   deleteJob,
   readOutput,
@@ -101,7 +103,7 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
 
   /** @throws Fault STORE_UNAVAILABLE if the database is unavailable. */
   async ping(): Promise<void> {
-    await this.db.query('select 1');
+    await this.db.query(sql`select 1`);
   }
 
   async close(): Promise<void> {

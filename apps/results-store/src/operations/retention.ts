@@ -1,14 +1,21 @@
 import { limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { pages } from '@das/store';
-import { type EntityManager, type EntityTarget, IsNull, type ObjectLiteral, Raw } from 'typeorm';
-import type { Database, Query } from '../database/database.js';
-import { DeletedJobEntity, JobEntity, SubmissionKeyEntity, jobTables } from '../database/entities.js';
-import { dropUpload } from './input.js';
+import { Any, type EntityManager, type EntityTarget, type FindOptionsWhere, IsNull, type ObjectLiteral } from 'typeorm';
+import type { Database } from '../database/database.js';
+import {
+  BlobEntity,
+  BlockEntity,
+  DeletedJobEntity,
+  JobEntity,
+  JobObjectEntity,
+  SubmissionKeyEntity,
+  jobTables,
+} from '../database/entities.js';
+import { isOlderThan } from '../database/sql.js';
 import { expireObjects } from './objects/objects.js';
 import type { StoreOperation } from './operation.js';
-import { lockReferences, selectRetries } from './retries.js';
-import { nowMs } from '../tables/job-rows.js';
+import { lockReferences } from './retries.js';
 
 /** Time in milliseconds for which an ended trial is kept. */
 const sampleKeptMs = 3_600_000;
@@ -27,8 +34,11 @@ const blobGraceMs = 3_600_000;
  */
 const uploadDropMs = limits.uploadIdleMs + limits.uploadTouchMs;
 
-/** Matches times (ms) that are more than `ms` ago. Postgres can use an index, because the subquery reads the clock only once. */
-const isOlderThan = (ms: number) => Raw((column) => `${column} < (select ${nowMs} - ${ms})`);
+type JobKey = Pick<JobEntity, 'no' | 'id'>;
+
+/** Matches the jobs `retry` that refer to the input or the results of the job with the number `no`, which is an SQL expression. */
+const refersTo = (no: string): string =>
+  `retry.input_of is not null and (retry.input_of = ${no} or ${no} = any(retry.results_of))`;
 
 /**
  * Deletes ended jobs older than `keptMs`, abandoned uploads, scripts that no job refers to, and expired submission keys. Returns the IDs of
@@ -50,76 +60,89 @@ export async function deleteExpired(db: Database, keptMs: number, stop?: AbortSi
     if (stop?.aborted === true) break;
     await repeat(1, async () => Number(await clearSome(db, no)));
   }
-  for (const { no, id } of await findIdle(db)) {
+  const idle = { finished_at: IsNull(), state: 'submitted', touched_at: isOlderThan(uploadDropMs) };
+  for (const { no, id } of await db.useEntities((all) =>
+    all.find(JobEntity, { select: { no: true, id: true }, where: idle }),
+  )) {
     if (stop?.aborted === true) break;
-    if (await dropIdle(db, no)) deleted.push(id);
+    // Check the age again with a lock on the job, because a block may have arrived since the upload was found.
+    if (await dropUpload(db, { ...idle, no })) deleted.push(id);
   }
-  await repeat(batchMax, () => deleteScripts(db));
+  await repeat(batchMax, () => db.useEntities(deleteScripts));
   const old = { created_at: isOlderThan(limits.keyKeptMs) };
   await repeat(rowsPerStatementMax, () => db.useEntities((all) => deleteSome(all, SubmissionKeyEntity, old)));
   return deleted;
 }
 
-/** Finds abandoned uploads. */
-function findIdle(db: Database): Promise<JobEntity[]> {
-  const where = { finished_at: IsNull(), state: 'submitted', touched_at: isOlderThan(uploadDropMs) };
-  return db.useEntities((entities) => entities.find(JobEntity, { select: { no: true, id: true }, where }));
-}
-
 /**
- * Deletes scripts that no job refers to. The statement checks the age when it finds the rows, and again when it has locked them, because a
- * new submission may have used the script between the two checks. Pages of objects are in the same table, and have their own retention.
+ * Deletes scripts that no job refers to. The deletion checks the age again, because a new submission may have used a script since it was
+ * found. Pages of objects are in the same table, and have their own retention.
  */
-async function deleteScripts(db: Database): Promise<number> {
-  const due = `touched_at < ${nowMs} - ${blobGraceMs}`;
-  const rows = await db.query(
-    `delete from blobs where ${due} and digest in (
-       select digest from blobs b where ${due} and not exists (select from jobs where code = b.digest)
-         and not exists (select from objects where key = b.digest) and not exists (select from gone_objects where key = b.digest)
-       limit ${batchMax}) returning 1`,
-  );
-  return rows.length;
+async function deleteScripts(entities: EntityManager): Promise<number> {
+  const old = { touched_at: isOlderThan(blobGraceMs) };
+  const unused = await entities
+    .createQueryBuilder(BlobEntity, 'blob')
+    .select(['blob.digest', 'blob.chunk'])
+    .where(old)
+    .andWhere('not exists (select from jobs where code = blob.digest)')
+    .andWhere('not exists (select from objects where key = blob.digest)')
+    .andWhere('not exists (select from gone_objects where key = blob.digest)')
+    .limit(batchMax)
+    .getMany();
+  const { affected } = await entities.delete(BlobEntity, { ...old, digest: Any(unused.map(({ digest }) => digest)) });
+  return affected ?? 0;
 }
 
 /** Deletes a job on request. {@link deleteExpired} later deletes its remaining rows. */
 export const deleteJob: StoreOperation<'deleteJob'> = (db, { job: id }) =>
-  db.runTransaction(async (query) => {
+  db.changeEntities(async (entities, query) => {
     await lockReferences(query);
-    const [job] = await query<{ no: number; ended: boolean; retries: JobId[] }>(
-      `select no, finished_at is not null as ended, array(${selectRetries} order by r.no desc limit ${pages.retriesMax}) as retries
-       from jobs j where id = $1 for update`,
-      [id],
-    );
-    if (job?.ended !== true) return { outcome: job === undefined ? 'unknown' : 'unfinished' };
-    if (job.retries.length > 0) return { outcome: 'referenced', retries: job.retries };
-    await expireObjects(query, job.no);
-    await hideJobs(query, 'array[$1::bigint]', job.no);
+    const job = await entities.findOne(JobEntity, { where: { id }, lock: { mode: 'pessimistic_write' } });
+    if (job === null) return { outcome: 'unknown' };
+    if (job.finished_at === null) return { outcome: 'unfinished' };
+    const retries = await selectKeys(entities, 'retry')
+      .where(refersTo(':no'), { no: job.no })
+      .orderBy('retry.no', 'DESC')
+      .limit(pages.retriesMax)
+      .getMany();
+    if (retries.length > 0) return { outcome: 'referenced', retries: retries.map(({ id }) => id) };
+    await expireObjects(entities, job);
+    await hideJobs(entities, [job]);
     return { outcome: 'deleted' };
   });
 
+const selectKeys = (entities: EntityManager, alias: string) =>
+  entities.createQueryBuilder(JobEntity, alias).select([`${alias}.no`, `${alias}.id`]);
+
 /**
  * Deletes jobs from `jobs`, before their rows in other tables. So no client can read an incomplete result while the other rows are being
- * deleted. `numbers` is an SQL array with the numbers of the jobs, in which `$1` stands for `value`.
+ * deleted. The caller must hold the lock on the references, so that no other transaction hides the same jobs.
  */
-function hideJobs(query: Query, numbers: string, value: number): Promise<{ id: JobId }[]> {
-  return query<{ id: JobId }>(
-    `with gone as (delete from jobs where no = any(${numbers}) returning no, id),
-     kept as (insert into deleted_jobs select no from gone),
-     freed as (delete from submission_keys where job in (select id from gone))
-     select id from gone`,
-    [value],
+async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promise<void> {
+  if (jobs.length === 0) return;
+  await entities.delete(JobEntity, { no: Any(jobs.map(({ no }) => no)) });
+  await entities.insert(
+    DeletedJobEntity,
+    jobs.map(({ no }) => ({ no })),
   );
+  await entities.delete(SubmissionKeyEntity, { job: Any(jobs.map(({ id }) => id)) });
 }
 
 /** Hides old jobs that no other job refers to. There is one search for old jobs and one for trials, so that each can use an index. */
-function hideOld(db: Database, keptMs: number): Promise<{ id: JobId }[]> {
-  const findOlder = (ms: string, condition: string): string => `array(
-    select no from jobs j where finished_at < (select ${nowMs} - ${ms}) and ${condition} and not exists (${selectRetries})
-    order by finished_at limit ${batchMax})`;
-  return db.runTransaction(async (query) => {
+function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
+  return db.changeEntities(async (entities, query) => {
+    const selectOlder = (ms: number) =>
+      selectKeys(entities, 'job')
+        .where({ finished_at: isOlderThan(ms) })
+        .andWhere(`not exists (select from jobs retry where ${refersTo('job.no')})`)
+        .orderBy('job.finished_at')
+        .limit(batchMax);
     await lockReferences(query);
-    const numbers = `${findOlder('$1::bigint', 'true')} || ${findOlder(String(sampleKeptMs), 'is_sample')}`;
-    return hideJobs(query, numbers, Math.round(keptMs));
+    const jobs = await selectOlder(keptMs).getMany();
+    await hideJobs(entities, jobs);
+    const trials = await selectOlder(sampleKeptMs).andWhere('job.is_sample').getMany();
+    await hideJobs(entities, trials);
+    return [...jobs, ...trials];
   });
 }
 
@@ -136,7 +159,7 @@ function clearSome(db: Database, no: number): Promise<boolean> {
     await entities.delete(DeletedJobEntity, { no });
     return false;
   };
-  return db.useEntities((entities) => entities.transaction(clear));
+  return db.changeEntities(clear);
 }
 
 /** Deletes at most `rowsPerStatementMax` rows. Returns their number. */
@@ -148,17 +171,19 @@ async function deleteSome(entities: EntityManager, table: EntityTarget<ObjectLit
   return done.affected ?? 0;
 }
 
-/**
- * Deletes an upload if it is idle. Checks this again with a lock on the job, because a block may have arrived since the upload was found.
- * Returns whether the upload was deleted.
- */
-function dropIdle(db: Database, no: number): Promise<boolean> {
-  return db.runTransaction(async (query) => {
-    const idle = await query(
-      `select no from jobs where no = $1 and state = 'submitted' and touched_at < ${nowMs} - ${uploadDropMs} for update`,
-      [no],
-    );
-    if (idle.length > 0) await dropUpload(query, no);
-    return idle.length > 0;
+export const abandonJob: StoreOperation<'abandonJob'> = async (db, { job }) => {
+  await dropUpload(db, { id: job, state: 'submitted' });
+  return {};
+};
+
+/** Deletes the upload that matches `where`, and frees its submission key. Returns whether there was such an upload. */
+function dropUpload(db: Database, where: FindOptionsWhere<JobEntity>): Promise<boolean> {
+  return db.changeEntities(async (entities) => {
+    const job = await entities.findOne(JobEntity, { where, lock: { mode: 'pessimistic_write' } });
+    if (job === null) return false;
+    for (const table of [BlockEntity, JobObjectEntity]) await entities.delete(table, { job_no: job.no });
+    await entities.delete(JobEntity, { no: job.no });
+    await entities.delete(SubmissionKeyEntity, { job: job.id });
+    return true;
   });
 }

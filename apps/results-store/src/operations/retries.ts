@@ -1,5 +1,6 @@
 import { Fault, type JobSpec } from '@das/contracts';
 import type { Query } from '../database/database.js';
+import { raw, sql } from '../database/sql.js';
 import { encodeEndedState, encodePartKind } from '../tables/codes.js';
 import type { FactsRow } from '../tables/job-rows.js';
 
@@ -9,15 +10,13 @@ import type { FactsRow } from '../tables/job-rows.js';
  */
 const referencesLock = 0x726566;
 const shareReferences = (query: Query): Promise<unknown> =>
-  query('select pg_advisory_xact_lock_shared($1)', [referencesLock], 'share-references');
+  query(sql`select pg_advisory_xact_lock_shared(${referencesLock})`);
 export const lockReferences = (query: Query): Promise<unknown> =>
-  query('select pg_advisory_xact_lock($1)', [referencesLock], 'lock-references');
+  query(sql`select pg_advisory_xact_lock(${referencesLock})`);
 
-/** SQL query for the IDs of the jobs `r` that refer to the input or the results of the job `j`. */
-export const selectRetries = `
-  select r.id from jobs r where r.input_of is not null and (r.input_of = j.no or j.no = any(r.results_of))`;
-
-const isGap = `p.kind = ${encodePartKind('map')} and p.state <> 0 and p.state in (${encodeEndedState('failed')}, ${encodeEndedState('cancelled')})`;
+const isGap = raw(
+  `p.kind = ${encodePartKind('map')} and p.state <> 0 and p.state in (${encodeEndedState('failed')}, ${encodeEndedState('cancelled')})`,
+);
 
 /**
  * Connects a new job with the ended job that it continues.
@@ -26,24 +25,22 @@ const isGap = `p.kind = ${encodePartKind('map')} and p.state <> 0 and p.state in
  * @throws Fault JOB_NOT_FOUND if the ended job was deleted.
  */
 async function continueJob(query: Query, no: number, { of, items }: NonNullable<JobSpec['retry']>): Promise<void> {
-  const [before] = await query<{ no: number }>('select no from jobs where id = $1 and finished_at is not null', [of]);
+  const [before] = await query<{ no: number }>(sql`select no from jobs where id = ${of} and finished_at is not null`);
   if (before === undefined) throw new Fault('JOB_NOT_FOUND', `job ${of} does not exist`);
   if (items === 'all') {
-    await query('update jobs n set input_of = coalesce(b.input_of, b.no) from jobs b where n.no = $1 and b.no = $2', [
-      no,
-      before.no,
-    ]);
+    await query(
+      sql`update jobs n set input_of = coalesce(b.input_of, b.no) from jobs b where n.no = ${no} and b.no = ${before.no}`,
+    );
     return;
   }
   await query(
-    `with gaps as (
+    sql`with gaps as (
        insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
-       select $1, 1, p.kind, from_item, to_item, 0, '[]', '' from parts p join jobs b on b.no = p.job_no and b.generation = p.generation
-       where p.job_no = $2 and ${isGap} returning to_item - from_item as items)
+       select ${no}, 1, p.kind, from_item, to_item, 0, '[]', '' from parts p join jobs b on b.no = p.job_no and b.generation = p.generation
+       where p.job_no = ${before.no} and ${isGap} returning to_item - from_item as items)
      update jobs n set cut = b.cut, kept = b.cut - (select coalesce(sum(items), 0) from gaps)::bigint,
        input_of = coalesce(b.input_of, b.no), results_of = array[b.no] || coalesce(b.results_of, '{}')
-     from jobs b where n.no = $1 and b.no = $2`,
-    [no, before.no],
+     from jobs b where n.no = ${no} and b.no = ${before.no}`,
   );
 }
 
@@ -54,9 +51,7 @@ export async function findInput(
 ): Promise<{ readonly no: number; readonly generation: number }> {
   if (source === null) return { no, generation };
   const [row] = await query<{ no: number; generation: number }>(
-    'select no, generation from jobs where no = $1',
-    [source],
-    'find-input',
+    sql`select no, generation from jobs where no = ${source}`,
   );
   return row ?? { no, generation };
 }

@@ -3,7 +3,8 @@ import { parsePartId } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { encodePartKind } from '../tables/codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
-import { type FactsRow, findRecord, requireRow, lockJobs, nowMs } from '../tables/job-rows.js';
+import { nowMs, sql, toTable } from '../database/sql.js';
+import { type FactsRow, findRecord, requireRow, lockJobs } from '../tables/job-rows.js';
 import { moveJob, countParts, hasDoneItem } from './move-job.js';
 import type { StoreOperation, StoreRequest } from './operation.js';
 import {
@@ -14,17 +15,18 @@ import {
   createPartKey,
   lockOpenParts,
   openJson,
-  sql,
+  createOpenInsert,
+  createOpenUpdate,
 } from '../tables/part-rows.js';
 
 /** Reads the term with a share lock. So the store cannot grant a newer term during a leader's write, only before or after it. */
 async function lockTerm(query: Query): Promise<number> {
-  const [row] = await query<{ term: number }>('select term from leadership_term where id = 1 for share', [], 'fence');
+  const [row] = await query<{ term: number }>(sql`select term from leadership_term where id = 1 for share`);
   return row?.term ?? 0;
 }
 
 export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
-  db.runTransaction(async (query, lastly) => {
+  db.runTransaction(async (query, writeAtCommit) => {
     const named = groupParts(request);
     const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [...named.keys()], 'no key update')]);
     if (term !== request.leaderRef.term) return { outcome: 'staleTerm', term, stale: [] };
@@ -36,7 +38,7 @@ export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
       return { id, job, decision: decideSave({ id, job, parts: mine, request, now: heldMs ?? job?.now ?? 0 }) };
     });
     const writing = decided.flatMap(({ job, decision }) => (job ? [{ job, decision }] : []));
-    writeActs(lastly, writing);
+    writeActs(writeAtCommit, writing);
     return { outcome: 'saved', term, stale: decided.filter(({ decision }) => decision.stale).map(({ id }) => id) };
   });
 
@@ -47,7 +49,7 @@ export const savePlan: StoreOperation<'savePlan'> = (db, request) =>
  */
 async function getHookLockTime(query: Query, { ended }: StoreRequest<'savePlan'>): Promise<number | undefined> {
   if (!ended.some(({ part }) => parsePartId(part)?.kind === 'hook')) return undefined;
-  const [row] = await query<{ now: number }>(`select ${nowMs} as now`);
+  const [row] = await query<{ now: number }>(sql`select ${nowMs} as now`);
   return row?.now;
 }
 
@@ -90,48 +92,40 @@ const mapCode = encodePartKind('map');
 const formatKey = ({ j, k, f, t, r }: PartKey): string => `${j} ${k} ${f} ${t} ${r}`;
 
 /** Writes all accepted changes in one statement. */
-function writeActs(lastly: WriteAtCommit, writing: readonly { job: FactsRow; decision: SaveDecision }[]): void {
+function writeActs(writeAtCommit: WriteAtCommit, writing: readonly { job: FactsRow; decision: SaveDecision }[]): void {
   const collectRows = (pick: (decision: SaveDecision) => readonly StoredPart[]) =>
     writing.flatMap(({ job, decision }) =>
       pick(decision).map((part) => openJson(createPartKey(job.no, job.generation, part), part)),
     );
   const inserted = collectRows(({ inserted }) => inserted);
   const updated = collectRows(({ updated }) => updated);
-  const cuts = writing.filter(({ job, decision }) => decision.cut !== job.cut);
+  const cuts = writing.flatMap(({ job, decision: { cut } }) => (cut === job.cut ? [] : [{ no: job.no, cut }]));
   if (inserted.length + updated.length + cuts.length === 0) return;
-  lastly(
-    `with made as (${sql.insertOpen(1)}), changed as (${sql.updateOpen(2)})
-     update jobs set cut = x.cut from json_to_recordset($3::json) as x(no int, cut bigint) where jobs.no = x.no`,
-    [
-      JSON.stringify(inserted),
-      JSON.stringify(updated),
-      JSON.stringify(cuts.map(({ job, decision }) => ({ no: job.no, cut: decision.cut }))),
-    ],
-    'write-acts',
+  writeAtCommit(
+    sql`with made as (${createOpenInsert(inserted)}), changed as (${createOpenUpdate(updated)})
+     update jobs set cut = x.cut from ${toTable(cuts, 'no int, cut bigint')} where jobs.no = x.no`,
   );
 }
 
 export const advanceJob: StoreOperation<'advanceJob'> = (db, request) =>
-  db.runTransaction(async (query, lastly) => {
+  db.runTransaction(async (query, writeAtCommit) => {
     const [term, jobs] = await Promise.all([lockTerm(query), lockJobs(query, [request.job], 'update')]);
     if (term !== request.leaderRef.term) return { outcome: 'staleTerm' };
     const job = requireRow(request.job, jobs.get(request.job));
     const done = request.unlessDone === true && (await hasDoneItem(query, job));
     const decided = decideAdvance(job, { ...(await countParts(query, job)), done }, request, job.now);
-    if (decided.to) moveJob(lastly, job, decided.to, decided);
-    if (decided.parts.length > 0)
-      lastly(sql.insertOpen(1), [
-        JSON.stringify(decided.parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part))),
-      ]);
+    if (decided.to) moveJob(writeAtCommit, job, decided.to, decided);
+    const rows = decided.parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
+    if (rows.length > 0) writeAtCommit(createOpenInsert(rows));
     const record = await findRecord(query, request.job);
     return { outcome: decided.outcome, ...(record && { job: record }) };
   });
 
 export const cancelJob: StoreOperation<'cancelJob'> = (db, { job: id, reason }) =>
-  db.runTransaction(async (query, lastly) => {
+  db.runTransaction(async (query, writeAtCommit) => {
     const job = (await lockJobs(query, [id], 'update')).get(id);
     const outcome = decideCancel(job?.state);
-    if (job && outcome === 'cancelled') moveJob(lastly, job, 'cancelled', { failure: cancelFailure(reason) });
+    if (job && outcome === 'cancelled') moveJob(writeAtCommit, job, 'cancelled', { failure: cancelFailure(reason) });
     const record = await findRecord(query, id);
     return { outcome, ...(record && { job: record }) };
   });

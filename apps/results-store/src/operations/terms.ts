@@ -1,6 +1,6 @@
 import type { NodeId } from '@das/kernel';
 import type { Query } from '../database/database.js';
-import { nowMs } from '../tables/job-rows.js';
+import { nowMs, sql } from '../database/sql.js';
 import type { StoreOperation } from './operation.js';
 
 interface TermRow {
@@ -15,10 +15,9 @@ const toTerm = ({ term, leader }: TermRow) => ({ term, ...(leader !== null && { 
  */
 export const claimTerm: StoreOperation<'claimTerm'> = async (db, { node, above }) => {
   const [granted] = await db.query<TermRow>(
-    `with renewed as (update leadership_renewal set renewed_at = ${nowMs}
-       where exists (select 1 from leadership_term where id = 1 and term = $2))
-     update leadership_term set term = term + 1, leader = $1 where id = 1 and term = $2 returning term, leader`,
-    [node, above],
+    sql`with renewed as (update leadership_renewal set renewed_at = ${nowMs}
+       where exists (select 1 from leadership_term where id = 1 and term = ${above}))
+     update leadership_term set term = term + 1, leader = ${node} where id = 1 and term = ${above} returning term, leader`,
   );
   if (granted) return { ...toTerm(granted), granted: true };
   // Unlike a single statement, a transaction waits until the standby has the term.
@@ -30,10 +29,8 @@ export const claimTerm: StoreOperation<'claimTerm'> = async (db, { node, above }
 
 export const renewTerm: StoreOperation<'renewTerm'> = async (db, { node, term }) => {
   const [held] = await db.query(
-    `update leadership_renewal set renewed_at = ${nowMs}
-     where id = 1 and exists (select 1 from leadership_term where id = 1 and term = $2 and leader = $1) returning id`,
-    [node, term],
-    'renew-term',
+    sql`update leadership_renewal set renewed_at = ${nowMs}
+     where id = 1 and exists (select 1 from leadership_term where id = 1 and term = ${term} and leader = ${node}) returning id`,
   );
   if (held) return { term, leader: node, held: true };
   return { ...toTerm(await read(db.query)), held: false };
@@ -46,10 +43,8 @@ export const currentTerm: StoreOperation<'currentTerm'> = async (db) => {
 
 async function read(query: Query): Promise<TermRow & { readonly ago: number }> {
   const [row] = await query<TermRow & { ago: number }>(
-    `select term, leader, greatest(0, ${nowMs} - renewed_at) as ago
+    sql`select term, leader, greatest(0, ${nowMs} - renewed_at) as ago
      from leadership_term t join leadership_renewal r on t.id = 1 and r.id = 1`,
-    [],
-    'read-term',
   );
   return row ?? { term: 0, leader: null, ago: 0 };
 }

@@ -1,6 +1,7 @@
 import type { OutputKind, PartKind } from '@das/contracts';
 import type { Division, StoredAttempt, StoredPart } from '@das/store';
 import type { NodeId } from '@das/kernel';
+import { type Sql, raw } from '../database/sql.js';
 
 /**
  * Enums of the contracts, stored as small numbers because millions of rows contain them. Only append values, because stored rows keep their
@@ -38,8 +39,8 @@ export const decodeDuration = (code: number): number => (code < 0 ? -1_000 * cod
 /** Maximum of the column `ran_ms` of the parts (24 days). */
 export const ranMsMax = 2 ** 31 - 1;
 /** SQL expression that decodes a column like {@link decodeDuration}. */
-export const decodeDurationSql = (column: string): string =>
-  `(case when ${column} < 0 then -1000 else 1 end * ${column})`;
+export const decodeDurationSql = (column: string): Sql =>
+  raw(`(case when ${column} < 0 then -1000 else 1 end * ${column})`);
 
 /**
  * The stored form of an attempt. SQL statements find the values by their position.

@@ -16,9 +16,7 @@ import type { JobId } from '@das/kernel';
 import { encodePartKind, encodeEndedState } from './codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import type { JobEntity } from '../database/entities.js';
-
-/** Current time of the database in milliseconds. */
-export const nowMs = '(extract(epoch from clock_timestamp()) * 1000)::bigint';
+import { type Sql, inline, nowMs, raw, sql } from '../database/sql.js';
 
 /** Replaces NUL, the only character that a text column cannot contain. */
 export const toColumnText = (text: string): string => text.replaceAll('\0', '\ufffd');
@@ -39,11 +37,11 @@ export interface FactsRow extends JobFacts {
   /** Time on the clock of the database when the row was read (ms). */
   readonly now: number;
 }
-const factColumns = `no, id, state, generation, sealed, items, cut, retries, reduces, gathers, on_success as "onSuccess", on_failure as "onFailure",
-  decision, finished_at, ran_landlock, ran_none, input_of, kept`;
+const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, reduces, gathers, on_success as "onSuccess", on_failure as "onFailure",
+  decision, finished_at, ran_landlock, ran_none, input_of, kept, ${nowMs} as now`;
 
 export type RecordRow = FactsRow & Pick<JobEntity, 'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at'>;
-export const recordColumns = `${factColumns}, spec, failure, hook_failure, command, created_at, ${nowMs} as now`;
+export const recordColumns = sql`${factColumns}, spec, failure, hook_failure, command, created_at`;
 
 /**
  * The locks on the row of a job.
@@ -55,8 +53,9 @@ export type JobLock = 'key share' | 'no key update' | 'update';
 
 /** Locks jobs in the order of their number, which prevents deadlocks. Omits jobs that do not exist. */
 export async function lockJobs(query: Query, ids: readonly JobId[], lock: JobLock): Promise<Map<JobId, FactsRow>> {
-  const text = `select ${factColumns}, ${nowMs} as now from jobs where id = any($1) order by no for ${lock}`;
-  const rows = await query<FactsRow>(text, [ids], `lock-jobs-${lock}`);
+  const rows = await query<FactsRow>(
+    sql`select ${factColumns} from jobs where id = any(${ids}) order by no for ${raw(lock)}`,
+  );
   return new Map(rows.map((row) => [row.id, row]));
 }
 
@@ -78,16 +77,12 @@ export async function findJob(query: Query, id: JobId): Promise<FactsRow> {
 
 /** Like {@link findJob}, but returns undefined if the job does not exist. */
 export async function findFacts(query: Query, id: JobId): Promise<FactsRow | undefined> {
-  const [row] = await query<FactsRow>(
-    `select ${factColumns}, ${nowMs} as now from jobs where id = $1`,
-    [id],
-    'find-job',
-  );
+  const [row] = await query<FactsRow>(sql`select ${factColumns} from jobs where id = ${id}`);
   return row;
 }
 
 export async function findRecord(query: Query, id: JobId): Promise<JobRecord | undefined> {
-  const [row] = await query<RecordRow>(`select ${recordColumns} from jobs where id = $1`, [id], 'find-record');
+  const [row] = await query<RecordRow>(sql`select ${recordColumns} from jobs where id = ${id}`);
   return row && toJobRecord(row);
 }
 
@@ -127,35 +122,36 @@ export const toWeakSandboxes = (row: Pick<FactsRow, 'ran_landlock' | 'ran_none'>
  * Records that a part ran in a weaker sandbox mode. This does not block other commits: they lock the row for key share, and the updated
  * column is not part of a key.
  */
-export function recordSandbox(lastly: WriteAtCommit, { no }: FactsRow, layer: WeakSandbox): void {
-  lastly(`update jobs set ran_${layer} = true where no = $1 and not ran_${layer}`, [no]);
+export function recordSandbox(writeAtCommit: WriteAtCommit, { no }: FactsRow, layer: WeakSandbox): void {
+  const column = raw(`ran_${layer}`);
+  writeAtCommit(sql`update jobs set ${column} = true where no = ${no} and not ${column}`);
 }
 
-const map = encodePartKind('map');
-const failed = encodeEndedState('failed');
-const cancelled = encodeEndedState('cancelled');
-const sumItems = (where: string) =>
-  `coalesce(sum(to_item - from_item) filter (where kind = ${map} and ${where}), 0)::bigint`;
+const map = inline(encodePartKind('map'));
+const failed = inline(encodeEndedState('failed'));
+const cancelled = inline(encodeEndedState('cancelled'));
+const sumItems = (where: Sql) =>
+  sql`coalesce(sum(to_item - from_item) filter (where kind = ${map} and ${where}), 0)::bigint`;
 /** SQL expression for the number of failed items. Use it on the rows of `parts` that are not committed. */
-export const failedItems = sumItems(`state = ${failed}`);
-const selectFirstFailure = (what: string) =>
-  `(select failure from parts p where p.job_no = j.no and p.generation = j.generation and ${what} order by from_item limit 1)`;
+export const failedItems = sumItems(sql`state = ${failed}`);
+const selectFirstFailure = (what: Sql) =>
+  sql`(select failure from parts p where p.job_no = j.no and p.generation = j.generation and ${what} order by from_item limit 1)`;
 
 /**
  * Join that counts the open, failed and cancelled items of a job `j`. All other items that belong to parts are committed. So committed
  * parts need not be read, and the cost does not grow with the size of the job.
  */
-export const sumsJoin = `
-  cross join lateral (select count(*)::int as open, ${sumItems('true')} as open_items
+export const sumsJoin = sql`
+  cross join lateral (select count(*)::int as open, ${sumItems(sql`true`)} as open_items
     from open_parts where job_no = j.no and generation = j.generation) o
-  cross join lateral (select ${failedItems} as failed, ${sumItems(`state = ${cancelled}`)} as cancelled
+  cross join lateral (select ${failedItems} as failed, ${sumItems(sql`state = ${cancelled}`)} as cancelled
     from parts where job_no = j.no and generation = j.generation and state <> 0) e`;
-export const sumsColumns = 'o.open, o.open_items, e.failed, e.cancelled';
+export const sumsColumns = sql`o.open, o.open_items, e.failed, e.cancelled`;
 
 /** Like {@link sumsJoin}, but also finds the reasons of two failures: the first fatal one, and the first one that is not fatal. */
-export const countsJoin = `${sumsJoin}
-  cross join lateral (select ${selectFirstFailure(`state <> 0 and state = ${failed} and not fatal`)} as first_failure, ${selectFirstFailure('fatal')} as fatal) f`;
-export const countsColumns = `${sumsColumns}, f.first_failure, f.fatal`;
+export const countsJoin = sql`${sumsJoin}
+  cross join lateral (select ${selectFirstFailure(sql`state <> 0 and state = ${failed} and not fatal`)} as first_failure, ${selectFirstFailure(sql`fatal`)} as fatal) f`;
+export const countsColumns = sql`${sumsColumns}, f.first_failure, f.fatal`;
 
 export interface SumsRow {
   readonly cut: number;
@@ -185,9 +181,9 @@ export function toJobCounts(row: CountsRow): JobCounts {
  * Returns a statement that adds events to the outbox. Run it in the transaction that makes the change. OutboxPublisher publishes the events
  * later.
  */
-export function createOutboxInsert(events: readonly JobEvent[]): [text: string, values: unknown[], name: string] {
+export function createOutboxInsert(events: readonly JobEvent[]): Sql {
   const texts = events.map((event) => JSON.stringify(event));
-  return ['insert into outbox (event) select unnest($1::text[])', [texts], 'write-outbox'];
+  return sql`insert into outbox (event) select unnest(${texts}::text[])`;
 }
 
 type Reason = Pick<Extract<JobEvent, { event: 'state' }>, 'failure' | 'outcome' | 'hookFailure'>;

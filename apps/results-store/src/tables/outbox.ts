@@ -1,6 +1,7 @@
 import type { JobEvent } from '@das/contracts';
 import type { OutboxRow } from '@das/store';
 import type { Database } from '../database/database.js';
+import { sql } from '../database/sql.js';
 
 /**
  * Advisory lock of the instance that publishes events. If two instances published at the same time, the states of a job could arrive in the
@@ -14,9 +15,7 @@ const publishLock = 0x6f7574;
  * If the database crashes, it may lose the deletion of published events, and these events are published again. A crash of this service can
  * also cause repetitions.
  */
-const lockSql = `select pg_advisory_xact_lock($1), set_config('synchronous_commit', 'off', true)`;
-const oldestSql = 'select seq, event from outbox order by seq limit $1 for update skip locked';
-const forgetSql = 'delete from outbox where seq = any($1::bigint[])';
+const lockSql = sql`select pg_advisory_xact_lock(${publishLock}), set_config('synchronous_commit', 'off', true)`;
 
 /**
  * Passes the oldest events to `publish`, which returns how many of them it has published. Deletes those events in the same transaction.
@@ -29,14 +28,17 @@ export function drainOutbox(
   limit: number,
   publish: (rows: readonly OutboxRow[]) => Promise<number>,
 ): Promise<number> {
-  return db.runTransaction(async (query, lastly) => {
+  return db.runTransaction(async (query, writeAtCommit) => {
     const [, stored] = await Promise.all([
-      query(lockSql, [publishLock], 'lock-outbox'),
-      query<{ seq: number; event: string }>(oldestSql, [limit], 'oldest-events'),
+      query(lockSql),
+      query<{ seq: number; event: string }>(
+        sql`select seq, event from outbox order by seq limit ${limit} for update skip locked`,
+      ),
     ]);
     if (stored.length === 0) return 0;
     const published = await publish(stored.map(({ seq, event }) => ({ seq, event: JSON.parse(event) as JobEvent })));
-    lastly(forgetSql, [stored.slice(0, published).map(({ seq }) => seq)], 'forget-events');
+    const seqs = stored.slice(0, published).map(({ seq }) => seq);
+    writeAtCommit(sql`delete from outbox where seq = any(${seqs}::bigint[])`);
     return published;
   });
 }

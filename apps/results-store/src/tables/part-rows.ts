@@ -15,6 +15,7 @@ import {
 } from './codes.js';
 import type { Query } from '../database/database.js';
 import type { OpenPartEntity, PartEntity, PartKeyEntity } from '../database/entities.js';
+import { type Sql, sql, toTable } from '../database/sql.js';
 
 /** The primary key of a part's row. The names of the fields are short, because the statements below receive many keys as JSON. */
 export interface PartKey {
@@ -26,9 +27,9 @@ export interface PartKey {
   readonly r: number;
 }
 const keyRecord = 'j int, g smallint, k smallint, f bigint, t bigint, r smallint';
-const nameMatch = 'p.generation = x.g and p.kind = x.k and p.from_item = x.f and p.to_item = x.t and p.tries = x.r';
-const keyMatch = `p.job_no = x.j and ${nameMatch}`;
-const keyOrder = 'p.job_no, p.generation, p.kind, p.from_item, p.to_item, p.tries';
+const nameMatch = sql`p.generation = x.g and p.kind = x.k and p.from_item = x.f and p.to_item = x.t and p.tries = x.r`;
+const keyMatch = sql`p.job_no = x.j and ${nameMatch}`;
+const keyOrder = sql`p.job_no, p.generation, p.kind, p.from_item, p.to_item, p.tries`;
 
 /** Returns the key of a part, or undefined if the ID is not valid. */
 export function toPartKey(jobNo: number, generation: number, part: PartId): PartKey | undefined {
@@ -88,9 +89,9 @@ const toFoundPart = (row: PartKeyEntity, part: StoredPart, staged: boolean): Fou
 
 /** Locks open parts in a fixed order, which prevents deadlocks. Omits parts that are not open. */
 export async function lockOpenParts(query: Query, keys: readonly PartKey[]): Promise<FoundPart[]> {
-  const text = `select p.* from json_to_recordset($1::json) as x(${keyRecord}) join open_parts p on ${keyMatch}
-    order by ${keyOrder} for update of p`;
-  const rows = await query<OpenPartEntity>(text, [JSON.stringify(keys)], 'lock-open-parts');
+  const rows =
+    await query<OpenPartEntity>(sql`select p.* from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}
+    order by ${keyOrder} for update of p`);
   return rows.map((row) => toFoundPart(row, openPart(row), row.staged));
 }
 
@@ -103,24 +104,24 @@ export async function lockPartsOfAttempts(query: Query, attempts: readonly Attem
     const key = toPartKey(0, generation, part);
     return key ? [{ ...key, i: job }] : [];
   });
-  const text = `select p.* from json_to_recordset($1::json) as x(${keyRecord}, i text) join jobs n on n.id = x.i
-    join open_parts p on p.job_no = n.no and ${nameMatch} order by ${keyOrder} for update of p`;
-  const rows = await query<OpenPartEntity>(text, [JSON.stringify(names)], 'lock-parts-of');
+  const rows =
+    await query<OpenPartEntity>(sql`select p.* from ${toTable(names, `${keyRecord}, i text`)} join jobs n on n.id = x.i
+    join open_parts p on p.job_no = n.no and ${nameMatch} order by ${keyOrder} for update of p`);
   return rows.map((row) => toFoundPart(row, openPart(row), row.staged));
 }
 
 /** Returns open parts without locking them. Other transactions can still change these parts, unless the caller has locked the job. */
 export async function findOpenParts(query: Query, keys: readonly PartKey[]): Promise<FoundPart[]> {
-  const text = `select p.* from json_to_recordset($1::json) as x(${keyRecord}) join open_parts p on ${keyMatch}`;
-  const rows = await query<OpenPartEntity>(text, [JSON.stringify(keys)], 'find-open-parts');
+  const rows = await query<OpenPartEntity>(
+    sql`select p.* from ${toTable(keys, keyRecord)} join open_parts p on ${keyMatch}`,
+  );
   return rows.map((row) => toFoundPart(row, openPart(row), row.staged));
 }
 
 /** Returns ended parts. They never change. */
 export async function findEndedParts(query: Query, keys: readonly PartKey[]): Promise<FoundPart[]> {
   if (keys.length === 0) return [];
-  const text = `select p.* from json_to_recordset($1::json) as x(${keyRecord}) join parts p on ${keyMatch}`;
-  const rows = await query<PartEntity>(text, [JSON.stringify(keys)], 'find-settled-parts');
+  const rows = await query<PartEntity>(sql`select p.* from ${toTable(keys, keyRecord)} join parts p on ${keyMatch}`);
   return rows.map((row) => toFoundPart(row, toEndedPart(row), false));
 }
 
@@ -134,7 +135,7 @@ export async function openPartOfAttempt(
   return key && (await findOpenParts(query, [key]))[0]?.part;
 }
 
-/** Converts an open part to the JSON argument of `sql.insertOpen` and `sql.updateOpen`. */
+/** Converts an open part to the JSON argument of {@link createOpenInsert} and {@link createOpenUpdate}. */
 export const openJson = (key: PartKey, part: StoredPart) => ({
   ...key,
   a: formatAttempts(part.attempts),
@@ -168,24 +169,23 @@ function toAttemptsJson(attempts: readonly StoredAttempt[]) {
   return { a: formatAttempts([{ ...only, startedAt: 0, endedAt: 0 }]), n: startedAt, d: ran };
 }
 
-/**
- * SQL statements that write parts. Parameter number `n` is a JSON array with one element for each part. The statements also work as common
- * table expressions.
- */
-export const sql = {
-  insertOpen: (
-    n: number,
-  ) => `insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
-    select j, g, k, f, t, r, a, v from json_to_recordset($${n}::json) as x(${keyRecord}, a text, v text) on conflict do nothing`,
-  updateOpen: (n: number) => `update open_parts p set attempts = x.a
-    from json_to_recordset($${n}::json) as x(${keyRecord}, a text, v text) where ${keyMatch}`,
-  deleteOpen: (n: number) =>
-    `delete from open_parts p using json_to_recordset($${n}::json) as x(${keyRecord}) where ${keyMatch}`,
-  insertSettled: (
-    n: number,
-  ) => `insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
-      slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms)
-    select j, g, k, f, t, r, a, s, b, z, w, l, q, i, h, n, d
-    from json_to_recordset($${n}::json) as x(${keyRecord}, a text, s smallint, b real, z boolean, w text,
-      l smallint, q smallint, i smallint, h smallint, n bigint, d int)`,
-};
+type OpenRows = readonly ReturnType<typeof openJson>[];
+const openRecord = `${keyRecord}, a text, v text`;
+const endedRecord = `${keyRecord}, a text, s smallint, b real, z boolean, w text, l smallint, q smallint, i smallint, h smallint, n bigint, d int`;
+
+/* The following statements write parts. They also work as common table expressions. */
+
+export const createOpenInsert = (rows: OpenRows): Sql => sql`
+  insert into open_parts (job_no, generation, kind, from_item, to_item, tries, attempts, avoid)
+  select j, g, k, f, t, r, a, v from ${toTable(rows, openRecord)} on conflict do nothing`;
+
+export const createOpenUpdate = (rows: OpenRows): Sql =>
+  sql`update open_parts p set attempts = x.a from ${toTable(rows, openRecord)} where ${keyMatch}`;
+
+export const createOpenDelete = (keys: readonly PartKey[]): Sql =>
+  sql`delete from open_parts p using ${toTable(keys, keyRecord)} where ${keyMatch}`;
+
+export const createEndedInsert = (rows: readonly ReturnType<typeof toEndedPartJson>[]): Sql => sql`
+  insert into parts (job_no, generation, kind, from_item, to_item, tries, attempts, state, busy_ms, fatal, failure,
+    slot, queued_ms, start_ms, fetch_ms, assigned_at, ran_ms)
+  select j, g, k, f, t, r, a, s, b, z, w, l, q, i, h, n, d from ${toTable(rows, endedRecord)}`;

@@ -2,7 +2,7 @@ import type { JobState, SubmissionKey } from '@das/contracts';
 import { type KeyQuery, compareKey } from '@das/store';
 import type { JobId } from '@das/kernel';
 import type { Query } from '../database/database.js';
-import { nowMs } from './job-rows.js';
+import { nowMs, sql } from '../database/sql.js';
 
 export interface SubmissionKeyRow {
   readonly job: JobId;
@@ -16,10 +16,8 @@ export interface SubmissionKeyRow {
 /** Reads and locks a submission key, so that neither the key nor its job can be deleted until the transaction ends. */
 export async function lockKey(query: Query, { owner, key }: SubmissionKey): Promise<SubmissionKeyRow | undefined> {
   const [row] = await query<SubmissionKeyRow>(
-    `select job, digest, created_at, (select state from jobs where id = k.job) as state, ${nowMs} as now
-     from submission_keys k where owner = $1 and key = $2 for update of k`,
-    [owner, key],
-    'lock-key',
+    sql`select job, digest, created_at, (select state from jobs where id = k.job) as state, ${nowMs} as now
+     from submission_keys k where owner = ${owner} and key = ${key} for update of k`,
   );
   return row;
 }
@@ -36,5 +34,5 @@ export function compareStoredKey(held: SubmissionKeyRow | undefined, ask: KeyQue
 
 /** Stores the digest of a complete upload. The caller must hold the lock on the job. */
 export async function sealKey(query: Query, job: JobId, digest: string): Promise<void> {
-  await query('update submission_keys set digest = $2 where job = $1', [job, digest]);
+  await query(sql`update submission_keys set digest = ${digest} where job = ${job}`);
 }

@@ -2,6 +2,8 @@ import { Fault, limits } from '@das/contracts';
 import type { ObjectStorage } from '@das/objects';
 import { type Clock, formatBytes } from '@das/kernel';
 import type { Database } from '../../database/database.js';
+import { BlobEntity, ObjectEntity } from '../../database/entities.js';
+import { sql } from '../../database/sql.js';
 import { pack, unpack } from '../../tables/pack.js';
 
 /**
@@ -25,33 +27,29 @@ export class BlobObjectStorage implements ObjectStorage {
     await this.#checkSpace(bytes.length);
     const { packed, data } = await pack(bytes);
     await this.db.query(
-      `insert into blobs (digest, chunk, packed, data) values ($1, $2, $3, $4)
+      sql`insert into blobs (digest, chunk, packed, data) values (${key}, ${page}, ${packed}, ${Buffer.from(data)})
        on conflict (digest, chunk) do update set touched_at = excluded.touched_at, packed = excluded.packed, data = excluded.data`,
-      [key, page, packed, Buffer.from(data)],
-      'put-blob',
     );
   }
 
   async get(key: string, page: number): Promise<Uint8Array | undefined> {
     const [blob] = await this.db.query<{ packed: boolean; data: Buffer }>(
-      'select packed, data from blobs where digest = $1 and chunk = $2',
-      [key, page],
-      'get-blob',
+      sql`select packed, data from blobs where digest = ${key} and chunk = ${page}`,
     );
     return blob && unpack(blob);
   }
 
   async delete(key: string): Promise<void> {
-    await this.db.query('delete from blobs where digest = $1', [key]);
+    await this.db.useEntities((entities) => entities.delete(BlobEntity, { digest: key }));
   }
 
   async #checkSpace(bytes: number): Promise<void> {
     const now = this.clock.monotonic();
     if (now - this.#countedMs > countMs) {
       this.#countedMs = now;
-      const page = limits.pageBytesMax;
-      const [row] = await this.db.query<{ used: number }>(
-        `select coalesce(sum(greatest(bytes, pages * ${page}::bigint)), 0)::bigint as used from objects`,
+      const sum = `sum(greatest(bytes, pages * ${limits.pageBytesMax}::bigint))::bigint`;
+      const row = await this.db.useEntities((entities) =>
+        entities.createQueryBuilder(ObjectEntity, 'copy').select(sum, 'used').getRawOne<{ used: number | null }>(),
       );
       this.#used = row?.used ?? 0;
     }

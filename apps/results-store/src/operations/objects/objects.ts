@@ -2,8 +2,10 @@ import { Fault, type StoredObject, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { ObjectStorage } from '@das/objects';
 import { checkPage } from '@das/store';
+import { Any, type EntityManager } from 'typeorm';
 import { type Database, type Query, waitForStandbySql } from '../../database/database.js';
-import { nowMs } from '../../tables/job-rows.js';
+import { GoneObjectEntity, type JobEntity, ObjectEntity } from '../../database/entities.js';
+import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
 
 /**
@@ -29,24 +31,24 @@ interface ObjectRow {
  * Finds complete copies of objects. Prefers copies that no client has reported as damaged. Uses `now()` instead of `nowMs`, because `now()`
  * returns the same value for all rows. If it finds a copy, it waits for the standby, because clients do not upload an object that exists.
  */
-const findSql = `
+const selectCopies = (names: readonly string[]): Sql => sql`
   select distinct on (sha256) key, sha256, bytes, files, doubted,
-    touched_at < (extract(epoch from now()) * 1000)::bigint - ${touchMs} as unused,
+    touched_at < (extract(epoch from now()) * 1000)::bigint - ${inline(touchMs)} as unused,
     (${waitForStandbySql}) as confirmed
-  from objects where sha256 = any($1) and sealed order by sha256, doubted, key`;
+  from objects where sha256 = any(${names}) and sealed order by sha256, doubted, key`;
 
 /** Records that copies of objects are in use. Locks the copies in a fixed order, which prevents deadlocks. */
-const touchSql = `
-  with used as (select key from objects where key = any($1) order by key for update)
+const touchCopies = (keys: readonly string[]): Sql => sql`
+  with used as (select key from objects where key = any(${keys}) order by key for update)
   update objects set touched_at = ${nowMs} where key in (select key from used)`;
 
 /** Returns the stored objects, and records that they are in use. */
 export async function findStored(query: Query, names: readonly string[]): Promise<StoredObject[]> {
-  const find = () => query<ObjectRow & { unused: boolean }>(findSql, [names], 'find-objects');
+  const find = () => query<ObjectRow & { unused: boolean }>(selectCopies(names));
   let rows = await find();
   const unused = rows.filter((row) => row.unused).map(({ key }) => key);
   if (unused.length > 0) {
-    await query(touchSql, [unused]);
+    await query(touchCopies(unused));
     // Read again, because the retention may have deleted a copy between the two statements above.
     rows = await find();
   }
@@ -62,10 +64,8 @@ export async function findStored(query: Query, names: readonly string[]): Promis
 /** Returns those of the given objects to which the job refers, or an earlier job that it continues. */
 async function findHeld(query: Query, names: readonly string[], job: JobId): Promise<string[]> {
   const rows = await query<{ sha256: string }>(
-    `select distinct o.sha256 from jobs j join job_objects o on o.job_no = any(array[j.no, j.input_of] || j.results_of)
-     where j.id = $2 and o.sha256 = any($1)`,
-    [names, job],
-    'find-held-objects',
+    sql`select distinct o.sha256 from jobs j join job_objects o on o.job_no = any(array[j.no, j.input_of] || j.results_of)
+     where j.id = ${job} and o.sha256 = any(${names})`,
   );
   return rows.map(({ sha256 }) => sha256);
 }
@@ -75,14 +75,13 @@ export const findObjects: StoreOperation<'findObjects'> = async (db, { objects: 
   const objects = await findStored(db.query, allowed);
   if (job !== undefined && objects.length > 0) {
     const found = objects.map(({ sha256 }) => sha256);
-    await db.query(referSql, [found, job]);
+    await db.query(insertReferences(job, found));
   }
   if (partial !== true) return { objects };
   const [upload] = await db.query<{ key: string; pages: number }>(
-    `update objects set touched_at = ${nowMs} where not sealed and key = (
-       select key from objects where sha256 = $1 and not sealed and not doubted order by pages desc limit 1)
+    sql`update objects set touched_at = ${nowMs} where not sealed and key = (
+       select key from objects where sha256 = ${names[0]} and not sealed and not doubted order by pages desc limit 1)
      returning key, pages`,
-    [names[0]],
   );
   return { objects, ...(upload && { partial: upload }) };
 };
@@ -91,9 +90,9 @@ export const findObjects: StoreOperation<'findObjects'> = async (db, { objects: 
  * Adds references from a job to objects. Locks the job, so that no other transaction deletes it at the same time. Such a deletion would not
  * delete the new references.
  */
-const referSql = `
-  with job as (select no from jobs where id = $2 for key share)
-  insert into job_objects (job_no, sha256) select no, unnest($1::text[]) from job on conflict do nothing`;
+const insertReferences = (job: JobId, names: readonly string[]): Sql => sql`
+  with job as (select no from jobs where id = ${job} for key share)
+  insert into job_objects (job_no, sha256) select no, unnest(${names}::text[]) from job on conflict do nothing`;
 
 /**
  * Stores a page. The row of the copy is written before its first bytes, so that the retention finds the bytes of every abandoned upload.
@@ -107,12 +106,10 @@ export async function putObjectPage(
 ): StoreReply<'putObjectPage'> {
   checkPage(raw);
   if (page === 0)
-    await db.query('insert into objects (key, sha256) values ($1, $2) on conflict do nothing', [key, sha256 ?? null]);
+    await db.query(sql`insert into objects (key, sha256) values (${key}, ${sha256}) on conflict do nothing`);
   if (page % confirmPages === 0) {
     const open = await db.query(
-      `update objects set pages = greatest(pages, $2), touched_at = ${nowMs} where key = $1 and not sealed returning 1`,
-      [key, confirmed],
-      'confirm-pages',
+      sql`update objects set pages = greatest(pages, ${confirmed}), touched_at = ${nowMs} where key = ${key} and not sealed returning 1`,
     );
     if (open.length === 0) throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
   }
@@ -129,12 +126,11 @@ export async function sealObject(
   const outcome = await db.runTransaction(async (query) => {
     // Two uploads of the same object may end at the same time. With this lock, the second upload finds the copy that the first upload has
     // stored.
-    await query('select pg_advisory_xact_lock(hashtextextended($1, 0))', [sha256]);
-    if (job !== undefined) await query(referSql, [[sha256], job]);
+    await query(sql`select pg_advisory_xact_lock(hashtextextended(${sha256}, 0))`);
+    if (job !== undefined) await query(insertReferences(job, [sha256]));
     // Record that the existing copies are in use again, so that the retention does not delete them.
     const copies = await query<ObjectRow>(
-      `update objects set touched_at = ${nowMs} where sha256 = $1 and sealed returning key, doubted`,
-      [sha256],
+      sql`update objects set touched_at = ${nowMs} where sha256 = ${sha256} and sealed returning key, doubted`,
     );
     const good = copies.find(({ doubted }) => !doubted);
     if (good !== undefined) {
@@ -142,9 +138,9 @@ export async function sealObject(
       return 'sealed';
     }
     const sealed = await query(
-      `update objects set sealed = true, doubted = false, sha256 = $2, bytes = $3, files = $4, pages = $5, touched_at = ${nowMs}
-       where key = $1 and not sealed returning 1`,
-      [key, sha256, bytes, files ?? null, Math.ceil(bytes / limits.pageBytesMax)],
+      sql`update objects set sealed = true, doubted = false, sha256 = ${sha256}, bytes = ${bytes}, files = ${files},
+         pages = ${Math.ceil(bytes / limits.pageBytesMax)}, touched_at = ${nowMs}
+       where key = ${key} and not sealed returning 1`,
     );
     if (sealed.length === 0) return 'incomplete';
     await discard(
@@ -163,9 +159,8 @@ export async function sealObject(
 async function discard(query: Query, keys: readonly string[]): Promise<void> {
   if (keys.length === 0) return;
   await query(
-    `with gone as (delete from objects where key = any($1))
-     insert into gone_objects select unnest($1::text[]) on conflict do nothing`,
-    [keys],
+    sql`with gone as (delete from objects where key = any(${keys}))
+     insert into gone_objects select unnest(${keys}::text[]) on conflict do nothing`,
   );
 }
 
@@ -178,7 +173,7 @@ export async function readObjectPage(
 }
 
 export const doubtObject: StoreOperation<'doubtObject'> = async (db, { key }) => {
-  await db.query('update objects set doubted = true where key = $1', [key]);
+  await db.useEntities((entities) => entities.update(ObjectEntity, { key }, { doubted: true }));
   return {};
 };
 
@@ -189,16 +184,20 @@ const deletedGraceMs = 30_000;
  * Lets the objects and the bundle of a job expire soon. {@link deleteObjects} still keeps those that another job refers to. The next request
  * that finds such an object restores its full lifetime.
  */
-export async function expireObjects(query: Query, no: number): Promise<void> {
-  await query(
-    `with owned as (
-       select key from objects where sealed and sha256 in (
-         select sha256 from job_objects where job_no = $1 union all select code from jobs where no = $1) order by key for update)
-     update objects set touched_at = least(touched_at, ${nowMs} - ${limits.objectKeptMs - deletedGraceMs})
-     where key in (select key from owned)`,
-    [no],
-  );
+export async function expireObjects(entities: EntityManager, { no, code }: JobEntity): Promise<void> {
+  const owned = await lockCopies(entities)
+    .where('sealed and sha256 in (select sha256 from job_objects where job_no = :no union all select :code)', {
+      no,
+      code,
+    })
+    .orderBy('copy.key')
+    .getMany();
+  const touched_at = () => `least(touched_at, ${nowMs.text} - ${limits.objectKeptMs - deletedGraceMs})`;
+  await entities.update(ObjectEntity, { key: Any(owned.map(({ key }) => key)) }, { touched_at });
 }
+
+const lockCopies = (entities: EntityManager) =>
+  entities.createQueryBuilder(ObjectEntity, 'copy').setLock('pessimistic_write');
 
 /** Time after which an unfinished upload is deleted if it is damaged or if a newer upload has copied its pages (ms). */
 const discardedMs = 600_000;
@@ -211,19 +210,29 @@ const batchMax = 500;
  * are deleted earlier (see {@link discardedMs}). Each upload has a new random key, so a later upload of the same object is not affected.
  */
 export async function deleteObjects(db: Database, storage: ObjectStorage, stop?: AbortSignal): Promise<void> {
-  const due = `touched_at < ${nowMs} - case when doubted and not sealed then ${discardedMs} else ${limits.objectKeptMs} end`;
-  // The age is checked again when a row is locked, because a request may have used the object since the first check.
-  const moveSql = `
-    with gone as (
-      delete from objects where ${due} and key in (
-        select key from objects o where ${due} and (not sealed or (
-          not exists (select from job_objects where sha256 = o.sha256) and not exists (select from jobs where code = o.sha256)))
-        limit ${batchMax}) returning key)
-    insert into gone_objects select key from gone on conflict do nothing returning 1`;
-  while (stop?.aborted !== true && (await db.query(moveSql)).length === batchMax);
-  for (const { key } of await db.query<{ key: string }>('select key from gone_objects')) {
+  while (stop?.aborted !== true && (await db.changeEntities(discardUnused)) === batchMax);
+  for (const { key } of await db.useEntities((entities) => entities.find(GoneObjectEntity))) {
     if (stop?.aborted === true) return;
     await storage.delete(key);
-    await db.query('delete from gone_objects where key = $1', [key]);
+    await db.useEntities((entities) => entities.delete(GoneObjectEntity, { key }));
   }
+}
+
+/** Returns the number of discarded copies. Postgres checks the age again when it has locked a row, because a request may have used it. */
+async function discardUnused(entities: EntityManager, query: Query): Promise<number> {
+  const unused = await lockCopies(entities)
+    .where(
+      `touched_at < ${nowMs.text} - case when doubted and not sealed then ${discardedMs} else ${limits.objectKeptMs} end`,
+    )
+    .andWhere(
+      `(not sealed or not exists (select from job_objects where sha256 = copy.sha256)
+      and not exists (select from jobs where code = copy.sha256))`,
+    )
+    .limit(batchMax)
+    .getMany();
+  await discard(
+    query,
+    unused.map(({ key }) => key),
+  );
+  return unused.length;
 }

@@ -1,12 +1,14 @@
 import { type CommandRun, limits } from '@das/contracts';
 import { toCommandRun } from '@das/store';
 import type { JobEntity } from '../../database/entities.js';
+import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import { encodeOutputKind } from '../../tables/codes.js';
-import { nowMs, requireRow } from '../../tables/job-rows.js';
+import { requireRow } from '../../tables/job-rows.js';
 import { pack, unpack } from '../../tables/pack.js';
 import type { StoreOperation } from '../operation.js';
 
-const kind = encodeOutputKind('command');
+const kind = inline(encodeOutputKind('command'));
+const pageBytesMax = inline(limits.pageBytesMax);
 
 /*
  * Output of commands is stored in the table `outputs`. `from_item` is the number of bytes that the command wrote before this row, and
@@ -22,32 +24,20 @@ export const appendCommandOutput: StoreOperation<'appendCommandOutput'> = async 
   const { packed, data } = await pack(raw);
   return db.runTransaction(async (query) => {
     const [found] = await query<{ no: number; generation: number; now: number }>(
-      `select no, generation, ${nowMs} as now from jobs where id = $1 for key share`,
-      [job],
-      'find-command',
+      sql`select no, generation, ${nowMs} as now from jobs where id = ${job} for key share`,
     );
     if (found === undefined) return { outcome: 'jobDeleted' };
     if (raw.length > 0)
       await query(
-        `insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data)
-         values ($1, $2, ${kind}, 0, $3, $4, 0, $5, $6, false, $7) on conflict do nothing`,
-        [
-          found.no,
-          found.generation,
-          from,
-          stdoutBytes,
-          raw.length,
-          packed,
-          Buffer.from(data.buffer, data.byteOffset, data.length),
-        ],
-        'append-command-output',
+        sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data)
+         values (${found.no}, ${found.generation}, ${kind}, 0, ${from}, ${stdoutBytes}, 0, ${raw.length}, ${packed}, false,
+           ${Buffer.from(data.buffer, data.byteOffset, data.length)}) on conflict do nothing`,
       );
     // A repeated request can arrive after newer ones. It must not replace the result of the command.
     if (run !== undefined)
-      await query(`update jobs set command = $2 where no = $1 and command->'endedAt' is null`, [
-        found.no,
-        toCommandRun(run, found.now),
-      ]);
+      await query(
+        sql`update jobs set command = ${toCommandRun(run, found.now)} where no = ${found.no} and command->'endedAt' is null`,
+      );
     return { outcome: 'stored' };
   });
 };
@@ -66,28 +56,27 @@ interface OutputRow extends Pick<JobEntity, 'state' | 'finished_at'> {
 const rowsMax = 1_024;
 
 /** SQL expressions for the position of a row's first byte: in both streams together, or within one stream. */
-const positions = { both: 'from_item', stdout: 'to_item', stderr: '(from_item - to_item)' } as const;
+const positions = { both: sql`from_item`, stdout: sql`to_item`, stderr: sql`(from_item - to_item)` };
 
 /**
  * Selects one page of rows. It starts with the last row that begins at or before the requested byte. It ends with the first row that
  * exceeds the size of a page. This last row only shows that more output follows, so its data is omitted.
  * The same statement reads the job. So if the job shows that the command has ended, the output is complete.
  */
-const selectRows = (position: string): string => `
+const selectRows = (job: string, position: Sql, from: number): Sql => sql`
   select j.state, j.finished_at, j.command, ${nowMs} as now, page.* from jobs j left join lateral (
     select from_item as "from", to_item as "stdoutBytes", packed, filled,
-      case when filled <= ${limits.pageBytesMax} or filled = bytes then data end as data from (
+      case when filled <= ${pageBytesMax} or filled = bytes then data end as data from (
       select *, sum(bytes) over (order by from_item rows unbounded preceding)::bigint as filled from (
         select * from outputs where job_no = j.no and generation = j.generation and kind = ${kind} and bucket = 0
           and from_item >= coalesce((select max(from_item) from outputs where job_no = j.no and generation = j.generation
-            and kind = ${kind} and bucket = 0 and ${position} <= $2), 0)
-        order by from_item limit ${rowsMax + 1}) as rows) as filling
-    where filled - bytes <= ${limits.pageBytesMax}) as page on true
-  where j.id = $1 order by "from"`;
+            and kind = ${kind} and bucket = 0 and ${position} <= ${from}), 0)
+        order by from_item limit ${inline(rowsMax + 1)}) as rows) as filling
+    where filled - bytes <= ${pageBytesMax}) as page on true
+  where j.id = ${job} order by "from"`;
 
 export const readCommandOutput: StoreOperation<'readCommandOutput'> = async (db, { job, from, stream }) => {
-  const position = stream ?? 'both';
-  const found = await db.query<OutputRow>(selectRows(positions[position]), [job, from], `read-command-${position}`);
+  const found = await db.query<OutputRow>(selectRows(job, positions[stream ?? 'both'], from));
   const { state, finished_at: endedAt, command, now } = requireRow(job, found[0]);
   const rows = found.filter((row) => row.from !== null);
   const page = rows.slice(0, rowsMax).filter(({ filled }, i) => i === 0 || filled <= limits.pageBytesMax);

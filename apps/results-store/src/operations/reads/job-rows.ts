@@ -1,8 +1,11 @@
 import { type StoredRow, formatJobCursor, parseJobCursor, rowLimits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import type { ObjectLiteral, SelectQueryBuilder } from 'typeorm';
 import type { Database } from '../../database/database.js';
+import { JobEntity } from '../../database/entities.js';
+import { type Sql, inline, nowMs, sql, toSubquery } from '../../database/sql.js';
 import { encodeEndedState, encodeOutputKind } from '../../tables/codes.js';
-import { type SumsRow, nowMs, sumsColumns, sumsJoin, toColumnText, toJobSums } from '../../tables/job-rows.js';
+import { type SumsRow, sumsColumns, sumsJoin, toColumnText, toJobSums } from '../../tables/job-rows.js';
 import type { StoreOperation, StoreRequest } from '../operation.js';
 
 /**
@@ -16,6 +19,7 @@ const chunkJobs = 10_000;
  */
 const sizedOutputsMax = 100;
 const hourMs = 3_600_000;
+const endedStates = ['succeeded', 'failed', 'cancelled'] as const;
 
 interface Row extends SumsRow {
   readonly id: JobId;
@@ -36,71 +40,68 @@ interface Position {
   readonly job: string;
 }
 
-/**
- * Returns the statement that finds the jobs for a list. $1 and $2: the position after which the list starts. $3: search text in lower case.
- * $4: wanted final states. $5 and $6: whether running and waiting jobs are wanted. $7: IDs of the running jobs. $8: maximum number of jobs.
- * $9: the search text as it appears in JSON. The inner query limits how many jobs are searched.
- */
-const findSql = (scope: Scope): string => `
-  select * from (
-    select ${foundColumns}
-    from jobs where (created_at, id) < ($1::bigint, $2::text) ${scopes[scope]} order by created_at desc, id desc limit ${chunkJobs}
-  ) as c
-  where (state = any($4::text[]) or finished_at is null and case when id = any($7::text[]) then $5::boolean else $6::boolean end)
-    and ($3 = '' or strpos(lower(name), $3) > 0 or strpos(lower(id), $3) > 0 or strpos(lower(failure), $9) > 0 or exists (
-      select from (
-        select failure from parts where job_no = c.no and generation = c.generation and state <> 0 and state = ${encodeEndedState('failed')}
-        order by from_item limit ${rowLimits.searchedFailuresMax}
-      ) as p where strpos(lower(p.failure), $9) > 0))
-  order by created_at desc, id desc limit $8`;
+type Builder = SelectQueryBuilder<ObjectLiteral>;
+type Request = StoreRequest<'listJobRows'>;
+type Filter = ReturnType<typeof toFilter>;
 
-/** Conditions that select the jobs to search. The few open jobs have an index of their own. */
-const scopes = { all: 'and not is_sample', open: 'and not is_sample and finished_at is null' } as const;
-type Scope = keyof typeof scopes;
+const newestFirst = { created_at: 'DESC', id: 'DESC' } as const;
+const selectJobs = (db: Database): Builder =>
+  db.createQueryBuilder().select(foundColumns).from(JobEntity, 'job').where('not is_sample');
 
-const gather = encodeOutputKind('gather');
-const [map, main] = [encodeOutputKind('map'), encodeOutputKind('main')];
-const createRowsSql = (foundSql: string, order: string): string => `
+/** Selects the jobs to search, starting after `position`. The few open jobs have an index of their own. */
+function selectOlder(db: Database, position: Position, { ended }: Filter): Builder {
+  const jobs = selectJobs(db).andWhere('(created_at, id) < (:createdAt, :job)', position).orderBy(newestFirst);
+  return ended.length === 0 ? jobs.andWhere('finished_at is null') : jobs;
+}
+
+const isInGroups = `(state = any(:ended)
+  or finished_at is null and case when id = any(:runningJobs) then :running::boolean else :waiting::boolean end)`;
+/** Failures are stored as JSON, so they are compared with the search text as it appears in JSON. */
+const hasText = `(strpos(lower(name), :plain) > 0 or strpos(lower(id), :plain) > 0 or strpos(lower(failure), :escaped) > 0 or exists (
+  select from (
+    select failure from parts where job_no = c.no and generation = c.generation and state <> 0 and state = ${encodeEndedState('failed')}
+    order by from_item limit ${rowLimits.searchedFailuresMax}
+  ) as p where strpos(lower(p.failure), :escaped) > 0))`;
+
+/** Selects the jobs of one chunk that match the filter. */
+function selectMatching(db: Database, position: Position, filter: Filter): Builder {
+  const chunk = selectOlder(db, position, filter).limit(chunkJobs);
+  const jobs = db.createQueryBuilder().select('*').from(`(${chunk.getQuery()})`, 'c').where(isInGroups);
+  if (filter.plain !== '') jobs.andWhere(hasText);
+  return jobs.setParameters({ ...chunk.getParameters(), ...filter }).orderBy(newestFirst);
+}
+
+const gather = inline(encodeOutputKind('gather'));
+const [map, main] = [inline(encodeOutputKind('map')), inline(encodeOutputKind('main'))];
+/** Adds the counts of the items and the size of the result to the first `count` jobs. */
+const selectRows = (jobs: Builder, count: number, order: Sql): Sql => sql`
   select j.id, j.name, j.state, j.sealed, j.items, j.cut, j.failure, j.created_at, j.finished_at, ${sumsColumns}, r.*
-  from (${foundSql}) as j ${sumsJoin}
+  from (${toSubquery(jobs)} limit ${count}) as j ${sumsJoin}
   cross join lateral (select coalesce(sum(bytes), 0)::bigint as result_bytes, count(*)::int as result_rows from (
     select bytes from outputs o where j.state = 'succeeded' and o.job_no = j.no and o.generation = j.generation and o.bucket = 0
       and o.kind = any(case when j.gathers or j.reduces then array[${gather}] else array[${map}, ${main}] end)
-    limit ${sizedOutputsMax + 1}) as o) as r
+    limit ${inline(sizedOutputsMax + 1)}) as o) as r
   order by ${order}`;
 
-/** Finds the jobs that ended last. $1: the number of jobs. */
-const lastEndedSql = createRowsSql(
-  `select ${foundColumns} from jobs where finished_at is not null and not is_sample order by finished_at desc limit $1`,
-  'j.finished_at desc',
-);
+function findLastEnded(db: Database, count: number): Promise<Row[]> {
+  const jobs = selectJobs(db).andWhere('finished_at is not null').orderBy('finished_at', 'DESC');
+  return db.query<Row>(selectRows(jobs, count, sql`j.finished_at desc`));
+}
 
 /** Lists jobs, newest first. Searches the jobs in chunks, until it has enough rows or reaches a limit of {@link rowLimits}. */
 export const listJobRows: StoreOperation<'listJobRows'> = async (db, request) => {
-  const { limit, search = '' } = request;
+  const { limit } = request;
   const began = await readClock(db);
-  if (request.lastEnded === true)
-    return { rows: (await db.query<Row>(lastEndedSql, [limit], 'list-ended-rows')).map(toRow), now: began };
+  if (request.lastEnded === true) return { rows: (await findLastEnded(db, limit)).map(toRow), now: began };
   const filter = toFilter(request);
-  const scope = filter.ended.length === 0 ? 'open' : 'all';
-  const sql = createRowsSql(findSql(scope), 'j.created_at desc, j.id desc');
   const rows: Row[] = [];
   let position: Position | undefined = findStart(request);
   let isStopped = false;
   for (let searched = chunkJobs; position && !isStopped; searched += chunkJobs) {
-    const { ended, running, waiting } = filter;
-    const wanted = [
-      toColumnText(search.toLowerCase()),
-      ended,
-      running,
-      waiting,
-      request.running,
-      limit + 1 - rows.length,
-      JSON.stringify(search.toLowerCase()).slice(1, -1),
-    ];
-    rows.push(...(await db.query<Row>(sql, [position.createdAt, position.job, ...wanted], `list-rows-${scope}`)));
+    const jobs = selectMatching(db, position, filter);
+    rows.push(...(await db.query<Row>(selectRows(jobs, limit + 1 - rows.length, sql`j.created_at desc, j.id desc`))));
     if (rows.length > limit) break;
-    position = await findChunkEnd(db, position, scope);
+    position = await findChunkEnd(db, position, filter);
     isStopped =
       position !== undefined &&
       (searched >= rowLimits.searchedJobsMax || (await readClock(db)) - began >= rowLimits.searchMsMax);
@@ -115,21 +116,25 @@ export const listJobRows: StoreOperation<'listJobRows'> = async (db, request) =>
 };
 
 async function readClock(db: Database): Promise<number> {
-  const [clock] = await db.query<{ now: number }>(`select ${nowMs} as now`, [], 'read-clock');
+  const [clock] = await db.query<{ now: number }>(sql`select ${nowMs} as now`);
   return clock?.now ?? 0;
 }
 
-function toFilter({ groups }: StoreRequest<'listJobRows'>) {
+function toFilter({ groups, running: runningJobs, search = '' }: Request) {
   const isWanted = (group: (typeof groups)[number]): boolean => groups.length === 0 || groups.includes(group);
-  const ended = (['succeeded', 'failed', 'cancelled'] as const).filter(isWanted);
-  return { ended, running: isWanted('running'), waiting: isWanted('waiting') };
+  const ended = endedStates.filter(isWanted);
+  const text = {
+    plain: toColumnText(search.toLowerCase()),
+    escaped: JSON.stringify(search.toLowerCase()).slice(1, -1),
+  };
+  return { ended, running: isWanted('running'), waiting: isWanted('waiting'), runningJobs, ...text };
 }
 
 /**
  * Returns the position after which the list starts. If `job` is empty in this position, the list starts with the newest job that is older
  * than `createdAt`.
  */
-function findStart({ cursor, before = Number.MAX_SAFE_INTEGER }: StoreRequest<'listJobRows'>): Position {
+function findStart({ cursor, before = Number.MAX_SAFE_INTEGER }: Request): Position {
   const position = cursor === undefined ? undefined : parseJobCursor(cursor);
   return position && position.createdAt < before ? position : { createdAt: before, job: '' };
 }
@@ -137,14 +142,12 @@ function findStart({ cursor, before = Number.MAX_SAFE_INTEGER }: StoreRequest<'l
 const toPosition = (row: Row | undefined): Position | undefined => row && { createdAt: row.created_at, job: row.id };
 
 /** Returns the position of the last job of a chunk, or undefined if no older jobs exist. */
-async function findChunkEnd(db: Database, { createdAt, job }: Position, scope: Scope): Promise<Position | undefined> {
-  const [row] = await db.query<{ created_at: number; id: string }>(
-    `select created_at, id from jobs where (created_at, id) < ($1::bigint, $2::text) ${scopes[scope]}
-     order by created_at desc, id desc offset ${chunkJobs - 1} limit 1`,
-    [createdAt, job],
-    `find-chunk-end-${scope}`,
-  );
-  return row && { createdAt: row.created_at, job: row.id };
+async function findChunkEnd(db: Database, start: Position, filter: Filter): Promise<Position | undefined> {
+  const last = selectOlder(db, start, filter)
+    .select('created_at, id')
+    .offset(chunkJobs - 1)
+    .limit(1);
+  return toPosition((await db.query<Row>(toSubquery(last)))[0]);
 }
 
 function toRow(row: Row): StoredRow {
@@ -179,12 +182,16 @@ interface Counts {
 
 /** Counts the jobs by state, and by the hour of their creation. */
 export const summarizeJobs: StoreOperation<'summarizeJobs'> = async (db, { hours }) => {
-  const count = (state: string): string => `count(*) filter (where state = '${state}')::int as ${state}`;
-  const rows = await db.query<Counts & { hour: number; now: number }>(
-    `select created_at / ${hourMs} as hour, ${nowMs} as now, count(*) filter (where finished_at is null)::int as open,
-       ${count('succeeded')}, ${count('failed')}, ${count('cancelled')} from jobs where not is_sample group by 1`,
-    [],
-    'summarize-jobs',
+  const rows = await db.useEntities((entities) =>
+    entities
+      .createQueryBuilder(JobEntity, 'job')
+      .select(`created_at / ${hourMs}`, 'hour')
+      .addSelect(nowMs.text, 'now')
+      .addSelect('count(*) filter (where finished_at is null)', 'open')
+      .addSelect(endedStates.map((state) => `count(*) filter (where state = '${state}') as ${state}`))
+      .where('not is_sample')
+      .groupBy('hour')
+      .getRawMany<Counts & { hour: number; now: number }>(),
   );
   const sum = (key: keyof Counts): number => rows.reduce((all, row) => all + row[key], 0);
   const byHour = new Map(rows.map((row) => [row.hour, row]));

@@ -2,6 +2,7 @@ import { isOutputOfItems, limits } from '@das/contracts';
 import { type StoredOutputRow, takeOutputPage } from '@das/store';
 import { encodeOutputKind, outputKinds, decodeCode } from '../../tables/codes.js';
 import type { JobEntity } from '../../database/entities.js';
+import { type Sql, empty, inline, sql } from '../../database/sql.js';
 import { unpack } from '../../tables/pack.js';
 import { type FactsRow, requireRow } from '../../tables/job-rows.js';
 import type { StoreOperation } from '../operation.js';
@@ -34,27 +35,27 @@ type FoundOutput = Pick<FactsRow, 'state' | 'generation'> &
  * The statement also reads the job. A deletion removes the row in `jobs` first, and the output later. So if the statement finds the job,
  * the page is complete.
  */
-const createOutputSql = (skipFailed: boolean, rows: string) => `
+const createOutputSql = (job: string, skipFailed: boolean, rows: Sql) => sql`
   select j.state, j.generation, j.results_of, page.* from jobs j left join lateral (
     select kind, bucket, from_item as "from", to_item as "to", seq, bytes, filled, failed, packed, data from (
       select *, sum(bytes) over (order by from_item, seq rows unbounded preceding) as filled from (
-        ${rows} ${skipFailed ? 'and not failed' : ''}
-        order by from_item, seq limit ${rowsPerReadMax}) as rows) as filling
-    where filled - bytes <= $6) as page on true
-  where j.id = $1 order by "from", seq`;
+        ${rows} ${skipFailed ? sql`and not failed` : empty}
+        order by from_item, seq limit ${inline(rowsPerReadMax)}) as rows) as filling
+    where filled - bytes <= ${inline(limits.pageBytesMax)}) as page on true
+  where j.id = ${job} order by "from", seq`;
 
-const isWanted = 'kind = $2 and bucket = $3 and (from_item, seq) > ($4, $5)';
-const ownRows = `select * from outputs where job_no = j.no and generation = j.generation and ${isWanted}`;
+const selectOwnRows = (isWanted: Sql) =>
+  sql`select * from outputs where job_no = j.no and generation = j.generation and ${isWanted}`;
 /**
  * The rows of the job, and the rows of the earlier jobs that it continues. The failed items of the earlier jobs ran again in this job, so
  * their old error lines are omitted.
  */
-const allRows = `select o.* from (
+const selectAllRows = (isWanted: Sql) => sql`select o.* from (
     select j.no, j.generation, true as own union all
     select e.no, e.generation, false from jobs e where e.no = any(j.results_of)) as source
   cross join lateral (
     select * from outputs where job_no = source.no and generation = source.generation and ${isWanted} and (source.own or not failed)
-    order by from_item, seq limit ${rowsPerReadMax}) as o where true`;
+    order by from_item, seq limit ${inline(rowsPerReadMax)}) as o where true`;
 
 export const readOutput: StoreOperation<'readOutput'> = async (db, request) => {
   // With `contiguousFrom`, the statement must also return the rows of failed items, because a missing row looks like a gap. `takeOutputPage`
@@ -63,11 +64,9 @@ export const readOutput: StoreOperation<'readOutput'> = async (db, request) => {
   let isContinued = false;
   let after = request.after ?? { from: -1, seq: 0 };
   for (;;) {
-    const found = await db.query<FoundOutput>(
-      createOutputSql(inSql, isContinued ? allRows : ownRows),
-      [request.job, encodeOutputKind(request.kind), request.bucket, after.from, after.seq, limits.pageBytesMax],
-      `read-output-${inSql}-${isContinued}`,
-    );
+    const isWanted = sql`kind = ${encodeOutputKind(request.kind)} and bucket = ${request.bucket} and (from_item, seq) > (${after.from}, ${after.seq})`;
+    const source = isContinued ? selectAllRows(isWanted) : selectOwnRows(isWanted);
+    const found: FoundOutput[] = await db.query(createOutputSql(request.job, inSql, source));
     const { state, generation, results_of: earlier } = requireRow(request.job, found[0]);
     if (earlier !== null && isOutputOfItems(request) && !isContinued) {
       isContinued = true;

@@ -12,8 +12,9 @@ import {
 } from '@das/store';
 import type { Query } from '../../database/database.js';
 import type { OpenPartEntity, PartEntity } from '../../database/entities.js';
+import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import { decodeDurationSql, encodeEndedState, encodePartKind, partKinds } from '../../tables/codes.js';
-import { nowMs, requireRow } from '../../tables/job-rows.js';
+import { requireRow } from '../../tables/job-rows.js';
 import { openPart, toEndedPart } from '../../tables/part-rows.js';
 import type { StoreOperation } from '../operation.js';
 
@@ -26,67 +27,66 @@ interface TimedJob {
   readonly decision: Decision | null;
 }
 
-const [committed, failed, cancelled, replaced] = (['committed', 'failed', 'cancelled', 'replaced'] as const).map(
-  encodeEndedState,
-);
-const mapCode = encodePartKind('map');
+const toCode = (state: Parameters<typeof encodeEndedState>[0]): Sql => inline(encodeEndedState(state));
+const [committed, failed, cancelled, replaced] = [
+  toCode('committed'),
+  toCode('failed'),
+  toCode('cancelled'),
+  toCode('replaced'),
+];
+const mapCode = inline(encodePartKind('map'));
 
 /**
  * Matches the parts that may have used a slot. The column `slot` contains the slot of the committed attempt. A cancelled part has no such
  * attempt, but its other attempts may have used a slot.
  */
-const used = `job_no = $1 and generation = $2 and (slot >= 0 or (state = ${cancelled} and attempts <> '[]'))`;
+const usedSlot = ({ no, generation }: TimedJob): Sql =>
+  sql`job_no = ${no} and generation = ${generation} and (slot >= 0 or (state = ${cancelled} and attempts <> '[]'))`;
 /**
  * Matches the parts that are read one by one, mainly parts with several attempts and cancelled parts. Their columns contain no times of
  * attempts. There are few such parts, because a part gets another attempt only if the previous one was lost or returned.
  */
-const isSpecial = 'ran_ms < 0';
+const isSpecial = sql`ran_ms < 0`;
 const specialMax = 100_000;
 /** Matches every part. Postgres can use the primary key to find a range of items only if the statement also has a condition for `kind`. */
-const anyKind = `kind = any('{${partKinds.map(encodePartKind).join()}}')`;
-const otherKinds = `kind = any('{${partKinds
-  .map(encodePartKind)
-  .filter((kind) => kind !== mapCode)
-  .join()}}')`;
-const endedAt = 'assigned_at + ran_ms';
+const anyKind = sql`kind = any(${partKinds.map(encodePartKind)})`;
+const otherKinds = sql`kind = any(${partKinds.filter((kind) => kind !== 'map').map(encodePartKind)})`;
+const endedAt = sql`assigned_at + ran_ms`;
 /** Time at which the only attempt of a part began to use its slot, by the clock of the database. */
-const beganAt = `assigned_at + ${decodeDurationSql('queued_ms')}`;
+const beganAt = sql`assigned_at + ${decodeDurationSql('queued_ms')}`;
 /** Outcome of an attempt whose commit divided its part. The file codes.ts describes the values. */
-const division = `split_part(attempts, ',', 6)`;
+const division = sql`split_part(attempts, ',', 6)`;
 
 /**
  * Settings for a transaction that reads many parts of one job. By default, Postgres plans each statement for a job of average size, and for
  * less memory. It would then read all parts several times, and sort them before it adds them up.
  */
-const planForMany = `select set_config('plan_cache_mode', 'force_custom_plan', true), set_config('work_mem', '256MB', true)`;
+const planForMany = sql`select set_config('plan_cache_mode', 'force_custom_plan', true), set_config('work_mem', '256MB', true)`;
 
 export const readTimeline: StoreOperation<'readTimeline'> = async (db, request) => {
   const { job: id, from, to, recentMs, attemptsMax } = request;
   const [row] = await db.query<TimedJob>(
-    `select no, generation, created_at, finished_at, decision, ${nowMs} as now from jobs where id = $1`,
-    [id],
-    'timed-job',
+    sql`select no, generation, created_at, finished_at, decision, ${nowMs} as now from jobs where id = ${id}`,
   );
   const job = requireRow(id, row);
   const { now, created_at: startedAt, finished_at: finishedAt } = job;
   const times = { now, startedAt, ...(finishedAt === null ? {} : { endedAt: finishedAt }) };
   if (recentMs !== undefined) return readRecent(db.query, job, times, now - recentMs, attemptsMax);
   const [count] = await db.query<{ parts: number }>(
-    `select count(*)::int as parts from (select from parts where ${used} limit $3) as found`,
-    [job.no, job.generation, attemptsMax + 1],
+    sql`select count(*)::int as parts from (select from parts where ${usedSlot(job)} limit ${attemptsMax + 1}) as found`,
   );
   if ((count?.parts ?? 0) > attemptsMax)
     return db.runTransaction(async (query) => {
       await query(planForMany);
       return readBins(query, job, times, { from, to, attemptsMax });
     });
-  const ended = await readEnded(db.query, job, 'true', attemptsMax);
+  const ended = await readEnded(db.query, job, sql`true`, attemptsMax);
   return createTimeline(times, [...(await readOpen(db.query, job)), ...ended], { from, to });
 };
 
 /** Reads only the attempts that ended after `since`. Unlike a complete timeline, this needs little CPU time outside of Postgres. */
 async function readRecent(query: Query, job: TimedJob, times: JobTimes, since: number, max: number) {
-  const ended = await readEnded(query, job, `(${isSpecial} or ${endedAt} >= ${Math.floor(since)})`, max);
+  const ended = await readEnded(query, job, sql`(${isSpecial} or ${endedAt} >= ${Math.floor(since)})`, max);
   const attempts = [...(await readOpen(query, job)), ...ended];
   return createTimeline(
     times,
@@ -97,18 +97,13 @@ async function readRecent(query: Query, job: TimedJob, times: JobTimes, since: n
 /** Returns the ended attempts of the open parts. */
 async function readOpen(query: Query, { no, generation }: TimedJob): Promise<SlotAttempt[]> {
   const rows = await query<OpenPartEntity>(
-    `select * from open_parts where job_no = $1 and generation = $2 and attempts like '%"%,"%' limit ${specialMax}`,
-    [no, generation],
+    sql`select * from open_parts where job_no = ${no} and generation = ${generation} and attempts like '%"%,"%' limit ${specialMax}`,
   );
   return rows.flatMap((row) => listSlotAttempts(openPart(row), {}));
 }
 
-async function readEnded(query: Query, job: TimedJob, condition: string, max: number) {
-  const rows = await query<PartEntity>(`select * from parts where ${used} and ${condition} limit $3`, [
-    job.no,
-    job.generation,
-    max,
-  ]);
+async function readEnded(query: Query, job: TimedJob, condition: Sql, max: number) {
+  const rows = await query<PartEntity>(sql`select * from parts where ${usedSlot(job)} and ${condition} limit ${max}`);
   const end = { decision: job.decision, finishedAt: job.finished_at };
   return rows.flatMap((row) => listSlotAttempts(toEndedPart(row), end));
 }
@@ -121,9 +116,8 @@ async function readBins(query: Query, job: TimedJob, times: JobTimes, { from, to
   // Count the slots that the job used. The count determines how long the periods (bins) of the timeline are, so an estimate from some of
   // the parts is sufficient.
   const [slots] = await query<{ count: number }>(
-    `select count(distinct (slot, split_part(attempts, '"', 2)))::int as count
-     from (select slot, attempts from parts where ${used} limit 10000) as sample`,
-    [job.no, job.generation],
+    sql`select count(distinct (slot, split_part(attempts, '"', 2)))::int as count
+     from (select slot, attempts from parts where ${usedSlot(job)} limit 10000) as sample`,
   );
   const range = divideTime(times, since, until, slots?.count ?? 1);
   const { cells, special } = await readCells(query, job, range);
@@ -131,16 +125,16 @@ async function readBins(query: Query, job: TimedJob, times: JobTimes, { from, to
   const inside = findInside(cells, range);
   const isComplete =
     (from ?? to) !== undefined && inside.reduce((sum, { attempts }) => sum + attempts, 0) <= attemptsMax;
-  const isException = `(${otherKinds} or state <> ${committed}) and (state <> ${replaced} or ${division} <> '0')`;
+  const isException = sql`(${otherKinds} or state <> ${committed}) and (state <> ${replaced} or ${division} <> '0')`;
   const first = inside.reduce((least, cell) => Math.min(least, cell.first), Infinity);
   const last = inside.reduce((most, cell) => Math.max(most, cell.last), 0);
   // Parts end roughly in the order of their items, so the items of the period are a small range.
-  const isShown = isComplete ? `${anyKind} and from_item between ${Math.min(first, last)} and ${last}` : isException;
+  const isShown = isComplete ? sql`${anyKind} and from_item between ${Math.min(first, last)} and ${last}` : isException;
   const max = isComplete ? attemptsMax : timelineLimits.exceptionsMax;
-  const isRepeated = `${isSpecial} and ${anyKind} and from_item = any('{${special.join()}}')`;
+  const isRepeated = sql`${isSpecial} and ${anyKind} and from_item = any(${special})`;
   const repeated = special.length === 0 ? [] : await readEnded(query, job, isRepeated, specialMax);
-  const isInside = `not ${isSpecial} and ${endedAt} >= ${since} and ${beganAt} <= ${until}`;
-  const shown = await readEnded(query, job, `${isShown} and ${isInside} order by ${endedAt} desc`, max);
+  const isInside = sql`not ${isSpecial} and ${endedAt} >= ${since} and ${beganAt} <= ${until}`;
+  const shown = await readEnded(query, job, sql`${isShown} and ${isInside} order by ${endedAt} desc`, max);
   return createBinnedTimeline(times, range, cells, [...open, ...repeated], shown, { max, isComplete });
 }
 
@@ -157,46 +151,49 @@ interface StoredCell extends Cell {
  * Reads the parts that used a slot, with the times of their attempts (ms). `at`: time from the start of the requested period to the end of
  * the attempt. `late`: time from the end of the period to the end of the attempt. `node` is null for parts that match `isSpecial`.
  */
-const timedParts = `select kind, state, slot, from_item, ran_ms, start_ms, fetch_ms, busy_ms::float8,
+const selectTimedParts = (job: TimedJob, { from, stepMs, count }: BinRange): Sql => sql`
+  select kind, state, slot, from_item, ran_ms, start_ms, fetch_ms, busy_ms::float8,
     case when not ${isSpecial} then split_part(attempts, '"', 2) collate "C" end as node,
-    ${endedAt} - $3::bigint as at, ${endedAt} - $3::bigint - $5::bigint * $4 as late, ran_ms - ${decodeDurationSql('queued_ms')} as ms,
+    ${endedAt} - ${from}::bigint as at, ${endedAt} - ${from + count * stepMs}::bigint as late,
+    ran_ms - ${decodeDurationSql('queued_ms')} as ms,
     case when state = ${replaced} then ${division} end as division,
     case when kind <> ${mapCode} or ${isSpecial} then 0 when state <> ${replaced} then (to_item - from_item)::int
       else rtrim(split_part(attempts, ',', 7), ']')::int end as items
-  from parts where ${used}`;
+  from parts where ${usedSlot(job)}`;
 
 /**
  * Returns an SQL expression that adds up a value over the rows that match a condition. If the value is 0 in most rows, this is faster than
  * adding up all rows.
  */
-const sumWhere = (value: string, condition: string): string =>
-  `coalesce(sum(${value}) filter (where ${condition}), 0)::float8`;
+const sumWhere = (value: Sql, condition: Sql): Sql =>
+  sql`coalesce(sum(${value}) filter (where ${condition}), 0)::float8`;
 
 /**
  * Adds up the attempts by slot and by period (bin) of the timeline. The bins have the same numbers as in `findBin` of `@das/store`.
  * Parts that match `isSpecial` are not in the sums. Each of them has its own row without a node. A single row with an array of these parts
  * would be slower, because Postgres would then sort all parts.
  */
-const cellsSql = `with cells as materialized (
-    select node, slot, case when ${isSpecial} then from_item when at < 0 then -1 - (-1 - at) / $6 when late < 0 then at / $4
-        when late < ms then $5 else $5 + 1 + late / $6 end as bin,
-      sum(ms)::float8 as ms, greatest(0, sum(ms) - ${sumWhere('late', 'late > 0')}) as "shownMs", sum(busy_ms) as code,
-      ${sumWhere(decodeDurationSql('start_ms'), 'start_ms <> 0')} as start, ${sumWhere(decodeDurationSql('fetch_ms'), 'fetch_ms <> 0')} as fetch,
-      sum(items)::float8 as items, sum(busy_ms) - ${sumWhere('busy_ms', `kind <> ${mapCode}`)} as "itemsCode",
+const selectCells = (job: TimedJob, range: BinRange): Sql => sql`
+  with cells as materialized (
+    select node, slot, case when ${isSpecial} then from_item when at < 0 then -1 - (-1 - at) / ${range.outerStepMs}::bigint
+        when late < 0 then at / ${range.stepMs}::bigint when late < ms then ${range.count}::bigint
+        else ${range.count}::bigint + 1 + late / ${range.outerStepMs}::bigint end as bin,
+      sum(ms)::float8 as ms, greatest(0, sum(ms) - ${sumWhere(sql`late`, sql`late > 0`)}) as "shownMs", sum(busy_ms) as code,
+      ${sumWhere(decodeDurationSql('start_ms'), sql`start_ms <> 0`)} as start, ${sumWhere(decodeDurationSql('fetch_ms'), sql`fetch_ms <> 0`)} as fetch,
+      sum(items)::float8 as items, sum(busy_ms) - ${sumWhere(sql`busy_ms`, sql`kind <> ${mapCode}`)} as "itemsCode",
       min(from_item) as first, max(from_item) as last, count(*)::int as attempts,
       count(*) filter (where state = ${replaced} and division = '1')::int as again,
       count(*) filter (where state = ${failed} or (state = ${replaced} and division = '2'))::int as failed,
       count(*) filter (where state = ${committed} and kind <> ${mapCode})::int as step
-    from (${timedParts}) as part group by 1, 2, 3)
+    from (${selectTimedParts(job, range)}) as part group by 1, 2, 3)
   select * from cells where node is not null union all (select * from cells where node is null limit ${specialMax})`;
 
 /**
  * Reads the sums of a timeline by slot and bin. `special` contains the first items of the parts that match `isSpecial`. These parts are not
  * in the sums, so the caller must read them one by one.
  */
-async function readCells(query: Query, { no, generation }: TimedJob, range: BinRange) {
-  const values = [no, generation, range.from, range.stepMs, range.count, range.outerStepMs];
-  const rows = await query<StoredCell | (StoredCell & { readonly node: null })>(cellsSql, values);
+async function readCells(query: Query, job: TimedJob, range: BinRange) {
+  const rows = await query<StoredCell | (StoredCell & { readonly node: null })>(selectCells(job, range));
   return {
     cells: rows.filter(({ node }) => node !== null),
     special: rows.filter(({ node }) => node === null).map(({ first }) => first),

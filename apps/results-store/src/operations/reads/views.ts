@@ -11,7 +11,9 @@ import {
 import type { PartId } from '@das/kernel';
 import { type EntityManager, type EntityTarget, Not } from 'typeorm';
 import { encodePartKind, encodeEndedState } from '../../tables/codes.js';
+import type { Database } from '../../database/database.js';
 import { JobEntity, OpenPartEntity, PartEntity, type PartKeyEntity } from '../../database/entities.js';
+import { empty, nowMs, sql, toSubquery } from '../../database/sql.js';
 import {
   type CountsRow,
   type FactsRow,
@@ -21,7 +23,6 @@ import {
   countsJoin,
   toJobCounts,
   findJob,
-  nowMs,
   recordColumns,
   toJobRecord,
   sumsColumns,
@@ -31,33 +32,32 @@ import {
 import type { StoreOperation, StoreRequest } from '../operation.js';
 import { openPart, toEndedPart } from '../../tables/part-rows.js';
 
-const withCounts = `select ${recordColumns}, ${countsColumns} from jobs j ${countsJoin}`;
+const withCounts = sql`select ${recordColumns}, ${countsColumns} from jobs j ${countsJoin}`;
 const toView = (row: RecordRow & CountsRow) => ({ record: toJobRecord(row), counts: toJobCounts(row) });
 
 export const loadJobs: StoreOperation<'loadJobs'> = async (db, { after, job }) => {
   if (job !== undefined) {
-    const only = await db.query<RecordRow & CountsRow>(`${withCounts} where id = $1`, [job], 'load-job');
+    const only = await db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
     return { jobs: only.map(toView), more: false };
   }
+  const isLater = after ? sql`and (created_at, id) > (select created_at, id from jobs where id = ${after})` : empty;
   const rows = await db.query<RecordRow & CountsRow>(
-    `${withCounts} where finished_at is null and state <> 'submitted'
-     and ($1::text is null or (created_at, id) > (select created_at, id from jobs where id = $1))
-     order by created_at, id limit $2`,
-    [after ?? null, pages.jobsMax + 1],
-    'load-jobs',
+    sql`${withCounts} where finished_at is null and state <> 'submitted' ${isLater} order by created_at, id limit ${pages.jobsMax + 1}`,
   );
   const jobs = takeFittingJson(rows.slice(0, pages.jobsMax).map(toView), limits.pageBytesMax);
   return { jobs, more: jobs.length < rows.length };
 };
 
 export const getJob: StoreOperation<'getJob'> = async (db, { job }) => {
-  const [row] = await db.query<RecordRow & CountsRow>(`${withCounts} where id = $1`, [job], 'load-job');
+  const [row] = await db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
   return row ? { job: toJobRecord(row), counts: toJobCounts(row) } : {};
 };
 
 /** Lists jobs, newest first. */
 export const listJobs: StoreOperation<'listJobs'> = async (db, request) => {
-  const rows = await db.useEntities((entities) => findNewest(entities, request));
+  const rows = await db.query<RecordRow & SumsRow>(sql`
+    select ${recordColumns}, ${sumsColumns} from (${toSubquery(selectNewest(db, request))} limit ${request.limit + 1}) as j
+    ${sumsJoin} order by created_at desc, id desc`);
   const views = rows.slice(0, request.limit).map((row) => ({ record: toJobRecord(row), counts: toJobSums(row) }));
   const page = takeFittingJson(views, limits.pageBytesMax);
   const last = page.length < rows.length ? page.at(-1)?.record : undefined;
@@ -68,18 +68,12 @@ export const listJobs: StoreOperation<'listJobs'> = async (db, request) => {
   };
 };
 
-function findNewest(entities: EntityManager, { state, once, sample = false, limit, cursor }: StoreRequest<'listJobs'>) {
-  const jobs = entities.createQueryBuilder(JobEntity, 'job').select('*').where({ is_sample: sample });
+function selectNewest(db: Database, { state, once, sample = false, cursor }: StoreRequest<'listJobs'>) {
+  const jobs = db.createQueryBuilder().select('*').from(JobEntity, 'job').where({ is_sample: sample });
   if (state !== undefined) jobs.andWhere({ state });
   if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
   if (cursor !== undefined) jobs.andWhere('(job.created_at, job.id) < (:createdAt, :job)', parseJobCursor(cursor));
-  jobs.orderBy({ created_at: 'DESC', id: 'DESC' }).limit(limit + 1);
-  const [page, values] = jobs.getQueryAndParameters();
-  // Use SQL text, because the query builder of TypeORM does not support the lateral joins that count the items.
-  return entities.query<(RecordRow & SumsRow)[]>(
-    `select ${recordColumns}, ${sumsColumns} from (${page}) as j ${sumsJoin} order by created_at desc, id desc`,
-    values,
-  );
+  return jobs.orderBy({ created_at: 'DESC', id: 'DESC' });
 }
 
 /** Returns the sort key of a part, or a key before all parts if no ID is given. */
@@ -93,11 +87,11 @@ function toSortKey(after: PartId | undefined): number[] {
  * the other.
  */
 export const loadParts: StoreOperation<'loadParts'> = async (db, { job: id, generation, after }) => {
+  const [kind, from, to, tries] = toSortKey(after);
   const rows = await db.query<OpenPartEntity & { readonly now: number }>(
-    `select *, ${nowMs} as now from open_parts where job_no = (select no from jobs where id = $1) and generation = $2
-     and (kind, from_item, to_item, tries) > ($3, $4, $5, $6) order by kind, from_item, to_item, tries limit $7`,
-    [id, generation, ...toSortKey(after), pages.openPartsMax + 1],
-    'load-parts',
+    sql`select *, ${nowMs} as now from open_parts where job_no = (select no from jobs where id = ${id}) and generation = ${generation}
+     and (kind, from_item, to_item, tries) > (${kind}, ${from}, ${to}, ${tries})
+     order by kind, from_item, to_item, tries limit ${pages.openPartsMax + 1}`,
   );
   if (rows.length === 0) await findJob(db.query, id);
   const parts = takeFittingParts(
