@@ -1,4 +1,5 @@
 import prettier from 'eslint-config-prettier';
+import reactHooks from 'eslint-plugin-react-hooks';
 import regexp from 'eslint-plugin-regexp';
 import tseslint from 'typescript-eslint';
 import { page, tests } from './tools/boundaries.mjs';
@@ -54,6 +55,9 @@ export default tseslint.config(
   {
     files: [`${page.project}/**/*.{ts,tsx}`],
     languageOptions: { parserOptions: { project: `${page.project}/tsconfig.spec.json`, tsconfigRootDir: root } },
+    // The other rules of this plugin prepare code for the React Compiler, which the page does not use.
+    plugins: { 'react-hooks': reactHooks },
+    rules: { 'react-hooks/rules-of-hooks': 'error', 'react-hooks/exhaustive-deps': 'error' },
   },
   // Most regular expressions process text from outside. An expression that backtracks can block the whole process. Tests and tools process
   // only their own text, so they are exempt.

@@ -12,7 +12,7 @@ const globals = ['console', 'process', 'crypto'];
 function take(size) {
   const taken = Buffer.alloc(size);
   for (let at = 0; at < size;) {
-    const read = readSync(3, taken, at, size - at);
+    const read = readSync(3, taken, at, size - at, null);
     if (read === 0) process.reallyExit(70);
     at += read;
   }
@@ -38,7 +38,7 @@ function synthetic(identifier, value) {
 }
 
 async function main() {
-  const head = JSON.parse(take(take(5).readUInt32LE(0)));
+  const head = JSON.parse(take(take(5).readUInt32LE(0)).toString());
   const modules = new Map();
   for (const [name, text] of head.modules) modules.set(name, new SourceTextModule(text, { identifier: `das:${name}` }));
   const builtins = new Map();

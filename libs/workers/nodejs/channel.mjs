@@ -144,7 +144,7 @@ export class Channel {
       await new Promise((resolve) => {
         const done = () => {
           for (const event of ['readable', 'end', 'close']) this.#socket.off(event, done);
-          resolve();
+          resolve(undefined);
         };
         for (const event of ['readable', 'end', 'close']) this.#socket.on(event, done);
       });

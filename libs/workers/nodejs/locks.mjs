@@ -1,8 +1,8 @@
 /** Locks for scripts: `await das.lock(name)`. The executor requests the lock from the store, and the script waits for the reply. */
 
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/;
-const ttlBounds = [0.1, 3600];
-const waitBounds = [0, 3600];
+const ttlBounds = { low: 0.1, high: 3600 };
+const waitBounds = { low: 0, high: 3600 };
 const heldMax = 64;
 
 /** The lock cannot be acquired. */
@@ -160,7 +160,7 @@ function checkName(name) {
   );
 }
 
-function ms(what, seconds, [low, high]) {
+function ms(what, seconds, { low, high }) {
   if (typeof seconds === 'number' && low <= seconds && seconds <= high) return Math.round(seconds * 1000);
   throw new RangeError(
     `das.lock: ${what} must be a number of seconds from ${low} to ${high}, not ${String(seconds).slice(0, 100)}`,

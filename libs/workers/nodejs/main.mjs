@@ -28,7 +28,7 @@ function checkAccess(folder) {
     accessSync(folder);
   } catch {
     throw new Error(
-      `the script user (${process.getuid()}) cannot access ${folder}; set DAS_CODE_CACHE and DAS_SCRATCH to folders that every user of this node can access`,
+      `the script user (${process.getuid?.()}) cannot access ${folder}; set DAS_CODE_CACHE and DAS_SCRATCH to folders that every user of this node can access`,
     );
   }
 }

@@ -30,10 +30,7 @@ class Prints extends Writable {
 }
 
 export function replacePrints() {
-  for (const [name, fd] of [
-    ['stdout', 1],
-    ['stderr', 2],
-  ])
+  for (const [name, fd] of Object.entries({ stdout: 1, stderr: 2 }))
     Object.defineProperty(process, name, {
       value: new Prints(fd),
       configurable: true,

@@ -14,6 +14,10 @@ export class Fail extends Error {
 export class Retry extends Error {
   name = this.constructor.name;
 
+  /**
+   * @param {string} [message]
+   * @param {ErrorOptions & { after?: number }} [options]
+   */
   constructor(message, { after, ...options } = {}) {
     super(message, options);
     if (after !== undefined && !(typeof after === 'number' && after >= 0 && after <= afterMax))

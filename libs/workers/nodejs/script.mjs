@@ -74,7 +74,7 @@ export class Script {
   /** Sets the properties of the module `das` that describe the current part. */
   begin({ part, attempt, decisionId = null, traceparent = null }) {
     Object.assign(this.das, { part, attempt, decisionId, traceparent });
-    for (const name of changing) this.modules.tell(name, this.das[name]);
+    for (const name of changing) this.modules?.tell(name, this.das[name]);
     if (traceparent === null) delete process.env.TRACEPARENT;
     else process.env.TRACEPARENT = traceparent;
   }
@@ -118,7 +118,7 @@ export class Script {
     if (Array.isArray(iterable)) return iterable;
     if (typeof iterable === 'object' && iterable?.[Symbol.iterator] !== undefined) return [...iterable];
     if (iterable?.[Symbol.asyncIterator] === undefined) return undefined;
-    return this.wait(Array.fromAsync ? Array.fromAsync(iterable) : collected(iterable));
+    return this.wait(collected(iterable));
   }
 
   /** Yields the elements of an iterable. Also accepts asynchronous iterables. */

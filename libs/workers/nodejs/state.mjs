@@ -18,6 +18,8 @@ export class State {
   fd = openSync(file, 'r+');
   /** The folder for files that the script writes, if the job returns them. */
   output;
+  /** The locks of the running part. They are set when the channel to the executor is open. */
+  locks;
   #item = new Uint32Array(2);
   #itemBytes = new Uint8Array(this.#item.buffer);
   #counter = new Uint32Array(2);
@@ -33,7 +35,7 @@ export class State {
   }
 
   advance() {
-    this.#counter[0] += 1;
+    this.#counter[0] = (this.#counter[0] ?? 0) + 1;
     writeSync(this.fd, this.#counterBytes, 0, 8, counterAt);
   }
 

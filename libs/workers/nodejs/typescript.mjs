@@ -41,7 +41,6 @@ export function withoutTypes(filename, text) {
 }
 
 function syntaxError(fault) {
-  const error = new SyntaxError(String(fault?.message ?? fault));
-  error.place = { line: fault?.startLine ?? 1, column: (fault?.startColumn ?? 0) + 1 };
-  return error;
+  const place = { line: fault?.startLine ?? 1, column: (fault?.startColumn ?? 0) + 1 };
+  return Object.assign(new SyntaxError(String(fault?.message ?? fault)), { place });
 }

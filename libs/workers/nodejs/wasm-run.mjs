@@ -24,10 +24,12 @@ export class WasmRun {
   #offset = 0;
 
   constructor(channel, state, head, items) {
-    const { from, to } = head;
-    Object.assign(this, { channel, state, from, to, items, sliceEnd: sliceEnd(head) });
-    this.at = from;
-    this.outcomes = new Outcomes(channel, new Sources(), from);
+    this.state = state;
+    this.items = items;
+    this.at = this.from = head.from;
+    this.to = head.to;
+    this.sliceEnd = sliceEnd(head);
+    this.outcomes = new Outcomes(channel, new Sources(), head.from);
   }
 
   /** Runs the module until it exits. If some items then have no result, reports a failure for the first of them. */

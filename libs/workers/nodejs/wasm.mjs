@@ -70,7 +70,10 @@ export class WasmProgram {
   }
 
   constructor(module, head, channel, state) {
-    Object.assign(this, { module, head, channel, state });
+    this.module = module;
+    this.head = head;
+    this.channel = channel;
+    this.state = state;
   }
 
   async run(head) {
@@ -126,7 +129,7 @@ export class WasmProgram {
       returnOnExit: true,
     });
     const imports = { ...host.wasiImport };
-    const memory = () => new DataView(instance.exports.memory.buffer);
+    const memory = () => new DataView(/** @type {WebAssembly.Memory} */ (instance.exports.memory).buffer);
     imports.fd_read = streams(memory, host.wasiImport.fd_read, { 0: (into) => run.read(into) });
     imports.fd_write = streams(memory, host.wasiImport.fd_write, {
       1: (from) => run.write(from),

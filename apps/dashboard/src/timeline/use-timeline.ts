@@ -62,7 +62,7 @@ function useChange(value: string | undefined, act: () => void): void {
     if (value === before.current || value === undefined) return;
     if (before.current !== undefined) act();
     before.current = value;
-  }, [value]);
+  }, [value, act]);
 }
 
 /** Adds the latest event to a response. The node caches timelines, so the response can lack attempts that the event contains. */
