@@ -3,12 +3,19 @@ BASE/das-EXECUTOR/WORKER
 In cgroups v2, a cgroup that limits its subgroups must not contain processes. So all processes in BASE are first moved
 to a separate subgroup:
 BASE/das-members"""
+
+from __future__ import annotations
+
 import contextlib
 import errno
 import os
 
 import file_locks
 from cgroup_files import count, empty, folders, members, remove, write
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
 
 MIB = 1024 * 1024
 # The limits of a cgroup are higher than the limits of a single process by these amounts. So a process that needs too
@@ -35,27 +42,27 @@ class Group:
     # Files for the memory limit, for the common limit of memory and swap, and for the number of killed processes.
     MEMORY, SWAP, KILLED = 'memory.limit_in_bytes', 'memory.memsw.limit_in_bytes', 'memory.oom_control'
 
-    def __init__(self, base, controllers, locks):
+    def __init__(self, base: str, controllers: list[str], locks: str) -> None:
         self.base = base
         self.controllers = controllers
         self.locks = locks
         self.home = os.path.join(base, PREFIX + str(os.getppid()))
 
-    def open(self):
+    def open(self) -> None:
         """Creates the cgroup. If the permission is missing, raises OSError and leaves no cgroup."""
         self._sweep()
         with contextlib.suppress(FileExistsError):
             os.mkdir(self.home)
 
-    def close(self):
+    def close(self) -> None:
         """Removes the cgroup of the executor if it is empty. Another reaper of the same executor may still have workers
         in this cgroup."""
         remove(self.home)
 
-    def path(self, worker):
+    def path(self, worker: int) -> str:
         return os.path.join(self.home, str(worker))
 
-    def limit(self, worker, limits):
+    def limit(self, worker: int, limits: JsonObject) -> None:
         path = self.path(worker)
         if 'memory' in self.controllers:
             most = limits['memoryBytes'] + MEMORY_MORE
@@ -66,16 +73,16 @@ class Group:
         if 'pids' in self.controllers:
             write(path, 'pids.max', str(limits['processes'] + PROCESSES_MORE))
 
-    def limit_total(self, memory):
+    def limit_total(self, memory: int) -> None:
         """Limits the memory of all workers together, so that the rest stays free for the node."""
         if 'memory' in self.controllers:
             write(self.home, self.MEMORY, str(memory + MEMORY_MORE))
 
-    def swap(self, memory):
+    def swap(self, memory: int) -> int:
         """Returns the value for the SWAP file. In cgroups v1, this file limits memory and swap together."""
         return memory
 
-    def limit_hits(self, worker):
+    def limit_hits(self, worker: int) -> dict[str, int]:
         path, counts = self.path(worker), {}
         if 'memory' in self.controllers:
             counts['memory'] = count(path, self.KILLED, 'oom_kill')
@@ -83,7 +90,7 @@ class Group:
             counts['processes'] = count(path, 'pids.events', 'max')
         return counts
 
-    def _sweep(self):
+    def _sweep(self) -> None:
         """Removes the cgroups of executors that were killed together with their reapers."""
         with contextlib.suppress(OSError):
             for name in self._homes():
@@ -93,7 +100,7 @@ class Group:
                         empty(os.path.join(home, worker))
                     remove(home)
 
-    def _homes(self):
+    def _homes(self) -> list[str]:
         return [name for name in os.listdir(self.base) if name.startswith(PREFIX) and name[len(PREFIX) :].isdigit()]
 
 
@@ -102,16 +109,16 @@ class UnifiedGroup(Group):
 
     MEMORY, SWAP, KILLED = 'memory.max', 'memory.swap.max', 'memory.events'
 
-    def __init__(self, base, controllers, locks):
+    def __init__(self, base: str, controllers: list[str], locks: str) -> None:
         # If another executor has moved this process to `das-members`, the base is the cgroup that contains
         # `das-members`.
         super().__init__(base[: -len('/' + MEMBERS)] if base.endswith('/' + MEMBERS) else base, controllers, locks)
         self._aside = os.path.join(self.base, MEMBERS)
 
-    def swap(self, memory):
+    def swap(self, memory: int) -> int:
         return 0
 
-    def open(self):
+    def open(self) -> None:
         if not handed_over(self.base):
             raise OSError(errno.EPERM, 'systemd has not delegated it', self.base)
         with self._alone():
@@ -124,18 +131,18 @@ class UnifiedGroup(Group):
                 self._put_back()
                 raise
 
-    def close(self):
+    def close(self) -> None:
         super().close()
         with contextlib.suppress(OSError), self._alone():
             self._put_back()
 
-    def _alone(self):
+    def _alone(self) -> contextlib.AbstractContextManager[None]:
         """Returns a context in which no other process of this user creates or removes cgroups in this base. Uses a lock
         file instead of a lock on the folder, because any user who can see the folder could lock it."""
         at = os.stat(self.base)
         return file_locks.held(os.path.join(self.locks, 'das-groups-%d-%d.lock' % (at.st_dev, at.st_ino)), ALONE_S)
 
-    def _hand_down_here(self):
+    def _hand_down_here(self) -> None:
         for _ in range(MOVES_MAX):
             self._move_aside()
             try:
@@ -145,7 +152,7 @@ class UnifiedGroup(Group):
                     raise
         raise OSError(errno.EBUSY, 'its processes cannot be moved', self.base)
 
-    def _move_aside(self):
+    def _move_aside(self) -> None:
         # Only the root cgroup has no file `cgroup.type`. The root cgroup can contain both processes and cgroups, so its
         # processes stay there.
         if os.path.exists(os.path.join(self.base, 'cgroup.type')) and members(self.base):
@@ -153,24 +160,24 @@ class UnifiedGroup(Group):
                 os.mkdir(self._aside)
             self._move(self.base, self._aside)
 
-    def _hand_down(self, path, sign):
+    def _hand_down(self, path: str, sign: str) -> None:
         write(path, 'cgroup.subtree_control', ' '.join(sign + name for name in self.controllers))
 
-    def _put_back(self):
+    def _put_back(self) -> None:
         """If no executor has a cgroup in the base, moves the processes back from `das-members` to the base."""
         if os.path.isdir(self._aside) and not self._homes():
             self._hand_down(self.base, '-')
             self._move(self._aside, self.base)
             remove(self._aside)
 
-    def _move(self, source, target):
+    def _move(self, source: str, target: str) -> None:
         for pid in members(source):
             # The process may have exited.
             with contextlib.suppress(ProcessLookupError):
                 write(target, 'cgroup.procs', str(pid))
 
 
-def handed_over(path):
+def handed_over(path: str) -> bool:
     """Returns whether a memory limit of this cgroup is safe for the other processes of the same systemd unit. Normally,
     if the kernel kills one process because of the limit, systemd stops the whole unit. But the unit continues to run if
     the cgroup is delegated, or if the unit is a login session."""
@@ -181,7 +188,7 @@ def handed_over(path):
     return True
 
 
-def marked(path, name):
+def marked(path: str, name: str) -> bool:
     try:
         return os.getxattr(path, name) == b'1'
     except OSError:

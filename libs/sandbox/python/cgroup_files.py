@@ -1,4 +1,5 @@
 """Reads and writes the files of cgroups."""
+
 import os
 import signal
 import time
@@ -8,12 +9,12 @@ GONE_S = 0.2
 LOOK_S = 0.002
 
 
-def write(path, file, text):
+def write(path: str, file: str, text: str) -> None:
     with open(os.path.join(path, file), 'w', encoding='ascii') as handle:
         handle.write(text)
 
 
-def lines(path):
+def lines(path: str) -> list[str]:
     try:
         with open(path, encoding='utf-8', errors='replace') as handle:
             return handle.read().splitlines()
@@ -21,7 +22,7 @@ def lines(path):
         return []
 
 
-def count(path, file, name):
+def count(path: str, file: str, name: str) -> int:
     for line in lines(os.path.join(path, file)):
         key, _, value = line.partition(' ')
         if key == name:
@@ -29,20 +30,20 @@ def count(path, file, name):
     return 0
 
 
-def members(path):
+def members(path: str) -> list[int]:
     """Returns the IDs of the processes in a cgroup. The kernel shows processes of other PID namespaces as 0. These are
     omitted, because `kill(0)` would kill the process group of the caller."""
     return [int(pid) for pid in lines(os.path.join(path, 'cgroup.procs')) if pid != '0']
 
 
-def folders(path):
+def folders(path: str) -> list[str]:
     try:
         return [entry.name for entry in os.scandir(path) if entry.is_dir()]
     except OSError:
         return []
 
 
-def empty(path):
+def empty(path: str) -> bool:
     """Kills all processes in the cgroup and removes the cgroup. Returns whether it was removed."""
     until = time.monotonic() + GONE_S
     while True:
@@ -58,7 +59,7 @@ def empty(path):
         time.sleep(LOOK_S)
 
 
-def remove(path):
+def remove(path: str) -> bool:
     try:
         os.rmdir(path)
     except FileNotFoundError:
@@ -68,7 +69,7 @@ def remove(path):
     return True
 
 
-def family(pid):
+def family(pid: int) -> list[int]:
     """Returns a process and its descendants."""
     found, at = [pid], 0
     while at < len(found):

@@ -1,10 +1,17 @@
 """Limits the memory and the number of processes of each worker, including its child processes. Uses cgroups v1, v2 or
 both, if they are writable. If a reaper is replaced, the next reaper of the same executor uses the same cgroups."""
+
+from __future__ import annotations
+
 import contextlib
 import os
 
 from cgroup import Group, UnifiedGroup
 from cgroup_files import empty, family, lines, write
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
 
 
 # The controllers, and the names of the resources that they limit.
@@ -12,7 +19,7 @@ NAMES = {'memory': 'memory', 'pids': 'processes'}
 
 
 class Cgroups:
-    def __init__(self, groups, reasons):
+    def __init__(self, groups: list[Group], reasons: list[str]) -> None:
         """`reasons`: the reasons why some resources are not limited."""
         self._groups = groups
         self._reasons = reasons
@@ -21,14 +28,14 @@ class Cgroups:
         # Cgroups of ended workers that still contain processes.
         self._left = []
 
-    def bound(self):
+    def bound(self) -> dict[str, list[str]]:
         """Returns the resources that cgroups limit for every worker and its child processes. Also returns the reasons
         why other resources are not limited, but each reason only once."""
         found = {controller for group in self._groups if group not in self._failed for controller in group.controllers}
         reasons, self._reasons = self._reasons, []
         return {'cgroupLimits': [name for controller, name in NAMES.items() if controller in found], 'reason': reasons}
 
-    def add(self, pid, limits):
+    def add(self, pid: int, limits: JsonObject) -> bool:
         """Moves a worker to a new cgroup with limits in each hierarchy. If this fails in a hierarchy, its resources no
         longer count as limited. Returns True if a hierarchy has failed for the first time."""
         failed = len(self._failed)
@@ -41,31 +48,31 @@ class Cgroups:
                     self._reasons.append('%s, since a worker could not be added to its cgroup' % reason(group, fault))
         return len(self._failed) > failed
 
-    def limit(self, pid, limits):
+    def limit(self, pid: int, limits: JsonObject) -> None:
         for group in self._groups:
             with contextlib.suppress(OSError):
                 group.limit(pid, limits)
 
-    def limit_hits(self, pid):
+    def limit_hits(self, pid: int) -> dict[str, int]:
         """Returns how often a limit was exceeded: {'memory': n, 'processes': n}."""
         hits = {'memory': 0, 'processes': 0}
         for group in self._groups:
             hits.update(group.limit_hits(pid))
         return hits
 
-    def remove(self, pid):
+    def remove(self, pid: int) -> None:
         """Removes the cgroups of a worker, and kills the processes in them."""
         self._left += [group.path(pid) for group in self._groups]
         self._left = [path for path in self._left if not empty(path)]
 
-    def close(self):
+    def close(self) -> None:
         for path in self._left:
             empty(path)
         for group in self._groups:
             group.close()
 
 
-def find(locks):
+def find(locks: str) -> Cgroups:
     """Creates a cgroup for the executor in each hierarchy where this is possible. `locks`: a folder for lock files."""
     groups, reasons = [], []
     for kind, base, controllers in hierarchies():
@@ -78,11 +85,15 @@ def find(locks):
     return Cgroups(groups, reasons)
 
 
-def reason(group, fault):
-    return '%s: %s (%s)' % (' and '.join(NAMES[name] for name in group.controllers), fault.strerror, fault.filename or group.base)
+def reason(group: Group, fault: OSError) -> str:
+    return '%s: %s (%s)' % (
+        ' and '.join(NAMES[name] for name in group.controllers),
+        fault.strerror,
+        fault.filename or group.base,
+    )
 
 
-def enter(group, pid, limits):
+def enter(group: Group, pid: int, limits: JsonObject) -> None:
     """Moves a process and its child processes to a new cgroup. Raises OSError if that is not possible."""
     with contextlib.suppress(FileExistsError):
         os.mkdir(group.path(pid))
@@ -95,7 +106,7 @@ def enter(group, pid, limits):
             write(group.path(pid), 'cgroup.procs', str(member))
 
 
-def hierarchies():
+def hierarchies() -> list[tuple[type[Group], str, list[str]]]:
     """Returns (class, folder of the current cgroup, controllers) for each hierarchy. Each controller occurs only
     once."""
     ours = {}
@@ -110,7 +121,9 @@ def hierarchies():
             path = next((path for names, path in ours.items() if here and here <= set(names.split(','))), '/')
         elif kind == 'cgroup2':
             path = ours.get('', '/')
-            here = wanted.intersection(*[set(' '.join(lines(os.path.join(own(point, path), 'cgroup.controllers'))).split())])
+            here = wanted.intersection(
+                *[set(' '.join(lines(os.path.join(own(point, path), 'cgroup.controllers'))).split())]
+            )
         else:
             continue
         if here:
@@ -119,7 +132,7 @@ def hierarchies():
     return found
 
 
-def own(point, path):
+def own(point: str, path: str) -> str:
     """Returns the folder of the cgroup `path` in the hierarchy that is mounted at `point`. In a container, the visible
     hierarchy may start at the container's own cgroup. Then the folder is `point` itself."""
     whole = os.path.join(point, path.lstrip('/'))

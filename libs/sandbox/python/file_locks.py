@@ -1,21 +1,28 @@
 """Lock files that only one process of a user can hold at a time. They are safe in folders where other users may write.
 The kernel releases a lock when its holder exits."""
+
+from __future__ import annotations
+
 import contextlib
 import errno
 import fcntl
 import os
 import time
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+
 LOOK_S = 0.01
 
 
-def folder(other):
+def folder(other: str) -> str:
     """Returns the folder for lock files: for root, a folder that all processes of the machine share, otherwise
     `other`."""
     return '/run' if os.access('/run', os.W_OK) else other
 
 
-def hold(path):
+def hold(path: str) -> int | None:
     """Tries to lock a file. Returns a handle, or None if another process has the lock. Raises OSError if the file
     cannot be used, for example because another user owns it."""
     handle = os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW | os.O_CLOEXEC, 0o600)
@@ -36,14 +43,14 @@ def hold(path):
     return None
 
 
-def free(path, handle):
+def free(path: str, handle: int) -> None:
     with contextlib.suppress(FileNotFoundError):
         os.unlink(path)
     os.close(handle)
 
 
 @contextlib.contextmanager
-def held(path, most_s):
+def held(path: str, most_s: float) -> Iterator[None]:
     """Holds the lock for a `with` block. Raises OSError if the file cannot be used, or if the lock is not free within
     `most_s` seconds."""
     until = time.monotonic() + most_s

@@ -15,7 +15,26 @@
 #
 # A worker connects to the socket `path` (argument 1) three times, once for each of its streams. Each connection starts
 # with the worker's ID (32 characters) and one character that identifies the stream.
-import ast, asyncio, binascii, contextlib, ctypes, datetime, errno, gc, hashlib, inspect, json, linecache, marshal, os, random, select, signal, socket, struct, sys, traceback, types, zlib
+import ctypes
+import errno
+import gc
+import json
+import os
+import select
+import signal
+import socket
+import sys
+import traceback
+
+# Workers inherit these modules, so they need not import them.
+import ast, asyncio, binascii, contextlib, datetime, hashlib, inspect, linecache, marshal, random, struct, types, zlib  # noqa: E401, F401  # isort: skip
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import NoReturn
+
+    from das_sandbox.json_types import JsonObject
+    from install_modules import compiled, install
 
 PR_SET_PDEATHSIG = 1
 MESSAGE_BYTES_MAX = 16 * 1024
@@ -24,10 +43,10 @@ MESSAGE_BYTES_MAX = 16 * 1024
 class DirectWorkers:
     """Workers without a sandbox init. They are child processes of the fork server."""
 
-    def __init__(self, path):
+    def __init__(self, path: str) -> None:
         self._path = path
 
-    def request(self, request):
+    def request(self, request: 'JsonObject') -> None:
         fork_server = os.getpid()
         try:
             pid = os.fork()
@@ -39,7 +58,7 @@ class DirectWorkers:
             self._become(request, fork_server)
         send({'forked': request['fork'], 'pid': pid})
 
-    def _become(self, request, fork_server):
+    def _become(self, request: 'JsonObject', fork_server: int) -> 'NoReturn':
         from das_sandbox import become_worker
 
         try:
@@ -54,10 +73,10 @@ class DirectWorkers:
         finally:
             os._exit(70)
 
-    def handles(self):
+    def handles(self) -> dict[int, int]:
         return {}
 
-    def exited(self, pid, end):
+    def exited(self, pid: int, end: 'JsonObject') -> None:
         send({'exited': pid, **end})
 
 
@@ -65,7 +84,7 @@ class SandboxedWorkers:
     """Workers in a sandbox. Each has a sandbox init. In messages to the executor, the process ID of the init identifies
     the worker."""
 
-    def __init__(self, path, sandbox):
+    def __init__(self, path: str, sandbox: 'JsonObject') -> None:
         self._path, self._sandbox = path, sandbox
         self._account = (os.getuid(), os.getgid())
         # `_inits`: for each process ID of an init, the worker's ID and the fork server's end of the init's socket.
@@ -75,7 +94,7 @@ class SandboxedWorkers:
         # Inits that have closed their socket and are about to exit.
         self._closed = set()
 
-    def request(self, request):
+    def request(self, request: 'JsonObject') -> None:
         if 'fork' in request:
             return self._make(request)
         handle = next((handle for name, handle in self._inits.values() if name == request['of']), None)
@@ -86,7 +105,7 @@ class SandboxedWorkers:
         except OSError as fault:
             send({'answered': request['of'], 'reason': str(fault)})
 
-    def _make(self, request):
+    def _make(self, request: 'JsonObject') -> None:
         from das_sandbox import native, sandbox_init
 
         ends = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
@@ -105,10 +124,10 @@ class SandboxedWorkers:
         os.set_blocking(ours, False)
         self._inits[pid] = (request['fork'], ours)
 
-    def handles(self):
+    def handles(self) -> dict[int, int]:
         return {handle: pid for pid, (_, handle) in self._inits.items() if pid not in self._closed}
 
-    def receive(self, pid):
+    def receive(self, pid: int) -> bool:
         """Handles one message of an init. Returns False if no further message is available."""
         name, handle = self._inits[pid]
         try:
@@ -131,7 +150,7 @@ class SandboxedWorkers:
             self._ends[pid] = report['ended']
         return True
 
-    def exited(self, pid, end):
+    def exited(self, pid: int, end: 'JsonObject') -> None:
         if pid not in self._inits:
             return
         while self.receive(pid):
@@ -141,7 +160,7 @@ class SandboxedWorkers:
         send({'exited': pid, **self._ends.pop(pid, end)})
 
 
-def reap(workers):
+def reap(workers: 'DirectWorkers | SandboxedWorkers') -> None:
     while True:
         try:
             pid, status = os.waitpid(-1, os.WNOHANG)
@@ -150,16 +169,18 @@ def reap(workers):
         if pid == 0:
             return
         killed = os.WIFSIGNALED(status)
-        workers.exited(pid, {'code': None if killed else os.WEXITSTATUS(status), 'signal': os.WTERMSIG(status) if killed else None})
+        workers.exited(
+            pid, {'code': None if killed else os.WEXITSTATUS(status), 'signal': os.WTERMSIG(status) if killed else None}
+        )
 
 
-def send(message):
+def send(message: 'JsonObject') -> None:
     left = (json.dumps(message) + '\n').encode()
     while left:
-        left = left[os.write(1, left):]
+        left = left[os.write(1, left) :]
 
 
-def begin(request, path):
+def begin(request: 'JsonObject', path: str) -> 'DirectWorkers | SandboxedWorkers':
     install(request['modules'], compiled)
     sandbox = request['sandbox']
     if sandbox:
@@ -172,7 +193,7 @@ def begin(request, path):
     return SandboxedWorkers(path, sandbox) if sandbox else DirectWorkers(path)
 
 
-def serve(path):
+def serve(path: str) -> None:
     """Handles requests until the executor exits, which closes stdin."""
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0)
     for ignored in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
@@ -187,11 +208,12 @@ def serve(path):
         inits = workers.handles() if workers else {}
         readable, _, _ = select.select([0, awake, *inits], [], [])
         for handle in readable:
-            if handle in inits:
+            if handle in inits and isinstance(workers, SandboxedWorkers):
                 workers.receive(inits[handle])
         if awake in readable:
             os.read(awake, 4096)
-            reap(workers)
+            if workers is not None:
+                reap(workers)
         if 0 not in readable:
             continue
         piece = os.read(0, 1 << 20)

@@ -5,10 +5,14 @@ import sys
 # `-c` adds the working folder to the search path as its first entry. Scripts can write there, so no module may be
 # loaded from it.
 sys.path[:] = [path for path in sys.path if path]
-import types
+import types  # noqa: E402
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
 
 
-def install(modules, code_of):
+def install(modules: list[tuple[str, str]], code_of: 'Callable[[str, str], types.CodeType]') -> None:
     """Creates modules from pairs of a full name and a text. A module must come after the modules that it imports.
     `code_of` turns a text into code."""
     for name, text in modules:
@@ -23,11 +27,12 @@ def install(modules, code_of):
         exec(code_of(name, text), module.__dict__)
 
 
-def from_text(name, text):
+def from_text(name: str, text: str) -> types.CodeType:
     return compile(text, '<das>/' + name.replace('.', '/') + '.py', 'exec')
 
 
-def compiled(name, text):
-    import binascii, marshal
+def compiled(name: str, text: str) -> types.CodeType:
+    import binascii
+    import marshal
 
     return marshal.loads(binascii.a2b_base64(text))

@@ -9,6 +9,9 @@ stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
 {"limitHits": pid, "memory": n, "processes": n} | {"ended": pid, "memory": n, "processes": n}"""
+
+from __future__ import annotations
+
 import contextlib
 import json
 import os
@@ -24,25 +27,29 @@ from cgroup_files import family
 from das_sandbox.limits import kill_first
 from das_sandbox.remove_folder import remove_folder
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
 
 class UserIds:
     """User IDs that no other reaper of this machine uses. For each ID, this process holds a lock file. The kernel
     releases the lock when the process exits."""
 
-    def __init__(self, base, count):
+    def __init__(self, base: int, count: int) -> None:
         self._range = range(base, base + count)
-        self._held = {}
+        self._held: dict[int, int] = {}
 
-    def claim(self):
+    def claim(self) -> int | None:
         for uid in self._range:
             if uid not in self._held and self._lock(uid):
                 return uid
         return None
 
-    def _path(self, uid):
+    def _path(self, uid: int) -> str:
         return '%s/das-uid-%d.lock' % (file_locks.folder(tempfile.gettempdir()), uid)
 
-    def _lock(self, uid):
+    def _lock(self, uid: int) -> bool:
         try:
             handle = file_locks.hold(self._path(uid))
         except OSError:
@@ -51,25 +58,25 @@ class UserIds:
             self._held[uid] = handle
         return handle is not None
 
-    def adopt(self, uid):
+    def adopt(self, uid: int) -> None:
         """Takes over a user ID that an earlier reaper of the same executor allocated."""
         if uid not in self._held:
             self._lock(uid)
 
-    def release(self, uid):
+    def release(self, uid: int) -> None:
         handle = self._held.pop(uid, None)
         if handle is not None:
             file_locks.free(self._path(uid), handle)
 
 
 class Reaper:
-    def __init__(self, base, count, scratch):
+    def __init__(self, base: int, count: int, scratch: str) -> None:
         self._scratch = scratch
         self._user_ids = UserIds(base, count)
-        self._watched = {}
+        self._watched: dict[int, JsonObject] = {}
         self._cgroups = cgroups.find(file_locks.folder(os.path.dirname(scratch)))
 
-    def serve(self):
+    def serve(self) -> None:
         send(self._cgroups.bound())
         for line in sys.stdin:
             request = json.loads(line)
@@ -97,7 +104,7 @@ class Reaper:
                 self.end(request['end'])
                 send({'ended': request['end'], **limit_hits})
 
-    def end(self, pid):
+    def end(self, pid: int) -> None:
         worker = self._watched.pop(pid, None)
         if worker is None:
             return
@@ -111,7 +118,7 @@ class Reaper:
         if worker['uid'] is not None:
             self._user_ids.release(worker['uid'])
 
-    def end_all(self):
+    def end_all(self) -> None:
         for pid in list(self._watched):
             self.end(pid)
         self._cgroups.close()
@@ -124,7 +131,7 @@ class Reaper:
                     os.unlink(os.path.join(self._scratch, name))
 
 
-def send(value):
+def send(value: JsonObject) -> None:
     try:
         sys.stdout.write(json.dumps(value) + '\n')
         sys.stdout.flush()
@@ -132,14 +139,14 @@ def send(value):
         pass
 
 
-def kill_group(pid):
+def kill_group(pid: int) -> None:
     try:
         os.killpg(pid, signal.SIGKILL)
     except (ProcessLookupError, PermissionError):
         pass
 
 
-def kill_user(uid):
+def kill_user(uid: int) -> None:
     """Kills all processes of a user ID, including those that left the worker's process group. For this, a child process
     switches to the user and then sends the signal to all processes. The kernel delivers it only to processes of this
     user."""
@@ -158,7 +165,7 @@ def kill_user(uid):
     os.waitpid(child, 0)
 
 
-def kill_marked(mark):
+def kill_marked(mark: str) -> None:
     """Kills the processes of a worker that has no user ID of its own, if they left the worker's process group. These
     processes are found by the worker's mark, which they have inherited in their environment."""
     wanted = ('DAS_WORKER=' + mark).encode()

@@ -1,9 +1,15 @@
 # Python runs this text with `-c`, after the text of install_modules.py, which defines `install`. Reads the worker's
 # modules from file descriptor 3.
-import json, os
+import json
+import os
+import sys
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from install_modules import compiled, from_text, install
 
 
-def take(size):
+def take(size: int) -> bytes:
     taken = b''
     while len(taken) < size:
         piece = os.read(3, size - len(taken))

@@ -2,5 +2,5 @@
 # possibly cannot parse that code.
 import sys
 
-if sys.version_info < (3, 9):
+if sys.version_info < (3, 9):  # noqa: UP036
     sys.exit('it is Python %d.%d.%d, and 3.9 or newer is needed' % tuple(sys.version_info[:3]))

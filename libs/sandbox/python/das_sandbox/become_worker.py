@@ -1,5 +1,8 @@
 """Turns a forked process into a worker: sets its streams, user and environment. Then the process runs the worker's code
 or another program."""
+
+from __future__ import annotations
+
 import json
 import os
 import signal
@@ -8,19 +11,23 @@ import sys
 
 from . import limits, native
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
 STREAMS = (('c', 3), ('o', 1), ('e', 2))
 # All descriptors of the fork server are lower than this number, because the fork server has few open files.
 FILES_MAX = 4096
 HANDLED = (signal.SIGCHLD, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 
 
-def forget_signals():
+def forget_signals() -> None:
     signal.set_wakeup_fd(-1)
     for handled in HANDLED:
         signal.signal(handled, signal.SIG_DFL)
 
 
-def call_back(path, name):
+def call_back(path: str, name: str) -> list[int]:
     """Connects the worker's streams to the executor."""
     streams = []
     for kind, _ in STREAMS:
@@ -31,7 +38,7 @@ def call_back(path, name):
     return streams
 
 
-def take_streams(streams):
+def take_streams(streams: list[int]) -> None:
     """Moves the streams to the numbers at which a worker expects them. Closes all other files."""
     # First moves all streams to high numbers, so that no move overwrites a stream that has not been moved yet.
     high = [os.dup2(handle, 100 + place) for place, handle in enumerate(streams)]
@@ -41,7 +48,7 @@ def take_streams(streams):
     os.closerange(4, FILES_MAX)
 
 
-def take_account(uid):
+def take_account(uid: int | None) -> None:
     if uid is not None:
         os.setgroups([])
         os.setgid(uid)
@@ -51,7 +58,7 @@ def take_account(uid):
     native.prctl(native.PR_SET_DUMPABLE, 1)
 
 
-def live(request, parent, counted_alone=False):
+def live(request: JsonObject, parent: int, counted_alone: bool = False) -> None:
     """Runs the worker. Never returns. `counted_alone`: the kernel counts the processes of this worker separately,
     although the worker has no user ID of its own."""
     os.environ.clear()
@@ -64,7 +71,7 @@ def live(request, parent, counted_alone=False):
     sys.modules['das_worker.main'].start({**head, 'parent': parent, 'ownAccount': head['ownAccount'] or counted_alone})
 
 
-def take(size):
+def take(size: int) -> bytes:
     taken = b''
     while len(taken) < size:
         piece = os.read(3, size - len(taken))

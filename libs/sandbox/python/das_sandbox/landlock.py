@@ -1,9 +1,16 @@
 """Landlock: restricts files, TCP and signals for a process and its child processes. Source: linux/landlock.h."""
+
+from __future__ import annotations
+
 import ctypes
 import os
 import struct
 
 from . import native
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
 
 CREATE, ADD_RULE, RESTRICT = 444, 445, 446
 VERSION, PATH_BENEATH = 1, 1
@@ -16,7 +23,7 @@ TCP = 0b11
 ABSTRACT_SOCKETS_AND_SIGNALS = 0b11
 
 
-def version():
+def version() -> int:
     """Returns the version of Landlock, or 0 if the kernel does not support it."""
     try:
         return native.syscall(CREATE, 'landlock', None, 0, VERSION)
@@ -24,7 +31,7 @@ def version():
         return 0
 
 
-def restrict(readable, writable, network):
+def restrict(readable: Iterable[str], writable: Iterable[str], network: bool) -> None:
     """Restricts this process to the given paths and, without `network`, denies TCP. Raises OSError if the kernel does
     not support Landlock. Requires no_new_privs."""
     known = version()
@@ -42,7 +49,7 @@ def restrict(readable, writable, network):
     os.close(rules)
 
 
-def allow(rules, path, rights):
+def allow(rules: int, path: str, rights: int) -> None:
     try:
         handle = os.open(path, os.O_PATH | os.O_CLOEXEC)
     except (FileNotFoundError, PermissionError):

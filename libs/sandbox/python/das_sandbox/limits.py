@@ -1,4 +1,7 @@
 """Limits that a worker sets for itself: first the limits of the node, and later the limits of its job."""
+
+from __future__ import annotations
+
 import contextlib
 import ctypes
 import math
@@ -7,13 +10,20 @@ import resource
 import signal
 import sys
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+    from typing import NoReturn
+
+    from das_sandbox.json_types import JsonObject
+
 PR_SET_PDEATHSIG = 1
 OOM_SCORE_MAX = 1000
 # Since this Linux version, the processes of a user namespace are counted separately from the user's other processes.
 COUNTS_NAMESPACES = (5, 14)
 
 
-def die_with(parent):
+def die_with(parent: int) -> None:
     """Makes the kernel kill this process when its parent exits, even if the parent was killed with SIGKILL. The child
     processes of the script are stopped by the reaper."""
     if sys.platform == 'linux':
@@ -23,7 +33,7 @@ def die_with(parent):
         os._exit(70)
 
 
-def kill_first(pid):
+def kill_first(pid: int | str) -> None:
     """Makes the kernel prefer a process and its future child processes to all others when the machine runs out of
     memory. Does nothing if the process has exited, or if /proc is missing or read-only."""
     with contextlib.suppress(OSError), open('/proc/%s/oom_score_adj' % pid, 'w') as file:
@@ -35,7 +45,7 @@ def kill_first(pid):
 MEMORY = resource.RLIMIT_DATA if sys.platform == 'linux' else resource.RLIMIT_AS
 
 
-def confine(most):
+def confine(most: JsonObject) -> None:
     """Sets the limits of the node, which apply until the job of the worker is known."""
     lower(resource.RLIMIT_CORE, 0)
     # The kernel does not apply the limit of processes to root.
@@ -43,7 +53,7 @@ def confine(most):
     os.umask(0o077)
 
 
-def become(argv, env):
+def become(argv: list[str], env: Mapping[str, str]) -> NoReturn:
     """Replaces this process with another program. Python ignores SIGPIPE and SIGXFSZ, but other programs expect the
     default action."""
     for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
@@ -51,7 +61,7 @@ def become(argv, env):
     os.execve(argv[0], argv, env)
 
 
-def allow(job_limits, counts_processes):
+def allow(job_limits: JsonObject, counts_processes: bool) -> None:
     """Sets the limits of a job. Limits that are already lower stay unchanged. `counts_processes`: the kernel counts the
     processes of this worker separately from all others."""
     lower(resource.RLIMIT_FSIZE, job_limits['fileBytes'])
@@ -61,7 +71,7 @@ def allow(job_limits, counts_processes):
         lower(MEMORY, job_limits['memoryBytes'])
 
 
-def allow_cpu(cpu_ms):
+def allow_cpu(cpu_ms: float | None) -> None:
     """Lets this process use `cpu_ms` more CPU time. After that, the process receives SIGXCPU. The kernel limits the
     total CPU time since the start of the process, in whole seconds."""
     if cpu_ms is None:
@@ -73,7 +83,7 @@ def allow_cpu(cpu_ms):
     resource.setrlimit(resource.RLIMIT_CPU, (soft if hard == resource.RLIM_INFINITY else min(soft, hard), hard))
 
 
-def limit_cpu(cpu_s):
+def limit_cpu(cpu_s: float) -> None:
     """Sets the limit of CPU time for a process that has just started. A process that ignores SIGXCPU is killed a second
     later."""
     soft = max(1, math.ceil(cpu_s))
@@ -82,18 +92,18 @@ def limit_cpu(cpu_s):
     resource.setrlimit(resource.RLIMIT_CPU, (min(soft, hard), hard))
 
 
-def lower(which, value):
+def lower(which: int, value: int) -> None:
     """Lowers a limit. A limit that is already lower stays unchanged."""
-    soft, hard = resource.getrlimit(which)
+    _, hard = resource.getrlimit(which)
     lowered = value if hard == resource.RLIM_INFINITY else min(value, hard)
     resource.setrlimit(which, (lowered, lowered))
 
 
-def namespaces_are_counted():
+def namespaces_are_counted() -> bool:
     return tuple(map(int, os.uname().release.split('-')[0].split('.')[:2])) >= COUNTS_NAMESPACES
 
 
-def end_group():
+def end_group() -> NoReturn:
     """Kills the worker and the background processes of its script, because their results are no longer needed."""
     if os.getpgrp() == os.getpid():
         os.killpg(0, signal.SIGKILL)

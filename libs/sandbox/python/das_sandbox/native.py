@@ -1,4 +1,7 @@
 """System calls that Python does not provide. Each raises an OSError that names the call."""
+
+from __future__ import annotations
+
 import ctypes
 import os
 
@@ -15,35 +18,38 @@ CLONE = {'x86_64': 56, 'aarch64': 220}
 CAPABILITIES_V3 = 0x20080522
 
 
-def checked(result, what):
+def checked(result: int, what: str) -> int:
     if result < 0:
         code = ctypes.get_errno()
         raise OSError(code, os.strerror(code), what)
     return result
 
 
-def syscall(number, what, *arguments):
+def syscall(number: int, what: str, *arguments: int | ctypes.c_char_p | None) -> int:
     wide = [ctypes.c_long(value) if isinstance(value, int) else value for value in arguments]
     return checked(libc.syscall(ctypes.c_long(number), *wide), what)
 
 
-def prctl(option, value, more=0):
-    checked(libc.prctl(option, ctypes.c_ulong(value), ctypes.c_ulong(more), ctypes.c_ulong(0), ctypes.c_ulong(0)), 'prctl %d' % option)
+def prctl(option: int, value: int, more: int = 0) -> None:
+    checked(
+        libc.prctl(option, ctypes.c_ulong(value), ctypes.c_ulong(more), ctypes.c_ulong(0), ctypes.c_ulong(0)),
+        'prctl %d' % option,
+    )
 
 
-def clone(flags):
+def clone(flags: int) -> int:
     """Forks this process into new namespaces. Returns 0 in the child process. `unshare` would need a second fork,
     because it does not move the calling process to the new PID namespace."""
     sigchld = 17
     return syscall(CLONE[os.uname().machine], 'clone', flags | sigchld, 0, 0, 0, 0)
 
 
-def mount(source, target, kind, flags, options=None):
+def mount(source: str | None, target: str, kind: str | None, flags: int, options: str | None = None) -> None:
     texts = [None if text is None else os.fsencode(text) for text in (source, target, kind, options)]
     checked(libc.mount(texts[0], texts[1], texts[2], ctypes.c_ulong(flags), texts[3]), 'mount %s' % target)
 
 
-def drop_capabilities():
+def drop_capabilities() -> None:
     """Drops all capabilities of this process. A user other than root cannot get them back."""
     header = (ctypes.c_uint32 * 2)(CAPABILITIES_V3, 0)
     checked(libc.capset(header, (ctypes.c_uint32 * 6)()), 'capset')

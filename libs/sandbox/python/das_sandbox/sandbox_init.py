@@ -6,6 +6,9 @@ The init exchanges JSON messages with the fork server over a socket.
 From the fork server: {"bind": folder, "as": "code", "packages", "files" or "output"} | {"resize": bytes}
 To the fork server: {"ready": true} | {"failed": text} | {"answer": text or null} | {"ended": {"code": n or null,
 "signal": n or null}}"""
+
+from __future__ import annotations
+
 import contextlib
 import json
 import os
@@ -17,29 +20,37 @@ from . import become_worker, limits, native, seccomp
 from .worker_identity import skip_process_ids
 from .worker_namespace import SCRATCH, WorkerNamespace, map_account
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import NoReturn
+
+    from das_sandbox.json_types import JsonObject
+
 MESSAGE_BYTES_MAX = 16 * 1024
 FIRST = 1
 CONTROL = 3
 
 
-def namespaces(sandbox):
+def namespaces(sandbox: JsonObject) -> int:
     users = native.CLONE_NEWUSER if sandbox['users'] else 0
     net = 0 if sandbox['network'] else native.CLONE_NEWNET
     return native.CLONE_NEWPID | native.CLONE_NEWNS | native.CLONE_NEWIPC | native.CLONE_NEWUTS | net | users
 
 
 class SandboxInit:
-    def __init__(self, request, sandbox, control, account):
+    # `_start` sets these attributes.
+    _control: socket.socket
+    _worker: int
+
+    def __init__(self, request: JsonObject, sandbox: JsonObject, control: int, account: tuple[int, int]) -> None:
         self._request = request
         self._sandbox = sandbox
         self._handle = control
-        self._control = None
         self._own = account
         uid = request['uid']
         self._namespace = WorkerNamespace(request, sandbox, *(account if uid is None else (uid, uid)))
-        self._worker = None
 
-    def keep(self, path):
+    def keep(self, path: str) -> NoReturn:
         """Sets up the namespaces, forks the worker and serves the executor's requests. Both processes exit in this
         function, so it never returns."""
         try:
@@ -50,7 +61,7 @@ class SandboxInit:
         self._send({'ready': True})
         self._serve()
 
-    def _start(self, path):
+    def _start(self, path: str) -> None:
         os.setsid()
         become_worker.forget_signals()
         self._leave_fork_server()
@@ -75,18 +86,18 @@ class SandboxInit:
         for handle in called:
             os.close(handle)
 
-    def _leave_fork_server(self):
+    def _leave_fork_server(self) -> None:
         """Closes the files that were inherited from the fork server. They include the sockets between the fork server
         and the inits of other workers. An init notices the exit of the fork server only if no other process has the
         fork server's end of its socket."""
         nothing = os.open('/dev/null', os.O_RDWR)
         for number in (0, 1, 2):
             os.dup2(nothing, number)
-        os.dup2(self._handle, CONTROL)
+        self._handle = os.dup2(self._handle, CONTROL)
         os.closerange(CONTROL + 1, become_worker.FILES_MAX)
         self._control = socket.socket(fileno=CONTROL)
 
-    def _be_worker(self, called):
+    def _be_worker(self, called: list[int]) -> NoReturn:
         try:
             os.setsid()
             become_worker.take_streams(called)
@@ -103,7 +114,7 @@ class SandboxInit:
         finally:
             os._exit(70)
 
-    def _serve(self):
+    def _serve(self) -> NoReturn:
         awake, wake = os.pipe()
         for end in (awake, wake):
             os.set_blocking(end, False)
@@ -120,7 +131,7 @@ class SandboxInit:
             if self._control in readable:
                 self._handle_request()
 
-    def _handle_request(self):
+    def _handle_request(self) -> None:
         message = self._control.recv(MESSAGE_BYTES_MAX)
         if not message:
             # The fork server has exited, so the worker is no longer needed.
@@ -135,11 +146,11 @@ class SandboxInit:
         except OSError as fault:
             self._send({'answer': str(fault)})
 
-    def _forward_sigterm(self, *_):
+    def _forward_sigterm(self, *_: object) -> None:
         with contextlib.suppress(OSError):
             os.killpg(self._worker, signal.SIGTERM)
 
-    def _reap(self):
+    def _reap(self) -> None:
         while True:
             try:
                 pid, status = os.waitpid(-1, os.WNOHANG)
@@ -151,11 +162,11 @@ class SandboxInit:
                 self._send({'ended': end_of(status)})
                 os._exit(0)
 
-    def _send(self, message):
+    def _send(self, message: JsonObject) -> None:
         with contextlib.suppress(OSError):
-            os.write(self._handle if self._control is None else CONTROL, json.dumps(message).encode())
+            os.write(self._handle, json.dumps(message).encode())
 
 
-def end_of(status):
+def end_of(status: int) -> JsonObject:
     killed = os.WIFSIGNALED(status)
     return {'code': None if killed else os.WEXITSTATUS(status), 'signal': os.WTERMSIG(status) if killed else None}

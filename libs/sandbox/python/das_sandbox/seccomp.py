@@ -1,4 +1,7 @@
 """Creates the filter that the kernel applies to each system call of a worker, as a BPF program."""
+
+from __future__ import annotations
+
 import ctypes
 import errno
 import os
@@ -8,6 +11,10 @@ from functools import lru_cache
 
 from . import native
 from .seccomp_calls import CALLER_ONLY, DENIED, HIGHEST, JUDGED, SHARED_OBJECTS
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Hashable
 
 LOAD, EQUAL, ABOVE, ANY_BIT, AND, RETURN = 0x20, 0x15, 0x35, 0x45, 0x54, 0x06
 ALLOW, REFUSE, KILL = 0x7FFF0000, 0x00050000, 0x80000000
@@ -29,28 +36,28 @@ class Program:
     """A program in classic BPF, with labels as the targets of jumps. A jump goes forward, by at most 255
     instructions."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         self._steps = []
         self._places = {}
 
-    def put(self, code, value=0, yes=None, no=None):
+    def put(self, code: int, value: int = 0, yes: Hashable = None, no: Hashable = None) -> None:
         self._steps.append((code, value, yes, no))
 
-    def here(self, place):
+    def here(self, place: Hashable) -> None:
         self._places[place] = len(self._steps)
 
-    def bytes(self):
+    def assemble(self) -> bytes:
         return b''.join(
             struct.pack('=HBBI', code, self._jump(at, yes), self._jump(at, no), value)
             for at, (code, value, yes, no) in enumerate(self._steps)
         )
 
-    def _jump(self, at, place):
+    def _jump(self, at: int, place: Hashable) -> int:
         return 0 if place is None else self._places[place] - at - 1
 
 
 @lru_cache
-def filter_for(machine, network, namespaces):
+def filter_for(machine: str, network: bool, namespaces: bool) -> bytes:
     """Returns the BPF program. `network`: the job may use the internet. `namespaces`: the worker has its own
     namespaces, so it cannot reach sockets, processes and IPC objects of the machine.
     Without namespaces, the filter protects the processes and IPC objects of the machine instead. Without
@@ -87,10 +94,10 @@ def filter_for(machine, network, namespaces):
     ):
         program.here(place)
         program.put(RETURN, answer)
-    return program.bytes()
+    return program.assemble()
 
 
-def confine_to_caller(program, column):
+def confine_to_caller(program: Program, column: int) -> None:
     """Denies calls that reach other processes of the machine, and calls whose effect outlives the caller."""
     for numbers in SHARED_OBJECTS.values():
         program.put(EQUAL, numbers[column], yes='denied')
@@ -108,13 +115,13 @@ def confine_to_caller(program, column):
         program.put(RETURN, ALLOW)
 
 
-def check_namespaces(program):
+def check_namespaces(program: Program) -> None:
     program.here('clone')
     program.put(LOAD, ARGUMENTS)
     program.put(ANY_BIT, NEW_NAMESPACES, yes='denied', no='allowed')
 
 
-def check_sockets(program, network, namespaces):
+def check_sockets(program: Program, network: bool, namespaces: bool) -> None:
     program.here('socket')
     program.put(LOAD, ARGUMENTS)
     if namespaces or network:
@@ -140,7 +147,7 @@ def check_sockets(program, network, namespaces):
         check_type(program, (socket.SOCK_STREAM, socket.SOCK_SEQPACKET))
 
 
-def check_type(program, types):
+def check_type(program: Program, types: tuple[int, ...]) -> None:
     program.put(LOAD, ARGUMENTS + 8)
     program.put(AND, TYPE_MASK)
     for kind in types:
@@ -148,7 +155,7 @@ def check_type(program, types):
     program.put(RETURN, REFUSE | errno.EPERM)
 
 
-def apply(network, namespaces=True):
+def apply(network: bool, namespaces: bool = True) -> None:
     """Applies the filter to this process and its child processes. Requires no_new_privs."""
     program = filter_for(os.uname().machine, network, namespaces)
     steps = ctypes.create_string_buffer(program, len(program))

@@ -1,5 +1,6 @@
 """Makes the process IDs of workers differ. A new PID namespace counts from 1, so the main process of every worker would
 have the ID 2. Scripts that use their process ID as a random seed would then all draw the same numbers."""
+
 import _thread
 import os
 
@@ -12,7 +13,7 @@ RESERVED_IDS, HEADROOM = 300, 2048
 SKIPPED_MAX = 256
 
 
-def skip_process_ids():
+def skip_process_ids() -> None:
     """Makes the next process of this PID namespace start with a random process ID."""
     try:
         with open(MAX_ID) as file:
@@ -25,13 +26,13 @@ def skip_process_ids():
         use_up_ids(random_below(SKIPPED_MAX))
 
 
-def random_below(limit):
+def random_below(limit: int) -> int:
     """Returns a random number below `limit`. Does not use the module `random`, because forked processes inherit its
     state and would all get the same number."""
     return int.from_bytes(os.urandom(8), 'little') % limit
 
 
-def use_up_ids(count):
+def use_up_ids(count: int) -> None:
     running = _thread.allocate_lock()
     for _ in range(count):
         running.acquire()

@@ -1,9 +1,16 @@
 """Sets up what a worker sees of the machine: its own scratch folder, processes and user. The sandbox init runs this
 code."""
+
+from __future__ import annotations
+
 import contextlib
 import os
 
 from . import native
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
 
 # Only the fork server and sandbox inits see this folder. It contains the folders of all workers, the executor's socket,
 # and the code cache.
@@ -20,7 +27,7 @@ FILE_BYTES_MIN = 4096
 CLOSED = native.MS_NOSUID | native.MS_NODEV
 
 
-def map_account(uid, gid):
+def map_account(uid: int, gid: int) -> None:
     """Maps the user to the same ID in the new user namespace, and prevents that further user namespaces are created
     inside it."""
     for name, text in (('setgroups', 'deny'), ('uid_map', '%d %d 1' % (uid, uid)), ('gid_map', '%d %d 1' % (gid, gid))):
@@ -30,12 +37,12 @@ def map_account(uid, gid):
         write('/proc/sys/user/max_user_namespaces', '0')
 
 
-def write(path, text):
+def write(path: str, text: str) -> None:
     with open(path, 'w') as file:
         file.write(text)
 
 
-def bind_here(handle, path):
+def bind_here(handle: int, path: str) -> None:
     """Mounts a folder at another path and closes its handle. Makes the folder the working directory and mounts `.`,
     because the path of the handle, /proc/self/fd/N, may not exist."""
     try:
@@ -50,16 +57,20 @@ class WorkerNamespace:
     """`folder`: the worker's folder on disk, of which the worker sees only the subfolders for its temporary files and its
     output."""
 
-    def __init__(self, request, sandbox, uid, gid):
+    def __init__(self, request: JsonObject, sandbox: JsonObject, uid: int, gid: int) -> None:
         self._sandbox = sandbox
         self._uid, self._gid = uid, gid
         self._folder_path = os.path.join(SCRATCH_ROOT, request['folder'])
         self._bytes = request['sharedMemoryBytes']
         self.folder = self._code = None
 
-    def prepare(self):
+    def prepare(self) -> None:
         native.mount('none', '/', None, native.MS_REC | native.MS_PRIVATE)
-        shared = [(path, os.open(path, os.O_PATH | os.O_CLOEXEC)) for path in self._sandbox['shared'] if path.startswith(SCRATCH + '/')]
+        shared = [
+            (path, os.open(path, os.O_PATH | os.O_CLOEXEC))
+            for path in self._sandbox['shared']
+            if path.startswith(SCRATCH + '/')
+        ]
         self._show_scratch()
         native.mount('tmpfs', SHARED_MEMORY, 'tmpfs', CLOSED, self._size(self._bytes) + ',mode=1777')
         for path, handle in shared:
@@ -76,36 +87,36 @@ class WorkerNamespace:
         self._code = os.open(CODE_ROOT, os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)
         self._cover(HIDDEN)
 
-    def protect_processes(self):
+    def protect_processes(self) -> None:
         """Makes /proc read-only. Otherwise a script could lower its `oom_score_adj`, and the kernel might kill the
         database instead of the script when memory is exhausted."""
         if self._sandbox['proc']:
             native.mount(None, '/proc', None, native.MS_REMOUNT | native.MS_RDONLY | native.MS_NOEXEC | CLOSED)
 
-    def _size(self, wanted):
+    def _size(self, wanted: int) -> str:
         return 'size=%d,nr_inodes=%d' % (wanted, max(64, wanted // FILE_BYTES_MIN))
 
-    def _show_scratch(self):
+    def _show_scratch(self) -> None:
         source = os.path.join(self._folder_path, 'tmp')
         os.mkdir(source, 0o700)
         os.chown(source, self._uid, self._gid)
         # The mount inherits nosuid and nodev from the mount that bubblewrap has made.
         native.mount(source, SCRATCH, None, native.MS_BIND)
 
-    def _show_progress(self):
+    def _show_progress(self) -> None:
         source = os.path.join(self._folder_path, PROGRESS)
         if os.path.exists(source):
             shown = os.path.join(SCRATCH, PROGRESS)
             os.close(os.open(shown, os.O_WRONLY | os.O_CREAT, 0o600))
             native.mount(source, shown, None, native.MS_BIND)
 
-    def _name_account(self):
+    def _name_account(self) -> None:
         """Mounts an /etc/passwd and an /etc/group with one line each, because programs look up their own user name,
         group and home folder."""
         self._show_text('/etc/passwd', 'das:x:%d:%d::%s:/bin/sh\n' % (self._uid, self._gid, SCRATCH))
         self._show_text('/etc/group', 'das:x:%d:\n' % self._gid)
 
-    def _show_text(self, path, text):
+    def _show_text(self, path: str, text: str) -> None:
         source = os.path.join(SHARED_MEMORY, '.das-text')
         write(source, text)
         os.chmod(source, 0o444)
@@ -113,15 +124,17 @@ class WorkerNamespace:
         native.mount(None, path, None, native.MS_REMOUNT | native.MS_BIND | native.MS_RDONLY | CLOSED)
         os.unlink(source)
 
-    def _cover(self, path):
-        native.mount('tmpfs', path, 'tmpfs', CLOSED | native.MS_NOEXEC | native.MS_RDONLY, 'size=4k,nr_inodes=1,mode=555')
+    def _cover(self, path: str) -> None:
+        native.mount(
+            'tmpfs', path, 'tmpfs', CLOSED | native.MS_NOEXEC | native.MS_RDONLY, 'size=4k,nr_inodes=1,mode=555'
+        )
 
-    def bind(self, name, kind):
+    def bind(self, name: str, kind: str) -> None:
         """Shows a folder to the worker. `output`: a writable folder inside the worker's folder on disk. Other folders
         belong to the code cache, which is already read-only in the sandbox."""
         root = self.folder if kind == 'output' else self._code
         chosen = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC, dir_fd=root)
         bind_here(chosen, BOUND[kind])
 
-    def resize(self, wanted):
+    def resize(self, wanted: int) -> None:
         native.mount(None, SHARED_MEMORY, None, native.MS_REMOUNT | CLOSED, self._size(wanted))

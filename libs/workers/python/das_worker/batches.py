@@ -1,11 +1,20 @@
 """Sends items as lines to a command. One process handles many items. If the process fails, the first item without a
 result runs alone in the next process. This shows whether that item caused the failure."""
+
+from __future__ import annotations
+
 from collections import deque
 
 from .encode import check_result
 from .failures import Limit, scrub
 from .items import Refused
 from .mapping import FLUSH_S
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+    from .command import CommandMapper
 
 # Maximum input of one process (bytes). Some commands read all of their input before they write.
 BATCH_BYTES = 8 * 1024 * 1024
@@ -27,7 +36,7 @@ LINES_HINT = 'the command must write one line for each line that it reads; use -
 class Hopeless(Exception):
     """The part cannot succeed on any node."""
 
-    def failure(self):
+    def failure(self) -> JsonObject:
         message, *hint = map(scrub, self.args)
         return {'code': 'COMMAND_INVALID', 'message': message, **({'hint': hint[0]} if hint else {})}
 
@@ -39,26 +48,26 @@ class Mismatch(Exception):
 class Whole:
     """Sends one item to the command. The complete output is the result of the item."""
 
-    def __init__(self, item):
+    def __init__(self, item: bytes) -> None:
         self._left = [item + b'\n']
         self._received, self._size = [], 0
 
-    def source(self):
+    def source(self) -> bytes:
         return self._left.pop() if self._left else b''
 
-    def on_output(self, piece):
+    def on_output(self, piece: bytes) -> None:
         self._received.append(piece)
         self._size += len(piece)
         check_result(self._size)
 
     @property
-    def text(self):
+    def text(self) -> bytes:
         text = b''.join(self._received)
         return text[:-1] if text.endswith(b'\n') else text
 
 
 class Batches:
-    def __init__(self, mapper):
+    def __init__(self, mapper: CommandMapper) -> None:
         self._mapper = mapper
         # Maximum number of items for one process. After a failure, the first item without a result runs alone. If this
         # item succeeds, a later item has caused the failure, and the results before that item were lost in the buffer
@@ -66,7 +75,7 @@ class Batches:
         self._most = mapper.to
         self._alone = False
 
-    def next(self, item):
+    def next(self, item: bytes) -> None:
         mapper = self._mapper
         if b'\n' in item:
             return mapper.fail(NO_LINE)
@@ -85,7 +94,7 @@ class Batches:
 class Batch:
     """Sends items to one process, starting at `mapper.at`. The process must write exactly one line for each item."""
 
-    def __init__(self, mapper, most):
+    def __init__(self, mapper: CommandMapper, most: int) -> None:
         self._mapper = mapper
         self._first = self.end = mapper.at
         self._limit = min(mapper.to, self._first + most)
@@ -98,10 +107,10 @@ class Batch:
         self._received = 0
 
     @property
-    def size(self):
+    def size(self) -> int:
         return self.end - self._first
 
-    def run(self):
+    def run(self) -> JsonObject | None:
         """Runs the process. Returns the failure, or None if every item has its result. Raises Hopeless."""
         mapper = self._mapper
         try:
@@ -128,7 +137,7 @@ class Batch:
             return self._mismatched()
         return None
 
-    def _mismatched(self):
+    def _mismatched(self) -> JsonObject:
         given = self.size if self._given_all else self._limit - self._first
         words = 'the command wrote %d line%s for %s' % (
             self._received,
@@ -140,7 +149,7 @@ class Batch:
         self.end = self._first + 1
         return {'code': 'COMMAND_INVALID', 'message': words, 'hint': LINES_HINT}
 
-    def _source(self):
+    def _source(self) -> bytes:
         """Returns the next items as lines, or b'' if this process gets no more items. This is the case after the end of
         the time slice. The process then still handles the items that it has received."""
         if self.size > 0 and self._mapper.has_slice_ended:
@@ -148,7 +157,7 @@ class Batch:
             return b''
         return self._next_lines()
 
-    def _next_lines(self):
+    def _next_lines(self) -> bytes:
         lines, size = [], 0
         while size < PIECE and self.end < self._limit and self._bytes < BATCH_BYTES:
             item = self._mapper.items.get(self.end)
@@ -161,7 +170,7 @@ class Batch:
         self._given_all = not lines
         return b''.join(lines)
 
-    def _on_output(self, piece):
+    def _on_output(self, piece: bytes) -> None:
         *whole, rest = piece.split(b'\n')
         for line in whole:
             self._line(line)
@@ -173,7 +182,7 @@ class Batch:
             raise Mismatch
         self._report_lines(self.size - 1)
 
-    def _line(self, line):
+    def _line(self, line: bytes) -> None:
         if self._rest:
             line = b''.join(self._rest) + line
             self._rest, self._rest_bytes = [], 0
@@ -181,7 +190,7 @@ class Batch:
         self._ahead += len(line) + 1
         self._received += 1
 
-    def _report_lines(self, upto):
+    def _report_lines(self, upto: int) -> None:
         """Reports the lines of the first `upto` items of this process. While the command runs, the line of its last
         item is not reported, because the command can still fail at that item."""
         while self._lines and self._mapper.at - self._first < upto:

@@ -1,10 +1,18 @@
 """Exchanges frames with the executor over file descriptor 3: [u32 length, little endian][one byte: type][payload]. The
 size of a frame is limited in both directions."""
+
+from __future__ import annotations
+
+import io
 import os
 import select
 import struct
 import threading
 from collections import deque
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
 
 FD = 3
 # Maximum size of a frame (bytes). A frame can contain a result of 16 MiB and a header.
@@ -22,16 +30,16 @@ class Channel:
     """The connection to the executor. Only one thread may read. Any thread may write, but not in a process that the
     script forked."""
 
-    def __init__(self):
+    def __init__(self) -> None:
         os.set_blocking(FD, True)
         self._pid = os.getpid()
-        self._input = open(FD, 'rb', buffering=1 << 16, closefd=False)
+        self._input = io.BufferedReader(io.FileIO(FD, closefd=False), 1 << 16)
         # Frames that arrived while the worker waited for a reply. They contain at most all items of the running part.
-        self._ahead = deque()
+        self._ahead: deque[tuple[str, bytes]] = deque()
         self._asked = 0
         self._writing = threading.Lock()
 
-    def read(self):
+    def read(self) -> tuple[str, bytes]:
         """Returns the next frame: (type, payload). Raises Closed if the executor has closed the connection."""
         while True:
             kind, payload = self._ahead.popleft() if self._ahead else self._next()
@@ -40,17 +48,17 @@ class Channel:
                 return kind, payload
 
     @property
-    def ours(self):
+    def ours(self) -> bool:
         """Returns whether the current process is the worker, and not a process that the script forked."""
         return os.getpid() == self._pid
 
-    def tell(self, question):
+    def tell(self, question: JsonObject) -> int:
         """Sends a request and does not wait for the reply, which is ignored. Returns the number of the request."""
         self._asked += 1
         self.send_json('C', {'id': self._asked, **question})
         return self._asked
 
-    def ask(self, question):
+    def ask(self, question: JsonObject) -> JsonObject:
         """Sends a request and returns the reply. A signal handler of the script can end the wait with an exception. The
         channel then stays usable."""
         import json
@@ -67,7 +75,7 @@ class Channel:
             if answer['id'] == number:
                 return answer
 
-    def _has_input(self):
+    def _has_input(self) -> bool:
         # The lock prevents other threads from writing while the descriptor is non-blocking.
         with self._writing:
             os.set_blocking(FD, False)
@@ -78,7 +86,7 @@ class Channel:
             finally:
                 os.set_blocking(FD, True)
 
-    def _next(self):
+    def _next(self) -> tuple[str, bytes]:
         try:
             head = self._input.read(HEAD.size)
             if len(head) < HEAD.size:
@@ -93,18 +101,18 @@ class Channel:
             raise Closed
         return chr(kind), payload
 
-    def send(self, kind, *chunks):
+    def send(self, kind: str, *chunks: bytes | memoryview) -> None:
         self._write([HEAD.pack(sum(map(len, chunks)), ord(kind)), *chunks])
 
-    def send_json(self, kind, value):
+    def send_json(self, kind: str, value: object) -> None:
         self.send(kind, dumps(value))
 
-    def send_raw(self, kind, head, *chunks):
+    def send_raw(self, kind: str, head: JsonObject, *chunks: bytes) -> None:
         """Sends a frame whose payload has three fields: the length of a JSON header, the header, and raw bytes."""
         text = dumps(head)
         self.send(kind, U32.pack(len(text)), text, *chunks)
 
-    def _write(self, chunks):
+    def _write(self, chunks: list[bytes | memoryview]) -> None:
         if os.getpid() != self._pid:
             raise Closed
         with self._writing:
@@ -119,7 +127,7 @@ class Channel:
                 raise Closed from None
 
 
-def dumps(value):
+def dumps(value: object) -> bytes:
     import json
 
     return json.dumps(value, separators=(',', ':')).encode()

@@ -1,8 +1,17 @@
 """Makes the script importable in its child processes. `multiprocessing` and joblib send only the names of a function
 and its module to a child process, which then imports the module."""
+
+from __future__ import annotations
+
 import json
 import os
 import sys
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from types import ModuleType
+
+    from das_sandbox.json_types import JsonObject
 
 FOLDER = '.das-import'
 DATA = 'job.json'
@@ -60,7 +69,7 @@ def cancelled():
 '''
 
 
-def offer(head, text, module):
+def offer(head: JsonObject, text: str, module: ModuleType) -> None:
     """Writes the script to the worker's folder, and adds that folder to the module search path. Child processes
     inherit the path."""
     job = {name: head[name] for name in ('params', 'job', 'node', 'filename')}

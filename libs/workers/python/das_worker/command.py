@@ -1,5 +1,8 @@
 """Runs jobs whose code is a command. The command runs once for many items, once for each item, or once for the whole
 job."""
+
+from __future__ import annotations
+
 import json
 import os
 import re
@@ -8,15 +11,23 @@ from time import monotonic
 
 from . import failures
 from .batches import PIECE, Batches, Hopeless, Whole
-from .channel import U32
+from .channel import U32, Channel
 from .encode import check_result
 from .failures import Limit
-from .files import open_files
+from .files import Files, open_files
 from .hints import NO_MEMORY, explain_command
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full, slice_end
 from .piping import Run, how_it_ended
 from .program import FOLDER, BadItem, Program, environment, part_environment
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from das_sandbox.json_types import JsonObject
+
+    from .state import State
 
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file'}
 # Messages of the operating system for exceeded limits. Most commands print them, so they show which limit was exceeded.
@@ -31,7 +42,7 @@ MESSAGES = (
 class Command:
     """The code of a job that is a command. It has the same methods as `script.Script`."""
 
-    def __init__(self, head, state):
+    def __init__(self, head: JsonObject, state: State) -> None:
         self.spec = head['command']
         self.node = head['node']
         self.state = state
@@ -45,13 +56,20 @@ class Command:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
             link_files(head.get('folder'), FOLDER)
 
-    def begin(self, head):
+    def begin(self, head: JsonObject) -> None:
         self.has_input = head.get('hasInput', False)
         cpu_ms = head['cpuMs']
         self.cpu_s = self.cpu_left = None if cpu_ms is None else cpu_ms / 1000
         self.env = {**self._env, **part_environment(head)}
 
-    def start(self, source, on_output, item=None, number=None, path=None):
+    def start(
+        self,
+        source: Callable[[], bytes] | None,
+        on_output: Callable[[bytes], None],
+        item: bytes | None = None,
+        number: int | None = None,
+        path: str | None = None,
+    ) -> Run:
         """Starts the command and returns the started `Run`. Raises BadItem, or Hopeless if the command cannot be
         started."""
         argv, variables = self.program.prepare(item or b'', number or 0, path)
@@ -63,7 +81,7 @@ class Command:
             shown = failures.short(str(argv[0]), 200)
             raise Hopeless('%s cannot be started on %s: %s' % (shown, self.node, reason)) from None
 
-    def finish(self, run):
+    def finish(self, run: Run) -> None:
         """Waits until a run has ended. Subtracts its CPU time from the remaining CPU time of the part, because all runs
         of a part share one limit. A run that is killed because of invalid output also counts."""
         try:
@@ -73,10 +91,10 @@ class Command:
                 self.cpu_left -= run.usage.ru_utime + run.usage.ru_stime
 
     @property
-    def has_time_left(self):
+    def has_time_left(self) -> bool:
         return self.cpu_left is None or self.cpu_left > 0
 
-    def failure_of(self, run):
+    def failure_of(self, run: Run) -> JsonObject:
         """Returns the failure of a run, with a message for the user."""
         lines = run.last_error_lines()
         words = lines[-1] if lines else ''
@@ -93,13 +111,13 @@ class Command:
                 failure['hint'] = failures.scrub(hint)
         return failure
 
-    def _limit_of(self, run, words):
+    def _limit_of(self, run: Run, words: str) -> str | None:
         used = run.usage.ru_utime + run.usage.ru_stime
         if run.exit == -signal.SIGKILL and self.cpu_s is not None and used >= self.cpu_s:
             return 'cpu'
         return SIGNALS.get(run.exit) or next((kind for said, kind in MESSAGES if said.search(words)), None)
 
-    def map(self, channel, head):
+    def map(self, channel: Channel, head: JsonObject) -> JsonObject:
         """Runs a `map` part. Returns the content of the `X` frame, which reports the end of the part to the
         executor."""
         mapper = CommandMapper(channel, self, head)
@@ -112,9 +130,11 @@ class Command:
         return {}
 
 
-def link_files(folder, into):
+def link_files(folder: str | None, into: str) -> None:
     """Creates links in the folder `into` to the files and folders that were sent with the command."""
-    for name in os.listdir(folder) if folder else ():
+    if not folder:
+        return
+    for name in os.listdir(folder):
         link = os.path.join(into, name)
         if not os.path.lexists(link):
             os.symlink(os.path.join(folder, name), link)
@@ -123,29 +143,31 @@ def link_files(folder, into):
 class CommandMapper:
     """Runs a command for the items of one part. Like `mapping.Mapper`, it reports the items in order."""
 
-    def __init__(self, channel, command, head):
+    def __init__(self, channel: Channel, command: Command, head: JsonObject) -> None:
         self.channel, self.command, self.state = channel, command, command.state
         self.items = Items(channel, head, command.spec['items'] == 'json')
         self.to = head['to']
         self.at = self.sent = head['from']
         self.failed = 0
-        self.lines, self.size = [], 0
+        self.lines: list[bytes] = []
+        self.size = 0
         self.flushed_at = monotonic()
         self._slice_end = slice_end(head)
 
-    def run(self):
+    def run(self) -> None:
         step = self._one_item if self.command.program.per_item else Batches(self).next
-        if self.command.files is not None:
-            step = self._one_file
+        files = self.command.files
         while self.at < self.to:
             given = self.items.get(self.at)
             if isinstance(given, Refused):
-                self.fail(given.failure, given.text)
+                self.fail(given.failure)
+            elif files is not None:
+                self._one_file(files, given)
             else:
                 step(given)
         self.flush()
 
-    def result(self, text):
+    def result(self, text: bytes) -> None:
         """Reports the text as the result of the next item. If the text is not a valid result, reports a failure."""
         try:
             line = result_of(text, self.command.as_json)
@@ -158,9 +180,11 @@ class CommandMapper:
         if self.size >= FLUSH_BYTES:
             self.flush()
 
-    def fail(self, failure, text=None):
+    def fail(self, failure: JsonObject) -> None:
         self.flush()
-        given = self.items.get(self.at) if text is None else text
+        given = self.items.get(self.at)
+        if isinstance(given, Refused):
+            given = given.text
         shown = failures.short(given[:1000].decode('utf-8', 'replace'), failures.ITEM_CHARS)
         report = {**failure, 'item': self.at, 'itemText': shown}
         if failure.get('code') == 'ITEM_LIMIT':
@@ -172,39 +196,39 @@ class CommandMapper:
         if self.failed >= FAILURES_MAX:
             raise Full
 
-    def refuse(self, fault):
+    def refuse(self, fault: Limit) -> None:
         self.fail(failed(fault))
 
-    def flush(self):
+    def flush(self) -> None:
         self.flushed_at = monotonic()
         if self.lines:
             self.channel.send('O', U32.pack(self.at - self.sent), b'\n'.join(self.lines), b'\n')
             self.lines, self.size, self.sent = [], 0, self.at
 
     @property
-    def has_slice_ended(self):
+    def has_slice_ended(self) -> bool:
         return monotonic() >= self._slice_end
 
-    def return_rest_without_time(self):
+    def return_rest_without_time(self) -> None:
         """If the CPU time or the time slice of this part is used up, returns the remaining items to the leader, which
         creates new parts for them. Each new part has its own limits."""
         if (self.has_slice_ended or not self.command.has_time_left) and self.at < self.to:
             self.flush()
             raise Full
 
-    def tick(self):
+    def tick(self) -> None:
         if self.lines and monotonic() - self.flushed_at >= FLUSH_S:
             self.flush()
 
-    def _advance(self):
+    def _advance(self) -> None:
         self.at += 1
         self.items.done(self.at)
         self.state.view[0] = self.at
 
-    def _one_file(self, line):
+    def _one_file(self, files: Files, line: bytes) -> None:
         """Runs the command for a file. If the command contains no placeholder such as {}, it reads the file from
         standard input."""
-        file = self.command.files.open(self.at, json.loads(line))
+        file = files.open(self.at, json.loads(line))
         try:
             content = open(file, 'rb')
         except OSError as fault:
@@ -215,12 +239,14 @@ class CommandMapper:
         # result.
         self.flush()
 
-    def _one_item(self, item, path=None, source=None):
+    def _one_item(self, item: bytes, path: str | None = None, source: Callable[[], bytes] | None = None) -> None:
         out = Whole(item)
         try:
             source = None if self.command.program.has_placeholder else source or out.source
             if self.command.state.output:
-                self.command.state.output.enter(self.at, item if path is None else {'name': item.decode('utf-8', 'replace')})
+                self.command.state.output.enter(
+                    self.at, item if path is None else {'name': item.decode('utf-8', 'replace')}
+                )
             run = self.command.start(source, out.on_output, item, self.at, path)
             self.command.finish(run)
         except (BadItem, NotAResult, Limit) as fault:
@@ -234,20 +260,20 @@ class CommandMapper:
         self.return_rest_without_time()
 
 
-def failed(reason):
+def failed(reason: Exception | str) -> JsonObject:
     by_limit = failures.by_limit(reason.kind) if isinstance(reason, Limit) else None
     return by_limit or {'code': 'COMMAND_FAILED', 'message': failures.scrub(str(reason))}
 
 
-def logger(number):
+def logger(number: int | None) -> Callable[[bytes], None]:
     """Returns a function that writes the command's stderr to the job's log. If the command runs for one item, each line
     starts with the number of the item."""
     if number is None:
-        return lambda piece: write_all(piece)
+        return write_all
     label = b'item %d: ' % number
     is_new_line = True
 
-    def log(piece):
+    def log(piece: bytes) -> None:
         # A program can write one line in several pieces.
         nonlocal is_new_line
         write_all((label if is_new_line else b'') + label.join(piece.splitlines(True)))
@@ -256,6 +282,6 @@ def logger(number):
     return log
 
 
-def write_all(piece):
+def write_all(piece: bytes) -> None:
     while piece:
         piece = piece[os.write(2, piece) :]

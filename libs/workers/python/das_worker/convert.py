@@ -1,6 +1,13 @@
 """Converts values of types that JSON does not support. Types are recognized by their names, so that their modules need
 not be imported."""
+
+from __future__ import annotations
+
 import operator
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
 
 # For each type, the function that converts its values. The key is the type's module and name. The conversion also
 # applies to derived types.
@@ -17,7 +24,7 @@ INFINITY = float('inf')
 NOT_JSON = 'a result of type %s is not JSON; return dict, list, str, int, float, bool or None'
 
 
-def convert(value):
+def convert(value: Any) -> object:
     """Returns a simpler value. The members of that value possibly need a conversion too. Raises TypeError for an
     unsupported type."""
     kind = type(value)
@@ -39,12 +46,12 @@ def convert(value):
     raise TypeError(NOT_JSON % kind.__name__)
 
 
-def simplify(value, strict):
+def simplify(value: object, strict: bool) -> tuple[object, int]:
     """Returns a copy that contains only types of JSON, and the number of replaced values. NaN and infinite numbers are
     replaced by None, unless `strict` is set."""
     replaced = 0
 
-    def copy(value):
+    def copy(value: object) -> object:
         nonlocal replaced
         if isinstance(value, float):
             if strict or abs(value) < INFINITY:
@@ -62,7 +69,7 @@ def simplify(value, strict):
     return copy(value), replaced
 
 
-def copy_key(key):
+def copy_key(key: object) -> str | float | None:
     while key is not None and not isinstance(key, (str, int, float)):
         key = convert(key)
         if isinstance(key, (list, tuple, dict)):

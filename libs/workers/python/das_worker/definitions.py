@@ -1,24 +1,43 @@
 """Finds the names that a script defines at its top level. An imported name counts only if a file of the script's bundle defines it."""
+
+from __future__ import annotations
+
 import ast
 import os
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from das_sandbox.json_types import JsonObject
 
 FUNCTIONS = ('split', 'map', 'combine', 'reduce', 'gather', 'main', 'on_success', 'on_failure')
 # Another name for the function `map` of a script, so that the script can also call the built-in function `map`.
 MAP_ALIAS = 'map_item'
-LITERALS = (ast.Constant, ast.JoinedStr, ast.List, ast.Tuple, ast.Set, ast.Dict, ast.ListComp, ast.SetComp, ast.DictComp)
+LITERALS = (
+    ast.Constant,
+    ast.JoinedStr,
+    ast.List,
+    ast.Tuple,
+    ast.Set,
+    ast.Dict,
+    ast.ListComp,
+    ast.SetComp,
+    ast.DictComp,
+)
 
 
-def read_source(head):
+def read_source(head: JsonObject) -> str:
     """Returns the script's text. Removes the byte order mark with which some editors start a file."""
     return head['text'][1:] if head['text'].startswith('\ufeff') else head['text']
 
 
-def find_names(tree, filename, folder=None):
+def find_names(tree: ast.Module, filename: str, folder: str | None = None) -> set[str]:
     """Returns the names that the script defines. `folder`: the root folder of the script's bundle, or None."""
     return Definitions(folder).names_in(tree.body, filename)
 
 
-def list_functions(names):
+def list_functions(names: set[str]) -> dict[str, bool]:
     """Returns a dict with all names in FUNCTIONS. A value is True if the script defines a function with that name."""
     return {name: name in names or (name == 'map' and MAP_ALIAS in names) for name in FUNCTIONS}
 
@@ -27,11 +46,11 @@ class Definitions:
     """Finds the names that modules define. Follows imports to other files of the bundle, and parses each file only
     once."""
 
-    def __init__(self, folder):
-        self._folder = folder
-        self._names = {}
+    def __init__(self, folder: str | None) -> None:
+        self._folder = folder or ''
+        self._names: dict[str, set[str]] = {}
 
-    def names_in(self, statements, path):
+    def names_in(self, statements: Iterable[ast.AST], path: str) -> set[str]:
         """Returns the names that def, class, an assignment or an import from the bundle defines. Also searches the
         blocks of statements such as if, try and with. Omits names that are bound only to literals."""
         names = set()
@@ -50,7 +69,7 @@ class Definitions:
                     names |= self.names_in(getattr(node, part, None) or [], path)
         return names
 
-    def _imported(self, node, path):
+    def _imported(self, node: ast.ImportFrom, path: str) -> set[str]:
         file = self._find_file(node, path) if self._folder else None
         if file is None:
             return set()
@@ -59,7 +78,7 @@ class Definitions:
             return known
         return {alias.asname or alias.name for alias in node.names if alias.name in known}
 
-    def _names_of(self, file):
+    def _names_of(self, file: str) -> set[str]:
         if file not in self._names:
             # This entry prevents an endless recursion if modules import each other.
             self._names[file] = set()
@@ -72,7 +91,7 @@ class Definitions:
                 pass
         return self._names[file]
 
-    def _find_file(self, node, path):
+    def _find_file(self, node: ast.ImportFrom, path: str) -> str | None:
         """Returns the path of the module that a `from … import` names, relative to the bundle. Returns None if the
         module is not in the bundle."""
         steps = (node.module or '').replace('.', '/')
@@ -87,7 +106,7 @@ class Definitions:
         return None
 
 
-def bound(target, value, names):
+def bound(target: ast.expr, value: ast.expr | None, names: set[str]) -> None:
     """Adds the names to which an assignment possibly binds a function. `value`: None for an unknown value."""
     if isinstance(target, ast.Name) and not is_literal(value):
         names.add(target.id)
@@ -98,14 +117,14 @@ def bound(target, value, names):
             bound(part, values[at] if is_paired else None, names)
 
 
-def is_literal(node):
+def is_literal(node: ast.expr | None) -> bool:
     """Returns whether an expression is a literal, or a calculation that begins with one. Its value is no function."""
     while isinstance(node, (ast.BinOp, ast.UnaryOp)):
         node = node.left if isinstance(node, ast.BinOp) else node.operand
     return isinstance(node, LITERALS)
 
 
-def is_main_guard(node):
+def is_main_guard(node: ast.AST) -> bool:
     """Returns whether a statement is `if __name__ == "__main__":`. Its block does not run in a worker."""
     return (
         isinstance(node, ast.If)

@@ -1,10 +1,18 @@
 """Encodes values as JSON in the form that all nodes use: compact, in UTF-8, and without NaN. Reuses one encoder, which
 is five times as fast as json.dumps."""
+
+from __future__ import annotations
+
 import json
 import json.encoder
 import re
 
 from .convert import convert, simplify
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from typing import Any
 
 RESULT_BYTES_MAX = 16 * 1024 * 1024
 _results = {'most': RESULT_BYTES_MAX}
@@ -12,32 +20,31 @@ SURROGATES = re.compile('[\ud800-\udfff]')
 _markers = {}
 # `replaced`: how many NaN or infinite numbers in the results of this part were replaced by null. `strict`: if True,
 # such numbers are not replaced, and the item fails.
-numbers = {'strict': False, 'replaced': 0}
+numbers: dict[str, Any] = {'strict': False, 'replaced': 0}
 
 
-_options = dict(ensure_ascii=False, allow_nan=False, separators=(',', ':'), default=convert)
-_plain = json.JSONEncoder(**_options)
+_plain = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(',', ':'), default=convert)
+# The encoder in C is not documented, and some interpreters lack it.
+_make_encoder = getattr(json.encoder, 'c_make_encoder', None)
 
-if json.encoder.c_make_encoder is not None:
-    chunks = json.encoder.c_make_encoder(
-        _markers, convert, json.encoder.encode_basestring, None, ':', ',', False, False, False
-    )
+if _make_encoder is not None:
+    chunks = _make_encoder(_markers, convert, json.encoder.encode_basestring, None, ':', ',', False, False, False)
 else:
 
-    def chunks(value, _level):
+    def chunks(value: object, _level: int) -> Iterable[str]:
         return (_plain.encode(value),)
 
 
-def limit_results(most):
+def limit_results(most: int) -> None:
     """Sets the maximum size of a result. It applies until this process exits."""
     _results['most'] = min(most, RESULT_BYTES_MAX)
 
 
-def most_of_result():
+def most_of_result() -> int:
     return _results['most']
 
 
-def check_result(size):
+def check_result(size: int) -> None:
     """Raises Limit if a result is too large."""
     if size > _results['most']:
         from .failures import Limit
@@ -45,7 +52,7 @@ def check_result(size):
         raise Limit('itemOutput', 'the result has %d bytes; the limit is %d' % (size, _results['most']))
 
 
-def encode(value):
+def encode(value: object) -> str:
     """Returns the JSON text of a value. Raises TypeError or ValueError with a message for the user."""
     try:
         return ''.join(chunks(value, 0))
@@ -58,7 +65,7 @@ def encode(value):
         raise
 
 
-def encode_simplified(value, fault):
+def encode_simplified(value: object, fault: Exception) -> str:
     """Returns the JSON text of a value that the encoder rejected with the exception `fault`. Raises `fault` again,
     unless the reason was a number or a key that can be converted."""
     _markers.clear()
@@ -74,21 +81,23 @@ def encode_simplified(value, fault):
     return text
 
 
-def report_replaced():
+def report_replaced() -> None:
     """Prints to the job's log how many numbers of the part were replaced by null."""
     count, numbers['replaced'] = numbers['replaced'], 0
     if count:
         import sys
 
-        words = 'warning: %d NaN or infinite number%s in the results became null; use --strict-json to reject such results'
+        words = (
+            'warning: %d NaN or infinite number%s in the results became null; use --strict-json to reject such results'
+        )
         print(words % (count, '' if count == 1 else 's'), file=sys.stderr)
 
 
-def forget_failed():
+def forget_failed() -> None:
     _markers.clear()
 
 
-def to_bytes(text):
+def to_bytes(text: str) -> bytes:
     """Encodes text as UTF-8. Lone surrogates, which UTF-8 cannot represent, become JSON escapes."""
     try:
         return text.encode()
@@ -96,14 +105,14 @@ def to_bytes(text):
         return SURROGATES.sub(lambda found: '\\u%04x' % ord(found[0]), text).encode()
 
 
-def decode_lines(block):
+def decode_lines(block: bytes) -> list[Any]:
     """Returns the items of a block of JSON lines. Parses the whole block as one array, because that takes 0.44 us per
     item instead of 3.3 us. Raises ValueError."""
     text = block[:-1] if block.endswith(b'\n') else block
     return json.loads(b'[' + text.replace(b'\n', b',') + b']')
 
 
-def why_not_json(thrown):
+def why_not_json(thrown: Exception) -> str:
     """Returns the reason why a result is not JSON. Some messages of the encoder do not name the cause, so they are
     replaced."""
     text = str(thrown)

@@ -1,10 +1,19 @@
 """Describes failures of a script: the message, and the part of the traceback that belongs to the script."""
+
+from __future__ import annotations
+
 import errno
 import linecache
 import traceback
 
 from .hints import explain_file, explain_map
 from .retrying import retry_wish
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from types import TracebackType
+
+    from das_sandbox.json_types import JsonObject
 
 MESSAGE_CHARS = 2_000
 TRACEBACK_CHARS = 7_800
@@ -13,26 +22,27 @@ ITEM_CHARS = 200
 OURS = '<das>/'
 # Exit codes of a process that the kernel possibly killed for memory: SIGKILL, and the code that a shell reports for it.
 KILLED = (-9, 137)
+LIMIT_BY_ERRNO = {errno.ENOMEM: 'memory', errno.EFBIG: 'file', errno.ENOSPC: 'scratch', errno.EDQUOT: 'scratch'}
 
 
 # The message for each limit of the job. The executor sends the messages together with the script.
-words = {}
+words: dict[str, dict[str, str]] = {}
 
 
 class Limit(Exception):
     """A limit of the job was exceeded. `kind` names the limit."""
 
-    def __init__(self, kind, detail):
+    def __init__(self, kind: str, detail: str) -> None:
         super().__init__(detail)
         self.kind = kind
 
 
-def set_limit_messages(messages):
+def set_limit_messages(messages: dict[str, dict[str, str]]) -> None:
     words.clear()
     words.update(messages)
 
 
-def limit_of(thrown):
+def limit_of(thrown: BaseException) -> str | None:
     """Returns the kind of the limit that caused the exception, or None."""
     if isinstance(thrown, Limit):
         return thrown.kind
@@ -44,10 +54,10 @@ def limit_of(thrown):
         return None
     if thrown.errno == errno.EAGAIN and starts_a_process(thrown):
         return 'processes'
-    return {errno.ENOMEM: 'memory', errno.EFBIG: 'file', errno.ENOSPC: 'scratch', errno.EDQUOT: 'scratch'}.get(thrown.errno)
+    return LIMIT_BY_ERRNO.get(thrown.errno or 0)
 
 
-def starts_a_process(thrown):
+def starts_a_process(thrown: BaseException) -> bool:
     """Returns whether the script raised the exception when it started a process. The error number alone does not show
     this, because reading from a socket without data raises an exception with the same number."""
     frame = thrown.__traceback__
@@ -60,16 +70,16 @@ def starts_a_process(thrown):
     return code.co_name in ('_execute_child', '_fork_exec', '_launch') or 'fork' in line or 'spawn' in line
 
 
-def by_limit(kind, detail=None):
+def by_limit(kind: str | None, detail: str | None = None) -> JsonObject | None:
     """Returns a failure with the message for the exceeded limit. Returns None if `kind` is not a known limit."""
-    limit = words.get(kind)
+    limit = words.get(kind or '')
     if limit is None:
         return None
     message = limit['message'] if detail is None else '%s: %s' % (limit['message'], detail)
     return {'code': 'ITEM_LIMIT', 'message': scrub(message), 'hint': limit['hint']}
 
 
-def frames_of(thrown):
+def frames_of(thrown: BaseException) -> TracebackType | None:
     """Returns the traceback without the worker's own frames at its beginning."""
     frame = thrown.__traceback__
     while frame is not None and frame.tb_frame.f_code.co_filename.startswith(OURS):
@@ -77,7 +87,7 @@ def frames_of(thrown):
     return frame
 
 
-def message_of(thrown):
+def message_of(thrown: BaseException) -> str:
     if isinstance(thrown, SystemExit):
         return 'called sys.exit(%s)' % ('' if thrown.code is None else short(repr_of(thrown.code), 100))
     if isinstance(thrown, KeyboardInterrupt):
@@ -90,14 +100,14 @@ def message_of(thrown):
     return short('%s: %s' % (name, text) if text else name, MESSAGE_CHARS)
 
 
-def repr_of(value):
+def repr_of(value: object) -> str:
     try:
         return repr(value)
     except BaseException:
         return '(%s)' % type(value).__name__
 
 
-def traceback_of(thrown):
+def traceback_of(thrown: BaseException) -> str | None:
     frame = frames_of(thrown)
     if frame is None:
         return None
@@ -109,7 +119,7 @@ def traceback_of(thrown):
     return text if len(text) <= TRACEBACK_CHARS else '... ' + text[-TRACEBACK_CHARS:]
 
 
-def hint_of(thrown):
+def hint_of(thrown: BaseException) -> str | None:
     if isinstance(thrown, MemoryError):
         return 'the worker reached its memory limit; use less memory'
     if isinstance(thrown, RecursionError):
@@ -117,9 +127,9 @@ def hint_of(thrown):
     return explain_map(thrown) or explain_file(thrown, starts_a_process(thrown))
 
 
-def describe(thrown, message=None, with_traceback=True):
+def describe(thrown: BaseException, message: str | None = None, with_traceback: bool = True) -> JsonObject:
     limit = by_limit(limit_of(thrown), None if isinstance(thrown, Limit) else message_of(thrown))
-    failure = limit or {'message': scrub(message or message_of(thrown))}
+    failure: JsonObject = limit or {'message': scrub(message or message_of(thrown))}
     trace = traceback_of(thrown) if with_traceback else None
     if trace:
         failure['traceback'] = scrub(trace)
@@ -134,20 +144,20 @@ def describe(thrown, message=None, with_traceback=True):
     return failure
 
 
-def short(text, chars):
+def short(text: str, chars: int) -> str:
     return text if len(text) <= chars else text[:chars] + '...'
 
 
 _folder = None
 
 
-def known_folder(folder):
+def known_folder(folder: str) -> None:
     """Sets the folder of the bundle. Messages then contain only the names of its files in the bundle."""
     global _folder
     _folder = folder + '/'
 
 
-def scrub(text):
+def scrub(text: str) -> str:
     """Removes the bundle's folder from paths in a text. Also escapes lone surrogates, which UTF-8 cannot represent."""
     if _folder:
         text = text.replace(_folder, '')

@@ -1,9 +1,16 @@
 """Gives scripts the files of a job whose items are files."""
+
+from __future__ import annotations
+
 import base64
 import codecs
 import os
 
 from . import hints
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
 
 # Folder for small files, whose content is part of the item.
 FOLDER = '.das-files'
@@ -14,14 +21,14 @@ class File(dict):
     `file['path']` is the path of a read-only file with the same base name, and `file['text']` the content of this file
     as text."""
 
-    __slots__ = ('_content', '_path', '_unavailable', '_mode', '_modified_ms')
+    __slots__ = ('_content', '_mode', '_modified_ms', '_path', '_unavailable')
 
-    def __init__(self, item, path, content):
+    def __init__(self, item: JsonObject, path: str, content: bytes | None) -> None:
         super().__init__(name=item['name'], bytes=item['bytes'])
         self._path, self._content, self._unavailable = path, content, item.get('unavailable')
         self._mode, self._modified_ms = 0o555 if item.get('executable') else 0o444, item.get('modifiedMs')
 
-    def __missing__(self, key):
+    def __missing__(self, key: str) -> str:
         if key == 'path':
             return self.__fspath__()
         if key != 'text':
@@ -31,7 +38,7 @@ class File(dict):
         with open(self, 'rb') as file:
             return decode(file.read())
 
-    def __fspath__(self):
+    def __fspath__(self) -> str:
         if self._unavailable is not None:
             raise OSError(self._unavailable)
         if self._content is not None and not os.path.exists(self._path):
@@ -47,11 +54,12 @@ class File(dict):
         return self._path
 
 
-def decode(content):
+def decode(content: bytes) -> str:
     """Returns the text of a file, by the rules of `--input`: gzip is unpacked, and a byte order mark selects the
     encoding. Raises UnicodeDecodeError if the content is not text."""
     if content.startswith(b'\x1f\x8b\x08'):
         import gzip  # Most workers never need this module, so it must not delay their start.
+
         content = gzip.decompress(content)
     return content.decode('utf-16' if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)) else 'utf-8-sig')
 
@@ -60,13 +68,13 @@ class Files:
     """The files of the items. `folder`: the folder where the executor provides larger files, as `<number>/<base
     name>`."""
 
-    def __init__(self, folder):
+    def __init__(self, folder: str) -> None:
         self._folder = folder
         self._small = os.path.join(os.getcwd(), FOLDER)
         self._last = None
         hints.input_folders = (self._folder, self._small)
 
-    def open(self, number, item):
+    def open(self, number: int, item: JsonObject) -> File:
         """Returns the file of an item. Deletes the file of the previous item, unless the executor has fetched that
         file."""
         if self._last is not None:
@@ -80,7 +88,7 @@ class Files:
         return File(item, self._last, content)
 
 
-def remove(path):
+def remove(path: str) -> None:
     try:
         os.chmod(os.path.dirname(path), 0o700)
         os.unlink(path)
@@ -90,6 +98,6 @@ def remove(path):
         pass
 
 
-def open_files(head):
+def open_files(head: JsonObject) -> Files | None:
     """Returns the files of the job, or None if its items are not files."""
     return Files(head['files']) if head.get('files') else None

@@ -1,11 +1,12 @@
 """Adds hints to exceptions whose message does not tell the user what to change."""
+
+from __future__ import annotations
+
 import errno
 import os
 import re
 
-SHADOWED_MAP = (
-    'this script defines its own `map`, which hides the built-in function: rename yours to map_item to use the built-in `map`'
-)
+SHADOWED_MAP = 'this script defines its own `map`, which hides the built-in function: rename yours to map_item to use the built-in `map`'
 MISSING_PROGRAM = 'programs that a script starts must be installed on every node'
 MISSING_BESIDE = (
     'a script starts in a new, empty folder: send the file with --include, and open it next to the script, for example with '
@@ -19,13 +20,17 @@ FORBIDDEN = (
     'scripts can use only their own folder and the folders listed in DAS_SCRIPT_READ_PATHS and DAS_SCRIPT_WRITE_PATHS; files sent with '
     '--include are next to __file__'
 )
-READ_ONLY_INPUT = 'the folder of an input file is read-only: write to the working directory instead, for example to the path %s'
+READ_ONLY_INPUT = (
+    'the folder of an input file is read-only: write to the working directory instead, for example to the path %s'
+)
 # The second part are messages of xz, gzip and bzip2, which refuse to replace a file with several links.
 DENIED = re.compile('permission denied|read-only file system|hard link|other links?', re.I)
 MISSING_COMMAND = (
     'the programs that the command uses must be installed and executable on every node; send your own with --include'
 )
-MISSING_FILE = 'a command starts in a new folder on a node: if it needs a file of your machine, send the file with --include'
+MISSING_FILE = (
+    'a command starts in a new folder on a node: if it needs a file of your machine, send the file with --include'
+)
 READ_ONLY_DATABASE = (
     'the files of --files and --include are read-only, but SQLite writes next to a database in WAL mode: open a copy, which '
     'you make with cat FILE > "$TMPDIR/copy.db"'
@@ -37,10 +42,10 @@ NO_MEMORY = re.compile(
 # The exit codes of a shell that cannot start a program.
 NOT_FOUND = (126, 127)
 # The folders with the files of the items, if the items of the job are files.
-input_folders = ()
+input_folders: tuple[str, ...] = ()
 
 
-def explain_map(thrown):
+def explain_map(thrown: BaseException) -> str | None:
     """Returns a hint if the script wanted to call the built-in function `map`, but called its own function with that
     name."""
     frame = thrown.__traceback__
@@ -59,10 +64,12 @@ def explain_map(thrown):
     return None
 
 
-def explain_file(thrown, starts_process):
+def explain_file(thrown: BaseException, starts_process: bool) -> str | None:
     """Returns a hint for a path that the script cannot open. `starts_process`: the script wanted to start a program
     with this path."""
-    path = thrown.filename if isinstance(thrown, OSError) else None
+    if not isinstance(thrown, OSError):
+        return None
+    path = thrown.filename
     if isinstance(path, bytes):
         path = os.fsdecode(path)
     if not isinstance(path, str):
@@ -78,7 +85,7 @@ def explain_file(thrown, starts_process):
     return MISSING_ELSEWHERE if os.path.isabs(path) else MISSING_BESIDE % path[:200]
 
 
-def explain_command(exit_code, lines):
+def explain_command(exit_code: int, lines: list[str]) -> str | None:
     """Returns a hint for a command that has failed, or None. `lines`: the last lines that it wrote to stderr."""
     last = lines[-1] if lines else ''
     if any(folder in last for folder in input_folders) and DENIED.search(last):

@@ -1,10 +1,17 @@
 """Parses a script without running it. Returns which functions of a job (`map`, `reduce` …) it defines, or its first
 syntax error."""
+
+from __future__ import annotations
+
 import ast
 import json
 import os
 
 from .definitions import FUNCTIONS, find_names, list_functions, read_source
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
 
 TEXT_CHARS = 300
 NO_LITERAL = 'PARAMS can only contain texts, numbers, True, False, None, lists and dicts, because it is read without running the script'
@@ -18,7 +25,7 @@ FILES_MAX = 2_000
 BYTES_MAX = 2 << 20
 
 
-def inspect(head):
+def inspect(head: JsonObject) -> JsonObject:
     if head['language'] == 'command':
         return inspect_command(head['text'])
     folder = head.get('folder')
@@ -30,7 +37,7 @@ def inspect(head):
     return found
 
 
-def fault_in(folder, entry):
+def fault_in(folder: str, entry: str) -> JsonObject | None:
     """Returns the first syntax error in the other files of a bundle, in the order of their paths."""
     left = BYTES_MAX
     for path in python_files(folder)[:FILES_MAX]:
@@ -47,7 +54,7 @@ def fault_in(folder, entry):
     return None
 
 
-def parse_fault(source, path):
+def parse_fault(source: bytes, path: str) -> JsonObject | None:
     try:
         ast.parse(source, path)
     except SyntaxError as fault:
@@ -58,7 +65,7 @@ def parse_fault(source, path):
     return None
 
 
-def python_files(folder):
+def python_files(folder: str) -> list[str]:
     found = []
     for below, folders, names in os.walk(folder):
         folders.sort()
@@ -66,7 +73,7 @@ def python_files(folder):
     return sorted(found)
 
 
-def inspect_script(text, filename, folder):
+def inspect_script(text: str, filename: str, folder: str | None) -> JsonObject:
     try:
         tree = ast.parse(text, filename)
         # The compiler finds some errors that the parser misses, such as `return` outside a function. The code does not
@@ -89,7 +96,7 @@ def inspect_script(text, filename, folder):
     return {**found, 'params': {'line': node.lineno, 'value': value}}
 
 
-def find_params(tree):
+def find_params(tree: ast.Module) -> ast.expr | None:
     """Returns the value of PARAMS, which describes the parameters of the script."""
     for node in tree.body:
         targets = node.targets if isinstance(node, ast.Assign) else [getattr(node, 'target', None)]
@@ -98,7 +105,7 @@ def find_params(tree):
     return None
 
 
-def inspect_command(text):
+def inspect_command(text: str) -> JsonObject:
     """Checks the shell text of a command, without running it."""
     from .program import check
 
@@ -109,7 +116,7 @@ def inspect_command(text):
     return {'fault': {'line': line, 'column': 1, 'text': '', 'message': message[:MESSAGE_CHARS]}}
 
 
-def syntax_fault(fault, text):
+def syntax_fault(fault: SyntaxError, text: str) -> JsonObject:
     line = max(1, fault.lineno or 1)
     lines = text.splitlines()
     shown = fault.text or (lines[line - 1] if line <= len(lines) else '')

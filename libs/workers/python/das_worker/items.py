@@ -1,11 +1,20 @@
 """Converts the items of a part to the input of a command. Text stays as it is, and any other value becomes compact
 JSON."""
+
+from __future__ import annotations
+
 import json
 
 from . import failures
-from .channel import U32
+from .channel import U32, Channel
 from .encode import decode_lines, encode, to_bytes
 from .mapping import Full
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import NoReturn
+
+    from das_sandbox.json_types import JsonObject
 
 # Number of integer items that are generated at a time.
 AHEAD = 4_096
@@ -14,7 +23,7 @@ AHEAD = 4_096
 class Refused:
     """An item that the command cannot receive, with the failure that describes the reason."""
 
-    def __init__(self, failure, text):
+    def __init__(self, failure: JsonObject, text: bytes) -> None:
         self.failure = failure
         self.text = text
 
@@ -23,20 +32,20 @@ class Items:
     """The items of a part that have arrived and are not finished. `at`: the number of the first one; `as_json`: items
     that are text are also encoded as JSON."""
 
-    def __init__(self, channel, head, as_json):
+    def __init__(self, channel: Channel, head: JsonObject, as_json: bool) -> None:
         self.channel, self.as_json = channel, as_json
         self.at, self.to, self.base = head['from'], head['to'], head.get('base')
-        self._read = []
+        self._read: list[bytes | Refused] = []
         self._removed = 0
 
-    def get(self, number):
+    def get(self, number: int) -> bytes | Refused:
         """Returns the item with this number as bytes, or Refused. Waits until the item has arrived. Raises Full if the
         executor sends no more items of this part."""
         while number - self.at >= len(self._read) - self._removed:
             self._more()
         return self._read[number - self.at + self._removed]
 
-    def done(self, number):
+    def done(self, number: int) -> None:
         """Removes all items before the item with this number."""
         self._removed += number - self.at
         self.at = number
@@ -44,7 +53,7 @@ class Items:
             del self._read[: self._removed]
             self._removed = 0
 
-    def _more(self):
+    def _more(self) -> None:
         if self.base is not None:
             start = self.at + len(self._read) - self._removed
             stop = min(self.to, start + AHEAD)
@@ -56,7 +65,7 @@ class Items:
         elif kind == 'E':
             raise Full
 
-    def _page(self, count, block):
+    def _page(self, count: int, block: bytes) -> None:
         lines = block[:-1].split(b'\n') if count else []
         try:
             values = decode_lines(block)
@@ -67,7 +76,7 @@ class Items:
         else:
             self._read.extend(map(self._parsed, lines))
 
-    def _parsed(self, line):
+    def _parsed(self, line: bytes) -> bytes | Refused:
         try:
             [value] = decode_lines(line)
             return self._text(value, line)
@@ -75,7 +84,7 @@ class Items:
             reason = 'the item is not JSON: %s' % thrown
             return Refused(failures.describe(thrown, reason, with_traceback=False), line[:1000])
 
-    def _text(self, value, line):
+    def _text(self, value: object, line: bytes) -> bytes | Refused:
         if isinstance(value, str):
             if not self.as_json:
                 return to_text(value)
@@ -84,7 +93,7 @@ class Items:
         return to_bytes(encode(value))
 
 
-def to_text(value):
+def to_text(value: str) -> bytes | Refused:
     try:
         return value.encode()
     except UnicodeEncodeError:
@@ -96,7 +105,7 @@ class NotAResult(ValueError):
     """The output of the command is not a valid result."""
 
 
-def result_of(text, as_json):
+def result_of(text: bytes, as_json: bool) -> bytes:
     """Returns a line of the command's output as JSON. `as_json`: the line must already be JSON. Raises NotAResult."""
     try:
         words = text.decode()
@@ -115,5 +124,5 @@ def result_of(text, as_json):
     return text.strip() if b'\n' not in text.strip() else to_bytes(encode(value))
 
 
-def _no_constant(name):
+def _no_constant(name: str) -> NoReturn:
     raise ValueError('JSON does not support %s' % name)

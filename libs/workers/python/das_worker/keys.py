@@ -1,14 +1,21 @@
 """Rules for the keys of `reduce`: their canonical JSON, their order, and their bucket (the group of keys that one part
 reduces)."""
+
+from __future__ import annotations
+
 import zlib
 
 from .convert import INFINITY, convert
 from .encode import encode, to_bytes
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
 EXACT_FLOAT = 1 << 63
 
 
-def normal(key):
+def normal(key: object) -> object:
     """Returns the canonical form of a key: whole floats become integers, and tuples become lists. Raises TypeError or
     ValueError if the value cannot be a key."""
     kind = type(key)
@@ -33,17 +40,17 @@ def normal(key):
     return normal(simpler)
 
 
-def canonical(key):
+def canonical(key: object) -> str:
     return encode(normal(key))
 
 
-def bucket_of(text, buckets):
+def bucket_of(text: str, buckets: int) -> int:
     """Returns the bucket of a key from its canonical text. Uses CRC-32, because Python's own hash differs between
     processes."""
     return zlib.crc32(to_bytes(text)) % buckets
 
 
-def order(key):
+def order(key: Any) -> tuple[Any, ...]:
     """Returns the value by which a key is sorted. The order is null < bool < number < string (by code point) <
     array."""
     if key is None:

@@ -1,13 +1,23 @@
 """Starts a program with a limit of CPU time. The new process sets the limit itself, because in a sandbox, no process
 can set the limits of another one."""
+
+from __future__ import annotations
+
 import errno
 import os
 import signal
 
 from das_sandbox.limits import limit_cpu
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from typing import NoReturn
 
-def start_limited(argv, files, env, cpu_s, default_signals):
+
+def start_limited(
+    argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float, default_signals: list[int]
+) -> int:
     """Starts the program in its own process group and returns the process ID. `files`: the handles that become its
     descriptors 0, 1 and 2; `cpu_s`: the limit (seconds). Raises OSError if the program cannot be started; no process
     is left."""
@@ -28,7 +38,9 @@ def start_limited(argv, files, env, cpu_s, default_signals):
     return pid
 
 
-def execute(argv, files, env, cpu_s, default_signals, failed):
+def execute(
+    argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float, default_signals: list[int], failed: int
+) -> NoReturn:
     """Sets up the new process and replaces it with the program. Never returns."""
     try:
         os.setpgid(0, 0)

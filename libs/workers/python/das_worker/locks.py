@@ -1,9 +1,18 @@
 """Locks for scripts: `das.lock(name)`. The executor requests the lock from the store, and this process waits for the
 reply."""
+
+from __future__ import annotations
+
 import re
 import threading
 
-from .channel import Closed
+from .channel import Channel, Closed
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    from das_sandbox.json_types import JsonObject
 
 NAME = re.compile(r'[A-Za-z0-9][A-Za-z0-9._:-]{0,127}\Z')
 TTL_S = (0.1, 3600)
@@ -31,46 +40,49 @@ class Locks:
     """The locks of the running part. `run` increases with every part. So a lock object of an earlier part cannot
     release a lock of a later part."""
 
-    def __init__(self, channel):
+    def __init__(self, channel: Channel) -> None:
         self.channel = channel
         self.run = 0
         self.running = False
-        self.held = {}
+        self.held: dict[str, Lock] = {}
 
-    def begin(self):
+    def begin(self) -> None:
         self.run += 1
         self.running = True
         self.held.clear()
 
-    def end(self):
+    def end(self) -> None:
         """Forgets the locks at the end of a part. The part possibly still holds some of them. The store releases these
         when it commits the part's output."""
         self.running = False
         self.held.clear()
 
-    def teach(self, das):
+    def teach(self, das: Any) -> None:
         """Adds the lock functions to the module that scripts import."""
         das.LockError, das.LockTimeout, das.LockLost = LockError, LockTimeout, LockLost
         das.lock = lambda name, ttl=30, wait=60: Lock(self, name, ttl, wait)
 
-    def check(self, function='das.lock', error=LockError):
+    def check(self, function: str = 'das.lock', error: type[Exception] = LockError) -> None:
         """Raises `error` if the script cannot send requests to the executor now."""
         if not self.channel.ours:
             raise error('%s works only in the process of the script, not in one that it forked' % function)
         if threading.get_ident() != threading.main_thread().ident:
             raise error('%s works only in the main thread of the script' % function)
         if not self.running:
-            raise error('%s works only while a function of the script runs, not while the script is imported' % function)
+            raise error(
+                '%s works only while a function of the script runs, not while the script is imported' % function
+            )
 
 
 class Lock:
     """One lock, for a `with` block. `fence` is its fencing token. Every later holder gets a higher token, even if an
     earlier holder crashed."""
 
-    def __init__(self, locks, name, ttl, wait):
+    def __init__(self, locks: Locks, name: object, ttl: object, wait: object) -> None:
         if not isinstance(name, str) or not NAME.match(name):
             raise ValueError(
-                'das.lock: a name must have 1 to 128 letters, digits, ".", "_", ":" or "-" and start with a letter or digit; received %.200r' % (name,)
+                'das.lock: a name must have 1 to 128 letters, digits, ".", "_", ":" or "-" and start with a letter or digit; received %.200r'
+                % (name,)
             )
         self.name = name
         self.fence = None
@@ -79,7 +91,7 @@ class Lock:
         self._locks = locks
         self._run = None
 
-    def __enter__(self):
+    def __enter__(self) -> Lock:
         locks = self._locks
         locks.check()
         if self.name in locks.held:
@@ -101,7 +113,7 @@ class Lock:
         locks.held[self.name] = self
         return self
 
-    def renew(self, ttl=None):
+    def renew(self, ttl: float | None = None) -> None:
         """Sets a new TTL in seconds, which starts now. The default is the TTL with which the lock was acquired. Raises
         das.LockLost if the lock has already expired."""
         ttl_ms = self._ttl if ttl is None else milliseconds('ttl', ttl, TTL_S)
@@ -111,7 +123,7 @@ class Lock:
         question = {'op': 'renew', 'name': self.name, 'fence': self.fence, 'ttlMs': ttl_ms}
         fence_of(self._locks.channel.ask(question))
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         locks = self._locks
         if not locks.channel.ours or locks.run != self._run or locks.held.get(self.name) is not self:
             return
@@ -119,15 +131,17 @@ class Lock:
         locks.channel.tell({'op': 'release', 'name': self.name, 'fence': self.fence})
 
 
-def fence_of(answer):
+def fence_of(answer: JsonObject) -> int:
     if 'fence' in answer:
         return answer['fence']
     kinds = {'timeout': LockTimeout, 'lost': LockLost}
-    raise kinds.get(answer.get('refusal'), LockError)(answer.get('reason', 'the lock cannot be acquired'))
+    raise kinds.get(answer.get('refusal', ''), LockError)(answer.get('reason', 'the lock cannot be acquired'))
 
 
-def milliseconds(what, seconds, bounds):
+def milliseconds(what: str, seconds: object, bounds: tuple[float, float]) -> int:
     low, high = bounds
     if isinstance(seconds, bool) or not isinstance(seconds, (int, float)) or not low <= seconds <= high:
-        raise ValueError('das.lock: %s must be a number of seconds from %s to %s, not %.100r' % (what, low, high, seconds))
-    return int(round(seconds * 1000))
+        raise ValueError(
+            'das.lock: %s must be a number of seconds from %s to %s, not %.100r' % (what, low, high, seconds)
+        )
+    return round(seconds * 1000)

@@ -1,5 +1,9 @@
 """The worker's main loop. It waits for a script, and then runs parts of that script's job until the executor stops the
 worker."""
+
+from __future__ import annotations
+
+import io
 import json
 import os
 import signal
@@ -18,14 +22,20 @@ from .locks import Locks
 from .mapping import Full, Mapper
 from .once import run_once
 from .output_folder import OutputFolder
-from .script import load
+from .script import Script, load
 from .splitting import Differs, split
 from .state import State
 from .steps import gather, hook, hook_name, main_step, reduce_bucket, step_failure
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import NoReturn
+
+    from das_sandbox.json_types import JsonObject
+
 
 class Worker:
-    def __init__(self, channel, state, own_account):
+    def __init__(self, channel: Channel, state: State, own_account: bool) -> None:
         self.own_account = own_account
         self.cpu_ms = None
         self.channel = channel
@@ -34,7 +44,7 @@ class Worker:
         self.left_files = None
         self.left = None
 
-    def serve(self):
+    def serve(self) -> NoReturn:
         while True:
             kind, payload = self.channel.read()
             if kind == 'I':
@@ -46,7 +56,7 @@ class Worker:
                 self.run(json.loads(payload))
             # Other frames are ignored. They contain input for an earlier part, which has already ended.
 
-    def load(self, head):
+    def load(self, head: JsonObject) -> None:
         numbers['strict'] = bool(head.get('strictJson'))
         if head.get('exactParams'):
             head['params'] = json.loads(head['exactParams'])
@@ -64,39 +74,46 @@ class Worker:
         flush_prints()
         self.channel.send_json('L', {'failure': failure})
 
-    def run(self, head):
-        self.script.begin({**head, 'cpuMs': self.cpu_ms})
+    def run(self, head: JsonObject) -> None:
+        script, left_files = self.script, self.left_files
+        assert script and left_files, 'the executor has sent a part before the script was loaded'
+        script.begin({**head, 'cpuMs': self.cpu_ms})
         limits.allow_cpu(self.cpu_ms)
         self.state.locks.begin()
         self.state.view[0] = head['from']
         output = self.state.output
         if output:
             output.begin(head)
-        done = self.command(head) if isinstance(self.script, Command) else self.function(head)
+        done = self.command(script, head) if isinstance(script, Command) else self.function(script, head)
         if output:
             output.end()
         else:
-            self.left = self.left or self.left_files.find()
+            self.left = self.left or left_files.find()
         self.state.locks.end()
         report_replaced()
         flush_prints()
         self.state.view[0] = head['to']
         self.channel.send_json('X', {**done, 'left': self.left} if self.left else done)
 
-    def command(self, head):
+    def command(self, command: Command, head: JsonObject) -> JsonObject:
         if head['kind'] not in ('map', 'main') or head.get('buckets'):
-            return {'fatal': {'code': 'COMMAND_INVALID', 'message': 'a command cannot run the %s step of a job' % head['kind']}}
-        done = self.script.map(self.channel, head) if head['kind'] == 'map' else run_once(self.script, self.channel)
+            return {
+                'fatal': {
+                    'code': 'COMMAND_INVALID',
+                    'message': 'a command cannot run the %s step of a job' % head['kind'],
+                }
+            }
+        done = command.map(self.channel, head) if head['kind'] == 'map' else run_once(command, self.channel)
         if self.state.cancelled:
             raise Closed
         return done
 
-    def function(self, head):
-        return self.map(head) if head['kind'] == 'map' else self.step(head)
+    def function(self, script: Script, head: JsonObject) -> JsonObject:
+        return self.map(script, head) if head['kind'] == 'map' else self.step(script, head)
 
-    def map(self, head):
+    def map(self, script: Script, head: JsonObject) -> JsonObject:
         try:
-            mapper = Mapper(self.channel, self.script, self.state, head)
+            mapper = Mapper(self.channel, script, self.state, head)
         except TypeError as fault:
             return {'fatal': failures.describe(fault, str(fault), with_traceback=False)}
         try:
@@ -113,18 +130,18 @@ class Worker:
             pass
         return {}
 
-    def step(self, head):
+    def step(self, script: Script, head: JsonObject) -> JsonObject:
         kind = head['kind']
         try:
             if kind == 'split':
-                return {'items': split(self.channel, self.script, self.state, head.get('itemsMax'))}
+                return {'items': split(self.channel, script, self.state, head.get('itemsMax'))}
             if kind == 'reduce':
-                return {'items': reduce_bucket(self.channel, self.script, self.state)}
+                return {'items': reduce_bucket(self.channel, script, self.state)}
             if kind == 'gather':
-                return {'items': gather(self.channel, self.script, head)}
+                return {'items': gather(self.channel, script, head)}
             if kind == 'hook':
-                return {'items': hook(self.channel, self.script, self.state, head)}
-            return {'items': main_step(self.channel, self.script)}
+                return {'items': hook(self.channel, script, self.state, head)}
+            return {'items': main_step(self.channel, script)}
         except Closed:
             raise
         except Differs as fault:
@@ -133,7 +150,7 @@ class Worker:
             return {'failure': step_failure(hook_name(head) if kind == 'hook' else kind, thrown)}
 
 
-def flush_prints():
+def flush_prints() -> None:
     """Flushes the printed output at the end of a part, so that the log assigns it to this part. Ignores errors, because
     the script has possibly closed or replaced the streams."""
     for stream in (sys.stdout, sys.stderr):
@@ -143,18 +160,18 @@ def flush_prints():
             pass
 
 
-def start(head):
+def start(head: JsonObject) -> NoReturn:
     limits.die_with(head['parent'])
     limits.confine(head['limits'])
     if head.get('confine'):
         confine(head['confine'])
-    state = State()
+    channel = Channel()
+    state = State(Locks(channel))
     signal.signal(signal.SIGTERM, state.cancel)
     os.register_at_fork(after_in_child=state.leave_to_parent)
     for stream in (sys.stdout, sys.stderr):
+        assert isinstance(stream, io.TextIOWrapper)
         stream.reconfigure(line_buffering=True, errors='backslashreplace')
-    channel = Channel()
-    state.locks = Locks(channel)
     channel.send_json('R', {'pid': os.getpid(), 'python': sys.version.split()[0]})
     try:
         Worker(channel, state, head['ownAccount']).serve()

@@ -1,12 +1,34 @@
 """Runs `map` for the items of a part. Sends the results in order, and one failure for each failed item. After too many
 failures, or at the end of the time slice, the rest of the part is returned to the leader."""
+
+from __future__ import annotations
+
 import types
 from time import monotonic
 
 from . import failures
-from .channel import U32, Closed
-from .encode import check_result, chunks, decode_lines, encode_simplified, forget_failed, most_of_result, to_bytes, why_not_json
+from .channel import U32, Channel, Closed
+from .encode import (
+    check_result,
+    chunks,
+    decode_lines,
+    encode_simplified,
+    forget_failed,
+    most_of_result,
+    to_bytes,
+    why_not_json,
+)
 from .pairs import Pairs, PairsFault
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from das_sandbox.json_types import JsonObject
+
+    from .files import Files
+    from .script import Script
+    from .state import State
 
 FAILURES_MAX = 20
 FLUSH_BYTES = 64 * 1024
@@ -26,7 +48,7 @@ class Full(Exception):
     """Too many items failed, or the time slice or the input has ended, so the rest of the part is returned to the leader."""
 
 
-def slice_end(head):
+def slice_end(head: JsonObject) -> float:
     """Returns the time at which the time slice of the part ends, on the clock of `monotonic`."""
     run_ms = head.get('runMs')
     return float('inf') if run_ms is None else monotonic() + run_ms / 1000
@@ -36,7 +58,7 @@ class Mapper:
     """Runs `map` for the items of one part. Reports the items in order. Frames `O` and `Q` contain results, and `F` a
     failed item."""
 
-    def __init__(self, channel, script, state, head):
+    def __init__(self, channel: Channel, script: Script, state: State, head: JsonObject) -> None:
         self.channel = channel
         self.script = script
         self.view = state.view
@@ -48,7 +70,7 @@ class Mapper:
             self.call = state.output.entering(self.call)
         self.pairs = Pairs(script, head['buckets']) if head['buckets'] else None
         self.files = script.files
-        self.lines = []
+        self.lines: list[str] = []
         self.size = 0
         # A result with fewer characters than this needs no exact check of its size, because a character has at most
         # four bytes.
@@ -57,28 +79,28 @@ class Mapper:
         self.flushed_at = self.checked_at = monotonic()
         self.slice_end = slice_end(head)
 
-    def run_range(self, base):
+    def run_range(self, base: int) -> None:
         self._map(range(base + self.at, base + self.to))
 
-    def run_block(self, count, block):
+    def run_block(self, count: int, block: bytes) -> None:
         """Maps the next `count` items. `block` contains them as JSON lines."""
         try:
             items = decode_lines(block)
         except (ValueError, RecursionError, MemoryError):
             items = None
         if items is not None and len(items) == count:
-            return self._map(items) if self.files is None else self._map_files(items)
+            return self._map(items) if self.files is None else self._map_files(self.files, items)
         # The block contains an invalid item. To find this item, the block is parsed again line by line.
         for line in block[:-1].split(b'\n') if count else ():
             self._map_line(line)
 
-    def _map_files(self, items):
-        self._map(self.files.open(number, item) for number, item in enumerate(items, self.at))
+    def _map_files(self, files: Files, items: list[JsonObject]) -> None:
+        self._map(files.open(number, item) for number, item in enumerate(items, self.at))
         # Sends the results immediately, because the executor fetches further input files only after it has received
         # these results.
         self.flush()
 
-    def _map_line(self, line):
+    def _map_line(self, line: bytes) -> None:
         self.view[0] = self.at
         try:
             [item] = decode_lines(line)
@@ -88,9 +110,9 @@ class Mapper:
             return
         self._map((item,))
 
-    def _map(self, items):
+    def _map(self, items: Iterable[object]) -> None:
         if self.pairs is not None:
-            return self._map_pairs(items)
+            return self._map_pairs(self.pairs, items)
         view, call, add, join, encode = self.view, self.call, self.lines.append, ''.join, chunks
         at, size, left, long = self.at, self.size, self.stride, self.long
         for item in items:
@@ -127,8 +149,8 @@ class Mapper:
             left -= 1
         self.at, self.size = at, size
 
-    def _map_pairs(self, items):
-        pairs, call = self.pairs, self.call
+    def _map_pairs(self, pairs: Pairs, items: Iterable[object]) -> None:
+        call = self.call
         every = FLUSH_PAIRS_S if pairs.combines else FLUSH_S
         left = self.stride
         for item in items:
@@ -145,7 +167,7 @@ class Mapper:
             self.at += 1
             left -= 1
 
-    def _due(self, every):
+    def _due(self, every: float) -> bool:
         """Returns whether `every` seconds have passed since the last flush. Also adjusts the number of items until the
         next check. At the end of the time slice, sends the finished results and raises Full."""
         now = monotonic()
@@ -163,7 +185,7 @@ class Mapper:
         self.flushed_at = now
         return True
 
-    def flush(self):
+    def flush(self) -> None:
         """Sends the results that are finished. The executor keeps them even if this process exits."""
         if self.at == self.sent:
             return
@@ -173,13 +195,13 @@ class Mapper:
             self.lines.clear()
             self.channel.send('O', U32.pack(self.at - self.sent), body)
         else:
-            self._flush_pairs()
+            self._flush_pairs(self.pairs)
         self.size = 0
         self.sent = self.at
 
-    def _flush_pairs(self):
+    def _flush_pairs(self, pairs: Pairs) -> None:
         try:
-            parts = self.pairs.take()
+            parts = pairs.take()
         except PairsFault as fault:
             # `combine` failed for the pairs of several items, so the responsible item is unknown. The failure is
             # reported for the first one. The other items are returned to the leader and run again.
@@ -189,7 +211,7 @@ class Mapper:
         head = {'items': self.at - self.sent, 'buckets': [[bucket, len(raw)] for bucket, raw in parts]}
         self.channel.send_raw('Q', head, *[raw for _, raw in parts])
 
-    def _send_long(self, line):
+    def _send_long(self, line: str) -> None:
         raw = to_bytes(line)
         check_result(len(raw))
         self.flush()
@@ -197,13 +219,13 @@ class Mapper:
         self.channel.send('O', U32.pack(1), raw, b'\n')
         self.sent = self.at
 
-    def _fail(self, thrown, item):
+    def _fail(self, thrown: BaseException, item: object) -> None:
         if isinstance(thrown, Closed):
             raise thrown
         forget_failed()
         self._fail_with(describe(thrown), text_of(item))
 
-    def _fail_with(self, failure, text):
+    def _fail_with(self, failure: JsonObject, text: str) -> None:
         self.flush()
         self._report(self.at, failure, text)
         self.at += 1
@@ -211,7 +233,7 @@ class Mapper:
         if self.failed >= FAILURES_MAX:
             raise Full
 
-    def _report(self, item, failure, text):
+    def _report(self, item: int, failure: JsonObject, text: str | None) -> None:
         failure['item'] = item
         if failure.get('code') == 'ITEM_LIMIT':
             failure['message'] = 'item %d: %s' % (item, failure['message'])
@@ -221,7 +243,7 @@ class Mapper:
         self.failed += 1
 
 
-def describe(thrown):
+def describe(thrown: BaseException) -> JsonObject:
     """Describes an exception of the script, or the reason why its result cannot be sent. In the second case, the
     traceback contains no frame of the script."""
     if isinstance(thrown, failures.Limit):
@@ -231,7 +253,7 @@ def describe(thrown):
     return failures.describe(thrown)
 
 
-def text_of(item):
+def text_of(item: object) -> str:
     try:
         return ''.join(chunks(item, 0))
     except BaseException:

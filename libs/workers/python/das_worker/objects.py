@@ -1,6 +1,19 @@
 """Objects for scripts: `das.put(data)` stores bytes in the cluster, and `das.object(sha256)` returns the path of a file
 that contains these bytes. The executor transfers the bytes, so the script needs no network access."""
+
+from __future__ import annotations
+
 import re
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable
+    from os import PathLike
+    from typing import Any
+
+    from das_sandbox.json_types import JsonObject
+
+    from .state import State
 
 NAME = re.compile(r'[0-9a-f]{64}\Z')
 # Maximum number of bytes in a frame. The executor stores objects in pages of this size.
@@ -14,24 +27,24 @@ class ObjectError(Exception):
 ObjectError.__module__ = 'das'
 
 
-def teach(das, state):
+def teach(das: Any, state: State) -> None:
     """Adds the object functions to the module that scripts import."""
     channel, check = state.locks.channel, state.locks.check
 
-    def answer(question, key):
+    def answer(question: JsonObject, key: str) -> str:
         reply = channel.ask(question)
         if key not in reply:
             raise ObjectError(reply.get('reason', 'the object is unavailable'))
         return reply[key]
 
-    def open_object(sha256):
+    def open_object(sha256: object) -> str:
         """Returns the path of a read-only file with the object. The file exists until the end of the part."""
         if not isinstance(sha256, str) or not NAME.match(sha256):
             raise ValueError('das.object: expected a SHA-256 with 64 hexadecimal digits, received %.100r' % (sha256,))
         check('das.object', ObjectError)
         return answer({'op': 'open', 'sha256': sha256}, 'path')
 
-    def put(data):
+    def put(data: bytes | bytearray | memoryview | str | PathLike[str]) -> str:
         """Stores bytes or the content of a file, and returns the SHA-256. The object is kept as long as the job."""
         check('das.put', ObjectError)
         if isinstance(data, (bytes, bytearray, memoryview)):
@@ -41,7 +54,7 @@ def teach(das, state):
         with open(data, 'rb') as file:
             return send(iter(lambda: file.read(PAGE), b''))
 
-    def send(pages):
+    def send(pages: Iterable[bytes | memoryview]) -> str:
         for page in pages:
             channel.send('U', page)
             state.advance()

@@ -1,17 +1,27 @@
 """Runs a command exactly once, for a job without items. The command writes directly to the streams of this worker, so its
 output reaches the executor as bytes and without delay."""
+
+from __future__ import annotations
+
 import errno
 import os
 import signal
 import threading
 
-from .channel import dumps
+from .channel import Channel, dumps
 from .steps import receive
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+    from .command import Command
+    from .state import State
 
 NOT_FOUND, NOT_EXECUTABLE = 127, 126
 
 
-def run_once(command, channel):
+def run_once(command: Command, channel: Channel) -> JsonObject:
     """Runs the command and reports how it ended. Returns the content of the `X` frame."""
     argv, _ = command.program.prepare()
     stdin, feed = os.pipe() if command.has_input else (os.open('/dev/null', os.O_RDONLY), None)
@@ -37,10 +47,10 @@ def run_once(command, channel):
         signal.pause()
 
 
-def pass_input(channel, feed):
+def pass_input(channel: Channel, feed: int) -> None:
     """Passes all input to the command. Stops earlier if the command closes its standard input."""
 
-    def write(_, data):
+    def write(_: int, data: bytes) -> None:
         while data:
             data = data[os.write(feed, data) :]
 
@@ -51,11 +61,11 @@ def pass_input(channel, feed):
     os.close(feed)
 
 
-def report(channel, result):
+def report(channel: Channel, result: JsonObject) -> None:
     channel.send('W', dumps(result), b'\n')
 
 
-def wait_for(pid, state):
+def wait_for(pid: int, state: State) -> JsonObject:
     """Waits until the command has ended. Then kills its background processes, and returns its result."""
     state.command = pid
     if state.cancelled:
@@ -76,7 +86,7 @@ def wait_for(pid, state):
     return {**ended, 'cpuMs': round((usage.ru_utime + usage.ru_stime) * 1000), 'memoryBytes': usage.ru_maxrss * 1024}
 
 
-def signal_name(number):
+def signal_name(number: int) -> str:
     try:
         return signal.Signals(number).name
     except ValueError:

@@ -1,8 +1,18 @@
 """Collects the (key, value) pairs that `map` yields for `reduce`. Combines them if the script defines `combine`. Writes
 them as lines of JSON, separately for each bucket (a group of keys that are reduced together)."""
+
+from __future__ import annotations
+
 from .channel import Closed
 from .encode import encode, to_bytes
 from .keys import bucket_of, canonical
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+    from typing import Any
+
+    from .script import Script
 
 PAIRS_MAX = 100_000
 BYTES_MAX = 256 * 1024
@@ -12,28 +22,28 @@ KEYS_CACHED_MAX = 65_536
 class PairsFault(Exception):
     """`combine` failed, or returned a value that is not JSON."""
 
-    def __init__(self, cause):
+    def __init__(self, cause: BaseException) -> None:
         super().__init__()
         self.cause = cause
 
 
 class Pairs:
-    def __init__(self, script, buckets):
+    def __init__(self, script: Script, buckets: int) -> None:
         self.script = script
         self.buckets = buckets
         self.combines = script.has('combine')
         self._combine = script.caller('combine', 2) if self.combines else None
-        self._heads = {}
-        self._groups = {}
-        self._lines = {}
+        self._heads: dict[str, tuple[int, str]] = {}
+        self._groups: dict[object, tuple[object, list[object]]] = {}
+        self._lines: dict[int, list[str]] = {}
         self._count = 0
         self._bytes = 0
 
     @property
-    def full(self):
+    def full(self) -> bool:
         return self._count >= PAIRS_MAX or self._bytes >= BYTES_MAX
 
-    def add(self, produced):
+    def add(self, produced: Any) -> None:
         """Adds all pairs that `map` yielded for an item. If the script raises an exception before it has yielded all
         pairs of the item, adds none of them."""
         if produced is None:
@@ -52,7 +62,7 @@ class Pairs:
             self._write(pairs)
         self._count += len(pairs)
 
-    def _group(self, pairs):
+    def _group(self, pairs: list[object]) -> None:
         keyed = [(self._group_key(key), key, value) for key, value in map(checked, pairs)]
         groups = self._groups
         for name, key, value in keyed:
@@ -62,12 +72,12 @@ class Pairs:
             else:
                 known[1].append(value)
 
-    def _group_key(self, key):
+    def _group_key(self, key: object) -> str | tuple[str]:
         """Returns the key of `_groups` for a key of the script. A string is used as it is. Any other key becomes a
         tuple with its canonical text, so that 1 and "1" differ."""
         return key if type(key) is str else (canonical(key),)
 
-    def _write(self, pairs):
+    def _write(self, pairs: list[object]) -> None:
         lines = []
         for key, value in map(checked, pairs):
             bucket, start = self._head(key)
@@ -76,7 +86,7 @@ class Pairs:
             self._lines.setdefault(bucket, []).append(line)
             self._bytes += len(line)
 
-    def _head(self, key):
+    def _head(self, key: object) -> tuple[int, str]:
         """Returns the bucket of a key, and the beginning of the JSON line for its pairs. Both are cached, because keys
         repeat."""
         if type(key) is not str:
@@ -88,25 +98,25 @@ class Pairs:
             head = self._heads[key] = self._make_head(key)
         return head
 
-    def _make_head(self, key):
+    def _make_head(self, key: object) -> tuple[int, str]:
         text = canonical(key)
         return bucket_of(text, self.buckets), '[' + text + ','
 
-    def take(self):
+    def take(self) -> list[tuple[int, bytes]]:
         """Returns [(bucket, lines)] with the pairs that were added since the last call. Raises PairsFault."""
-        if self.combines:
-            self._combine_groups()
+        if self._combine is not None:
+            self._combine_groups(self._combine)
         taken = [(bucket, to_bytes('\n'.join(lines)) + b'\n') for bucket, lines in sorted(self._lines.items())]
         self._lines = {}
         self._count = self._bytes = 0
         return taken
 
-    def _combine_groups(self):
+    def _combine_groups(self, combine: Callable[..., object]) -> None:
         groups, self._groups = self._groups, {}
         try:
             for key, values in groups.values():
                 bucket, start = self._head(key)
-                line = start + encode(self._combine(key, values)) + ']'
+                line = start + encode(combine(key, values)) + ']'
                 self._lines.setdefault(bucket, []).append(line)
         except Closed:
             raise
@@ -116,11 +126,11 @@ class Pairs:
             raise PairsFault(thrown) from None
 
 
-def checked(pair):
+def checked(pair: object) -> Sequence[object]:
     if isinstance(pair, (tuple, list)) and len(pair) == 2:
         return pair
     raise TypeError(wrong(type(pair).__name__))
 
 
-def wrong(kind):
+def wrong(kind: str) -> str:
     return 'map must yield (key, value) pairs if the script defines reduce; received a %s' % kind

@@ -1,8 +1,19 @@
 """Runs a command once. Transfers its input, output and errors at the same time. Otherwise, this process and the command
 could wait for each other forever."""
+
+from __future__ import annotations
+
 import os
 import select
 import signal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from resource import struct_rusage
+
+    from .program import Program
+    from .state import State
 
 PIECE = 64 * 1024
 STDERR_TAIL = 4_096
@@ -16,11 +27,28 @@ class Run:
     output; if it raises an exception, the command is killed. `tick()` is called at least every `tick_ms`
     milliseconds, if both are set. `cpu_s`: limit of CPU time (seconds)."""
 
-    def __init__(self, program, argv, env, state, source, on_output, log, cpu_s=None):
+    # `finish` sets these attributes.
+    exit: int
+    usage: struct_rusage
+
+    def __init__(
+        self,
+        program: Program,
+        argv: list[str],
+        env: dict[str, str],
+        state: State,
+        source: Callable[[], bytes] | None,
+        on_output: Callable[[bytes], None],
+        log: Callable[[bytes], None],
+        cpu_s: float | None = None,
+    ) -> None:
         self.source, self.on_output, self.log = source, on_output, log
         self.state = state
         self.tail = b''
-        self.tick, self.tick_ms = None, None
+        self.tick: Callable[[], None] | None = None
+        self.tick_ms: int | None = None
+        self._pidfd = None
+        self._is_reaped = False
         theirs = self._open(source is not None)
         try:
             self.pid = program.start(argv, theirs, env, cpu_s)
@@ -30,10 +58,10 @@ class Run:
         finally:
             for handle in theirs:
                 os.close(handle)
-        self.exit = self.usage = None
-        self._pidfd = os.pidfd_open(self.pid) if hasattr(os, 'pidfd_open') else None
+        if hasattr(os, 'pidfd_open'):
+            self._pidfd = os.pidfd_open(self.pid)
 
-    def _open(self, has_input):
+    def _open(self, has_input: bool) -> tuple[int, int, int]:
         if has_input:
             stdin, self._in = os.pipe()
             os.set_blocking(self._in, False)
@@ -45,7 +73,7 @@ class Run:
             os.set_blocking(handle, False)
         return stdin, stdout, stderr
 
-    def finish(self):
+    def finish(self) -> None:
         """Waits until the command has ended. Sets `exit` to its exit code, or to the negative number of the signal that
         killed it. Sets `usage` to the resources that it used. If `on_output` raises an exception, kills the command
         and raises the exception again."""
@@ -54,12 +82,12 @@ class Run:
             self._exchange()
         finally:
             self.state.command = None
-            if self.exit is None:
+            if not self._is_reaped:
                 self._kill()
                 self._reap()
             self._close()
 
-    def _exchange(self):
+    def _exchange(self) -> None:
         left = memoryview(b'')
         poll = select.poll()
         for handle in (self._out, self._err, self._pidfd):
@@ -68,12 +96,12 @@ class Run:
         if self._in is not None:
             poll.register(self._in, WRITE)
         wait = self.tick_ms if self._pidfd is not None else NO_PIDFD_MS
-        while self.exit is None:
+        while not self._is_reaped:
             ready = dict(poll.poll(wait))
             if self.tick is not None:
                 self.tick()
             if self._in in ready:
-                left = self._give(left, poll)
+                left = self._give(self._in, left, poll)
             for handle, on_output in ((self._out, self.on_output), (self._err, self._errors)):
                 if handle in ready and not self._take(handle, on_output):
                     poll.unregister(handle)
@@ -88,12 +116,12 @@ class Run:
             while self._take(handle, on_output, until_empty=True):
                 pass
 
-    def _give(self, left, poll):
-        if not left:
+    def _give(self, handle: int, left: memoryview, poll: select.poll) -> memoryview:
+        if not left and self.source is not None:
             left = memoryview(self.source())
         if left:
             try:
-                left = left[os.write(self._in, left[:PIECE]) :]
+                left = left[os.write(handle, left[:PIECE]) :]
                 self.state.advance()
                 return left
             except BlockingIOError:
@@ -102,12 +130,12 @@ class Run:
                 # The command has closed its input. This is not an error: its output and its exit code decide whether it
                 # succeeded.
                 pass
-        poll.unregister(self._in)
-        os.close(self._in)
+        poll.unregister(handle)
+        os.close(handle)
         self._in = None
         return memoryview(b'')
 
-    def _take(self, handle, on_output, until_empty=False):
+    def _take(self, handle: int, on_output: Callable[[bytes], None], until_empty: bool = False) -> bool:
         """Reads a piece of output. Returns whether more data can follow."""
         try:
             piece = os.read(handle, PIECE)
@@ -117,36 +145,36 @@ class Run:
             on_output(piece)
         return bool(piece)
 
-    def _errors(self, piece):
+    def _errors(self, piece: bytes) -> None:
         self.tail = (self.tail + piece)[-STDERR_TAIL:]
         self.log(piece)
 
-    def _has_ended(self):
+    def _has_ended(self) -> bool:
         return os.waitid(os.P_PID, self.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None
 
-    def _reap(self):
+    def _reap(self) -> None:
         _, status, self.usage = os.wait4(self.pid, 0)
         self.exit = os.waitstatus_to_exitcode(status)
+        self._is_reaped = True
 
-    def _kill(self):
+    def _kill(self) -> None:
         """Kills the process group of the command, which includes its background processes."""
         try:
             os.killpg(self.pid, signal.SIGKILL)
         except (ProcessLookupError, PermissionError):
             pass
 
-    def _close(self):
-        for handle in (self._in, self._out, self._err, getattr(self, '_pidfd', None)):
+    def _close(self) -> None:
+        for handle in (self._in, self._out, self._err, self._pidfd):
             if handle is not None:
                 os.close(handle)
-        self._in = self._out = self._err = self._pidfd = None
 
-    def last_error_lines(self):
+    def last_error_lines(self) -> list[str]:
         """Returns the last lines that the command wrote to stderr, except empty ones."""
         return [line.strip()[:500] for line in self.tail.decode('utf-8', 'replace').splitlines() if line.strip()]
 
 
-def how_it_ended(exit_code):
+def how_it_ended(exit_code: int) -> str:
     if exit_code >= 0:
         return 'ended with exit code %d' % exit_code
     try:

@@ -1,5 +1,8 @@
 """Builds the program and the arguments with which a command runs. The executor has parsed the placeholders
 (src/command). An item is never inserted into shell text, so the shell cannot execute parts of it."""
+
+from __future__ import annotations
+
 import errno
 import os
 import re
@@ -7,6 +10,12 @@ import signal
 
 from .encode import encode
 from .limited_process import start_limited
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from das_sandbox.json_types import JsonObject
 
 BASH_PATHS = ('/bin/bash', '/usr/bin/bash', '/usr/local/bin/bash')
 FOLDER = '.das-program'
@@ -31,7 +40,7 @@ class Program:
     """The program of a command. `run`: `shell` (the text is for a shell), `words` (the words are a program and its
     arguments) or `file` (the text is the program)."""
 
-    def __init__(self, head):
+    def __init__(self, head: JsonObject) -> None:
         self.run = head['command']['run']
         self.text, self.variables, self.words = head['text'], head['variables'], head['words']
         self.has_placeholder = bool(self.variables) or any(len(word) > 1 for word in self.words)
@@ -39,43 +48,43 @@ class Program:
         self.path = keep(self.text, head['filename']) if self.run == 'file' else None
         self.shell = find_shell()
 
-    def prepare(self, item=b'', number=0, path=None):
+    def prepare(self, item: bytes = b'', number: int = 0, path: str | None = None) -> tuple[list[str], dict[str, str]]:
         """Returns the program with its arguments, and the environment variables for an item. `path`: the path of the
         file, if the item is the name of a file. Raises BadItem."""
         values = values_of(item, number) if self.has_placeholder else {}
         if path is not None:
             values[''] = path
 
-        def fill(piece):
+        def fill(piece: str | JsonObject) -> str:
             return piece if isinstance(piece, str) else format_value(values[piece['name']], piece, path is not None)
 
         if self.run == 'shell':
             return [self.shell, '-c', self.text, 'das'], {name: fill(piece) for name, piece in self.variables.items()}
         words = [''.join(map(fill, word)) for word in self.words]
-        if self.run == 'words':
+        if self.path is None:
             return words, {}
         # A file without `#!` is shell text, as it is for a shell.
         first = [] if self.text.startswith('#!') else [self.shell]
         return [*first, self.path, *words], {}
 
-    def start(self, argv, files, env, cpu_s=None):
+    def start(self, argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float | None = None) -> int:
         """Starts the program in its own process group and returns the process ID. `files`: the handles that become its
         descriptors 0, 1 and 2; `cpu_s`: the limit of CPU time (seconds). Raises OSError."""
         if cpu_s is not None:
             return start_limited(argv, files, env, cpu_s, DEFAULT_SIGNALS)
-        actions = [(os.POSIX_SPAWN_DUP2, handle, number) for number, handle in enumerate(files)]
+        actions: list[tuple[int, ...]] = [(os.POSIX_SPAWN_DUP2, handle, number) for number, handle in enumerate(files)]
         # Closes descriptor 3, because the program must not inherit the connection to the executor.
         actions.append((os.POSIX_SPAWN_CLOSE, 3))
         options = {'file_actions': actions, 'setpgroup': 0, 'setsigmask': (), 'setsigdef': DEFAULT_SIGNALS}
         return os.posix_spawnp(argv[0], argv, env, **options)
 
 
-def find_shell():
+def find_shell() -> str:
     """Returns the path of the shell. Prefers bash, because /bin/sh often lacks `set -o pipefail`."""
     return next((path for path in BASH_PATHS if os.access(path, os.X_OK)), '/bin/sh')
 
 
-def format_value(value, placeholder, is_file):
+def format_value(value: str, placeholder: JsonObject, is_file: bool) -> str:
     """Returns the text for one occurrence of a placeholder. Raises BadItem if the shell would evaluate the value."""
     if placeholder['use'] == 'integer' and not (INTEGER.match(value) and abs(int(value)) <= INTEGER_MAX):
         reason = 'the shell uses {%s} as a number, so it must be an integer of at most 64 bits without leading zeros, but it is %r'
@@ -86,10 +95,12 @@ def format_value(value, placeholder, is_file):
     return './' + value if is_file and placeholder['use'] == 'argument' and value.startswith('-') else value
 
 
-def values_of(item, number):
+def values_of(item: bytes, number: int) -> dict[str, str]:
     """Returns the value of each placeholder for an item. Raises BadItem if an argument cannot contain the item."""
     if b'\0' in item:
-        raise BadItem('the item contains a NUL character, which is not possible in an argument; let the command read the item from standard input')
+        raise BadItem(
+            'the item contains a NUL character, which is not possible in an argument; let the command read the item from standard input'
+        )
     if len(item) > ITEM_BYTES_MAX:
         reason = 'the item has %d bytes, but an argument can have at most %d; without {} the command reads the item from standard input'
         raise BadItem(reason % (len(item), ITEM_BYTES_MAX))
@@ -102,7 +113,7 @@ def values_of(item, number):
     return {'': text, 'n': str(number), '.': bare, '/': name, '//': folder, '/.': base}
 
 
-def keep(text, filename):
+def keep(text: str, filename: str) -> str:
     """Writes the program to an executable file and returns its path."""
     os.makedirs(FOLDER, mode=0o700, exist_ok=True)
     path = os.path.join(FOLDER, os.path.basename(filename) or 'program')
@@ -114,7 +125,7 @@ def keep(text, filename):
     return whole if os.access(whole, os.X_OK) else '/proc/self/cwd/' + path
 
 
-def environment(head):
+def environment(head: JsonObject) -> dict[str, str]:
     """Returns the environment of the command. It contains the worker's own variables, and variables that describe the
     job."""
     env = {**os.environ, 'DAS_JOB': head['job'], 'DAS_NODE': head['node']}
@@ -125,17 +136,19 @@ def environment(head):
     return env
 
 
-def part_environment(head):
+def part_environment(head: JsonObject) -> dict[str, str]:
     traceparent = {'TRACEPARENT': head['traceparent']} if head.get('traceparent') else {}
     return {'DAS_PART': head['part'], 'DAS_ATTEMPT': str(head['attempt']), **traceparent}
 
 
-def check(text):
+def check(text: str) -> tuple[int, str] | None:
     """Checks shell text with the option -n, without running it. Returns (line, message), or None if it is valid."""
     import subprocess
 
     try:
-        checked = subprocess.run([find_shell(), '-n', '-c', text], capture_output=True, text=True, errors='replace', timeout=10)
+        checked = subprocess.run(
+            [find_shell(), '-n', '-c', text], capture_output=True, text=True, errors='replace', timeout=10
+        )
     except OSError as fault:
         if fault.errno != errno.E2BIG:
             raise

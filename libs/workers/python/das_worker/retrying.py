@@ -1,5 +1,11 @@
 """Exceptions with which a script decides whether a failed item is tried again: `das.Fail` and `das.Retry`."""
 
+from __future__ import annotations
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
 AFTER_S_MAX = 24 * 3600
 
 
@@ -11,10 +17,14 @@ class Retry(Exception):
     """After a pause of `after` seconds, the item is tried again if it has retries left. Without `after`, the pause of
     the job applies."""
 
-    def __init__(self, message='', after=None):
+    def __init__(self, message: object = '', after: float | None = None) -> None:
         super().__init__(message)
-        if after is not None and (isinstance(after, bool) or not isinstance(after, (int, float)) or not 0 <= after <= AFTER_S_MAX):
-            raise ValueError('das.Retry: after must be a number of seconds from 0 to %d, not %.100r' % (AFTER_S_MAX, after))
+        if after is not None and (
+            isinstance(after, bool) or not isinstance(after, (int, float)) or not 0 <= after <= AFTER_S_MAX
+        ):
+            raise ValueError(
+                'das.Retry: after must be a number of seconds from 0 to %d, not %.100r' % (AFTER_S_MAX, after)
+            )
         self.after = after
 
 
@@ -22,16 +32,16 @@ for public in (Fail, Retry):
     public.__module__ = 'das'
 
 
-def teach(das):
+def teach(das: Any) -> None:
     """Adds the exceptions to the module that scripts import."""
     das.Fail, das.Retry = Fail, Retry
 
 
-def retry_wish(thrown):
+def retry_wish(thrown: BaseException) -> bool | int | None:
     """Returns the decision of the script: False (no retry), the pause before the retry (ms), or None if the settings of
     the job apply."""
     if isinstance(thrown, Fail):
         return False
     if isinstance(thrown, Retry) and thrown.after is not None:
-        return int(round(thrown.after * 1000))
+        return round(thrown.after * 1000)
     return None

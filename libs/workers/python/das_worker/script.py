@@ -1,4 +1,7 @@
 """Loads the user's script, and calls its functions with the arguments that they expect."""
+
+from __future__ import annotations
+
 import ast
 import inspect
 import linecache
@@ -10,6 +13,17 @@ from . import child_imports, failures, objects, retrying
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from asyncio import AbstractEventLoop
+    from collections.abc import Callable, Iterator
+    from typing import Any
+
+    from das_sandbox.json_types import JsonObject
+
+    from .command import Command
+    from .state import State
+
 MODULE = 'das_job'
 LAZY_ITERATORS = (types.GeneratorType, types.AsyncGeneratorType)
 
@@ -17,7 +31,7 @@ LAZY_ITERATORS = (types.GeneratorType, types.AsyncGeneratorType)
 class Script:
     """A loaded script. `params`: the user's parameters; `das`: the module that the script can import."""
 
-    def __init__(self, head, state):
+    def __init__(self, head: JsonObject, state: State) -> None:
         self.params = head['params']
         self.files = open_files(head)
         self.module = types.ModuleType(MODULE)
@@ -33,10 +47,10 @@ class Script:
         exec(compile(text, head['filename'], 'exec', dont_inherit=True), self.module.__dict__)
         self.functions = defined_functions(self.module, text, head)
 
-    def has(self, name):
+    def has(self, name: str) -> bool:
         return callable(self.functions[name])
 
-    def begin(self, head):
+    def begin(self, head: JsonObject) -> None:
         """Sets the properties of the module `das` that describe the current part."""
         self.das.part = head['part']
         self.das.attempt = head['attempt']
@@ -47,7 +61,7 @@ class Script:
         else:
             os.environ.pop('TRACEPARENT', None)
 
-    def caller(self, name, given):
+    def caller(self, name: str, given: int) -> Callable[..., Any]:
         """Returns a function that calls the script's function with `given` arguments. The returned function also passes
         `params` if the script's function accepts it, and awaits the result of an async function."""
         function = self.functions[name]
@@ -63,13 +77,13 @@ class Script:
             return lambda item: function(item, params)
         return lambda *arguments: function(*arguments, params)
 
-    def _awaiting(self, function, extra):
+    def _awaiting(self, function: Callable[..., Any], extra: tuple[object, ...]) -> Callable[..., Any]:
         return lambda *arguments: self.wait(function(*arguments, *extra))
 
-    def wait(self, awaitable):
+    def wait(self, awaitable: Any) -> Any:
         return self._own_loop().run_until_complete(awaitable)
 
-    def _own_loop(self):
+    def _own_loop(self) -> AbstractEventLoop:
         """Returns the event loop of the worker. All parts use the same event loop, so that a connection or another
         resource that the script has opened in one part can be used in later parts."""
         if self._loop is None:
@@ -79,7 +93,7 @@ class Script:
             asyncio.set_event_loop(self._loop)
         return self._loop
 
-    def each(self, iterable):
+    def each(self, iterable: Any) -> Iterator[object]:
         """Yields the elements of an iterable. Also accepts async generators."""
         if not hasattr(iterable, '__aiter__'):
             yield from iterable
@@ -91,11 +105,11 @@ class Script:
             except StopAsyncIteration:
                 return
 
-    def drain(self, generator):
+    def drain(self, generator: object) -> list[object]:
         return list(self.each(generator))
 
 
-def defined_functions(module, text, head):
+def defined_functions(module: types.ModuleType, text: str, head: JsonObject) -> dict[str, Any]:
     """Returns the functions in FUNCTIONS that the script defines, by name. Omits functions that the script only imports
     from other packages."""
     found = {name: getattr(module, name, None) for name in (*FUNCTIONS, MAP_ALIAS)}
@@ -108,7 +122,7 @@ def defined_functions(module, text, head):
     return {**found, 'map': found['map'] if callable(found['map']) else alias}
 
 
-def place(head, module):
+def place(head: JsonObject, module: types.ModuleType) -> str:
     """Returns the path of the script. If the script is part of a bundle, also adds the folders of the bundle to the
     module search path, as if Python had been started with the script."""
     folder = head.get('folder')
@@ -131,15 +145,15 @@ def place(head, module):
 class UnreachableError(Exception):
     """The user account of the worker cannot access a folder of the job."""
 
-    def __str__(self):
+    def __str__(self) -> str:
         return 'the script user (%d) cannot access %s' % (os.getuid(), self.args[0])
 
 
-def is_async(function):
-    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(getattr(function, '__call__', None))
+def is_async(function: Callable[..., Any]) -> bool:
+    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(function.__call__)
 
 
-def wants_params(function, given):
+def wants_params(function: Callable[..., Any], given: int) -> bool:
     """Returns whether the function accepts `params` after `given` positional arguments. This is the case if its next
     argument has no default value, or has the name `params`."""
     try:
@@ -153,8 +167,8 @@ def wants_params(function, given):
     return following.default is inspect.Parameter.empty or following.name == 'params'
 
 
-def make_das(head, state):
-    das = types.ModuleType('das', 'Describes the current job to the script.')
+def make_das(head: JsonObject, state: State) -> Any:
+    das: Any = types.ModuleType('das', 'Describes the current job to the script.')
     das.params = head['params']
     das.node = head['node']
     das.job = head['job']
@@ -164,7 +178,7 @@ def make_das(head, state):
     das.traceparent = None
     das.cancelled = lambda: state.cancelled
 
-    def progress(share=None):
+    def progress(share: float | None = None) -> None:
         """Reports progress, so that the attempt is not stopped because of the job's timeout."""
         if share is not None:
             float(share)
@@ -177,7 +191,7 @@ def make_das(head, state):
     return das
 
 
-def load(head, state):
+def load(head: JsonObject, state: State) -> tuple[Script | Command, None] | tuple[None, JsonObject]:
     """Loads the code of a job. Returns the script and None, or None and the failure of the import."""
     try:
         for folder in (head.get('folder'), head.get('files'), head.get('output')):
@@ -198,7 +212,7 @@ def load(head, state):
         return None, failure
 
 
-def import_hint(head):
+def import_hint(head: JsonObject) -> str:
     """Returns a hint that explains why a module is possibly missing on this node."""
     version = '%d.%d.%d' % sys.version_info[:3]
     sent = (

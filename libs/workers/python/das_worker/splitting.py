@@ -1,12 +1,22 @@
 """Runs `split` and sends its items in numbered blocks. If an earlier attempt has already stored blocks, `split` must
 first yield the same items again. The worker compares these items with the stored blocks, and sends only the later
 ones."""
+
+from __future__ import annotations
+
 import hashlib
 import threading
 
-from .channel import Closed
+from .channel import Channel, Closed
 from .encode import encode, to_bytes
 from .steps import call_with_params
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+    from .script import Script
+    from .state import State
 
 BLOCK_BYTES = 256 * 1024
 BLOCK_ITEMS_MAX = 65_536
@@ -31,19 +41,19 @@ class Blocks:
     the same number of items, so that the digests of both blocks can be compared. All later blocks end when they are
     large enough, or after FLUSH_S."""
 
-    def __init__(self, channel, stored):
+    def __init__(self, channel: Channel, stored: list[JsonObject]) -> None:
         self._channel = channel
         self._stored = stored
         self._no = 0
         self._first = 0
-        self._lines = []
+        self._lines: list[bytes] = []
         self._size = 0
         # Number of blocks that were sent and are not yet confirmed.
         self._unconfirmed = 0
         self._lock = threading.Lock()
         self._ended = threading.Event()
 
-    def __enter__(self):
+    def __enter__(self) -> Blocks:
         try:
             threading.Thread(target=self._flush_regularly, name='das-split', daemon=True).start()
         except RuntimeError:
@@ -52,14 +62,14 @@ class Blocks:
             pass
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self._ended.set()
 
     @property
-    def items(self):
+    def items(self) -> int:
         return self._first + len(self._lines)
 
-    def add(self, line):
+    def add(self, line: bytes) -> None:
         if len(line) > ITEM_BYTES_MAX:
             raise ValueError('item %d has %d bytes; the limit is %d' % (self.items, len(line), ITEM_BYTES_MAX))
         with self._lock:
@@ -77,7 +87,7 @@ class Blocks:
                 self._await_stored()
                 self._send()
 
-    def _take(self):
+    def _take(self) -> tuple[JsonObject, bytes]:
         raw = b'\n'.join(self._lines) + b'\n'
         head = {
             'no': self._no,
@@ -91,13 +101,15 @@ class Blocks:
         self._size = 0
         return head, raw
 
-    def _compare(self):
+    def _compare(self) -> None:
         stored = self._stored[self._no]
         head, _ = self._take()
         if head['digest'] != stored['digest']:
-            raise Differs('items %d to %d differ from those that an earlier attempt yielded' % (head['from'], head['to'] - 1))
+            raise Differs(
+                'items %d to %d differ from those that an earlier attempt yielded' % (head['from'], head['to'] - 1)
+            )
 
-    def _flush_regularly(self):
+    def _flush_regularly(self) -> None:
         """Sends the items of an incomplete block while the script works on its next item. Runs in its own thread. Does
         not wait for confirmations, because only the main thread may read from the channel."""
         while not self._ended.wait(FLUSH_S):
@@ -109,13 +121,13 @@ class Blocks:
                 except Closed:
                     return
 
-    def _send(self):
+    def _send(self) -> None:
         if self._lines:
             head, raw = self._take()
             self._channel.send_raw('K', head, raw)
             self._unconfirmed += 1
 
-    def _await_stored(self):
+    def _await_stored(self) -> None:
         """Waits until the store has confirmed all blocks that were sent. So the script cannot yield items faster than
         the store saves them."""
         while self._unconfirmed:
@@ -124,7 +136,7 @@ class Blocks:
                 raise Closed
             self._unconfirmed -= 1
 
-    def finish(self):
+    def finish(self) -> None:
         with self._lock:
             if self._no < len(self._stored):
                 raise Differs('only %d items were yielded; an earlier attempt yielded more' % self.items)
@@ -132,7 +144,7 @@ class Blocks:
             self._await_stored()
 
 
-def split(channel, script, state, items_max):
+def split(channel: Channel, script: Script, state: State, items_max: int | None) -> int:
     """Runs `split` until it has yielded all items, or `items_max` of them. Returns their number."""
     stored = stored_blocks(channel)
     items = call_with_params(script, 'split', script.functions['split'])
@@ -147,17 +159,19 @@ def split(channel, script, state, items_max):
     return blocks.items
 
 
-def check_items(items):
+def check_items(items: object) -> None:
     """Raises TypeError for a value that is not a sequence of items."""
     kind = type(items).__name__
     for refused, instead in INSTEAD:
         if isinstance(items, refused):
-            raise TypeError('split must yield or return a list of items, but it returned a %s: return %s' % (kind, instead))
+            raise TypeError(
+                'split must yield or return a list of items, but it returned a %s: return %s' % (kind, instead)
+            )
     if not hasattr(items, '__iter__') and not hasattr(items, '__aiter__'):
         raise TypeError('split must yield or return a list of items, but it returned a %s' % kind)
 
 
-def stored_blocks(channel):
+def stored_blocks(channel: Channel) -> list[JsonObject]:
     import json
 
     heads = []

@@ -1,9 +1,19 @@
 """Stores lines in files. The lines can be read repeatedly, and need not fit in memory."""
+
+from __future__ import annotations
+
 import heapq
 import os
 
 from .encode import decode_lines
 from .keys import order
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+    from typing import Any
+
+    from das_sandbox.json_types import JsonObject
 
 # Maximum size of one file (bytes). So a step also works on a node that limits the size of files.
 FILE_BYTES = 512 * 1024 * 1024
@@ -12,7 +22,7 @@ READ_BYTES = 256 * 1024
 MERGE_READ_BYTES = 32 * 1024
 
 
-def open_file(number):
+def open_file(number: int) -> int:
     """Creates a file without a name in TMPDIR, because the script may have changed to a read-only folder. The kernel
     deletes the file when the last process closes it."""
     name = os.path.join(os.environ.get('TMPDIR', ''), '.das-spool-%d' % number)
@@ -25,26 +35,26 @@ class Spool:
     """Stores data in order of arrival, separately for each bucket (a group of keys that are reduced together). `source`
     is the number of the bucket, or 0 if the data has no buckets."""
 
-    def __init__(self):
-        self._files = []
+    def __init__(self) -> None:
+        self._files: list[int] = []
         self._size = 0
-        self._extents = {}
+        self._extents: dict[int, list[list[int]]] = {}
         self.lines = 0
 
-    def add(self, source, raw):
+    def add(self, source: int, raw: bytes) -> None:
         if not self._files or self._size + len(raw) > FILE_BYTES:
             self._open()
         view = memoryview(raw)
         while view:
-            view = view[os.write(self._files[-1], view):]
+            view = view[os.write(self._files[-1], view) :]
         self._note(source, len(raw))
         self.lines += raw.count(b'\n')
 
-    def _open(self):
+    def _open(self) -> None:
         self._files.append(open_file(len(self._files)))
         self._size = 0
 
-    def _note(self, source, length):
+    def _note(self, source: int, length: int) -> None:
         extents = self._extents.setdefault(source, [])
         file = len(self._files) - 1
         if extents and extents[-1][0] == file and extents[-1][1] + extents[-1][2] == self._size:
@@ -54,10 +64,10 @@ class Spool:
         self._size += length
 
     @property
-    def sources(self):
+    def sources(self) -> list[int]:
         return sorted(self._extents)
 
-    def blocks(self, source, read_bytes=READ_BYTES):
+    def blocks(self, source: int, read_bytes: int = READ_BYTES) -> Iterator[bytes]:
         """Yields the lines of one bucket in blocks that end with a line break. Adds the last line break if it is
         missing."""
         rest = b''
@@ -75,23 +85,19 @@ class Spool:
         if rest:
             yield rest + b'\n'
 
-    def raw_lines(self, source):
-        for block in self.blocks(source, MERGE_READ_BYTES):
-            yield from block[:-1].split(b'\n')
-
-    def close(self):
+    def close(self) -> None:
         for handle in self._files:
             os.close(handle)
         self._files = []
 
 
-def merged(spool):
+def merged(spool: Spool) -> Iterable[tuple[Any, bytes, JsonObject]]:
     """Merges the lines of all buckets in key order, and yields each as (sort value of the key, line, parsed line). A
     line has the form `{"key":…,"value":…}`. Each bucket must already be sorted."""
     return heapq.merge(*[ordered(spool, source) for source in spool.sources], key=lambda entry: entry[0])
 
 
-def ordered(spool, source):
+def ordered(spool: Spool, source: int) -> Iterator[tuple[Any, bytes, JsonObject]]:
     for block in spool.blocks(source, MERGE_READ_BYTES):
         for line, parsed in zip(block[:-1].split(b'\n'), decode_lines(block)):
             yield order(parsed['key']), line, parsed
@@ -101,14 +107,14 @@ class Results:
     """The argument of `gather` and `on_success`: an iterable with a length. It can be read repeatedly. Its content is
     in files and never in memory as a whole."""
 
-    def __init__(self, spool, keyed):
+    def __init__(self, spool: Spool, keyed: bool) -> None:
         self._spool = spool
         self._keyed = keyed
 
-    def __len__(self):
+    def __len__(self) -> int:
         return self._spool.lines
 
-    def __iter__(self):
+    def __iter__(self) -> Iterator[object]:
         if self._keyed:
             for _, _, parsed in merged(self._spool):
                 yield parsed

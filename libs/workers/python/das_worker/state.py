@@ -1,8 +1,16 @@
 """The state that the worker and the executor share through a file, without messages. The worker maps the file into its
 memory. The file contains numbers of 8 bytes, and can be read after this process has exited."""
+
+from __future__ import annotations
+
 import mmap
 import os
 import signal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from .locks import Locks
+    from .output_folder import OutputFolder
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
@@ -12,7 +20,7 @@ class State:
     """`view[0]`: the current item. `view[1]`: a counter of all other progress. `view[2]`: the number of times that the
     executor has confirmed that a hook may still run."""
 
-    def __init__(self):
+    def __init__(self, locks: Locks) -> None:
         handle = os.open(FILE, os.O_RDWR)
         self._map = mmap.mmap(handle, 24)
         os.close(handle)
@@ -20,22 +28,21 @@ class State:
         self.view[0] = NO_ITEM
         self.cancelled = False
         # The process group of the command that runs at the moment.
-        self.command = None
-        # The locks of the running part. They are set when the channel to the executor is open.
-        self.locks = None
+        self.command: int | None = None
+        self.locks = locks
         # The folder for files that the script writes, if the job returns them.
-        self.output = None
+        self.output: OutputFolder | None = None
         self._ours = True
 
-    def advance(self):
+    def advance(self) -> None:
         self.view[1] += 1
 
-    def cancel(self, *_):
+    def cancel(self, *_: object) -> None:
         self.cancelled = True
         if self.command is not None:
             os.killpg(self.command, signal.SIGTERM)
 
-    def leave_to_parent(self):
+    def leave_to_parent(self) -> None:
         """Called in a process that the script forked. That process must not report progress, and must not handle the
         signals for the worker."""
         if not self._ours:

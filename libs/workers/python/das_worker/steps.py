@@ -1,39 +1,52 @@
 """Runs the steps of a job: `reduce`, `gather`, `main` and the two hooks. If the script has no `gather`, the results of
 all buckets are merged in the order of their keys instead."""
+
+from __future__ import annotations
+
 from . import failures
 from .encode import check_result, decode_lines, encode, to_bytes
+from .keys import canonical, order
 from .lease import Lease
-from .keys import canonical, normal, order
 from .mapping import FLUSH_BYTES, describe
 from .spool import Results, Spool, merged
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from das_sandbox.json_types import JsonObject
+
+    from .channel import Channel
+    from .script import Script
+    from .state import State
 
 
 class Lines:
     """Sends lines of the result in `W` frames. Each frame contains many lines."""
 
-    def __init__(self, channel):
+    def __init__(self, channel: Channel) -> None:
         self._channel = channel
         self._waiting = []
         self._size = 0
 
-    def value(self, value):
+    def value(self, value: object) -> None:
         self.raw(to_bytes(encode(value)))
 
-    def raw(self, line):
+    def raw(self, line: bytes) -> None:
         check_result(len(line))
         if self._size and self._size + len(line) > FLUSH_BYTES:
             self.flush()
         self._waiting.append(line)
         self._size += len(line)
 
-    def flush(self):
+    def flush(self) -> None:
         if self._waiting:
             self._channel.send('W', b'\n'.join(self._waiting), b'\n')
             self._waiting = []
             self._size = 0
 
 
-def receive(channel, take):
+def receive(channel: Channel, take: Callable[[int, bytes], None]) -> None:
     """Receives the input of a step: `D` frames with data, and then an `E` frame. For each `D` frame, calls `take` with
     the number of the bucket (0 if the data has no buckets) and the data."""
     while True:
@@ -43,7 +56,7 @@ def receive(channel, take):
         take(int.from_bytes(payload[:4], 'little'), payload[4:])
 
 
-def reduce_bucket(channel, script, state):
+def reduce_bucket(channel: Channel, script: Script, state: State) -> int:
     """Runs `reduce` for all keys of a bucket, in key order. The values of each key are in item order."""
     groups = grouped(channel, state)
     call = script.caller('reduce', 2)
@@ -58,11 +71,11 @@ def reduce_bucket(channel, script, state):
     return len(groups)
 
 
-def grouped(channel, state):
+def grouped(channel: Channel, state: State) -> dict[object, tuple[object, list[object]]]:
     groups = {}
     rest = []
 
-    def take(_, raw):
+    def take(_: int, raw: bytes) -> None:
         state.advance()
         cut = raw.rfind(b'\n') + 1
         if cut == 0:
@@ -82,7 +95,7 @@ def grouped(channel, state):
     return groups
 
 
-def gather(channel, script, head):
+def gather(channel: Channel, script: Script, head: JsonObject) -> int:
     spool = Spool()
     try:
         receive(channel, spool.add)
@@ -100,7 +113,7 @@ def gather(channel, script, head):
         spool.close()
 
 
-def hook(channel, script, state, head):
+def hook(channel: Channel, script: Script, state: State, head: JsonObject) -> int:
     """Calls `on_success` or `on_failure`, depending on the outcome of the job. The result of the function is ignored. A
     generator function runs until it has yielded all values."""
     lease = Lease(state, head['leaseMs'] / 1000)
@@ -110,7 +123,7 @@ def hook(channel, script, state, head):
         lease.end()
 
 
-def run_hook(channel, script, head):
+def run_hook(channel: Channel, script: Script, head: JsonObject) -> int:
     if 'error' in head:
         exhaust(script, script.caller('on_failure', 1)(head['error']))
         return 0
@@ -123,17 +136,17 @@ def run_hook(channel, script, head):
         spool.close()
 
 
-def exhaust(script, value):
+def exhaust(script: Script, value: object) -> None:
     if hasattr(value, '__next__') or hasattr(value, '__anext__'):
         for _ in script.each(value):
             pass
 
 
-def hook_name(head):
+def hook_name(head: JsonObject) -> str:
     return 'on_failure' if 'error' in head else 'on_success'
 
 
-def main_step(channel, script):
+def main_step(channel: Channel, script: Script) -> int:
     function = script.functions['main']
     lines = Lines(channel)
     count = write_result(script, lines, call_with_params(script, 'main', function))
@@ -141,7 +154,7 @@ def main_step(channel, script):
     return count
 
 
-def call_with_params(script, name, function):
+def call_with_params(script: Script, name: str, function: object) -> object:
     """Calls `main` or `split`. The script can define these functions with or without the argument `params`."""
     from .script import is_async, wants_params
 
@@ -151,10 +164,14 @@ def call_with_params(script, name, function):
     return script.wait(value) if is_async(function) and hasattr(value, '__await__') else value
 
 
-def write_result(script, lines, value):
+def write_result(script: Script, lines: Lines, value: object) -> int:
     """Writes the result of a step: one line for each element of a list, generator or iterator, and one line for any
     other value."""
-    if not isinstance(value, (list, tuple, Results)) and not hasattr(value, '__next__') and not hasattr(value, '__anext__'):
+    if (
+        not isinstance(value, (list, tuple, Results))
+        and not hasattr(value, '__next__')
+        and not hasattr(value, '__anext__')
+    ):
         lines.value(value)
         return 1
     count = 0
@@ -164,7 +181,7 @@ def write_result(script, lines, value):
     return count
 
 
-def step_failure(name, thrown):
+def step_failure(name: str, thrown: BaseException) -> JsonObject:
     failure = describe(thrown)
     failure['message'] = failures.short('%s failed: %s' % (name, failure['message']), failures.MESSAGE_CHARS)
     return failure
