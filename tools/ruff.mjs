@@ -1,9 +1,13 @@
 // Lints the Python files and checks their format. With `--write`, formats them instead of reporting them.
 // The npm package of Ruff has no command line and reads no files. So this script selects the files that ruff.toml names.
 import { readFileSync, writeFileSync } from 'node:fs';
-import { PositionEncoding, Workspace } from '@astral-sh/ruff-wasm-nodejs';
+import { setFlagsFromString } from 'node:v8';
 import { parse } from 'smol-toml';
 import { globSync } from 'tinyglobby';
+
+// V8 would spend 6 s optimizing the WebAssembly of Ruff, for a check that takes 0.5 s.
+setFlagsFromString('--no-wasm-tier-up --no-wasm-dynamic-tiering');
+const { PositionEncoding, Workspace } = await import('@astral-sh/ruff-wasm-nodejs');
 
 const settings = parse(readFileSync('ruff.toml', 'utf8'));
 const ruff = new Workspace(settings, PositionEncoding.Utf16);

@@ -130,6 +130,10 @@ class Batch:
                 raise Mismatch
             self._report_lines(self.size)
         except Limit as fault:
+            if self._received >= self.size:
+                # Every item already has its line, so the long line belongs to no item.
+                self._received += 1
+                return self._mismatched()
             # A line is too long to be a result. The lines before it are valid results.
             self._report_lines(self.size)
             mapper.refuse(fault)

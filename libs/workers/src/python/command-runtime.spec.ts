@@ -69,6 +69,14 @@ describe('a command', () => {
     ]);
   });
 
+  it('blames no item for a surplus line that is too long to be a result', async () => {
+    const text = 'cat; head -c 17000000 /dev/zero';
+    expect((await ran(text, toJsonItems('a', 'b', '\ud800'))).end).toMatchObject({
+      failure: { message: expect.stringContaining('wrote 3 lines for items 0 to 1') },
+    });
+    expect(messages(await ran(text, mapRange(7, 8)))).toEqual([[7, 'the command wrote 2 lines for 1 item']]);
+  });
+
   it('keeps the results from before a failure, and reports the failed item, for early and late output', async () => {
     const atOnce = `while read x; do [ $x = 57 ] && { echo "no $x" >&2; exit 3; }; echo $x; done`;
     const late = `o=; while read x; do [ $x = 57 ] && { echo "no $x" >&2; exit 3; }; o="$o$x\n"; done; printf "$o"`;
