@@ -94,9 +94,9 @@ const formatCounts = ({ passed, failed, skipped }) => `${passed} passed, ${faile
 /** The checks that start no tests. Each of them uses one core. */
 async function checkSources() {
   const runNx = (target) => runCheck(getBinPath('nx'), ['run', `das-node:${target}`, '--output-style=static']);
-  const lint = runPhase('lint (eslint, knip, language)', () => runNx('lint'));
+  const lint = runPhase('lint (eslint, ruff, knip)', () => runNx('lint'));
   await runPhase('format (prettier)', () => runCheck(getBinPath('prettier'), ['--check', '--log-level=warn', '.']));
-  await runPhase('types (tsc)', () => runNx('typecheck'));
+  await runPhase('types (tsc, pyright)', () => runNx('typecheck'));
   await runPhase('generated documents', () => runCheck(process.execPath, ['tools/generate-docs.mjs', '--check']));
   await lint;
 }
