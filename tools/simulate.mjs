@@ -69,7 +69,7 @@ const mutant = values.without === undefined ? undefined : mutants[values.without
 if (values.without !== undefined && mutant === undefined)
   fail(`--without must be one of:\n  ${Object.keys(mutants).join('\n  ')}`);
 const change = {
-  ...(mutant === undefined ? {} : { weaken: mutant.weaken }),
+  ...(mutant === undefined ? {} : { mutation: mutant.mutation }),
   ...(values.nodes === undefined ? {} : { nodes: number('nodes', values.nodes, 1, 50) }),
   ...(values.jobs === undefined ? {} : { jobs: number('jobs', values.jobs, 0, 1_000) }),
   ...(values['fault-phase'] === undefined

@@ -322,7 +322,7 @@ describe('the executor over NATS', () => {
     });
   });
 
-  describe('a permanent rejection by the store', () => {
+  describe('a permanent refusal by the store', () => {
     const refusal = new Fault('PAYLOAD_TOO_LARGE', 'it has too many rows', { hint: 'return less' });
     const hint = expect.stringMatching(/./);
 

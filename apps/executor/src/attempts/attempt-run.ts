@@ -97,7 +97,7 @@ export class AttemptRun {
       output: this.#part.output,
       command: this.#command,
       signal: this.#stop.signal,
-      reject: (fault) => this.#addTiming(this.#part.toRejectionCommit(fault)),
+      reject: (fault) => this.#addTiming(this.#part.toRefusalCommit(fault)),
     });
   }
 
@@ -154,7 +154,7 @@ export class AttemptRun {
       return this.#addTiming(await this.#runAll());
     } catch (error) {
       if (this.isStopped || !isPermanent(error)) throw error;
-      return this.#addTiming(this.#part.toRejectionCommit(error));
+      return this.#addTiming(this.#part.toRefusalCommit(error));
     }
   }
 

@@ -40,7 +40,7 @@ export class CommitSender {
 
   /**
    * Sends the remaining output and the commit, and retries until the store replies. If the store permanently rejects the commit, sends a
-   * second commit, which reports this rejection as the failure of the part.
+   * second commit, which reports this refusal as the failure of the part.
    * Calls `onUnanswered` each time the store does not reply in time. The argument `held` is a function that returns the commit in a form
    * that can be stored on disk.
    * @throws StoppedError; RefusedError; Error with both reasons if the store also rejects the second commit.

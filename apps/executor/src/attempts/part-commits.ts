@@ -40,7 +40,7 @@ import { createCommandFailure, createLostFailure } from '../commands/command-fai
 import type { OutputBudget } from '../output/output-budget.js';
 import { RefusedError } from '../output/output.js';
 import { OutputLimit } from '../output/output-limit.js';
-import { createRejectionFailure } from '../store/store-faults.js';
+import { createRefusalFailure } from '../store/store-faults.js';
 import { withRetryAlone } from './job-limits.js';
 import type { StopReason } from './worker-stopper.js';
 
@@ -140,8 +140,8 @@ export abstract class PartCommits {
    * Fails the part without a retry, because the store permanently rejects its output or one of its requests. The store would also reject
    * them after a retry on another node.
    */
-  toRejectionCommit(fault: Fault): Commit {
-    return this.#toFatalCommit(createRejectionFailure(this.part.part, fault));
+  toRefusalCommit(fault: Fault): Commit {
+    return this.#toFatalCommit(createRefusalFailure(this.part.part, fault));
   }
 
   #toFatalCommit(failure: Failure): Commit {

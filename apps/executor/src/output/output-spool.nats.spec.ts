@@ -215,7 +215,7 @@ describe('an executor whose store is unavailable', () => {
     },
   );
 
-  it('reports a permanent rejection as a failure of the part, or as an ended job', async () => {
+  it('reports a permanent refusal as a failure of the part, or as an ended job', async () => {
     await start();
     const [tooLarge, gone] = [createSpec(), createSpec()];
     await spool(tooLarge, 0);

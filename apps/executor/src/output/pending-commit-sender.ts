@@ -2,7 +2,7 @@ import type { StoreClient } from '@das/store-client';
 import { type OutputRow, commitPart, stageOutput } from '@das/contracts';
 import { type CommitResult, countFittingRows, createFatalCommit } from '@das/execution';
 import type { PendingCommitHeader } from './pending-commit.js';
-import { isPermanent, createRejectionFailure } from '../store/store-faults.js';
+import { isPermanent, createRefusalFailure } from '../store/store-faults.js';
 
 interface Message {
   readonly rows: OutputRow[];
@@ -26,7 +26,7 @@ export async function sendPendingCommit(
     return await commitOnce(store, pending, last);
   } catch (error) {
     if (!isPermanent(error) || pending.request.fatal !== undefined) throw error;
-    const replacement = createFatalCommit(pending.request, createRejectionFailure(pending.request.attempt.part, error));
+    const replacement = createFatalCommit(pending.request, createRefusalFailure(pending.request.attempt.part, error));
     return commitOnce(store, replacement, { rows: [], raw: new Uint8Array() });
   }
 }

@@ -30,8 +30,8 @@ export function toIncompatibility(error: unknown): Pick<AttemptFinished, 'incomp
   return { incompatible: { code, message: message.slice(0, limits.messageChars), hint } };
 }
 
-/** Converts a permanent rejection by the store to the failure of the part. The job then fails too. */
-export const createRejectionFailure = (part: string, { code, message, hint }: Fault): Failure => ({
+/** Converts a permanent refusal by the store to the failure of the part. The job then fails too. */
+export const createRefusalFailure = (part: string, { code, message, hint }: Fault): Failure => ({
   code,
   message: `part ${part}: ${message}`.slice(0, limits.messageChars),
   hint: hint ?? (code === 'PAYLOAD_TOO_LARGE' ? smaller : lookAtLogs),

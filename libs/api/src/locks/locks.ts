@@ -34,7 +34,7 @@ export class Locks implements OnModuleInit, OnModuleDestroy {
   readonly #client: LockClient;
   readonly #over = new AbortController();
   #waits = 0;
-  #deaf: Cancel = () => undefined;
+  #unsubscribe: Cancel = () => undefined;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -45,13 +45,13 @@ export class Locks implements OnModuleInit, OnModuleDestroy {
   }
 
   async onModuleInit(): Promise<void> {
-    this.#deaf = await this.bus.subscribe(lockReleased, ({ name }) => this.#client.notifyReleased(name));
+    this.#unsubscribe = await this.bus.subscribe(lockReleased, ({ name }) => this.#client.notifyReleased(name));
   }
 
   /** Ends waiting requests before the connections close. Otherwise the shutdown would wait for them. */
   onModuleDestroy(): void {
     this.#over.abort();
-    this.#deaf();
+    this.#unsubscribe();
   }
 
   /**

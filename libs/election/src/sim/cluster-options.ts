@@ -22,7 +22,7 @@ export interface ClusterOptions {
   /** Time after a crash at which membership reports the node as dead (ms). */
   readonly deadMs?: number;
   readonly timings?: Partial<Timings>;
-  readonly weaken?: Mutation;
+  readonly mutation?: Mutation;
   /** Records a transcript of all nodes. @default true */
   readonly trace?: boolean;
 }

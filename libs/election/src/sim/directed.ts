@@ -11,19 +11,19 @@ import type { Mutation } from './cluster-options.js';
 import { SimCluster } from './sim-cluster.js';
 
 /**
- * A scenario that tests one safety rule of elections, and that rarely occurs in random runs. The scenario throws an error if `weaken`
+ * A scenario that tests one safety rule of elections, and that rarely occurs in random runs. The scenario throws an error if `mutation`
  * removes this rule.
  */
-export type DirectedScenario = (weaken: Mutation) => void;
+export type DirectedScenario = (mutation: Mutation) => void;
 
 const expectThat = (holds: boolean, text: string): void => {
   if (!holds) throw new Error(text);
 };
-const weakenStrategy = <S extends ElectorState>(
+const mutateStrategy = <S extends ElectorState>(
   real: ElectionStrategy<S>,
   { wrapStrategy: strategy }: Mutation,
 ): ElectionStrategy<S> => (strategy === undefined ? real : (strategy(real) as unknown as ElectionStrategy<S>));
-const createRaftProbe = (weaken: Mutation): RaftProbe => new RaftProbe(weakenStrategy<RaftState>(raft, weaken));
+const createRaftProbe = (mutation: Mutation): RaftProbe => new RaftProbe(mutateStrategy<RaftState>(raft, mutation));
 const hasGrant = (effects: readonly ElectionEffect[]): boolean =>
   effects.some((e) => e.kind === 'send' && e.message.kind === 'voteReply' && e.message.granted);
 
@@ -31,8 +31,8 @@ const hasGrant = (effects: readonly ElectionEffect[]): boolean =>
  * A voter restarts quickly after it has promised to support only its leader. Then a candidate requests its vote. The voter must not vote
  * until its promise has expired.
  */
-export const askRestartedVoter: DirectedScenario = (weaken) => {
-  const probe = createRaftProbe(weaken);
+export const askRestartedVoter: DirectedScenario = (mutation) => {
+  const probe = createRaftProbe(mutation);
   probe.feed({ kind: 'voteLoaded', vote: { round: 4, votedFor: 'a' as never } });
   probe.advanceTo(20);
   const early = [...probe.receive('c', { kind: 'vote', round: 5 }), ...probe.confirmVote()];
@@ -48,8 +48,8 @@ export const askRestartedVoter: DirectedScenario = (weaken) => {
  * A voter's reply to a heartbeat arrives late. The quorum lease must count from the time at which the leader sent the heartbeat, because
  * the voter's promise to support only this leader began before the reply arrived.
  */
-export const answerComesLate: DirectedScenario = (weaken) => {
-  const probe = createRaftProbe(weaken).becomeVoter().becomeLeader();
+export const answerComesLate: DirectedScenario = (mutation) => {
+  const probe = createRaftProbe(mutation).becomeVoter().becomeLeader();
   probe.advanceTo(probe.now + 125).fireTimer('quorum');
   const sentAt = probe.now;
   const { round, seq } = probe.state.quorumLease as { round: number; seq: number };
@@ -59,8 +59,8 @@ export const answerComesLate: DirectedScenario = (weaken) => {
 };
 
 /** A candidate of a higher round requests the vote of a leader with a valid quorum lease. The leader must reject the request. */
-export const leaderIsAsked: DirectedScenario = (weaken) => {
-  const probe = createRaftProbe(weaken).becomeVoter().becomeLeader();
+export const leaderIsAsked: DirectedScenario = (mutation) => {
+  const probe = createRaftProbe(mutation).becomeVoter().becomeLeader();
   probe.advanceTo(probe.now + 100);
   const { round } = probe.state.vote;
   const effects = [...probe.receive('c', { kind: 'vote', round: round + 1 }), ...probe.confirmVote()];
@@ -71,8 +71,8 @@ export const leaderIsAsked: DirectedScenario = (weaken) => {
  * A candidate is suspended while it waits for votes. A vote that arrives after the suspension must not count, because the voter's promise
  * to support this candidate may have expired.
  */
-export const candidateWasPaused: DirectedScenario = (weaken) => {
-  const probe = createRaftProbe(weaken).becomeVoter().requestVotes();
+export const candidateWasPaused: DirectedScenario = (mutation) => {
+  const probe = createRaftProbe(mutation).becomeVoter().requestVotes();
   probe.advanceTo(probe.now + 2_000);
   probe.reply('a', probe.state.vote.round, false);
   expectThat(probe.state.quorumLease === undefined, 'a vote counted after its ballot had expired');
@@ -82,8 +82,8 @@ export const candidateWasPaused: DirectedScenario = (weaken) => {
  * Two candidates request the vote of the same voter in one round. The voter must reject the second request, even if its promise to support
  * the first candidate has expired.
  */
-export const secondAskInOneRound: DirectedScenario = (weaken) => {
-  const probe = createRaftProbe(weaken).becomeVoter();
+export const secondAskInOneRound: DirectedScenario = (mutation) => {
+  const probe = createRaftProbe(mutation).becomeVoter();
   probe.receive('a', { kind: 'vote', round: 5 });
   expectThat(hasGrant(probe.confirmVote()), 'the first candidate gets no vote');
   probe.advanceTo(probe.now + 1_200);
@@ -92,8 +92,8 @@ export const secondAskInOneRound: DirectedScenario = (weaken) => {
 };
 
 /** A candidate requests the vote of a voter that has promised to support only its leader. The voter must reject the request. */
-export const askBoundVoter: DirectedScenario = (weaken) => {
-  const probe = createRaftProbe(weaken).becomeVoter();
+export const askBoundVoter: DirectedScenario = (mutation) => {
+  const probe = createRaftProbe(mutation).becomeVoter();
   probe.receive('a', { kind: 'heartbeat', round: 3, seq: 1 });
   probe.confirmVote();
   const effects = [
@@ -104,8 +104,8 @@ export const askBoundVoter: DirectedScenario = (weaken) => {
 };
 
 /** A node is disconnected for an hour. It must not start new rounds during this time. */
-export const aloneForAnHour: DirectedScenario = (weaken) => {
-  const cluster = new SimCluster({ seed: 3, nodes: ['a', 'b', 'c'], strategy: 'raft', weaken, trace: false });
+export const aloneForAnHour: DirectedScenario = (mutation) => {
+  const cluster = new SimCluster({ seed: 3, nodes: ['a', 'b', 'c'], strategy: 'raft', mutation, trace: false });
   cluster.startAll();
   cluster.time.runUntil(6_000);
   const [alone] = cluster.names.filter((name) => !cluster.listActingLeaders().includes(name));
@@ -118,14 +118,14 @@ export const aloneForAnHour: DirectedScenario = (weaken) => {
 /** A leader is suspended while one of its writes is pending. When it continues, another node leads, so the store must reject the write. */
 const sleeper =
   (strategy: 'raft' | 'lease'): DirectedScenario =>
-  (weaken) => {
+  (mutation) => {
     for (let seed = 1; seed <= 20; seed += 1) {
       const cluster = new SimCluster({
         seed,
         nodes: ['a', 'b', 'c'],
         latencyMs: [20, 60],
         strategy,
-        weaken,
+        mutation,
         trace: false,
       });
       cluster.startAll();
@@ -143,8 +143,8 @@ export const sleepingLeader = { raft: sleeper('raft'), lease: sleeper('lease') }
  * The store of the leader's record replies late to a write of the record. The time for which the new holder relies on the record must count
  * from the request, not from the reply.
  */
-export const recordAnswerComesLate: DirectedScenario = (weaken) => {
-  const probe = new Probe<LeaseState>(weakenStrategy<LeaseState>(lease, weaken));
+export const recordAnswerComesLate: DirectedScenario = (mutation) => {
+  const probe = new Probe<LeaseState>(mutateStrategy<LeaseState>(lease, mutation));
   const answer = (result: Extract<Parameters<typeof probe.feed>[0], { kind: 'kvReplied' }>['result']): void => {
     probe.feed({ kind: 'kvReplied', id: probe.state.asked?.id ?? -1, result });
   };

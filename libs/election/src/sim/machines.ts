@@ -17,8 +17,8 @@ export class Machines {
     private readonly rng: () => number,
   ) {
     const real = strategies[options.strategy ?? 'bully'];
-    this.strategy = options.weaken?.wrapStrategy?.(real) ?? real;
-    this.timings = { ...defaultTimings, ...options.timings, ...options.weaken?.timings };
+    this.strategy = options.mutation?.wrapStrategy?.(real) ?? real;
+    this.timings = { ...defaultTimings, ...options.timings, ...options.mutation?.timings };
   }
 
   createFirst(name: string): SimNode {

@@ -15,7 +15,7 @@ import type { Mutation } from './cluster-options.js';
  */
 export interface Mutant {
   readonly strategies: readonly StrategyName[];
-  readonly weaken: Mutation;
+  readonly mutation: Mutation;
   /**
    * Maximum number of random runs until one of them detects the defect. Each run has three nodes. Omitted if only the scenario
    * {@link directed} detects it.
@@ -75,28 +75,31 @@ const isMessage = <K extends string>(event: ElectionEvent, kind: K): boolean =>
 export const mutants: Readonly<Record<string, Mutant>> = {
   'a rejected claim counts as granted': {
     strategies: ['bully', 'raft', 'lease'],
-    weaken: changeInput((state, event) => [state, event.kind === 'termClaimed' ? { ...event, granted: true } : event]),
+    mutation: changeInput((state, event) => [
+      state,
+      event.kind === 'termClaimed' ? { ...event, granted: true } : event,
+    ]),
     seedsMax: 60,
   },
-  'the store accepts writes of earlier terms': { strategies: ['bully'], weaken: { noFence: true }, seedsMax: 20 },
+  'the store accepts writes of earlier terms': { strategies: ['bully'], mutation: { noFence: true }, seedsMax: 20 },
   'the store accepts writes of earlier terms, with raft': {
     strategies: ['raft'],
-    weaken: { noFence: true },
+    mutation: { noFence: true },
     directed: directed.sleepingLeader.raft,
   },
   'the store accepts writes of earlier terms, with lease': {
     strategies: ['lease'],
-    weaken: { noFence: true },
+    mutation: { noFence: true },
     directed: directed.sleepingLeader.lease,
   },
   'the lease of the store lasts longer than three seconds': {
     strategies: ['bully', 'raft', 'lease'],
-    weaken: { timings: { leaseMs: 4_500 } },
+    mutation: { timings: { leaseMs: 4_500 } },
     seedsMax: 60,
   },
   'the lease of the store is counted from the reply': {
     strategies: ['bully', 'raft', 'lease'],
-    weaken: changeInput((state, event, now) => [
+    mutation: changeInput((state, event, now) => [
       event.kind === 'renewed' && state.renewal !== undefined
         ? { ...state, renewal: { ...state.renewal, startedAt: now } }
         : state,
@@ -106,22 +109,22 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   },
   'higher terms are ignored': {
     strategies: ['bully', 'raft', 'lease'],
-    weaken: changeInput((state, event) => [
+    mutation: changeInput((state, event) => [
       state,
       isMessage(event, 'coordinator') ? { kind: 'memberAlive', node: state.config.self } : event,
     ]),
     seedsMax: 60,
   },
-  'votes are lost after a restart': { strategies: ['raft'], weaken: { noPersistence: true }, seedsMax: 100 },
+  'votes are lost after a restart': { strategies: ['raft'], mutation: { noPersistence: true }, seedsMax: 100 },
   'a voter votes at once after a restart': {
     strategies: ['raft'],
-    weaken: changeResult((state) => ({ ...state, bootUntil: -Infinity })),
+    mutation: changeResult((state) => ({ ...state, bootUntil: -Infinity })),
     directed: directed.askRestartedVoter,
   },
-  'no majority is needed': { strategies: ['raft'], weaken: grantAllVotes(false), seedsMax: 20 },
+  'no majority is needed': { strategies: ['raft'], mutation: grantAllVotes(false), seedsMax: 20 },
   'the quorum lease is counted from the reply': {
     strategies: ['raft'],
-    weaken: changeInput((state, event, now) => {
+    mutation: changeInput((state, event, now) => {
       if (!isMessage(event, 'heartbeatReply') || state.quorumLease === undefined) return [state, event];
       const sent = new Map([...state.quorumLease.sent].map(([seq]) => [seq, now]));
       return [{ ...state, quorumLease: { ...state.quorumLease, sent } }, event];
@@ -130,12 +133,12 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   },
   'the promise is shorter than the quorum lease': {
     strategies: ['raft'],
-    weaken: { timings: { raft: { ...defaultTimings.raft, promiseMs: 300, electionMs: 350 } } },
+    mutation: { timings: { raft: { ...defaultTimings.raft, promiseMs: 300, electionMs: 350 } } },
     seedsMax: 100,
   },
   'a voter votes twice in one round': {
     strategies: ['raft'],
-    weaken: changeInput((state, event) => [
+    mutation: changeInput((state, event) => [
       isMessage(event, 'vote') && state.vote !== undefined
         ? { ...state, vote: { ...state.vote, votedFor: undefined }, durable: undefined }
         : state,
@@ -146,17 +149,20 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   },
   'there is no pre-vote': {
     strategies: ['raft'],
-    weaken: grantAllVotes(true),
+    mutation: grantAllVotes(true),
     directed: directed.aloneForAnHour,
   },
   'a voter forgets its promise': {
     strategies: ['raft'],
-    weaken: changeInput((state, event) => [isMessage(event, 'vote') ? { ...state, promise: undefined } : state, event]),
+    mutation: changeInput((state, event) => [
+      isMessage(event, 'vote') ? { ...state, promise: undefined } : state,
+      event,
+    ]),
     directed: directed.askBoundVoter,
   },
   'a leader votes for other candidates': {
     strategies: ['raft'],
-    weaken: changeInput((state, event) => [
+    mutation: changeInput((state, event) => [
       isMessage(event, 'vote') ? { ...state, quorumLease: undefined, promise: undefined } : state,
       event,
     ]),
@@ -164,7 +170,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   },
   'a candidate completes an expired ballot after a suspension': {
     strategies: ['raft'],
-    weaken: changeInput((state, event, now) => [
+    mutation: changeInput((state, event, now) => [
       isMessage(event, 'voteReply') && state.ballot !== undefined
         ? { ...state, ballot: { ...state.ballot, startedAt: now } }
         : state,
@@ -174,17 +180,17 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   },
   'the bucket writes without comparing revisions': {
     strategies: ['lease'],
-    weaken: { putInsteadOfCas: true },
+    mutation: { putInsteadOfCas: true },
     seedsMax: 60,
   },
   'a record is taken over while its holder may still lead': {
     strategies: ['lease'],
-    weaken: { timings: { lease: { ...defaultTimings.lease, takeoverMs: 3_000 } } },
+    mutation: { timings: { lease: { ...defaultTimings.lease, takeoverMs: 3_000 } } },
     seedsMax: 100,
   },
   'the lease of the record is counted from the reply': {
     strategies: ['lease'],
-    weaken: wrapStep((step) => (state, event, now, rng) => {
+    mutation: wrapStep((step) => (state, event, now, rng) => {
       const done = step(state, event, now, rng);
       const { holding } = done.state;
       if (event.kind !== 'kvReplied' || event.result.kind !== 'written' || holding === undefined) return done;
@@ -194,7 +200,7 @@ export const mutants: Readonly<Record<string, Mutant>> = {
   },
   'a lost reply counts as a success': {
     strategies: ['lease'],
-    weaken: changeInput((state, event) => [
+    mutation: changeInput((state, event) => [
       state,
       event.kind === 'kvReplied' && event.result.kind === 'failed'
         ? { ...event, result: { kind: 'written', rev: state.holding?.rev ?? state.taking?.rev ?? 0 } }

@@ -11,7 +11,7 @@ const counted = Number(process.env['MUTATION_SEEDS'] ?? 0);
 /** Returns the message of the invariant checker, or undefined if no invariant was violated. */
 function findFailure(mutant: Mutant, strategy: StrategyName, seed: number): string | undefined {
   try {
-    hasAgreed(runFaults(seed, 3, { strategy, weaken: mutant.weaken }));
+    hasAgreed(runFaults(seed, 3, { strategy, mutation: mutant.mutation }));
     return undefined;
   } catch (error) {
     return (error as Error).message;
@@ -29,7 +29,7 @@ describeSlow('the invariant checker of elections', () => {
     if (counted > 0) return count(strategy, name, mutant);
     if (mutant.directed !== undefined) {
       expect(() => mutant.directed?.({})).not.toThrow();
-      expect(() => mutant.directed?.(mutant.weaken)).toThrow();
+      expect(() => mutant.directed?.(mutant.mutation)).toThrow();
     }
     if (mutant.seedsMax === undefined) return expect(mutant.directed).toBeDefined();
     for (let seed = 1; seed <= mutant.seedsMax; seed += 1)
@@ -38,7 +38,7 @@ describeSlow('the invariant checker of elections', () => {
   });
 
   it.each(['bully', 'raft', 'lease'] as const)('%s: reports nothing if all safety rules exist', (strategy) => {
-    const whole: Mutant = { strategies: [strategy], weaken: {} };
+    const whole: Mutant = { strategies: [strategy], mutation: {} };
     for (let seed = 1; seed <= 20; seed += 1) expect(findFailure(whole, strategy, seed)).toBeUndefined();
   });
 

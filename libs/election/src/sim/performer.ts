@@ -34,7 +34,7 @@ const syncMaxMs = 12;
 export class Performer {
   constructor(
     private readonly cluster: PerformerHost,
-    private readonly weaken: Mutation,
+    private readonly mutation: Mutation,
   ) {}
 
   perform(node: SimNode, effect: ElectionEffect): void {
@@ -119,8 +119,8 @@ export class Performer {
     cluster.time.runAfter(cluster.rng() * syncMaxMs, () => {
       const found = disk.load();
       const vote: Vote | 'empty' | 'corrupt' =
-        this.weaken.noPersistence === true ? { round: 0, votedFor: undefined } : found;
-      if (typeof vote !== 'string' && this.weaken.noPersistence !== true)
+        this.mutation.noPersistence === true ? { round: 0, votedFor: undefined } : found;
+      if (typeof vote !== 'string' && this.mutation.noPersistence !== true)
         cluster.checker.ballots.checkStoredRound(name, vote.round);
       cluster.deliver(name, life, { kind: 'voteLoaded', vote });
     });
@@ -128,11 +128,11 @@ export class Performer {
 
   #save({ name, life, disk }: SimNode, vote: Vote): void {
     const { cluster } = this;
-    if (this.weaken.noPersistence !== true) disk.write(vote);
+    if (this.mutation.noPersistence !== true) disk.write(vote);
     cluster.time.runAfter(cluster.rng() * syncMaxMs, () => {
       const node = cluster.getNode(name);
       if (node.life !== life || !node.up) return;
-      if (this.weaken.noPersistence !== true) {
+      if (this.mutation.noPersistence !== true) {
         disk.sync();
         cluster.checker.ballots.checkStoredRound(name, vote.round);
       }

@@ -26,16 +26,16 @@ export class SimCluster {
 
   constructor(readonly options: ClusterOptions) {
     this.rng = createRng(options.seed);
-    const weaken = options.weaken ?? {};
+    const mutation = options.mutation ?? {};
     const label = `${options.strategy ?? 'bully'}, seed ${options.seed}`;
     this.checker = new InvariantChecker(label, this.time, options.voters ?? options.nodes, this.transcript);
     this.links = new Links(this.rng, options);
     const answer = ({ name, life }: { name: NodeId; life: number }, event: ElectionEvent): void =>
       this.deliver(name, life, event);
-    this.store = new SimStore(this.time, this.links, this.checker, weaken.noFence !== true, answer);
-    this.kv = new SimKv(this.time, this.links, weaken, answer, () => this.#notifyWatchers());
+    this.store = new SimStore(this.time, this.links, this.checker, mutation.noFence !== true, answer);
+    this.kv = new SimKv(this.time, this.links, mutation, answer, () => this.#notifyWatchers());
     this.#machines = new Machines(options, this.rng);
-    this.#performer = new Performer(this, weaken);
+    this.#performer = new Performer(this, mutation);
     for (const name of options.nodes) this.#nodes.set(name, this.#machines.createFirst(name));
   }
 

@@ -33,7 +33,7 @@ export class SimKv {
   constructor(
     private readonly time: VirtualTime,
     private readonly links: Links,
-    private readonly weaken: Mutation,
+    private readonly mutation: Mutation,
     private readonly answer: (to: Asker, event: ElectionEvent) => void,
     private readonly changed: () => void,
   ) {}
@@ -82,7 +82,7 @@ export class SimKv {
   }
 
   #write(expected: number, actual: number | undefined, change: (rev: number) => Partial<Bucket>): KvResult {
-    if (expected !== (actual ?? 0) && this.weaken.putInsteadOfCas !== true) return { kind: 'conflict' };
+    if (expected !== (actual ?? 0) && this.mutation.putInsteadOfCas !== true) return { kind: 'conflict' };
     this.#history = [...this.#history, this.#bucket].slice(-tailMax);
     const rev = this.#bucket.rev + 1;
     this.#bucket = { ...this.#bucket, ...change(rev), rev };

@@ -141,7 +141,7 @@ export class Client {
       if (isSettled) return;
       isSettled = true;
       this.#contact = Math.floor(cluster.rng() * cluster.names.length);
-      if (cluster.weaken.forgetfulClient === true) this.#position = { last: undefined, reach: 0 };
+      if (cluster.mutation.forgetfulClient === true) this.#position = { last: undefined, reach: 0 };
       cluster.runAfter(retryPauseMs, () => this.#request(op, request, done, raw));
     };
     const onOutcome = (outcome: Outcome<K>): void => {

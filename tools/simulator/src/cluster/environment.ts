@@ -45,18 +45,18 @@ export abstract class Environment {
   readonly schedulerStep: SchedulerStep;
   readonly executorStep: ExecutorStep;
   readonly coordinatorStep: CoordinatorStep;
-  readonly weaken;
+  readonly mutation;
   #processCount = 0;
   #runs = 0;
   readonly #startedCommands = new Set<JobId>();
 
   constructor(readonly options: SimulationOptions) {
-    const { seed, strategy, weaken, loss } = options;
-    this.weaken = weaken;
+    const { seed, strategy, mutation, loss } = options;
+    this.mutation = mutation;
     this.rng = createRng(seed);
     this.bus = new Bus(this.time, new Links(createRng(seed + 1e9), { ...faultRate, loss }), this.rng);
     this.gossip = new Links(createRng(seed + 2e9), { ...faultRate, loss });
-    this.store = new SimStore(this, this.rng, weaken);
+    this.store = new SimStore(this, this.rng, mutation);
     this.checker = new InvariantChecker(
       `${strategy}, seed ${seed}`,
       () => this.time.now,
@@ -72,9 +72,9 @@ export abstract class Environment {
     );
     this.watch = new Watch(this.time, this.store.data, this.checker);
     this.strategy = strategies[strategy];
-    this.schedulerStep = weaken.wrapScheduler?.(stepScheduler) ?? stepScheduler;
-    this.coordinatorStep = weaken.wrapCoordinator?.(onCoordinator) ?? onCoordinator;
-    this.executorStep = weaken.wrapExecutor?.(executorStep) ?? executorStep;
+    this.schedulerStep = mutation.wrapScheduler?.(stepScheduler) ?? stepScheduler;
+    this.coordinatorStep = mutation.wrapCoordinator?.(onCoordinator) ?? onCoordinator;
+    this.executorStep = mutation.wrapExecutor?.(executorStep) ?? executorStep;
     this.names = Array.from({ length: options.nodes }, (_, i) => parseNodeId(`n${i + 1}`));
   }
 

@@ -53,7 +53,7 @@ export type OperationName = keyof typeof operations;
 export type StoreRequest<K extends OperationName> = RequestOf<(typeof contracts)[K]>;
 export type Reply<K extends OperationName> = ReplyOf<(typeof contracts)[K]>;
 
-/** The result of a request: a reply, a permanent rejection, or undefined if no reply arrived. */
+/** The result of a request: a reply, a permanent refusal, or undefined if no reply arrived. */
 export type Outcome<K extends OperationName> = StoreReply<Reply<K>> | Fault | undefined;
 
 /** A request that the store has performed. */

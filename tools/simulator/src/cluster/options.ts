@@ -17,7 +17,7 @@ export interface SimulationOptions {
   /** Keeps a log of all events. */
   readonly trace: boolean;
   /** The safety rules of the product that are disabled in this run, to test whether the simulation detects the resulting errors. */
-  readonly weaken: Mutation;
+  readonly mutation: Mutation;
 }
 
 /**
@@ -41,7 +41,7 @@ export function parseSimulationOptions(seed: number, given: Partial<SimulationOp
     loss: 0.03,
     faultEveryMs: 900,
     trace: false,
-    weaken: {},
+    mutation: {},
     ...(seed % highFaultRateEvery === 0 ? highFaultRate : {}),
     ...given,
   };

@@ -95,7 +95,7 @@ export class SimNode {
     const { cluster, machine } = this;
     if (this.executor !== undefined) machine.end(this.executor.process);
     this.#processCount += 1;
-    const savedTerm = cluster.options.weaken.replaceKeptTerm?.(this.disk.highestTerm) ?? this.disk.highestTerm;
+    const savedTerm = cluster.options.mutation.replaceKeptTerm?.(this.disk.highestTerm) ?? this.disk.highestTerm;
     this.executor = new Executor(cluster, machine.spawn(), slots, savedTerm, `${this.name}/${this.#processCount}`);
     this.executor.start();
   }

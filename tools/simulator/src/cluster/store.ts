@@ -45,7 +45,7 @@ export class SimStore {
   constructor(
     private readonly cluster: StoreHost,
     private readonly chance: () => number,
-    weaken: Mutation,
+    mutation: Mutation,
   ) {
     const { time } = cluster;
     const clock = { now: () => toEpochMs(time.now), monotonic: () => time.now as DurationMs };
@@ -53,7 +53,7 @@ export class SimStore {
       data: this.data,
       clock: { ...clock, callAfter: refuseTimer, callEvery: refuseTimer } satisfies Clock,
     };
-    this.#operations = weaken.wrapOperations?.(operations, this.data) ?? operations;
+    this.#operations = mutation.wrapOperations?.(operations, this.data) ?? operations;
   }
 
   /** Sends a request from a service to the store over the bus. */

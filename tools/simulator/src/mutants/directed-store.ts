@@ -24,8 +24,8 @@ class StoreHarness {
   readonly job;
   writeSeq = 0;
 
-  constructor(weaken: Mutation, spec: JobSpec = createSpec()) {
-    this.#operations = weaken.wrapOperations?.(operations, this.#data) ?? operations;
+  constructor(mutation: Mutation, spec: JobSpec = createSpec()) {
+    this.#operations = mutation.wrapOperations?.(operations, this.#data) ?? operations;
     this.job = spec.job;
     this.ask('claimTerm', { node, above: 0 });
     this.ask('createJob', { spec, codeText, ...(spec.input.kind === 'range' ? { items: 10 } : {}) });
@@ -103,36 +103,36 @@ const digests = {
   '"b"\n': 'c531b3dea7338c636959fdcd858e87d848fddc3601ee3d4851536fe72fc75824',
 };
 
-export const advanceOfALowerTerm: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken);
+export const advanceOfALowerTerm: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation);
   store.claimTerm();
   expectThat(store.advance('failed').outcome === 'staleTerm', 'a leader of an earlier term advances a job');
 };
-export const commitEndedAttempt: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken);
+export const commitEndedAttempt: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation);
   store.start();
   store.end();
   expectThat(store.commit().outcome === 'staleAttempt', 'an ended attempt commits');
 };
-export const advanceEndedJob: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken);
+export const advanceEndedJob: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation);
   store.ask('cancelJob', { job: store.job, reason: 'no longer needed' });
   expectThat(store.advance('failed').outcome === 'jobEnded', 'an ended job advances');
 };
-export const openPartsAreLeft: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken);
+export const openPartsAreLeft: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation);
   store.start();
   expectThat(store.advance('succeeded').outcome === 'partsOpen', 'a job succeeds with open parts');
 };
-export const endEarlyAfterASuccess: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken);
+export const endEarlyAfterASuccess: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation);
   store.start();
   store.commit();
   const { outcome } = store.advance('failed', { unlessDone: true });
   expectThat(outcome === 'partsOpen', 'a job ends early although an item has succeeded');
 };
-export const savePartsWithGap: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken);
+export const savePartsWithGap: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation);
   store.ask('savePlan', {
     leaderRef: store.act,
     parts: [store.createPart('map:3-7', 'map', 3, 7)],
@@ -146,17 +146,17 @@ export const savePartsWithGap: DirectedScenario = (weaken) => {
 const splitSpec = (): JobSpec =>
   createSpec({ input: { kind: 'split' }, functions: { ...createSpec().functions, split: true } });
 
-export const advanceIncompleteJob: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken, splitSpec());
+export const advanceIncompleteJob: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation, splitSpec());
   expectThat(store.advance('succeeded').outcome === 'partsOpen', 'a job succeeds before its input is complete');
 };
-export const splitYieldsOthers: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken, splitSpec());
+export const splitYieldsOthers: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation, splitSpec());
   const attempt = store.startSplit();
   expectThat(store.append(attempt, '"b"\n').outcome === 'different', 'different items are accepted as equal');
 };
-export const commitOfAnEarlierGeneration: DirectedScenario = (weaken) => {
-  const store = new StoreHarness(weaken, splitSpec());
+export const commitOfAnEarlierGeneration: DirectedScenario = (mutation) => {
+  const store = new StoreHarness(mutation, splitSpec());
   const attempt = store.startSplit();
   if (attempt === undefined) return;
   store.ask('restartSplit', { attempt, reason: 'other items' });

@@ -16,9 +16,9 @@ import { drawJob } from '../workload.js';
 
 /**
  * Runs a fixed sequence of events that random runs rarely reach. Each sequence tests one safety rule of the product. It throws an error if
- * `weaken` disables this rule, and does not throw otherwise.
+ * `mutation` disables this rule, and does not throw otherwise.
  */
-export type DirectedScenario = (weaken: Mutation) => void;
+export type DirectedScenario = (mutation: Mutation) => void;
 
 export const expectThat = (holds: boolean, text: string): void => {
   if (!holds) throw new Error(text);
@@ -49,8 +49,8 @@ class SchedulerHarness {
   readonly scheduler: SchedulerState = createScheduler(3, node, defaultAssignerConfig, Number.POSITIVE_INFINITY, 0);
   readonly #step;
 
-  constructor(weaken: Mutation) {
-    this.#step = weaken.wrapScheduler?.(stepScheduler) ?? stepScheduler;
+  constructor(mutation: Mutation) {
+    this.#step = mutation.wrapScheduler?.(stepScheduler) ?? stepScheduler;
   }
   do(event: SchedulerEvent, now = 0): SchedulerEffect[] {
     return this.#step(this.scheduler, event, now);
@@ -80,14 +80,14 @@ class SchedulerHarness {
 const has = (effects: readonly SchedulerEffect[], kind: SchedulerEffect['kind']): boolean =>
   effects.some((effect) => effect.kind === kind);
 
-export const saveIsNotAnswered: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const saveIsNotAnswered: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   const effects = harness.do({ kind: 'saved', writeSeq: harness.startSave(), reply: undefined });
   expectThat(!has(effects, 'send') && has(effects, 'wait'), 'an assignment was sent although its save may have failed');
 };
 
-export const assignDuringReload: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const assignDuringReload: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   harness.confirmSave(harness.startSave());
   harness.do({ kind: 'jobsStale', jobs: [createSpec().job] });
   expectThat(
@@ -96,8 +96,8 @@ export const assignDuringReload: DirectedScenario = (weaken) => {
   );
 };
 
-export const heartbeatsDuringSave: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const heartbeatsDuringSave: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   const writeSeq = harness.startSave();
   for (const now of [1_600, 2_600, 3_600]) harness.sendHeartbeat(now);
   const sends = harness.confirmSave(writeSeq, 4_000).filter((effect) => effect.kind === 'send');
@@ -108,8 +108,8 @@ export const heartbeatsDuringSave: DirectedScenario = (weaken) => {
   );
 };
 
-export const answerOfAnEarlierLife: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const answerOfAnEarlierLife: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   harness.do({ kind: 'poll' });
   harness.do({ kind: 'eventFailed' });
   harness.do({ kind: 'waited', epoch: 1 });
@@ -117,8 +117,8 @@ export const answerOfAnEarlierLife: DirectedScenario = (weaken) => {
   expectThat(effects.length === 0, 'a job that was read before a reset was added after it');
 };
 
-export const termIsOver: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const termIsOver: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   const reply = { outcome: 'staleTerm' as const, term: 4, stale: [] };
   expectThat(
     has(harness.do({ kind: 'saved', writeSeq: harness.startSave(), reply }), 'termEnded'),
@@ -126,8 +126,8 @@ export const termIsOver: DirectedScenario = (weaken) => {
   );
 };
 
-export const leaderIsDisconnected: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const leaderIsDisconnected: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   harness.confirmSave(harness.startSave());
   for (let now = 500; now <= 3_500; now += 500) harness.sendHeartbeat(now, true);
   harness.do({ kind: 'connection', up: false }, 3_600);
@@ -138,15 +138,15 @@ export const leaderIsDisconnected: DirectedScenario = (weaken) => {
   }
 };
 
-export const newsIsLost: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const newsIsLost: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   harness.do({ kind: 'poll' });
   harness.do({ kind: 'jobsRead', epoch: 0, jobs: [] });
   expectThat(has(harness.do({ kind: 'poll' }), 'readJobs'), 'a change whose notification was lost is never found');
 };
 
-export const advanceIsNotAnswered: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const advanceIsNotAnswered: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   const advance = harness.addJob({ items: 0 }).find((effect) => effect.kind === 'advance');
   if (advance === undefined) throw new Error('an empty job does not advance');
   const effects = harness.do({
@@ -158,8 +158,8 @@ export const advanceIsNotAnswered: DirectedScenario = (weaken) => {
   expectThat(has(effects, 'readJob'), 'a job is not read again after an advance without a reply');
 };
 
-export const finishInEarlierGeneration: DirectedScenario = (weaken) => {
-  const harness = new SchedulerHarness(weaken);
+export const finishInEarlierGeneration: DirectedScenario = (mutation) => {
+  const harness = new SchedulerHarness(mutation);
   harness.addJob({ generation: 2 });
   const save = harness.sendHeartbeat().find((effect) => effect.kind === 'save');
   const [attempt] = save?.request.attempts ?? [];
@@ -180,8 +180,8 @@ export const finishInEarlierGeneration: DirectedScenario = (weaken) => {
   expectThat(parts?.has(attempt.part) === true, 'a part counts as done because another generation committed it');
 };
 
-export const termOfAnEarlierInstance: DirectedScenario = (weaken) => {
-  const step = weaken.wrapCoordinator?.(onCoordinator) ?? onCoordinator;
+export const termOfAnEarlierInstance: DirectedScenario = (mutation) => {
+  const step = mutation.wrapCoordinator?.(onCoordinator) ?? onCoordinator;
   const message = { leader: node, term: 2, resigned: false, trustMs: 3_000, epoch: 'before' };
   const { effects } = step(createLeadership(node, 'now'), message, 0);
   expectThat(effects.length === 0, 'a process uses the term of the previous process');
@@ -199,17 +199,17 @@ const assignment: Assignment = {
 };
 const createAssignedEvent = (term: number) => ({ kind: 'assigned' as const, term, assignments: [assignment] });
 
-export const lowerTermAfterARestart: DirectedScenario = (weaken) => {
-  const step = weaken.wrapExecutor?.(executorStep) ?? executorStep;
-  const savedTerm = weaken.replaceKeptTerm?.(5) ?? 5;
+export const lowerTermAfterARestart: DirectedScenario = (mutation) => {
+  const step = mutation.wrapExecutor?.(executorStep) ?? executorStep;
+  const savedTerm = mutation.replaceKeptTerm?.(5) ?? 5;
   expectThat(
     step(createExecutor(2, savedTerm), createAssignedEvent(4)).verdict === 'staleTerm',
     'a request of a lower term is accepted',
   );
 };
 
-export const endIsAskedAgain: DirectedScenario = (weaken) => {
-  const step = weaken.wrapExecutor?.(executorStep) ?? executorStep;
+export const endIsAskedAgain: DirectedScenario = (mutation) => {
+  const step = mutation.wrapExecutor?.(executorStep) ?? executorStep;
   let { state } = step(createExecutor(2, 0), createAssignedEvent(1));
   const [key = ''] = state.attempts.keys();
   for (const kind of ['finished', 'committed'] as const) ({ state } = step(state, { kind, key }));
@@ -220,8 +220,8 @@ export const endIsAskedAgain: DirectedScenario = (weaken) => {
   );
 };
 
-export const jobEnds: DirectedScenario = (weaken) => {
-  const step = weaken.wrapExecutor?.(executorStep) ?? executorStep;
+export const jobEnds: DirectedScenario = (mutation) => {
+  const step = mutation.wrapExecutor?.(executorStep) ?? executorStep;
   const { state } = step(createExecutor(2, 0), createAssignedEvent(1));
   const { effects } = step(state, { kind: 'jobEnded', job: assignment.job });
   expectThat(

@@ -9,9 +9,9 @@ import type { Mutation } from '../cluster/mutation.js';
 const strategies: readonly StrategyName[] = ['bully', 'raft', 'lease'];
 
 /** Returns the invariant that a mutant violates in the run of this seed, or undefined if it violates none. */
-function findViolation(weaken: Mutation, seed: number): string | undefined {
+function findViolation(mutation: Mutation, seed: number): string | undefined {
   try {
-    simulate(seed, { strategy: strategies[seed % strategies.length] ?? 'bully', weaken });
+    simulate(seed, { strategy: strategies[seed % strategies.length] ?? 'bully', mutation });
     return undefined;
   } catch (error) {
     if (error instanceof InvariantViolation) return error.promise;
@@ -37,16 +37,16 @@ export function findMutants(report: (line: string) => void): number {
  * Returns what detected the mutant: its fixed scenario or a random run. Returns undefined if neither detected it. Also returns undefined if
  * the scenario is wrong, which means that it fails even with the unchanged code.
  */
-function detectMutant({ weaken, seedsMax = 0, directed }: Mutant): string | undefined {
-  if (directed !== undefined && (isFailing(directed, {}) || !isFailing(directed, weaken))) return undefined;
+function detectMutant({ mutation, seedsMax = 0, directed }: Mutant): string | undefined {
+  if (directed !== undefined && (isFailing(directed, {}) || !isFailing(directed, mutation))) return undefined;
   for (let seed = 1; seed <= seedsMax; seed += 1)
-    if (findViolation(weaken, seed) !== undefined) return `random run ${seed}`;
+    if (findViolation(mutation, seed) !== undefined) return `random run ${seed}`;
   return directed === undefined ? undefined : 'its scenario';
 }
 
-function isFailing(directed: DirectedScenario, weaken: Mutation): boolean {
+function isFailing(directed: DirectedScenario, mutation: Mutation): boolean {
   try {
-    directed(weaken);
+    directed(mutation);
     return false;
   } catch {
     return true;

@@ -6,7 +6,7 @@ import type { Mutation } from '../cluster/mutation.js';
  * invariant checker must detect the resulting errors.
  */
 export interface Mutant {
-  readonly weaken: Mutation;
+  readonly mutation: Mutation;
   /** Maximum number of random runs until one of them detects the mutant. Omitted if only the scenario `directed` detects it. */
   readonly seedsMax?: number;
   /**

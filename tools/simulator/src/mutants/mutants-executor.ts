@@ -11,7 +11,7 @@ const changeInput = (
 
 export const executorMutants: Readonly<Record<string, Mutant>> = {
   'an executor accepts lower terms': {
-    weaken: changeInput((state, event) => [
+    mutation: changeInput((state, event) => [
       state,
       event.kind === 'assigned' || event.kind === 'stopRequested'
         ? { ...event, term: Math.max(event.term, state.highestTerm) }
@@ -20,15 +20,15 @@ export const executorMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.lowerTermAfterARestart,
   },
   'an executor loses the highest term in a restart': {
-    weaken: { replaceKeptTerm: () => 0 },
+    mutation: { replaceKeptTerm: () => 0 },
     directed: directed.lowerTermAfterARestart,
   },
   'an ended attempt may start again': {
-    weaken: changeInput((state, event) => [event.kind === 'assigned' ? { ...state, ended: [] } : state, event]),
+    mutation: changeInput((state, event) => [event.kind === 'assigned' ? { ...state, ended: [] } : state, event]),
     seedsMax: 60,
   },
   'the end of an attempt is not reported again': {
-    weaken: {
+    mutation: {
       wrapExecutor: (real) => (state, event) => {
         const result = real(state, event);
         return { ...result, effects: result.effects.filter(({ kind }) => kind !== 'repeatReport') };
@@ -37,15 +37,15 @@ export const executorMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.endIsAskedAgain,
   },
   'an executor ignores the end of a job': {
-    weaken: {
+    mutation: {
       wrapExecutor: (real) => (state, event) =>
         event.kind === 'jobEnded' ? { state, effects: [], verdict: 'accepted' } : real(state, event),
     },
     directed: directed.jobEnds,
   },
-  'a commit is not repeated after a lost reply': { weaken: { commitOnce: true }, seedsMax: 40 },
+  'a commit is not repeated after a lost reply': { mutation: { commitOnce: true }, seedsMax: 40 },
   'a client that changes its node reads the results from the start': {
-    weaken: { forgetfulClient: true },
+    mutation: { forgetfulClient: true },
     seedsMax: 60,
   },
 };

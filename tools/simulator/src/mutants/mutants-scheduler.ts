@@ -45,9 +45,9 @@ function listExpectedAttempts(scheduler: SchedulerState, event: SchedulerEvent):
 }
 
 export const schedulerMutants: Readonly<Record<string, Mutant>> = {
-  'an assignment is sent before it is saved': { weaken: sendsBeforeSaves, seedsMax: 20 },
+  'an assignment is sent before it is saved': { mutation: sendsBeforeSaves, seedsMax: 20 },
   'a save without a reply counts as done': {
-    weaken: changeEvent((scheduler, event) =>
+    mutation: changeEvent((scheduler, event) =>
       event.kind === 'saved' && event.reply === undefined
         ? { ...event, reply: { outcome: 'saved', term: scheduler.term, stale: [] } }
         : event,
@@ -55,14 +55,14 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.saveIsNotAnswered,
   },
   'an assignment is sent although the store skipped it': {
-    weaken: changeEvent((_, event) =>
+    mutation: changeEvent((_, event) =>
       event.kind === 'saved' && event.reply !== undefined ? { ...event, reply: { ...event.reply, stale: [] } } : event,
     ),
     seedsMax: 60,
   },
-  'heartbeats are not compared with the assignments': { weaken: changeEvent(listExpectedAttempts), seedsMax: 40 },
+  'heartbeats are not compared with the assignments': { mutation: changeEvent(listExpectedAttempts), seedsMax: 40 },
   'a disconnected leader considers nodes lost': {
-    weaken: changeEvent((scheduler, event, now) => {
+    mutation: changeEvent((scheduler, event, now) => {
       Object.assign(scheduler.assigner, { graceUntil: Number.NEGATIVE_INFINITY, connected: true, lastTick: now });
       return event;
     }),
@@ -70,14 +70,14 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.leaderIsDisconnected,
   },
   'an assignment is sent again while its job is reloaded': {
-    weaken: changeEvent((scheduler, event) => {
+    mutation: changeEvent((scheduler, event) => {
       for (const job of event.kind === 'heartbeat' ? scheduler.assigner.jobs.values() : []) job.reload = undefined;
       return event;
     }),
     directed: directed.assignDuringReload,
   },
   'heartbeats during a save count against its attempts': {
-    weaken: {
+    mutation: {
       wrapScheduler: (real) => (scheduler, event, now) => {
         if (event.kind !== 'saved' || scheduler.saving === undefined) return real(scheduler, event, now);
         const live = [...scheduler.assigner.nodes.values()].flatMap((node) => [...node.live.values()]);
@@ -93,21 +93,21 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.heartbeatsDuringSave,
   },
   'the scheduler does not poll': {
-    weaken: {
+    mutation: {
       wrapScheduler: (real) => (scheduler, event, now) =>
         event.kind === 'poll' && scheduler.assigner.allLoaded ? [] : real(scheduler, event, now),
     },
     directed: directed.newsIsLost,
   },
   'a failed advance is not repeated': {
-    weaken: {
+    mutation: {
       wrapScheduler: (real) => (scheduler, event, now) =>
         event.kind === 'advanceReplied' && event.reply === undefined ? [] : real(scheduler, event, now),
     },
     directed: directed.advanceIsNotAnswered,
   },
   'replies from before a reset are accepted': {
-    weaken: changeEvent((scheduler, event) => {
+    mutation: changeEvent((scheduler, event) => {
       if (event.kind === 'jobsRead' || event.kind === 'advanceReplied') return { ...event, epoch: scheduler.epoch };
       if (event.kind === 'partsRead') return { ...event, read: { ...event.read, epoch: scheduler.epoch } };
       if (event.kind === 'jobRead') return { ...event, read: { ...event.read, epoch: scheduler.epoch } };
@@ -116,14 +116,14 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.answerOfAnEarlierLife,
   },
   'a scheduler continues after the end of its term': {
-    weaken: {
+    mutation: {
       wrapScheduler: (real) => (scheduler, event, now) =>
         real(scheduler, event, now).filter(({ kind }) => kind !== 'termEnded'),
     },
     directed: directed.termIsOver,
   },
   'finished attempts of an earlier generation are accepted': {
-    weaken: changeEvent((scheduler, event) => {
+    mutation: changeEvent((scheduler, event) => {
       if (event.kind !== 'attemptFinished') return event;
       const { finished } = event;
       const generation = scheduler.assigner.jobs.get(finished.attempt.job)?.record.generation ?? 1;
@@ -133,7 +133,7 @@ export const schedulerMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.finishInEarlierGeneration,
   },
   'a process uses the term of the previous process': {
-    weaken: {
+    mutation: {
       wrapCoordinator: (real) => (state, message, now) => real(state, { ...message, epoch: state.epoch }, now),
     },
     directed: directed.termOfAnEarlierInstance,

@@ -68,31 +68,31 @@ const hasEnded = (job: MemoryJob | undefined): boolean => job?.finishedAt !== un
 
 export const storeMutants: Readonly<Record<string, Mutant>> = {
   'a save needs no current term': {
-    weaken: replaceOperation('savePlan', (real, context, request, raw) =>
+    mutation: replaceOperation('savePlan', (real, context, request, raw) =>
       real(context, { ...request, leaderRef: { ...request.leaderRef, term: context.data.term } }, raw),
     ),
     seedsMax: 40,
   },
   'an advance needs no current term': {
-    weaken: replaceOperation('advanceJob', (real, context, request, raw) =>
+    mutation: replaceOperation('advanceJob', (real, context, request, raw) =>
       real(context, { ...request, leaderRef: { ...request.leaderRef, term: context.data.term } }, raw),
     ),
     directed: directed.advanceOfALowerTerm,
   },
   'every claim of a term is granted': {
-    weaken: replaceOperation('claimTerm', (real, context, request, raw) => {
+    mutation: replaceOperation('claimTerm', (real, context, request, raw) => {
       const { reply } = real(context, request, raw);
       return { reply: { ...reply, granted: true }, raw };
     }),
     seedsMax: 100,
   },
   'an ended attempt may commit': {
-    weaken: preparePart((part, state) => isPartOpen(part) && state !== 'live'),
+    mutation: preparePart((part, state) => isPartOpen(part) && state !== 'live'),
     directed: directed.commitEndedAttempt,
   },
-  'a part may be committed twice': { weaken: preparePart((part) => !isPartOpen(part)), seedsMax: 40 },
+  'a part may be committed twice': { mutation: preparePart((part) => !isPartOpen(part)), seedsMax: 40 },
   'parts of an ended job may be committed': {
-    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+    mutation: replaceOperation('commitPart', (real, context, request, raw) => {
       const [job, part] = findPart(context, request);
       if (!hasEnded(job) || part?.state !== 'cancelled') return real(context, request, raw);
       job?.parts.set(part.part, { ...part, state: 'assigned' });
@@ -101,14 +101,14 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     seedsMax: 100,
   },
   'a commit of an earlier generation is accepted': {
-    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+    mutation: replaceOperation('commitPart', (real, context, request, raw) => {
       const generation = context.data.jobs.get(request.attempt.job)?.generation ?? 1;
       return real(context, { ...request, attempt: { ...request.attempt, generation } }, raw);
     }),
     directed: directed.commitOfAnEarlierGeneration,
   },
   'a repeated commit is reported as stale': {
-    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+    mutation: replaceOperation('commitPart', (real, context, request, raw) => {
       const result = real(context, request, raw);
       const { outcome } = result.reply;
       return outcome === 'alreadyCommitted'
@@ -118,7 +118,7 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     seedsMax: 40,
   },
   'a job may advance with open parts': {
-    weaken: replaceOperation('advanceJob', (real, context, request, raw) => {
+    mutation: replaceOperation('advanceJob', (real, context, request, raw) => {
       const job = context.data.jobs.get(request.job);
       if (job === undefined) return real(context, request, raw);
       const open = [...job.parts.values()].filter(isPartOpen);
@@ -131,7 +131,7 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.openPartsAreLeft,
   },
   'a job may advance before its input is complete': {
-    weaken: replaceOperation('advanceJob', (real, context, request, raw) => {
+    mutation: replaceOperation('advanceJob', (real, context, request, raw) => {
       const job = context.data.jobs.get(request.job);
       if (job === undefined) return real(context, request, raw);
       const { sealed, items } = job;
@@ -143,7 +143,7 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.advanceIncompleteJob,
   },
   'every commit completes its job': {
-    weaken: replaceOperation('commitPart', (real, context, request, raw) => {
+    mutation: replaceOperation('commitPart', (real, context, request, raw) => {
       const result = real(context, request, raw);
       const job = context.data.jobs.get(request.attempt.job);
       if (result.reply.outcome !== 'committed' || job === undefined) return result;
@@ -153,13 +153,13 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     seedsMax: 40,
   },
   'a job ends early although an item has succeeded': {
-    weaken: replaceOperation('advanceJob', (real, context, request, raw) =>
+    mutation: replaceOperation('advanceJob', (real, context, request, raw) =>
       real(context, { ...request, unlessDone: undefined }, raw),
     ),
     directed: directed.endEarlyAfterASuccess,
   },
   'an ended job may advance': {
-    weaken: replaceOperation('advanceJob', (real, context, request, raw) => {
+    mutation: replaceOperation('advanceJob', (real, context, request, raw) => {
       const job = context.data.jobs.get(request.job);
       if (!hasEnded(job)) return real(context, request, raw);
       return withFacts(job, { state: 'running' }, () => real(context, request, raw));
@@ -167,7 +167,7 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.advanceEndedJob,
   },
   'new parts may leave a gap': {
-    weaken: replaceOperation('savePlan', (real, context, request, raw) => {
+    mutation: replaceOperation('savePlan', (real, context, request, raw) => {
       const result = real(context, request, raw);
       if (result.reply.outcome !== 'saved') return result;
       for (const { job: id, part, kind, from, to, tries } of request.parts) {
@@ -180,7 +180,7 @@ export const storeMutants: Readonly<Record<string, Mutant>> = {
     directed: directed.savePartsWithGap,
   },
   'a split with other items continues in the same generation': {
-    weaken: replaceOperation('appendBlock', (real, context, request, raw) => {
+    mutation: replaceOperation('appendBlock', (real, context, request, raw) => {
       const result = real(context, request, raw);
       return result.reply.outcome === 'different' ? { ...result, reply: { outcome: 'same' } } : result;
     }),

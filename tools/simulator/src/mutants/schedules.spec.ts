@@ -13,8 +13,8 @@ import type { JobPlan } from '../workload.js';
  */
 
 /** Starts three nodes with a leader. No messages are lost. */
-function startCluster(weaken: Mutation = {}): Cluster {
-  const cluster = new Cluster(parseSimulationOptions(1, { nodes: 3, loss: 0, trace: true, weaken }));
+function startCluster(mutation: Mutation = {}): Cluster {
+  const cluster = new Cluster(parseSimulationOptions(1, { nodes: 3, loss: 0, trace: true, mutation }));
   for (const node of cluster.nodes) node.start();
   cluster.runUntil(4_000);
   return cluster;

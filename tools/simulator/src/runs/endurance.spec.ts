@@ -26,7 +26,7 @@ describe('a cluster that runs for a long time', () => {
   });
 
   it('fails if a collection grows without limit', () => {
-    const leak = (): unknown => runEndurance(parseSimulationOptions(3, { weaken: leaking }), hours);
+    const leak = (): unknown => runEndurance(parseSimulationOptions(3, { mutation: leaking }), hours);
     expect(leak).toThrow(InvariantViolation);
     expect(leak).toThrow(/every state map is bounded: n\d: assigner.stopping/);
   });

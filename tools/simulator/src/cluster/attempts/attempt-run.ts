@@ -99,8 +99,8 @@ export class AttemptRun {
   }
 
   /**
-   * Repeats a request until there is a reply. If the job no longer exists, the attempt ends. Any other rejection fails the part, because
-   * another node would get the same rejection.
+   * Repeats a request until there is a reply. If the job no longer exists, the attempt ends. Any other refusal fails the part, because
+   * another node would get the same refusal.
    */
   ask<K extends OperationName>(
     op: K,
@@ -114,7 +114,7 @@ export class AttemptRun {
       if (this.stopped) return;
       if (outcome instanceof Fault) return this.#onRejected(outcome);
       if (outcome !== undefined) return done(outcome);
-      if (this.cluster.weaken.commitOnce === true && op === 'commitPart') return this.giveBack('abandoned');
+      if (this.cluster.mutation.commitOnce === true && op === 'commitPart') return this.giveBack('abandoned');
       this.runAfter(pauseMs, () => this.ask(op, request, done, raw, Math.min(pauseMs * 2, longestPauseMs)));
     });
   }
