@@ -71,7 +71,7 @@ export class AttemptResources {
     this.#workers = await ScriptWorkers.open({ node, clock, createId, log, env }, settings, folder);
     const { pools, python, sandbox } = this.#workers;
     const objects = new ObjectClient((operation, body, raw) => {
-      return store.ask(operation, body, this.#stopped.signal, raw);
+      return store.askUntilReply(operation, body, this.#stopped.signal, raw);
     }, createId);
     const input = connectForInput({ clock, createId }, store, this.#stopped.signal);
     const code = await openJobCode(
@@ -114,7 +114,7 @@ export class AttemptResources {
    */
   async #deleteOldClaims(claims: CommandClaims): Promise<void> {
     const hasEnded = async (job: JobId): Promise<boolean> => {
-      const reply = await this.store.askOnce(getJob, { job });
+      const reply = await this.store.tryAsk(getJob, { job });
       return reply !== undefined && (reply.body.job === undefined || isJobEnded(reply.body.job.state));
     };
     try {

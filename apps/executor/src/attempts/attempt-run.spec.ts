@@ -57,7 +57,7 @@ function silent(killed: () => void): PooledWorker {
 }
 
 /** A store that confirms every attempt. */
-const confirming = { ask: async () => ({ body: { outcome: 'staged' }, raw: new Uint8Array() }) };
+const confirming = { askUntilReply: async () => ({ body: { outcome: 'staged' }, raw: new Uint8Array() }) };
 
 function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<AttemptContext> = {}): AttemptContext {
   return {
@@ -315,7 +315,10 @@ describe('an attempt', () => {
       return { body: { outcome: 'committed', children: [], failed: [] }, raw: new Uint8Array() };
     };
     const logs = new JobLogs(events, clock, quietLog, 'epoch');
-    const tools = toolsWith(clock, printing(), { store: { ask } as unknown as AttemptContext['store'], logs });
+    const tools = toolsWith(clock, printing(), {
+      store: { askUntilReply: ask } as unknown as AttemptContext['store'],
+      logs,
+    });
     const [spec, assignment] = [createSpec(), toAssignment('main')];
 
     const run = new AttemptRun(tools, spec, assignment);

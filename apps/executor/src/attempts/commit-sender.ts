@@ -91,7 +91,7 @@ export class CommitSender {
       await this.logged;
       const { store, fileSpool } = this.context;
       if (spec.options.outputFiles === true) await fileSpool.send(assignment, signal, onFailed);
-      const { body } = await store.ask(commitPart, { ...request, rows }, signal, raw, onFailed);
+      const { body } = await store.askUntilReply(commitPart, { ...request, rows }, signal, raw, onFailed);
       output.drop();
       return body;
     });

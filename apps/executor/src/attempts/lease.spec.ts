@@ -40,7 +40,13 @@ function holder() {
   };
   const confirm = (): void => void confirmedMs.push(clock.monotonic());
   const worker = { kill, runtime: { confirm } };
-  const context = { store: { ask } as unknown as StoreClient, clock, attempt, signal: stop.signal, worker };
+  const context = {
+    store: { askUntilReply: ask } as unknown as StoreClient,
+    clock,
+    attempt,
+    signal: stop.signal,
+    worker,
+  };
   const run = (): Promise<RunResult> => {
     startedMs = clock.monotonic();
     return new Promise((resolve) => (end = resolve));

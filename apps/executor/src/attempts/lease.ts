@@ -127,7 +127,7 @@ class Lease {
     const { clock, store, attempt } = this.context;
     // The age of a confirmation counts from the start of the request, because the store can check the attempt at any time after that.
     const requestedMs = clock.monotonic();
-    const { body } = await store.ask(stageOutput, { attempt, rows: [] }, this.#signal, nothing);
+    const { body } = await store.askUntilReply(stageOutput, { attempt, rows: [] }, this.#signal, nothing);
     if (body.outcome !== 'staged') throw new RefusedError(body.outcome);
     this.#confirmedMs = Math.max(this.#confirmedMs, requestedMs);
     const nowMs = clock.monotonic();

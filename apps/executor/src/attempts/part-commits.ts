@@ -220,7 +220,11 @@ export abstract class PartCommits {
   }
 
   protected async restart(reason: string): Promise<never> {
-    const { body } = await this.context.store.ask(restartSplit, { attempt: this.ref, reason }, this.context.signal);
+    const { body } = await this.context.store.askUntilReply(
+      restartSplit,
+      { attempt: this.ref, reason },
+      this.context.signal,
+    );
     throw new RefusedError(body.outcome === 'jobEnded' ? 'jobEnded' : 'staleAttempt');
   }
 

@@ -85,7 +85,7 @@ export class PartRun extends PartCommits implements WorkSink {
   async addBlock(block: BlockHead, lines: Uint8Array): Promise<void> {
     const { job, generation } = this.part;
     const request = { job, generation, block, attempt: this.ref };
-    const { body } = await this.context.store.ask(appendBlock, request, this.context.signal, lines);
+    const { body } = await this.context.store.askUntilReply(appendBlock, request, this.context.signal, lines);
     if (body.outcome === 'different')
       return this.restart(`block ${block.no} differs from the block of an earlier attempt`);
     if (body.outcome === 'staleAttempt' || body.outcome === 'jobEnded') throw new RefusedError(body.outcome);

@@ -114,7 +114,7 @@ function createBlockReader(
   let more = true;
   return async () => {
     if (!more) return undefined;
-    const { body } = await store.ask(listBlocks, { job, generation, after }, signal);
+    const { body } = await store.askUntilReply(listBlocks, { job, generation, after }, signal);
     after = body.blocks.at(-1)?.no ?? after;
     more = body.more && body.blocks.length > 0;
     return body.blocks.map(({ no, from, to, digest }) => ({ no, from, to, digest }));

@@ -46,7 +46,7 @@ export class CodeCache {
   }
 
   async #read(digest: string): Promise<string> {
-    const bytes = await readCode(digest, (request) => this.store.ask(readBlob, request, this.signal));
+    const bytes = await readCode(digest, (request) => this.store.askUntilReply(readBlob, request, this.signal));
     if (bytes === undefined) throw new Fault('NOT_FOUND', `the store does not have the code ${digest.slice(0, 12)}…`);
     const found = createHash('sha256').update(bytes).digest('hex');
     if (found !== digest)

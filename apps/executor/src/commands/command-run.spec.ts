@@ -39,7 +39,7 @@ describe('the run of a command', () => {
       signal.throwIfAborted();
       return { body: { outcome: 'stored' } };
     };
-    const store = { ask } as unknown as StoreClient;
+    const store = { askUntilReply: ask } as unknown as StoreClient;
     return new CommandRun({ node, clock, store, claims }, assignment, undefined);
   };
   const createWorker = (): PooledWorker =>

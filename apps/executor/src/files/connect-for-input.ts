@@ -39,7 +39,7 @@ export function connectForInput(
       );
     };
     try {
-      const reply = await store.ask(operation, body, signal, raw, endIfAway);
+      const reply = await store.askUntilReply(operation, body, signal, raw, endIfAway);
       if (isRead) failingSince = undefined;
       return reply;
     } finally {

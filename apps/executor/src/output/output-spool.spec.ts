@@ -56,7 +56,7 @@ describe('a spool whose disk cannot be read', () => {
     const warnings: string[] = [];
     const warningLog: Logger = { ...quietLog, warn: (_, line) => void warnings.push(line) };
     const reply = { body: { outcome: 'committed', children: [], failed: [] } };
-    const store = { askOnce: () => Promise.resolve(reply) } as unknown as StoreClient;
+    const store = { tryAsk: () => Promise.resolve(reply) } as unknown as StoreClient;
     const ended: Array<[kind: string, outcome: AttemptReport['outcome'], reason: string | undefined]> = [];
     const spool = new OutputSpool(
       { files, outputFiles, store, clock, log: warningLog },
@@ -97,7 +97,7 @@ describe('outputs whose files wait for the object storage', () => {
   it('do not delay outputs without files', async () => {
     const [clock, files] = [new FakeClock(), new FolderSpool(createTestFolder())];
     const store = {
-      askOnce: async () => ({ body: { outcome: 'committed', children: [], failed: [] } }),
+      tryAsk: async () => ({ body: { outcome: 'committed', children: [], failed: [] } }),
     } as unknown as StoreClient;
     const last = 9;
     const waiting = {
@@ -127,7 +127,7 @@ describe('an orderly stop', () => {
   it('saves all unanswered commits on disk, not only the one that is being written', async () => {
     const [clock, folder] = [new FakeClock(), createTestFolder()];
     const files = new FolderSpool(folder);
-    const store = { askOnce: () => Promise.resolve(undefined) } as unknown as StoreClient;
+    const store = { tryAsk: () => Promise.resolve(undefined) } as unknown as StoreClient;
     const spool = new OutputSpool(
       { files, outputFiles, store, clock, log: quietLog },
       { bytesMax: 10_000, filesMax: 3 },

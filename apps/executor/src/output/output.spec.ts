@@ -19,14 +19,14 @@ describe('the output of an attempt', () => {
     requests = [];
     ledger = new OutputBudget(10 * large, () => undefined);
     rows = new StepRows('gather', 0);
-    const ask: StoreClient['ask'] = (operation, body) =>
+    const ask: StoreClient['askUntilReply'] = (operation, body) =>
       new Promise((resolve, reject) => {
         expect(operation.name).toBe(stageOutput.name);
         const answer = (outcome: string): void =>
           resolve({ body: { outcome }, raw: new Uint8Array() } as TypedReply<never>);
         requests.push({ body: body as { runId?: string }, resolve: answer, reject });
       });
-    output = new Output(rows, attempt, 'run-1', { ask } as StoreClient, ledger, signal);
+    output = new Output(rows, attempt, 'run-1', { askUntilReply: ask } as StoreClient, ledger, signal);
   });
   const grow = (): void | Promise<void> => {
     rows.add(new Uint8Array(large));

@@ -116,7 +116,7 @@ export class Output {
   async #stage(batch: readonly FilledRow[], bytes: number): Promise<void> {
     const { rows, raw } = toBatch(batch);
     const request = { attempt: this.attempt, runId: this.runId, rows };
-    const { body } = await this.store.ask(stageOutput, request, this.signal, raw);
+    const { body } = await this.store.askUntilReply(stageOutput, request, this.signal, raw);
     if (body.outcome !== 'staged') throw new RefusedError(body.outcome);
     this.#unstaged.shift();
     this.#stagingBytes -= bytes;

@@ -43,7 +43,7 @@ async function stageAll(
 ): Promise<boolean> {
   const { attempt, runId } = request;
   for (const { rows, raw } of messages) {
-    const reply = await store.askOnce(stageOutput, { attempt, runId, rows }, raw);
+    const reply = await store.tryAsk(stageOutput, { attempt, runId, rows }, raw);
     if (reply === undefined) return false;
     if (reply.body.outcome !== 'staged') return true;
   }
@@ -55,7 +55,7 @@ async function commitOnce(
   commit: CommitResult['commit'],
   { rows, raw }: Message,
 ): Promise<CommitResult | undefined> {
-  const reply = await store.askOnce(commitPart, { ...commit.request, rows }, raw);
+  const reply = await store.tryAsk(commitPart, { ...commit.request, rows }, raw);
   return reply === undefined ? undefined : { commit, reply: reply.body };
 }
 

@@ -47,7 +47,7 @@ export class ItemPages {
     const { job, generation, to } = this.part;
     const from = this.#at;
     if (from >= to) return undefined;
-    const { body, raw } = await this.store.ask(readItems, { job, generation, from, to }, this.signal);
+    const { body, raw } = await this.store.askUntilReply(readItems, { job, generation, from, to }, this.signal);
     if (body.to <= from) throw new Fault('NOT_FOUND', `items ${from} to ${to - 1} are not stored`);
     this.#at = body.to;
     return { count: body.to - from, source: 0, raw };
@@ -74,7 +74,7 @@ export function createOutputPages(
   let after: { from: number; seq: number } | undefined;
   let more = true;
   const read = async (): Promise<void> => {
-    const { body, raw } = await store.ask(
+    const { body, raw } = await store.askUntilReply(
       readOutput,
       { job, ...wanted, skipFailed: true, ...(after === undefined ? {} : { after }) },
       signal,

@@ -1,9 +1,9 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { Fault, type JobCounts, type JobRecord, type Operation, getJob, jobIdSchema, listJobs } from '@das/contracts';
-import type { Cancel, JobId, Clock } from '@das/kernel';
-import type { TypedReply, ServiceBus } from '@das/messaging';
+import { Fault, type JobCounts, type JobRecord, getJob, jobIdSchema, listJobs } from '@das/contracts';
+import type { JobId, Clock } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
 import { CLOCK, BUS } from '@das/platform';
-import { retry } from '@das/store-client';
+import { StoreClient } from '@das/store-client';
 import { apiLimits } from './config.js';
 
 export interface JobWithCounts {
@@ -17,42 +17,11 @@ export interface BytesPage<Position> {
   readonly next: Position | undefined;
 }
 
-/** Sends the requests of the API to the results-store. */
+/** The store client of the API. It also resolves the job references of users, and reads responses page by page. */
 @Injectable()
-export class JobStoreClient {
-  constructor(
-    @Inject(CLOCK) private readonly clock: Clock,
-    @Inject(BUS) private readonly bus: ServiceBus,
-  ) {}
-
-  /**
-   * Sends one request.
-   * @throws the store's faults. After STORE_UNAVAILABLE, SERVICE_UNAVAILABLE or REQUEST_TIMEOUT, it is unknown whether the store has
-   * performed the request. The request can then be repeated.
-   */
-  ask<Q, R>(operation: Operation<Q, R>, body: Q, raw?: Uint8Array): Promise<TypedReply<R>> {
-    const timeoutMs = apiLimits.storeTimeoutMs;
-    return this.bus.request(operation, body, raw === undefined ? { timeoutMs } : { timeoutMs, raw });
-  }
-
-  /**
-   * Repeats `request` while the store is unavailable, so that a restart of the store does not interrupt running operations. Ends after
-   * `forMs`, even if the last request has no reply yet.
-   * @throws a permanent fault, immediately; the last fault after `forMs`; REQUEST_TIMEOUT if no request had a reply.
-   */
-  async retry<T>(forMs: number, request: () => Promise<T>): Promise<T> {
-    const { clock } = this;
-    let last: Error = new Fault('REQUEST_TIMEOUT', `the store did not reply within ${forMs / 1_000} s`);
-    let cancel: Cancel = () => undefined;
-    const expired = new Promise<never>((_, reject) => {
-      cancel = clock.callAfter(forMs, () => reject(last));
-    });
-    const attempt = (): Promise<T> =>
-      request().catch((error: unknown) => {
-        if (error instanceof Error) last = error;
-        throw error;
-      });
-    return Promise.race([retry(clock, { forMs }, attempt), expired]).finally(cancel);
+export class JobStoreClient extends StoreClient {
+  constructor(@Inject(CLOCK) clock: Clock, @Inject(BUS) bus: ServiceBus) {
+    super(bus, clock, apiLimits.storeTimeoutMs);
   }
 
   /**
