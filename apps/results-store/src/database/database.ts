@@ -81,7 +81,7 @@ export class Database {
 
   /** Creates a query builder without a connection. `toSubquery` makes it part of a statement. */
   createQueryBuilder(): SelectQueryBuilder<ObjectLiteral> {
-    return this.dataSource.createQueryBuilder();
+    return this.dataSource.createQueryBuilder() as SelectQueryBuilder<ObjectLiteral>;
   }
 
   /**
