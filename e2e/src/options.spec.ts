@@ -14,7 +14,7 @@ import {
 import { createTestFolder } from '@das/testing/folder';
 import { runCli } from '../../apps/cli/src/cli.js';
 import { buildProgram } from '../../apps/cli/src/program.js';
-import type { World } from '../../apps/cli/src/world.js';
+import type { ProcessIo } from '../../apps/cli/src/process-io.js';
 import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
 import { clusterForTests, writeFiles } from './harness.js';
 
@@ -63,7 +63,7 @@ beforeAll(() =>
 
 async function das(...words: readonly string[]) {
   const printed = { out: '', err: '' };
-  const world: World = {
+  const io: ProcessIo = {
     env: { DAS_URL: running.node(1).url, DAS_TOKEN_FILE: running.cluster.tokenFile },
     cwd: folder,
     stdin: Readable.from([]),
@@ -74,7 +74,7 @@ async function das(...words: readonly string[]) {
     err: (line) => void (printed.err += `${line}\n`),
     onInterrupt: () => () => undefined,
   };
-  return { code: await runCli(words, world), ...printed };
+  return { code: await runCli(words, io), ...printed };
 }
 
 const post = (path: string, body: object): Promise<JobView> =>
@@ -160,7 +160,7 @@ const cases: Record<string, Case> = {
 const others = ['--command', '--language', '--detach', '--output', '--overwrite'];
 
 it('has a case for every option of das run', () => {
-  const run = buildProgram({} as World, '0').commands.find((command) => command.name() === 'run');
+  const run = buildProgram({} as ProcessIo, '0').commands.find((command) => command.name() === 'run');
   expect(run?.options.map(({ long }) => long).sort()).toEqual([...Object.keys(cases), ...others].sort());
 });
 

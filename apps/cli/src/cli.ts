@@ -1,17 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { formatError, toExitCode, exitCodes } from './errors.js';
 import { CommanderError, buildProgram } from './program.js';
-import type { World } from './world.js';
+import type { ProcessIo } from './process-io.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
-export async function runCli(args: readonly string[], world: World): Promise<number> {
+export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {
   try {
-    await buildProgram(world, readVersion()).parseAsync(args, { from: 'user' });
+    await buildProgram(io, readVersion()).parseAsync(args, { from: 'user' });
     return exitCodes.succeeded;
   } catch (thrown) {
     // The parser also throws after `--help` and `--version`, with exit code 0.
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
-    for (const line of formatError(thrown, args.includes('--json'))) world.err(line);
+    for (const line of formatError(thrown, args.includes('--json'))) io.err(line);
     return toExitCode(thrown);
   }
 }

@@ -3,11 +3,11 @@ import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { CliClient } from './client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from './client/endpoint.js';
-import type { World } from './world.js';
+import type { ProcessIo } from './process-io.js';
 
 /** The environment, options and helpers of a command. */
 export interface Context<Options extends GlobalOptions = GlobalOptions> {
-  readonly world: World;
+  readonly io: ProcessIo;
   readonly options: Options;
   readonly clock: Clock;
   /** Returns a client of the cluster that the options and the environment specify. @throws UsageError. */
@@ -18,17 +18,17 @@ export interface Context<Options extends GlobalOptions = GlobalOptions> {
   print(value: unknown, text: string): Promise<void>;
 }
 
-export function createContext<Options extends GlobalOptions>(world: World, options: Options): Context<Options> {
+export function createContext<Options extends GlobalOptions>(io: ProcessIo, options: Options): Context<Options> {
   const clock = new SystemClock();
   const isJson = options.json === true;
   const note = (message: string): void =>
-    world.err(isJson ? JSON.stringify({ event: 'note', message }) : `note: ${message}`);
+    io.err(isJson ? JSON.stringify({ event: 'note', message }) : `note: ${message}`);
   return {
-    world,
+    io,
     options,
     clock,
-    createClient: async () => new CliClient(await resolveEndpoint(options, world), clock, note),
+    createClient: async () => new CliClient(await resolveEndpoint(options, io), clock, note),
     note,
-    print: (value, text) => world.out(`${isJson ? JSON.stringify(value) : text}\n`),
+    print: (value, text) => io.out(`${isJson ? JSON.stringify(value) : text}\n`),
   };
 }

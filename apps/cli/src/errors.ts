@@ -2,7 +2,7 @@ import { NoClusterError, ProblemError } from '@das/client';
 import { DasError, getErrorMessage } from '@das/kernel';
 import { type ErrorText, type FieldFlag, toCliError } from './core/cli-errors.js';
 import { UsageError } from './core/parse.js';
-import { OutputClosedError, OutputError } from './world.js';
+import { OutputClosedError, OutputError } from './process-io.js';
 
 /**
  * Exit codes. They are documented, so scripts may rely on them. `notRun` is used only by `das exec`: the command could not run, or it was

@@ -1,2 +1,2 @@
 export { runCli } from './cli.js';
-export { type World, processWorld } from './world.js';
+export { type ProcessIo, createProcessIo } from './process-io.js';

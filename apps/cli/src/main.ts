@@ -1,5 +1,5 @@
 import { readEnvironment } from '@das/platform/basics';
 import { runCli } from './cli.js';
-import { processWorld } from './world.js';
+import { createProcessIo } from './process-io.js';
 
-process.exitCode = await runCli(process.argv.slice(2), processWorld(readEnvironment()));
+process.exitCode = await runCli(process.argv.slice(2), createProcessIo(readEnvironment()));

@@ -19,7 +19,7 @@ import { showTop } from './commands/top/top.js';
 import { joinCluster, runCluster } from './commands/up/up.js';
 import { type Context, createContext } from './context.js';
 import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
-import type { World } from './world.js';
+import type { ProcessIo } from './process-io.js';
 
 type Action<Options extends GlobalOptions> = (
   context: Context<Options>,
@@ -28,7 +28,7 @@ type Action<Options extends GlobalOptions> = (
 ) => Promise<void>;
 
 /** Defines the command line `das`. The parser prints help and usage errors itself, and then throws a CommanderError. */
-export function buildProgram(world: World, version: string): Command {
+export function buildProgram(io: ProcessIo, version: string): Command {
   const program = new Command('das')
     .description('Run a script on all your machines.')
     .version(version)
@@ -40,13 +40,13 @@ export function buildProgram(world: World, version: string): Command {
     .option('--json', 'print results, progress and errors as JSON')
     .exitOverride()
     .configureOutput({
-      writeErr: (text) => world.err(text.trimEnd()),
-      writeOut: (text) => void world.out(text).catch(() => undefined),
+      writeErr: (text) => io.err(text.trimEnd()),
+      writeOut: (text) => void io.out(text).catch(() => undefined),
     })
     .showHelpAfterError(formatHelpHint('das'));
   const bindAction = <Options extends GlobalOptions>(action: Action<Options>) =>
     async function (this: Command): Promise<void> {
-      await action(createContext(world, this.optsWithGlobals<Options>()), this.args[0] ?? '', this.args);
+      await action(createContext(io, this.optsWithGlobals<Options>()), this.args[0] ?? '', this.args);
     };
   addClusterCommands(program, bindAction);
   addMembershipCommands(program, bindAction);

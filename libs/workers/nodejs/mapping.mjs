@@ -5,7 +5,7 @@
 import { Closed, u32 } from './channel.mjs';
 import { NotJson, decodeLines, encode, linesOf, quoteLongIntegers, resultBytesMax } from './encode.mjs';
 import { describe, itemChars, scrub, short } from './failures.mjs';
-import { Pairs, PairsFault } from './pairs.mjs';
+import { Pairs, PairsError } from './pairs.mjs';
 import { mustSettle } from './script.mjs';
 
 const failuresMax = 20;
@@ -187,7 +187,7 @@ export class Mapper {
     try {
       parts = await pairs.take();
     } catch (thrown) {
-      if (!(thrown instanceof PairsFault)) throw thrown;
+      if (!(thrown instanceof PairsError)) throw thrown;
       // `combine` failed for the pairs of several items, so the responsible item is unknown. The failure is reported for the first one. The
       // other items are returned to the leader and run again.
       this.outcomes.failure(describe(thrown.cause, this.script.sources));

@@ -10,7 +10,7 @@ const bytesMax = 256 * 1024;
 const keysCachedMax = 65_536;
 
 /** `combine` failed, or returned a value that is not JSON. */
-export class PairsFault extends Error {}
+export class PairsError extends Error {}
 
 export class Pairs {
   #buckets;
@@ -74,7 +74,7 @@ export class Pairs {
     return head;
   }
 
-  /** Returns [[bucket, lines]] with the pairs that were added since the last call. @throws PairsFault. */
+  /** Returns [[bucket, lines]] with the pairs that were added since the last call. @throws PairsError. */
   async take() {
     if (this.#combine !== undefined) await this.#combineGroups(this.#combine);
     const taken = [...this.#lines].sort(([a], [b]) => a - b);
@@ -93,7 +93,7 @@ export class Pairs {
       }
     } catch (thrown) {
       this.#lines = new Map();
-      throw new PairsFault('combine failed', { cause: thrown });
+      throw new PairsError('combine failed', { cause: thrown });
     }
   }
 }

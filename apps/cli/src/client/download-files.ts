@@ -6,7 +6,7 @@ import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import type { FileList, OutputFile } from '@das/contracts';
 import pMap from 'p-map';
 import { DownloadPlan, type FileDestination } from './download-plan.js';
-import { toOutputError } from '../world.js';
+import { toOutputError } from '../process-io.js';
 
 /** Number of files that are downloaded at the same time. */
 const filesAtOnce = 4;

@@ -5,7 +5,7 @@ import type { OutputFile } from '@das/contracts';
 import { formatShellWords } from '../core/format.js';
 import { BareRepositories } from './bare-repositories.js';
 import { ExitError, exitCodes } from '../errors.js';
-import { toOutputError } from '../world.js';
+import { toOutputError } from '../process-io.js';
 
 /** Where the files of a job are saved. */
 export interface FileDestination {

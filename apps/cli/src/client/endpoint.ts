@@ -12,7 +12,7 @@ import {
 } from '@das/supervisor';
 import { UsageError, createValueError } from '../core/parse.js';
 import type { Home } from '../errors.js';
-import type { World } from '../world.js';
+import type { ProcessIo } from '../process-io.js';
 
 /** Options that every command accepts. */
 export interface GlobalOptions {
@@ -39,8 +39,8 @@ export type Homes = Readonly<Record<'up' | 'join', string>>;
  * to the folder. Such a user could obtain the token, or make a command stop the wrong process.
  * @throws HomeAccessError if another user owns the home or can write to it.
  */
-export function resolveHomes(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): Homes {
-  const up = findHome(options, world);
+export function resolveHomes(options: GlobalOptions, io: Pick<ProcessIo, 'env' | 'cwd'>): Homes {
+  const up = findHome(options, io);
   const homes = { up, join: getJoinHome(up) };
   checkHome(homes.up);
   checkHome(homes.join);
@@ -51,8 +51,8 @@ export function resolveHomes(options: GlobalOptions, world: Pick<World, 'env' | 
  * Returns the home in which a client finds its cluster: the home of `das join` if its node runs here, otherwise the home of `das up`.
  * @throws HomeAccessError.
  */
-export function resolveHome(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): string {
-  const homes = resolveHomes(options, world);
+export function resolveHome(options: GlobalOptions, io: Pick<ProcessIo, 'env' | 'cwd'>): string {
+  const homes = resolveHomes(options, io);
   return existsSync(getStateFile(homes.join)) ? homes.join : homes.up;
 }
 
@@ -60,9 +60,9 @@ export function resolveHome(options: GlobalOptions, world: Pick<World, 'env' | '
  * Like {@link resolveHome}, but returns undefined if another user owns the home or can write to it. Commands that can work without a home
  * call this function.
  */
-export function resolveOwnHome(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): string | undefined {
+export function resolveOwnHome(options: GlobalOptions, io: Pick<ProcessIo, 'env' | 'cwd'>): string | undefined {
   try {
-    return resolveHome(options, world);
+    return resolveHome(options, io);
   } catch (thrown) {
     if (thrown instanceof HomeAccessError) return undefined;
     throw thrown;
@@ -74,7 +74,7 @@ export function resolveOwnHome(options: GlobalOptions, world: Pick<World, 'env' 
  * that has one. If none exists, returns the path of a new `.das` in the current folder. Ignores homes of other users in parent folders,
  * because {@link resolveHome} would reject them.
  */
-function findHome(options: GlobalOptions, { env, cwd }: Pick<World, 'env' | 'cwd'>): string {
+function findHome(options: GlobalOptions, { env, cwd }: Pick<ProcessIo, 'env' | 'cwd'>): string {
   const given = options.home ?? env['DAS_HOME'];
   if (given !== undefined && given !== '') return resolve(cwd, given);
   const here = join(cwd, '.das');
@@ -106,29 +106,29 @@ function parseUrls(text: string): string[] {
  * state of the local cluster, which is stored in the home.
  * @throws UsageError, HomeAccessError; HomeInUseError if the cluster of the home runs on another machine.
  */
-export async function resolveEndpoint(options: GlobalOptions, world: Pick<World, 'env' | 'cwd'>): Promise<Endpoint> {
-  const { env } = world;
+export async function resolveEndpoint(options: GlobalOptions, io: Pick<ProcessIo, 'env' | 'cwd'>): Promise<Endpoint> {
+  const { env } = io;
   const given = options.url ?? env['DAS_URL'];
   if (given !== undefined && given !== '') {
     // If the environment also contains the token, the command does not need the home. So it does not check who owns the home.
     const isComplete = Boolean(env['DAS_TOKEN'] || env['DAS_TOKEN_FILE']);
-    return { urls: parseUrls(given), ...readKey(isComplete ? '' : resolveHome(options, world), env) };
+    return { urls: parseUrls(given), ...readKey(isComplete ? '' : resolveHome(options, io), env) };
   }
-  const home = resolveHome(options, world);
+  const home = resolveHome(options, io);
   const urls = (await readState(home))?.nodes.flatMap((node) => node.rest ?? []) ?? [];
   if (urls.length === 0) await checkNotElsewhere(home);
   const named = Boolean(options.home ?? env['DAS_HOME']);
   return { urls, ...readKey(home, env), home: { path: home, named } };
 }
 
-const readKey = (home: string, env: World['env']): Pick<Endpoint, 'token' | 'tokenFrom'> => ({
+const readKey = (home: string, env: ProcessIo['env']): Pick<Endpoint, 'token' | 'tokenFrom'> => ({
   token: resolveToken(home, env),
   tokenFrom: getTokenSource(home, env),
 });
 
-const getTokenPath = (home: string, env: World['env']): string => env['DAS_TOKEN_FILE'] || join(home, 'token');
+const getTokenPath = (home: string, env: ProcessIo['env']): string => env['DAS_TOKEN_FILE'] || join(home, 'token');
 
-function getTokenSource(home: string, env: World['env']): string {
+function getTokenSource(home: string, env: ProcessIo['env']): string {
   return env['DAS_TOKEN'] ? 'DAS_TOKEN' : getTokenPath(home, env);
 }
 
@@ -136,7 +136,7 @@ function getTokenSource(home: string, env: World['env']): string {
  * Returns the token from `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or `<home>/token`. @throws UsageError if the file `DAS_TOKEN_FILE` cannot
  * be read.
  */
-export function resolveToken(home: string, env: World['env']): string | undefined {
+export function resolveToken(home: string, env: ProcessIo['env']): string | undefined {
   if (env['DAS_TOKEN']) return env['DAS_TOKEN'];
   const file = getTokenPath(home, env);
   try {

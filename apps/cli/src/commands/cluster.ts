@@ -23,12 +23,12 @@ export async function printLeader(context: Context): Promise<void> {
 
 /** `das status`: prints the local cluster, its nodes, its leader and the number of running jobs. */
 export async function printStatus(context: Context): Promise<void> {
-  const { world, options } = context;
-  const home = resolveOwnHome(options, world);
+  const { io, options } = context;
+  const home = resolveOwnHome(options, io);
   const local = home === undefined ? undefined : await readState(home);
   // The disk is checked before any request, because a full disk can be the reason why the cluster does not reply.
   const full = home !== undefined && local ? await checkDiskSpace(home) : undefined;
-  if (full !== undefined) world.err(`warning: ${full}`);
+  if (full !== undefined) io.err(`warning: ${full}`);
   const client = await context.createClient();
   const [{ nodes: members }, lead, runningJobs] = await Promise.all([
     client.get<{ nodes: NodeView[] }>('/v1/nodes'),

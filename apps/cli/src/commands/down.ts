@@ -13,7 +13,7 @@ const downWithinMs = 60_000;
  * @throws HomeInUseError if nothing runs here, but the cluster of the home runs on another machine.
  */
 export async function stopCluster(context: Context): Promise<void> {
-  const homes = resolveHomes(context.options, context.world);
+  const homes = resolveHomes(context.options, context.io);
   const hasLeft = homes.join !== homes.up && (await stopSupervisor(context, homes.join));
   // If this machine has only joined, the cluster of a shared home runs elsewhere and continues.
   const isJoinedOnly = hasLeft && (await readState(homes.up)) === undefined;

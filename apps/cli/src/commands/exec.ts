@@ -25,7 +25,7 @@ import { ExitError, formatError, exitCodes } from '../errors.js';
 import { type Code, createCodeParts, withIncludedFiles } from '../input/code.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
-import { OutputClosedError } from '../world.js';
+import { OutputClosedError } from '../process-io.js';
 import { RunInterrupt } from './run-interrupt.js';
 
 export interface ExecOptions extends GlobalOptions, PlacementOptions {
@@ -66,7 +66,7 @@ export async function exec(context: Context<ExecOptions>, _: string, words: read
     if (code !== 0) throw new ExitError(code);
   } catch (thrown) {
     if (thrown instanceof ExitError || thrown instanceof OutputClosedError) throw thrown;
-    for (const line of formatError(thrown, context.options.json === true, ownFields)) context.world.err(line);
+    for (const line of formatError(thrown, context.options.json === true, ownFields)) context.io.err(line);
     throw new ExitError(exitCodes.notRun);
   }
 }
@@ -86,24 +86,24 @@ function createSpec(options: ExecOptions, words: readonly string[]): ExecSpec {
 }
 
 async function openFiles(
-  { options, world }: Context<ExecOptions>,
+  { options, io }: Context<ExecOptions>,
   [program = '']: readonly string[],
 ): Promise<Code | undefined> {
   return options.include === undefined
     ? undefined
-    : withIncludedFiles({ filename: basename(program) }, world.cwd, options);
+    : withIncludedFiles({ filename: basename(program) }, io.cwd, options);
 }
 
 /**
  * With `--stdin`, stores standard input in the cluster and returns its digest. The submitted command refers to the input by this digest.
  */
-async function sendStdin({ options, world }: Context<ExecOptions>, client: ClusterClient): Promise<{ stdin?: string }> {
+async function sendStdin({ options, io }: Context<ExecOptions>, client: ClusterClient): Promise<{ stdin?: string }> {
   if (options.stdin !== true) return {};
   // Selects a node that responds, because standard input can be sent only once.
   await client.open('/health/live');
   const headers = { 'content-type': 'application/octet-stream' };
   const url = new URL('/v1/objects', client.current);
-  const text = await sendStream(client, url, { method: 'POST', headers }, world.stdin as Readable);
+  const text = await sendStream(client, url, { method: 'POST', headers }, io.stdin as Readable);
   return { stdin: (JSON.parse(text) as { sha256: string }).sha256 };
 }
 
@@ -154,12 +154,12 @@ async function execOnNode(
   node: string,
 ): Promise<number> {
   const prefix = `${node}: `;
-  const lines = prefixLines(prefix, context.world.write);
-  const world = { ...context.world, write: lines.write, err: (line: string) => context.world.err(`${prefix}${line}`) };
+  const lines = prefixLines(prefix, context.io.write);
+  const io = { ...context.io, write: lines.write, err: (line: string) => context.io.err(`${prefix}${line}`) };
   const print: Context['print'] = (value, text) => context.print(value, `${prefix}${text}`);
   const note = (message: string): void => context.note(`${prefix}${message}`);
   try {
-    const code = await execOn({ ...context, world, print, note }, client, {
+    const code = await execOn({ ...context, io, print, note }, client, {
       ...spec,
       placement: { name: [node] },
     });
@@ -169,7 +169,7 @@ async function execOnNode(
   } catch (thrown) {
     if (thrown instanceof ExitError) return thrown.exitCode;
     if (thrown instanceof OutputClosedError) throw thrown;
-    for (const line of formatError(thrown, context.options.json === true)) world.err(line);
+    for (const line of formatError(thrown, context.options.json === true)) io.err(line);
     return exitCodes.notRun;
   } finally {
     await lines.end();
@@ -178,10 +178,10 @@ async function execOnNode(
 
 /** Runs the command in the cluster, and writes its output to the output of `das`. Returns its exit code. Ctrl-C stops the command. */
 async function execOn(context: Context<ExecOptions>, client: ClusterClient, spec: ExecSpec): Promise<number> {
-  const { world, options } = context;
+  const { io, options } = context;
   const note = (message: string): void => context.note(message);
-  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: world.err });
-  const removeListener = world.onInterrupt(() => interrupt.press());
+  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
+  const removeListener = io.onInterrupt(() => interrupt.press());
   try {
     const job = await withWaitNotes({ client, note }, interrupt.waitFor(submitCommand(client, spec, interrupt)));
     interrupt.onAccepted(job.id);
@@ -191,7 +191,7 @@ async function execOn(context: Context<ExecOptions>, client: ClusterClient, spec
       return exitCodes.succeeded;
     }
     void client.learn(interrupt.signal);
-    const write = stopIfClosed(world.write, client, job.id);
+    const write = stopIfClosed(io.write, client, job.id);
     const copying = copyCommandOutput(client, job.id, { follow: true, signal: interrupt.signal }, write);
     await withWaitNotes({ client, job: job.id, note }, interrupt.waitFor(copying));
     return reportEnd(context, await interrupt.waitFor(client.get<JobView>(`/v1/jobs/${job.id}`)));
@@ -219,7 +219,7 @@ function reportEnd(context: Context, job: JobView): number {
   // failure has a hint, the command reached a limit, and the failure is printed.
   const isExplained = job.failure?.code === 'COMMAND_FAILED' && job.failure.hint === undefined;
   if (code === undefined || (job.failure !== undefined && !isExplained))
-    for (const line of formatOutcome(job)) context.world.err(line);
+    for (const line of formatOutcome(job)) context.io.err(line);
   return code ?? (job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.notRun);
 }
 

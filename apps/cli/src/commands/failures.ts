@@ -16,7 +16,7 @@ export async function printFailures(context: Context, given: string): Promise<vo
     return context.print(undefined, formatFailures(job, await client.get<FailuresView>(path)));
   await client.learn();
   const copy = async (): Promise<void> => {
-    for await (const bytes of readWithFailover(client, path, { query: { items: '1' } })) await context.world.out(bytes);
+    for await (const bytes of readWithFailover(client, path, { query: { items: '1' } })) await context.io.out(bytes);
   };
   await withJobHint(job.id, copy());
 }

@@ -7,7 +7,7 @@ import { downloadFiles, listFiles } from '../client/download-files.js';
 import { formatOrigin } from '../client/download-plan.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { checkOutputFolder } from '../output/output-folder.js';
-import { OutputError } from '../world.js';
+import { OutputError } from '../process-io.js';
 
 interface FilesOptions extends GlobalOptions {
   readonly outputDir?: string;
@@ -16,8 +16,8 @@ interface FilesOptions extends GlobalOptions {
 
 /** `das files ID`: lists the files that the script of a job wrote, or downloads them. */
 export async function fetchFiles(context: Context<FilesOptions>, id: string): Promise<void> {
-  const { options, world } = context;
-  await checkOutputFolder(options, world);
+  const { options, io } = context;
+  await checkOutputFolder(options, io);
   const client = await context.createClient();
   const job = await client.get<JobView>(`/v1/jobs/${encodeURIComponent(id)}`);
   if (!isJobEnded(job.state))
@@ -25,14 +25,14 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
   if (options.outputDir !== undefined) return saveFiles(context, job.id, options.outputDir);
   const found: OutputFile[] = [];
   for await (const file of listFiles(client, job.id)) {
-    if (options.json === true) await world.out(`${JSON.stringify(file)}\n`);
+    if (options.json === true) await io.out(`${JSON.stringify(file)}\n`);
     else found.push(file);
   }
   if (options.json === true) return;
   const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';
   if (found.length === 0) return context.note(`job ${job.id} has no files${advice}`);
   const rows = found.map((file) => [formatOrigin(file), file.path, file.bytes]);
-  await world.out(`${formatTable(['item', 'path', 'bytes'], rows)}\n`);
+  await io.out(`${formatTable(['item', 'path', 'bytes'], rows)}\n`);
 }
 
 /** Returns the command that downloads the files of a job, with a placeholder for the folder. */
@@ -46,7 +46,7 @@ export function noteFiles(context: Pick<Context, 'note'>, job: JobView): void {
 
 /** Downloads the files of a job and reports their number. @throws ExitError if a file was refused. */
 export async function saveFiles(context: Context<FilesOptions>, job: string, folder: string): Promise<void> {
-  const { cwd, err, onInterrupt } = context.world;
+  const { cwd, err, onInterrupt } = context.io;
   const client = await context.createClient();
   const stop = new AbortController();
   const next = formatShellWords(['das', 'files', job, '--output-dir', folder]);

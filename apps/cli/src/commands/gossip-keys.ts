@@ -45,9 +45,9 @@ export const changeKeys =
   };
 
 /** Reads the key from standard input, so that it does not appear in process lists. */
-async function readKey({ world }: Context): Promise<string> {
+async function readKey({ io }: Context): Promise<string> {
   let read = '';
-  for await (const chunk of world.stdin) {
+  for await (const chunk of io.stdin) {
     read += String(chunk);
     if (read.length > keyCharsMax) break;
   }
@@ -67,6 +67,6 @@ async function printKeys(context: Context, view: KeysView): Promise<void> {
   await context.print(view, formatTable(['NODE', 'OUTCOME', 'KEYS (* encrypts)', 'REASON'], rows));
   if (view.complete) return;
   const missing = view.nodes.filter(({ outcome }) => outcome !== 'done' && outcome !== 'unchanged');
-  context.world.err(`failed on some nodes: ${missing.map(({ node, outcome }) => `${node} (${outcome})`).join(', ')}`);
+  context.io.err(`failed on some nodes: ${missing.map(({ node, outcome }) => `${node} (${outcome})`).join(', ')}`);
   throw new ExitError(exitCodes.failed);
 }

@@ -85,29 +85,29 @@ export async function printLogs(context: Context<FollowOptions>, id: string): Pr
 }
 
 async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, view: JobView): Promise<void> {
-  const { world, options } = context;
+  const { io, options } = context;
   if (view.command !== undefined)
-    return copyCommandOutput(client, view.id, { follow: options.follow === true }, world.write);
+    return copyCommandOutput(client, view.id, { follow: options.follow === true }, io.write);
   const text = readWithFailover(
     client,
     toJobPath(view.id, '/logs'),
     options.follow === true ? { query: { follow: '1' } } : {},
   );
   if (options.json === true) {
-    for await (const line of splitLines(text)) await world.out(`${JSON.stringify(parseLogLine(line))}\n`);
+    for await (const line of splitLines(text)) await io.out(`${JSON.stringify(parseLogLine(line))}\n`);
     return;
   }
   let isEmpty = true;
   for await (const bytes of text) {
     isEmpty = false;
-    await world.out(bytes);
+    await io.out(bytes);
   }
   if (isEmpty) context.note(`the script of job ${view.id} has printed nothing`);
 }
 
 /** `das events [-f] ID`: prints each event as a line, or as JSON with `--json`. Without `-f`, prints past events only. */
 export async function printEvents(context: Context<FollowOptions>, id: string): Promise<void> {
-  const { world, options } = context;
+  const { io, options } = context;
   const client = await context.createClient();
   const view = await client.get<JobView>(toJobPath(id));
   await client.learn();
@@ -115,7 +115,7 @@ export async function printEvents(context: Context<FollowOptions>, id: string): 
   let written = Promise.resolve();
   const printEvent = (event: JobEvent): void => {
     const line = options.json === true ? JSON.stringify(event) : formatEvent(event);
-    written = written.then(() => world.out(`${line}\n`));
+    written = written.then(() => io.out(`${line}\n`));
     written.catch((thrown: unknown) => unread.abort(thrown));
   };
   const read = options.follow === true || isJobEnded(view.state) ? followJob : readPastEvents;

@@ -11,7 +11,7 @@ export async function open(context: Context): Promise<void> {
   const { ticket } = await client.get<SessionView>('/v1/session');
   const url = `${client.current}/#${new URLSearchParams({ ticket, to: '/' }).toString()}`;
   await context.print({ url }, url);
-  const { DISPLAY, WAYLAND_DISPLAY } = context.world.env;
+  const { DISPLAY, WAYLAND_DISPLAY } = context.io.env;
   if (DISPLAY || WAYLAND_DISPLAY) startBrowser(url);
   context.note('this address signs in once without a token, within ten minutes; do not share it');
 }

@@ -10,7 +10,7 @@ import { FollowedResult } from '../output/followed-result.js';
 import { type Destination, openDestination } from '../output/destination.js';
 import { formatOutcome } from '../output/job.js';
 import { NullResults } from '../output/null-results.js';
-import { OutputError } from '../world.js';
+import { OutputError } from '../process-io.js';
 import { noteFiles } from './files.js';
 
 export interface ResultsOptions extends GlobalOptions {
@@ -107,10 +107,10 @@ async function copyFollowed(
   throw new ExitError(now.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
 
-function printOutcome({ world, options }: Context, job: JobView): void {
-  if (options.json === true) return world.err(JSON.stringify(job));
-  if (isJobEnded(job.state) && job.state !== 'succeeded') for (const line of formatOutcome(job)) world.err(line);
-  else world.err(`error: job ${job.id} restarted because split() returned different items; request its results again`);
+function printOutcome({ io, options }: Context, job: JobView): void {
+  if (options.json === true) return io.err(JSON.stringify(job));
+  if (isJobEnded(job.state) && job.state !== 'succeeded') for (const line of formatOutcome(job)) io.err(line);
+  else io.err(`error: job ${job.id} restarted because split() returned different items; request its results again`);
 }
 
 /**
@@ -118,14 +118,14 @@ function printOutcome({ world, options }: Context, job: JobView): void {
  * cluster keeps the result.
  */
 async function copy(
-  { world }: Context,
+  { io }: Context,
   { id }: JobView,
   output: string | undefined,
   fill: (write: Write, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   try {
-    const into = await openDestination(output, world);
-    const { signal, close } = abortOnInterrupt(into, world.onInterrupt);
+    const into = await openDestination(output, io);
+    const { signal, close } = abortOnInterrupt(into, io.onInterrupt);
     try {
       await fill((bytes) => into.write(bytes), signal);
       await into.finish();
@@ -147,7 +147,7 @@ async function copy(
  * If the destination has a temporary file, the first interrupt aborts the copy so that the file is deleted. A second interrupt terminates
  * the process.
  */
-function abortOnInterrupt(into: Destination, onInterrupt: Context['world']['onInterrupt']) {
+function abortOnInterrupt(into: Destination, onInterrupt: Context['io']['onInterrupt']) {
   const stop = new AbortController();
   if (!into.temporary) return { signal: stop.signal, close: () => undefined };
   const close = onInterrupt(() => {

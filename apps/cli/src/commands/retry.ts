@@ -31,11 +31,11 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
   checkCodeFlags({ ...given.options, ...command });
   const recalled = { ...(await recallOutputs(given, old.origin)), ...(await recallIncludes(given, old)), ...command };
   const context = { ...given, options: { ...given.options, ...recalled } };
-  const { options, world } = context;
+  const { options, io } = context;
   const program = await resolveNewCode(context, old);
   if (program === undefined && old.command === undefined) checkScriptArguments(job.name, [], options);
-  await checkOutput(options.output, world);
-  await checkOutputFolder(options, world);
+  await checkOutput(options.output, io);
+  await checkOutputFolder(options, io);
   const kept = listKeptSources(old, program);
   for (const note of await describeChanges(kept)) context.note(note);
   const spec = {
@@ -86,35 +86,33 @@ const listIncludes = ({ origin }: Submission): Origin['sources'] =>
  * possible only in the folder from which they came.
  */
 function recallCommand(
-  { options, world }: Context<RetryOptions>,
+  { options, io }: Context<RetryOptions>,
   old: Submission,
 ): Pick<RetryOptions, 'command' | 'include'> {
   const { script, command, include } = options;
   if (include === undefined || (script ?? command) !== undefined) return {};
   const text = old.command?.run === 'words' ? true : old.command?.run === 'shell' ? old.code?.text : undefined;
-  const paths = listIncludes(old).flatMap(({ folder, path }) => (folder === world.cwd ? [path] : []));
+  const paths = listIncludes(old).flatMap(({ folder, path }) => (folder === io.cwd ? [path] : []));
   if (text === undefined || (old.code?.bundle !== undefined && paths.length === 0)) return {};
   return { command: text, include: [...new Set([...paths, ...include])] };
 }
 
 /** A corrected script gets the `--include` of the old script. For a corrected command, the cluster keeps the included files. */
 async function recallIncludes(
-  { options, world }: Context<RetryOptions>,
+  { options, io }: Context<RetryOptions>,
   old: Submission,
 ): Promise<Pick<RetryOptions, 'include'>> {
   const { script, include } = options;
   if (script === undefined || include !== undefined || old.command !== undefined) return {};
   const paths = listIncludes(old).map(({ path }) => path);
-  return paths.length === 0 || isArchive(script) || (await isFolder(resolve(world.cwd, script)))
-    ? {}
-    : { include: paths };
+  return paths.length === 0 || isArchive(script) || (await isFolder(resolve(io.cwd, script))) ? {} : { include: paths };
 }
 
 async function resolveNewCode(context: Context<RetryOptions>, old: Submission): Promise<Program | undefined> {
-  const { options, world } = context;
+  const { options, io } = context;
   if (options.script === undefined && options.command === undefined) return undefined;
   const oldWords = options.command === true ? (old.command?.words ?? []) : [];
-  const found = await resolveProgram(options.script === undefined ? oldWords : [options.script], options, world);
+  const found = await resolveProgram(options.script === undefined ? oldWords : [options.script], options, io);
   const program = old.command?.run === 'file' ? (found.fallback ?? found) : found;
   for (const remark of program.code.remarks ?? []) context.note(remark);
   if (old.code?.bundle !== undefined && program.code.bundle === undefined && !keepsFiles(old, program))

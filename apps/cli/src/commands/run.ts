@@ -41,14 +41,14 @@ export interface RunOptions extends InputOptions, CommandOptions, PlacementOptio
 export async function run(given: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
   const { words, ...paths } = separateScript(typed, given.options);
   const context = { ...given, options: { ...given.options, ...paths } };
-  const { world, options } = context;
-  const program = await resolveProgram(words, options, world);
+  const { io, options } = context;
+  const program = await resolveProgram(words, options, io);
   for (const remark of program.code.remarks ?? []) context.note(remark);
   const script = options.command === undefined ? words[0] : undefined;
   const spec = { ...(await createSpec(context)), origin: createOrigin(context, script) };
   const upload = await openRunInput(context, program);
-  await checkOutput(options.output, world);
-  await checkOutputFolder(options, world);
+  await checkOutput(options.output, io);
+  await checkOutputFolder(options, io);
   return runJob(context, (client, interrupt) => submitRun({ context, client, interrupt, spec }, program, upload));
 }
 
@@ -57,17 +57,17 @@ export async function runJob(
   context: Context<RunOptions>,
   submit: (client: ClusterClient, interrupt: RunInterrupt) => Promise<JobView>,
 ): Promise<void> {
-  const { world, options } = context;
+  const { io, options } = context;
   const client = await context.createClient();
-  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: world.err });
-  const removeListener = world.onInterrupt(() => interrupt.press());
+  const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
+  const removeListener = io.onInterrupt(() => interrupt.press());
   try {
     const job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
     for (const note of listNotes(job, options)) context.note(note);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
-    if (options.json !== true) world.err(`job ${job.id}`);
-    if (job.input !== undefined) world.err(formatInput(job, options.json === true));
+    if (options.json !== true) io.err(`job ${job.id}`);
+    if (job.input !== undefined) io.err(formatInput(job, options.json === true));
     const downloads = listDownloads(job, options);
     const ended = await withJobHint(job.id, watch(context, client, job, interrupt), downloads);
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
@@ -105,11 +105,11 @@ async function watch(
   job: JobView,
   interrupt: RunInterrupt,
 ): Promise<JobView> {
-  const { world, options, clock } = context;
+  const { io, options, clock } = context;
   const view = createProgressView({
-    terminal: world.terminal,
+    terminal: io.terminal,
     json: options.json === true,
-    writeErr: world.err,
+    writeErr: io.err,
     clock,
   });
   const readJob = (): Promise<JobView> => client.get(`/v1/jobs/${job.id}`, {}, interrupt.signal);
@@ -137,9 +137,9 @@ async function finish(
   job: JobView,
   interrupted: boolean,
 ): Promise<void> {
-  const { world, options } = context;
-  if (options.json === true) world.err(JSON.stringify(job));
-  else for (const line of formatOutcome(job)) world.err(line);
+  const { io, options } = context;
+  if (options.json === true) io.err(JSON.stringify(job));
+  else for (const line of formatOutcome(job)) io.err(line);
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
@@ -148,7 +148,7 @@ async function finish(
     if (options.outputDir !== undefined && options.output === undefined) return;
     return copyResults(context, client, job, options.output);
   }
-  if (options.json !== true && job.state === 'failed') world.err(`  more: ${listNextCommands(job).join(', ')}`);
+  if (options.json !== true && job.state === 'failed') io.err(`  more: ${listNextCommands(job).join(', ')}`);
   if (job.state === 'cancelled' && options.repeats !== true) await keepFinishedWork(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
@@ -175,7 +175,7 @@ function listNextCommands(job: JobView): string[] {
 }
 
 /** Returns the fields of the submission that the options specify. @throws UsageError. */
-export async function createSpec({ options, world }: Context<RunOptions>): Promise<Record<string, unknown>> {
+export async function createSpec({ options, io }: Context<RunOptions>): Promise<Record<string, unknown>> {
   const { input, files, range, venv } = options;
   const sources = Object.entries({ '--input': input, '--files': files, '--range': range }).filter(([, value]) => value);
   if (sources.length > 1) {
@@ -189,13 +189,13 @@ export async function createSpec({ options, world }: Context<RunOptions>): Promi
       hint,
     });
   }
-  checkFormatFlags(options, world.piped);
+  checkFormatFlags(options, io.piped);
   return {
     ...parseJobOptions(options),
     // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
     input: range === undefined ? parseFormat(options) : { range: parseRange(range) },
-    params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, world.cwd)),
-    venv: venv === undefined ? undefined : await resolveVenv(venv, world.cwd),
+    params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, io.cwd)),
+    venv: venv === undefined ? undefined : await resolveVenv(venv, io.cwd),
   };
 }
 

@@ -45,22 +45,22 @@ export function checkFormatFlags(
 
 /** Opens the input of `das run`: the files of `--input` or `--files`, or piped input for a command. @throws UsageError. */
 export async function openRunInput(context: Context<InputOptions>, program: Program): Promise<Upload | undefined> {
-  const { options, world } = context;
+  const { options, io } = context;
   const { input, files, range } = options;
   const given = files ?? input;
   if (given === undefined) return isCommand(program) && range === undefined ? openStandardInput(context) : undefined;
   const format = parseFormat(options);
-  const upload = await (files === undefined ? openInput(given, format, world) : openFiles(given, world));
+  const upload = await (files === undefined ? openInput(given, format, io) : openFiles(given, io));
   if (upload.skipped.length > 0) context.note(formatSkipped(upload.skipped));
   return upload;
 }
 
 /** Opens piped input. Returns undefined if nothing is piped in. */
 async function openStandardInput(context: Context<InputOptions>): Promise<Upload | undefined> {
-  const { options, world } = context;
-  if (!world.piped) return undefined;
+  const { options, io } = context;
+  if (!io.piped) return undefined;
   context.note('reading items from standard input');
-  return openPipe(world.stdin as Readable, parseFormat(options));
+  return openPipe(io.stdin as Readable, parseFormat(options));
 }
 
 /**

@@ -4,29 +4,29 @@ import { UsageError } from '../core/parse.js';
 import { formatError } from '../errors.js';
 import { Changes } from '../input/changes.js';
 import { findCodeFiles } from '../input/code.js';
-import { OutputClosedError } from '../world.js';
+import { OutputClosedError } from '../process-io.js';
 import { type RunOptions, run } from './run.js';
 import { type Round, SyncLoop } from './sync-loop.js';
 
 /** `das sync FOLDER`: repeats `das run` whenever the files change, until Ctrl-C. */
 export async function sync(context: Context<RunOptions>, path: string): Promise<void> {
-  const { world, options, clock } = context;
+  const { io, options, clock } = context;
   if (options.detach === true) throw new UsageError('--detach cannot be used with `das sync`', { field: '--detach' });
-  const changes = new Changes(() => describeFiles(path, options, world), clock);
+  const changes = new Changes(() => describeFiles(path, options, io), clock);
   // Throws if the path is missing when the command starts. If the path is missing later, the command continues, because the user may be
   // replacing the files.
-  await findCodeFiles(path, options, world);
+  await findCodeFiles(path, options, io);
   await changes.settle();
   const loop = new SyncLoop({
     start: () => startRound(context, path),
     waitForChange: (signal) => changes.waitForChange(signal),
     reportError: (thrown) => {
       if (thrown instanceof OutputClosedError) throw thrown;
-      for (const line of formatError(thrown, options.json === true)) world.err(line);
+      for (const line of formatError(thrown, options.json === true)) io.err(line);
     },
-    say: (line) => world.err(options.json === true ? JSON.stringify({ event: 'sync', message: line }) : line),
+    say: (line) => io.err(options.json === true ? JSON.stringify({ event: 'sync', message: line }) : line),
   });
-  const removeListener = world.onInterrupt(() => loop.press());
+  const removeListener = io.onInterrupt(() => loop.press());
   try {
     await loop.run();
   } finally {
@@ -48,7 +48,7 @@ function startRound(context: Context<RunOptions>, path: string): Round {
     return () => (listener = undefined);
   };
   const options = { ...context.options, repeats: true };
-  const over = run({ ...context, options, world: { ...context.world, onInterrupt } }, path, [path]);
+  const over = run({ ...context, options, io: { ...context.io, onInterrupt } }, path, [path]);
   const interrupt = (): void => {
     interrupted = true;
     listener?.();
@@ -60,9 +60,9 @@ function startRound(context: Context<RunOptions>, path: string): Round {
  * Returns a text that changes whenever a file changes. The text contains one line per file with its name, size, times and mode. If a file
  * cannot be read, the text is the error.
  */
-async function describeFiles(path: string, options: RunOptions, world: Context['world']): Promise<string> {
+async function describeFiles(path: string, options: RunOptions, io: Context['io']): Promise<string> {
   try {
-    const files = await findCodeFiles(path, options, world);
+    const files = await findCodeFiles(path, options, io);
     const lines = files.map(async ({ path: name, full }) => {
       const { size, mtimeMs, ino, mode } = await stat(full);
       return `${name} ${size} ${mtimeMs} ${ino} ${mode}`;

@@ -15,7 +15,7 @@ import { type ClusterClient, ProblemError } from '@das/client';
 import { type Language, limits } from '@das/contracts';
 import type { CodeUpload } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
-import type { World } from '../world.js';
+import type { ProcessIo } from '../process-io.js';
 import { findIncludedFiles } from './include.js';
 import { readFileBytes, createUnreadableFileError } from './text.js';
 
@@ -42,7 +42,7 @@ export interface Code {
 export const isArchive = (path: string): boolean => /\.(zip|tar|tgz|tar\.gz)$/i.test(path);
 
 /** Creates the bundle for the argument of `das run`: a folder, an archive, or a script with `--include`. @throws UsageError. */
-export async function openBundle(given: string, options: CodeOptions, { cwd }: Pick<World, 'cwd'>): Promise<Code> {
+export async function openBundle(given: string, options: CodeOptions, { cwd }: Pick<ProcessIo, 'cwd'>): Promise<Code> {
   const path = resolve(cwd, given);
   const whole = await isFolder(path);
   const include = options.include ?? [];
@@ -88,7 +88,7 @@ export function checkCodeOptions({ include = [], entry }: CodeOptions, whole: bo
 export async function findCodeFiles(
   given: string,
   { include = [] }: CodeOptions,
-  { cwd }: Pick<World, 'cwd'>,
+  { cwd }: Pick<ProcessIo, 'cwd'>,
 ): Promise<readonly FoundFile[]> {
   const path = resolve(cwd, given);
   const whole = await isFolder(path);

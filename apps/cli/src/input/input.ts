@@ -6,7 +6,7 @@ import { decodeFileName, isOutside } from '@das/bundles';
 import { type FormatOptions, type InputFormat, inputFormats, peek } from '@das/input';
 import type { InputPart } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
-import type { World } from '../world.js';
+import type { ProcessIo } from '../process-io.js';
 import { JobFiles } from './file-items.js';
 import type { FileItem, FileOption } from './find-files.js';
 import { type FileList, listFiles, removeListedFolders } from './list-files.js';
@@ -58,15 +58,15 @@ function parseFormatName(text = 'auto'): InputFormat | 'auto' {
 export async function openInput(
   given: readonly string[],
   format: FormatOptions | undefined,
-  world: Pick<World, 'cwd' | 'stdin'>,
+  io: Pick<ProcessIo, 'cwd' | 'stdin'>,
 ): Promise<Upload> {
   if (given.includes('-')) {
-    if (given.length === 1) return openStdin(world.stdin as unknown as Readable, format);
+    if (given.length === 1) return openStdin(io.stdin as unknown as Readable, format);
     throw new UsageError('standard input and files cannot be combined', { field: '--input', expected: 'one of them' });
   }
-  const list = await listFiles(given, world.cwd, '--input');
+  const list = await listFiles(given, io.cwd, '--input');
   if (list.hasFolder && format === undefined) return toFileItems(list, '--input');
-  const parts = list.files.map(({ path }) => toPart(path, world.cwd));
+  const parts = list.files.map(({ path }) => toPart(path, io.cwd));
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
   return { input: format ?? { format: 'auto' }, parts, skipped: list.skipped };
 }
@@ -85,7 +85,7 @@ function toPart(path: FileItem['path'], cwd: string): InputPart {
 /** Finds the files of `--files`. Each file is one item. `-` stands for the names on standard input. @throws UsageError if no file is found. */
 export async function openFiles(
   given: readonly string[],
-  { cwd, stdin }: Pick<World, 'cwd' | 'stdin'>,
+  { cwd, stdin }: Pick<ProcessIo, 'cwd' | 'stdin'>,
 ): Promise<Upload> {
   if (!given.includes('-')) return toFileItems(await listFiles(given, cwd, '--files'), '--files');
   const piped = await removeListedFolders(await readNames(stdin as unknown as Readable), cwd);

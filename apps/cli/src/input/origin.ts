@@ -31,7 +31,7 @@ export const isOwn = (origin: Origin | undefined): origin is Origin => origin?.c
 
 /** Returns the origin of a new job. `script` is undefined for a command. A retry passes the sources of the old job that it keeps. */
 export function createOrigin(
-  { options, world: { cwd }, clock }: Pick<Context, 'world' | 'clock'> & { readonly options: LocalOptions },
+  { options, io: { cwd }, clock }: Pick<Context, 'io' | 'clock'> & { readonly options: LocalOptions },
   script: string | undefined,
   kept: readonly Source[] = [],
 ): Origin {
@@ -58,7 +58,7 @@ export function createOrigin(
  * @throws UsageError if the user must confirm a path.
  */
 export async function recallOutputs(
-  { options, world: { cwd }, note }: Pick<Context, 'world' | 'note'> & { readonly options: Outputs },
+  { options, io: { cwd }, note }: Pick<Context, 'io' | 'note'> & { readonly options: Outputs },
   origin: Origin | undefined,
 ): Promise<Outputs> {
   const recalled: Record<string, string> = {};

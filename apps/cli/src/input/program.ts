@@ -15,7 +15,7 @@ import {
   withIncludedFiles,
 } from './code.js';
 import { readFileBytes } from './text.js';
-import type { World } from '../world.js';
+import type { ProcessIo } from '../process-io.js';
 
 /** The code of a job, in the form that the API expects. */
 export interface Program {
@@ -39,23 +39,23 @@ export const programs: ReadonlySet<string> = new Set(['.sh', '.bash', '.zsh', '.
 export async function resolveProgram(
   words: readonly string[],
   options: CommandOptions,
-  world: World,
+  io: ProcessIo,
 ): Promise<Program> {
   if (options.command !== undefined) {
     checkCodeOptions(options, false);
     if (options.language !== undefined)
       throw new UsageError('--language cannot be used with --command', { field: '--language', expected: 'a script' });
     const command = resolveCommand(options.command, words, options);
-    return { ...command, code: await withIncludedFiles(command.code, world.cwd, options) };
+    return { ...command, code: await withIncludedFiles(command.code, io.cwd, options) };
   }
   const [script, ...more] = words;
   if (script === undefined)
     throw new UsageError('no script or command specified', { field: 'SCRIPT', expected: 'a script, or --command' });
-  const path = resolve(world.cwd, script);
+  const path = resolve(io.cwd, script);
   const isWhole = isArchive(path) || (await isFolder(path));
   checkCodeOptions(options, isWhole);
   if (isWhole) checkScriptArguments(script, more, options);
-  const single = isWhole ? undefined : await resolveFile(script, more, options, world);
+  const single = isWhole ? undefined : await resolveFile(script, more, options, io);
   if (single !== undefined && options.include === undefined) return single;
   const asCommand = async (program: Program): Promise<Program> => ({
     spec: program.spec,
@@ -63,7 +63,7 @@ export async function resolveProgram(
   });
   if (single !== undefined && isCommand(single)) return asCommand(single);
   const language = options.language === undefined ? {} : { language: resolveLanguage(script, options.language) };
-  const code = { ...(await openBundle(script, options, world)), ...language };
+  const code = { ...(await openBundle(script, options, io)), ...language };
   return { code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
 }
 
@@ -75,9 +75,9 @@ async function resolveFile(
   script: string,
   more: readonly string[],
   options: CommandOptions,
-  world: World,
+  io: ProcessIo,
 ): Promise<Program> {
-  const path = resolve(world.cwd, script);
+  const path = resolve(io.cwd, script);
   const bytes = await readFileBytes(path, script, 'SCRIPT');
   const code = { filename: basename(script), bytes };
   if (options.language === undefined && (await isProgram(path, bytes))) {

@@ -14,7 +14,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createTestFolder } from '@das/testing/folder';
-import { OutputClosedError, OutputError } from '../world.js';
+import { OutputClosedError, OutputError } from '../process-io.js';
 import { checkOutput, openDestination } from './destination.js';
 
 describe('the destination of a result', () => {
@@ -26,15 +26,15 @@ describe('the destination of a result', () => {
   });
 
   const at = (name: string): string => join(cwd, name);
-  const world = () => ({ cwd, out: async (data: string | Uint8Array) => void (printed += String(data)) });
+  const io = () => ({ cwd, out: async (data: string | Uint8Array) => void (printed += String(data)) });
   async function write(output: string, content = 'new\n'): Promise<void> {
-    const into = await openDestination(output, world());
+    const into = await openDestination(output, io());
     await into.write(Buffer.from(content));
     await into.finish();
   }
 
   it('is a file that appears when it is complete', async () => {
-    const into = await openDestination('r', world());
+    const into = await openDestination('r', io());
     await into.write(Buffer.from('1\n'));
     expect(() => readFileSync(at('r'))).toThrow('ENOENT');
     await into.finish();
@@ -43,7 +43,7 @@ describe('the destination of a result', () => {
 
   it('keeps its content if the result is discarded', async () => {
     writeFileSync(at('r'), 'old');
-    const into = await openDestination('r', world());
+    const into = await openDestination('r', io());
     await into.write(Buffer.from('half'));
     await into.abandon();
     expect([readFileSync(at('r'), 'utf8'), readdirSync(cwd)]).toEqual(['old', ['r']]);
@@ -63,8 +63,8 @@ describe('the destination of a result', () => {
 
   it('is unchanged after a check', async () => {
     writeFileSync(at('r'), 'old');
-    await checkOutput('r', world());
-    await checkOutput('s', world());
+    await checkOutput('r', io());
+    await checkOutput('s', io());
     expect([readFileSync(at('r'), 'utf8'), readdirSync(cwd)]).toEqual(['old', ['r']]);
   });
 
@@ -83,8 +83,8 @@ describe('the destination of a result', () => {
     });
 
     it('is overwritten after the result is complete, if the existing file is writable', async () => {
-      await checkOutput('r', world());
-      const into = await openDestination('r', world());
+      await checkOutput('r', io());
+      const into = await openDestination('r', io());
       await into.write(Buffer.from('new\n'));
       expect(readFileSync(at('r'), 'utf8')).toBe('old');
       await into.finish();
@@ -93,8 +93,8 @@ describe('the destination of a result', () => {
 
     it('is rejected with the name of the folder if it is a new file', async () => {
       const message = `s cannot be written (cannot create a file in ${cwd})`;
-      await expect(checkOutput('s', world())).rejects.toThrow(new OutputError(message));
-      await expect(openDestination('s', world())).rejects.toThrow(new OutputError(message));
+      await expect(checkOutput('s', io())).rejects.toThrow(new OutputError(message));
+      await expect(openDestination('s', io())).rejects.toThrow(new OutputError(message));
     });
   });
 
@@ -128,7 +128,7 @@ describe('the destination of a result', () => {
   it('throws OutputClosedError if the reader of a pipe has closed it', async () => {
     execFileSync('mkfifo', [at('pipe')]);
     const reading = open(at('pipe'), 'r');
-    const into = await openDestination('pipe', world());
+    const into = await openDestination('pipe', io());
     await (await reading).close();
     await expect(into.write(Buffer.from('x'))).rejects.toThrow(OutputClosedError);
     await into.abandon();
@@ -148,6 +148,6 @@ describe('the destination of a result', () => {
   ])('is rejected by a check before the job starts: %s', async (name, message) => {
     mkdirSync(at('folder'));
     symlinkSync('circle', at('circle'));
-    await expect(checkOutput(name, world())).rejects.toThrow(new OutputError(message));
+    await expect(checkOutput(name, io())).rejects.toThrow(new OutputError(message));
   });
 });

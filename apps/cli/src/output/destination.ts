@@ -2,7 +2,7 @@ import { type Stats, createReadStream, createWriteStream } from 'node:fs';
 import { type FileHandle, access, constants, open, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { OutputError, type World, toOutputError } from '../world.js';
+import { OutputError, type ProcessIo, toOutputError } from '../process-io.js';
 import { type FreshFile, discard, createFreshFile, cannotReplaceFile } from './fresh-file.js';
 
 /** The destination of a result. */
@@ -17,7 +17,7 @@ export interface Destination {
   abandon(): Promise<void>;
 }
 
-type Outside = Pick<World, 'cwd' | 'out'>;
+type Outside = Pick<ProcessIo, 'cwd' | 'out'>;
 /** The kind of a destination. `through` means that the output is written directly into a pipe, a device or an open file. */
 type Target =
   | { readonly kind: 'stdout' }
@@ -31,8 +31,8 @@ const standardOutput = /^(-|\/dev\/(stdout|fd\/1)|\/proc\/self\/fd\/1)$/;
 const descriptor = /^\/(dev|proc\/self)\/fd\/\d+$/;
 
 /** Checks a destination before the job starts. @throws OutputError if the result cannot be written to it. */
-export async function checkOutput(output: string | undefined, world: Outside): Promise<void> {
-  const target = await resolveTarget(output, world);
+export async function checkOutput(output: string | undefined, io: Outside): Promise<void> {
+  const target = await resolveTarget(output, io);
   if (target.kind !== 'file') return;
   // The only reliable check is to create a file, because the mode of the folder alone does not determine the permission.
   await (await NewFile.open(output ?? '-', target.path, target.before)).abandon();
@@ -43,11 +43,11 @@ export async function checkOutput(output: string | undefined, world: Outside): P
  * existing file.
  * @throws OutputError.
  */
-export async function openDestination(output: string | undefined, world: Outside): Promise<Destination> {
-  const target = await resolveTarget(output, world);
+export async function openDestination(output: string | undefined, io: Outside): Promise<Destination> {
+  const target = await resolveTarget(output, io);
   const name = output ?? '-';
   try {
-    if (target.kind === 'stdout') return new StandardOutput(world);
+    if (target.kind === 'stdout') return new StandardOutput(io);
     if (target.kind === 'file') return await NewFile.open(name, target.path, target.before);
     // Appends to the file. The path can refer to a file that this process already has open, such as `/dev/fd/3`, and that file must keep
     // its content.
@@ -98,9 +98,9 @@ async function append(handle: FileHandle, bytes: Uint8Array, name: string): Prom
 
 class StandardOutput implements Destination {
   readonly temporary = false;
-  constructor(private readonly world: Outside) {}
+  constructor(private readonly io: Outside) {}
   write(bytes: Uint8Array): Promise<void> {
-    return this.world.out(bytes);
+    return this.io.out(bytes);
   }
   async finish(): Promise<void> {}
   async abandon(): Promise<void> {}

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '../core/parse.js';
-import { OutputError, type World, toOutputError } from '../world.js';
+import { OutputError, type ProcessIo, toOutputError } from '../process-io.js';
 
 /**
  * Checks the folder for the files of a job before the job starts. The folder need not exist yet.
@@ -13,7 +13,7 @@ export async function checkOutputFolder(
     outputDir: folder,
     overwrite,
   }: { readonly outputDir?: string | undefined; readonly overwrite?: boolean | undefined },
-  { cwd }: Pick<World, 'cwd'>,
+  { cwd }: Pick<ProcessIo, 'cwd'>,
 ): Promise<void> {
   if (folder === undefined && overwrite === true)
     throw new UsageError('--overwrite has no effect without --output-dir', { field: '--overwrite' });

@@ -9,7 +9,7 @@ const heartbeatsWithinMs = 5_000;
 
 /** Prints a warning if nodes that have just started use a weaker sandbox than bubblewrap, or if their sandbox is unknown. */
 export async function warnOfWeakSandboxes(
-  { world, clock }: Context,
+  { io, clock }: Context,
   home: string,
   started: readonly { readonly name: string; readonly rest: string | undefined }[],
 ): Promise<void> {
@@ -28,5 +28,5 @@ export async function warnOfWeakSandboxes(
     ? []
     : ['not every node has reported its sandbox; `das doctor` shows it later'];
   for (const warning of new Set([...known.flatMap(({ sandboxWarning }) => sandboxWarning ?? []), ...warnings]))
-    world.err(`warning: ${warning}`);
+    io.err(`warning: ${warning}`);
 }

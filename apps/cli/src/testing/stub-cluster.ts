@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
 import { runCli } from '../cli.js';
-import type { Terminal, World } from '../world.js';
+import type { Terminal, ProcessIo } from '../process-io.js';
 
 export const view = (state: string, more: object = {}) => ({
   id: 'j-1',
@@ -79,7 +79,7 @@ export class StubCluster {
   /** Runs a command line in the folder. */
   async das(args: string[], env: Record<string, string> = { DAS_URL: this.url, DAS_TOKEN: 't' }) {
     const printed = { out: '', err: '' };
-    const world: World = {
+    const io: ProcessIo = {
       env: { DAS_HOME: join(this.cwd, 'home'), ...env },
       cwd: this.cwd,
       stdin: Readable.from([Buffer.from(this.piped ?? '{"a":1}\n')]),
@@ -95,7 +95,7 @@ export class StubCluster {
         return () => (this.interrupt = undefined);
       },
     };
-    const code = await runCli(args, world);
+    const code = await runCli(args, io);
     return { code, ...printed };
   }
 

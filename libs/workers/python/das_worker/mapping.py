@@ -18,7 +18,7 @@ from .encode import (
     to_bytes,
     why_not_json,
 )
-from .pairs import Pairs, PairsFault
+from .pairs import Pairs, PairsError
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -202,7 +202,7 @@ class Mapper:
     def _flush_pairs(self, pairs: Pairs) -> None:
         try:
             parts = pairs.take()
-        except PairsFault as fault:
+        except PairsError as fault:
             # `combine` failed for the pairs of several items, so the responsible item is unknown. The failure is
             # reported for the first one. The other items are returned to the leader and run again.
             self._report(self.sent, describe(fault.cause), None)

@@ -19,7 +19,7 @@ BYTES_MAX = 256 * 1024
 KEYS_CACHED_MAX = 65_536
 
 
-class PairsFault(Exception):
+class PairsError(Exception):
     """`combine` failed, or returned a value that is not JSON."""
 
     def __init__(self, cause: BaseException) -> None:
@@ -103,7 +103,7 @@ class Pairs:
         return bucket_of(text, self.buckets), '[' + text + ','
 
     def take(self) -> list[tuple[int, bytes]]:
-        """Returns [(bucket, lines)] with the pairs that were added since the last call. Raises PairsFault."""
+        """Returns [(bucket, lines)] with the pairs that were added since the last call. Raises PairsError."""
         if self._combine is not None:
             self._combine_groups(self._combine)
         taken = [(bucket, to_bytes('\n'.join(lines)) + b'\n') for bucket, lines in sorted(self._lines.items())]
@@ -123,7 +123,7 @@ class Pairs:
         except BaseException as thrown:
             # Catches BaseException, because `sys.exit` raises SystemExit, which is not derived from Exception.
             self._lines = {}
-            raise PairsFault(thrown) from None
+            raise PairsError(thrown) from None
 
 
 def checked(pair: object) -> Sequence[object]:

@@ -22,8 +22,8 @@ export async function checkScriptTools(context: Context): Promise<Finding[]> {
 }
 
 /** Reports which Python interpreter runs scripts. @throws InterpreterMissingError, with the message of the executor. */
-async function checkPython({ world, clock }: Context, asRoot: boolean): Promise<Finding> {
-  const { env } = world;
+async function checkPython({ io, clock }: Context, asRoot: boolean): Promise<Finding> {
+  const { env } = io;
   // The sandbox library is imported here, so that other commands do not have to load it.
   const { findPython, getProbeUid } = await import('@das/sandbox');
   const uid =
@@ -47,7 +47,7 @@ async function findShellPython(env: NodeJS.ProcessEnv): Promise<string | undefin
 }
 
 /** Checks whether bubblewrap is installed on this machine. {@link checkSandboxes} reports which sandbox each node uses. */
-async function checkBubblewrap({ world: { env } }: Context): Promise<Finding> {
+async function checkBubblewrap({ io: { env } }: Context): Promise<Finding> {
   const what = 'bubblewrap';
   return run('bwrap', ['--version'], { timeout: programTimeoutMs, env }).then(
     ({ stdout }): Finding => ({ level: 'ok', what, says: stdout.trim() }),
@@ -119,9 +119,9 @@ const processesOnly =
  * Returns the ID of the user who started the local cluster. If no cluster runs or {@link resolveHome} rejects the home, returns the ID of
  * the current user.
  */
-async function findNodeUser({ options, world }: Context): Promise<number | undefined> {
+async function findNodeUser({ options, io }: Context): Promise<number | undefined> {
   try {
-    return (await stat(getStateFile(resolveHome(options, world)))).uid;
+    return (await stat(getStateFile(resolveHome(options, io)))).uid;
   } catch {
     return process.getuid?.();
   }

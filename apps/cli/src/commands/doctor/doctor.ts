@@ -47,8 +47,8 @@ function checkNodeVersion(): Finding {
 }
 
 /** Checks the programs that a local cluster needs. Clients of a remote cluster do not need them. */
-function checkPrograms({ world }: Context): Promise<Finding[]>[] {
-  const { env } = world;
+function checkPrograms({ io }: Context): Promise<Finding[]>[] {
+  const { env } = io;
   const check = (what: string, setting: string, find: () => Promise<string>): Promise<Finding[]> =>
     runCheck(what, async () => {
       const says = env[setting] ? `not needed: ${setting} is set` : await find();
@@ -81,9 +81,9 @@ async function readVersion(program: string, args: string[], env: NodeJS.ProcessE
  * Checks the home and its disk, and returns the state of the cluster in the home. If the current user must not use the home, reports a
  * finding instead of throwing, because a cluster at another address works without the home.
  */
-async function examineHome({ world, options }: Context): Promise<{ findings: Finding[]; state?: LocalState }> {
+async function examineHome({ io, options }: Context): Promise<{ findings: Finding[]; state?: LocalState }> {
   try {
-    const home = resolveHome(options, world);
+    const home = resolveHome(options, io);
     const state = await readState(home);
     const findings = await checkDisk(home);
     if ((await findSupervisor(home)) === undefined && state) {

@@ -1,4 +1,4 @@
-import type { Terminal } from '../../world.js';
+import type { Terminal } from '../../process-io.js';
 import type { Size } from './layout.js';
 
 // Control sequences of xterm, which all common terminals support or ignore. `enter` selects the alternate screen buffer, so that `leave`

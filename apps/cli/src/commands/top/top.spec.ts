@@ -2,7 +2,7 @@ import type { Alert, JobRow, NodeView } from '@das/contracts';
 import { EventEmitter } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { StubCluster } from '../../testing/stub-cluster.js';
-import type { Terminal } from '../../world.js';
+import type { Terminal } from '../../process-io.js';
 import { renderTop } from './layout.js';
 
 const node = (name: string) =>

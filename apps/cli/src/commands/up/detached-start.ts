@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Clock } from '@das/kernel';
 import { waitUntil, readState, signalProcess } from '@das/supervisor';
-import type { World } from '../../world.js';
+import type { ProcessIo } from '../../process-io.js';
 
 /** Maximum time until a cluster in the background is ready (ms). After this time, the start is aborted. */
 export const detachedReadyMs = 120_000;
@@ -18,7 +18,7 @@ const stopWithinMs = 60_000;
 export type StartOutcome = 'ready' | 'exited' | 'interrupted' | 'late';
 
 interface Context {
-  readonly world: Pick<World, 'err' | 'onInterrupt'>;
+  readonly io: Pick<ProcessIo, 'err' | 'onInterrupt'>;
   readonly clock: Clock;
 }
 
@@ -27,16 +27,16 @@ interface Context {
  * @throws Error if the supervisor does not stop.
  */
 export async function waitForStart(child: ChildProcess, home: string, context: Context): Promise<StartOutcome> {
-  const { world, clock } = context;
+  const { io, clock } = context;
   let [exited, interrupted] = [false, false];
   child.once('exit', () => (exited = true));
   // The child process has its own session, so Ctrl-C in the terminal reaches only this process.
-  const removeListener = world.onInterrupt(() => (interrupted = true));
+  const removeListener = io.onInterrupt(() => (interrupted = true));
   const isDone = async (): Promise<boolean> => exited || interrupted || (await isReady(child, home));
   const isInTime = await waitUntil(isDone, { clock, withinMs: detachedReadyMs }).finally(removeListener);
   if (exited) return 'exited';
   if (isInTime && !interrupted) return 'ready';
-  world.err('stopping …');
+  io.err('stopping …');
   if (child.pid !== undefined) signalProcess(child.pid, 'SIGTERM');
   if (await waitUntil(async () => exited, { clock, withinMs: stopWithinMs }))
     return interrupted ? 'interrupted' : 'late';

@@ -1,6 +1,6 @@
 import { createTestFolder } from '@das/testing/folder';
 import { createContext } from '../../context.js';
-import type { World } from '../../world.js';
+import type { ProcessIo } from '../../process-io.js';
 import { recallStart, saveStart } from './saved-start.js';
 import type { UpOptions } from './up-options.js';
 
@@ -13,11 +13,11 @@ describe('the options and settings of a start', () => {
     await start({ nodes: '2', split: true, detach: true }, env);
   });
 
-  async function start(options: UpOptions, env: World['env'] = {}): Promise<[UpOptions, World['env']]> {
-    const world = { env, err: (line: string) => void notes.push(line) } as World;
-    const context = await recallStart(createContext(world, options), 'up', home);
+  async function start(options: UpOptions, env: ProcessIo['env'] = {}): Promise<[UpOptions, ProcessIo['env']]> {
+    const io = { env, err: (line: string) => void notes.push(line) } as ProcessIo;
+    const context = await recallStart(createContext(io, options), 'up', home);
     await saveStart(context, 'up', home);
-    return [context.options, context.world.env];
+    return [context.options, context.io.env];
   }
 
   it('apply again at the next start, with a note that shows no password', async () => {

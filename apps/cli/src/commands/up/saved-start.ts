@@ -9,7 +9,7 @@ type Command = keyof Homes;
 
 const withSettings = <Given extends Context>(context: Given, settings: SavedStart['settings']): Given => ({
   ...context,
-  world: { ...context.world, env: { ...settings, ...context.world.env } },
+  io: { ...context.io, env: { ...settings, ...context.io.env } },
 });
 
 /**
@@ -21,11 +21,11 @@ export async function recallStart<Options extends StartOptions>(
   command: Command,
   home: string,
 ): Promise<Context<Options>> {
-  const { options, world } = context;
-  for (const warning of describeUnknownSettings(world.env)) world.err(`warning: ${warning}`);
+  const { options, io } = context;
+  for (const warning of describeUnknownSettings(io.env)) io.err(`warning: ${warning}`);
   const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];
   if (saved === undefined) return context;
-  const recalled = listRecalled(saved, { options, settings: world.env });
+  const recalled = listRecalled(saved, { options, settings: io.env });
   if (recalled.length > 0)
     context.note(
       `as at the last start: ${recalled.join(' ')} (give other values to change them, or --reset to forget them)`,
@@ -39,9 +39,9 @@ export async function saveStart(
   command: Command,
   home: string,
 ): Promise<void> {
-  const { options, world } = context;
+  const { options, io } = context;
   const { nodes, name, bind, split } = options;
-  const start = { options: { nodes, name, bind, split: split || undefined }, settings: selectSettings(world.env) };
+  const start = { options: { nodes, name, bind, split: split || undefined }, settings: selectSettings(io.env) };
   await updateHomeRecord(home, { [command]: start }).catch((thrown: unknown) =>
     context.note(`the options cannot be saved for the next start: ${getErrorMessage(thrown)}`),
   );
@@ -49,7 +49,7 @@ export async function saveStart(
 
 /** Adds the settings that the nodes of the home use, for a command that checks them. */
 export async function withSavedSettings(context: Context): Promise<Context> {
-  const home = resolveOwnHome(context.options, context.world);
+  const home = resolveOwnHome(context.options, context.io);
   const record = home === undefined ? undefined : await readHomeRecord(home);
   return withSettings(context, (record?.up ?? record?.join)?.settings ?? {});
 }

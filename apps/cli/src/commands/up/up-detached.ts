@@ -8,22 +8,22 @@ import type { Context } from '../../context.js';
 import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
 import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
-import { ignoredSignalsVariable } from '../../world.js';
+import { ignoredSignalsVariable } from '../../process-io.js';
 import type { UpOptions } from './up-options.js';
 
 /** Starts this command again as a background process with its own session. Resolves when the cluster is ready. */
 export async function startDetached(context: Context<UpOptions>, home: string): Promise<void> {
-  const { world, options } = context;
+  const { io, options } = context;
   const logFile = join(home, 'log', 'supervisor.log');
   createHome(home);
   const log = openLog(logFile);
   const logStart = fstatSync(log).size;
   // The standard output of the child process is ignored, because it contains the token, which must not appear in the log.
   const child = spawn(process.execPath, createArguments(home, options), {
-    cwd: world.cwd,
+    cwd: io.cwd,
     // This variable lists the signals that a process must ignore. It is removed for the child process, because `das down` stops that
     // process with a signal.
-    env: { ...world.env, [ignoredSignalsVariable]: undefined },
+    env: { ...io.env, [ignoredSignalsVariable]: undefined },
     detached: true,
     stdio: ['ignore', 'ignore', log],
   });
@@ -31,7 +31,7 @@ export async function startDetached(context: Context<UpOptions>, home: string): 
   child.unref();
   const outcome = await waitForStart(child, home, context);
   if (outcome === 'interrupted') {
-    world.err('stopped before the cluster was ready');
+    io.err('stopped before the cluster was ready');
     throw new ExitError(exitCodes.cancelled);
   }
   if (outcome === 'late')
@@ -90,9 +90,9 @@ export async function runSupervised<Options extends UpOptions>(
   context: Context<Options>,
   work: (context: Context<Options>) => Promise<void>,
 ): Promise<void> {
-  const err = (line: string): void => context.world.err(`${toIsoString(context.clock.now())}  ${line}`);
+  const err = (line: string): void => context.io.err(`${toIsoString(context.clock.now())}  ${line}`);
   try {
-    await work({ ...context, world: { ...context.world, err } });
+    await work({ ...context, io: { ...context.io, err } });
   } catch (thrown) {
     for (const line of formatError(thrown, false)) err(line);
     throw new ExitError(toExitCode(thrown));

@@ -16,7 +16,7 @@ const nodesMax = 64;
 
 /** `das up`: runs a cluster on this machine until Ctrl-C, or with `--detach` until `das down`. */
 export async function runCluster(given: Context<UpOptions>): Promise<void> {
-  const { up: home, join: joinHome } = resolveHomes(given.options, given.world);
+  const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
   const context = await recallStart(given, 'up', home);
   const { options } = context;
   const count = parseInteger(options.nodes ?? '1', '--nodes', 1);
@@ -40,8 +40,8 @@ export async function runCluster(given: Context<UpOptions>): Promise<void> {
 }
 
 function serveNodes(context: Context<UpOptions>, home: string, count: number): Promise<void> {
-  const { options, world } = context;
-  const { env } = world;
+  const { options, io } = context;
+  const { env } = io;
   return serve(context, 'up', (signal) =>
     startCluster({
       home,
@@ -55,7 +55,7 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
       split: options.split === true || env['DAS_NODE_PROCESSES'] === 'split',
       env,
       signal,
-      note: world.err,
+      note: io.err,
     }),
   );
 }
@@ -65,10 +65,10 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
  * NATS.
  */
 export async function joinCluster(given: Context<JoinOptions>, address: string): Promise<void> {
-  const { join: home, up: sharedHome } = resolveHomes(given.options, given.world);
+  const { join: home, up: sharedHome } = resolveHomes(given.options, given.io);
   const context = await recallStart(given, 'join', home);
-  const { options, world } = context;
-  const tokenEnv = options.tokenFile === undefined ? world.env : { DAS_TOKEN_FILE: options.tokenFile };
+  const { options, io } = context;
+  const tokenEnv = options.tokenFile === undefined ? io.env : { DAS_TOKEN_FILE: options.tokenFile };
   const token = options.token ?? resolveToken(home, tokenEnv) ?? resolveToken(sharedHome, tokenEnv);
   if (token === undefined) {
     throw new UsageError('the token of the cluster is missing', {
@@ -92,14 +92,14 @@ export async function joinCluster(given: Context<JoinOptions>, address: string):
       port: parsePort(options.port, '--port'),
       gossipBind,
       natsUrl,
-      databaseUrl: world.env['DAS_DATABASE_URL'] || 'none',
+      databaseUrl: io.env['DAS_DATABASE_URL'] || 'none',
       token,
       split: options.split,
       // The cluster may store objects in a folder that this machine cannot read. With `remote`, other nodes handle all requests for
       // objects.
-      env: { DAS_OBJECTS: 'remote', ...world.env, DAS_NATS_TOKEN: undefined },
+      env: { DAS_OBJECTS: 'remote', ...io.env, DAS_NATS_TOKEN: undefined },
       signal,
-      note: world.err,
+      note: io.err,
     }),
   );
 }
@@ -110,17 +110,17 @@ async function serve(
   command: 'up' | 'join',
   start: (signal: AbortSignal) => Promise<Cluster>,
 ): Promise<void> {
-  const { world } = context;
+  const { io } = context;
   const abort = new AbortController();
   let close = (): void => undefined;
   const interrupted = new Promise<void>((resolve) => {
-    close = world.onInterrupt(() => {
+    close = io.onInterrupt(() => {
       abort.abort();
       resolve();
     });
   });
   try {
-    world.err('starting …');
+    io.err('starting …');
     const cluster = await start(abort.signal);
     const { home, tokenFile, nodes, nats, token } = cluster;
     await saveStart(context, command, home);
@@ -131,7 +131,7 @@ async function serve(
       'ready; press Ctrl-C to stop',
     );
     await interrupted;
-    world.err('stopping …');
+    io.err('stopping …');
     await cluster.stop();
   } catch (thrown) {
     if (thrown instanceof StartAbortedError) throw new ExitError(exitCodes.cancelled);

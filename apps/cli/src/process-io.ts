@@ -9,7 +9,7 @@ export interface Terminal {
 }
 
 /** The parts of the process that a command uses: variables, standard streams and signals. Tests replace this object. */
-export interface World {
+export interface ProcessIo {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
   readonly stdin: NodeJS.ReadableStream;
@@ -95,14 +95,14 @@ export const ignoredSignalsVariable = 'DAS_IGNORED_SIGNALS';
  * Returns the signals that were ignored when `das` started, as with `nohup` and for background commands of a shell. These signals must stay
  * ignored. Node.js resets all signals when it starts, so the launcher `das` passes their list in {@link ignoredSignalsVariable}.
  */
-export function getIgnoredSignals(env: World['env']): NodeJS.Signals[] {
+export function getIgnoredSignals(env: ProcessIo['env']): NodeJS.Signals[] {
   const text = env[ignoredSignalsVariable] ?? '';
   const mask = /^[0-9a-f]{1,32}$/i.test(text) ? BigInt(`0x${text}`) : 0n;
   return interrupts.filter((signal) => ((mask >> BigInt(constants.signals[signal] - 1)) & 1n) === 1n);
 }
 
-/** Returns the {@link World} of this process. */
-export function processWorld(env: World['env']): World {
+/** Returns the {@link ProcessIo} of this process. */
+export function createProcessIo(env: ProcessIo['env']): ProcessIo {
   // Each write reports its own error, so this listener does nothing. Without a listener, the error would also end the process with a stack
   // trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);

@@ -1,8 +1,8 @@
-import { getIgnoredSignals, processWorld } from './world.js';
+import { getIgnoredSignals, createProcessIo } from './process-io.js';
 
 it('a process calls its interrupt listener for SIGINT, SIGTERM and SIGHUP until the listener is removed', () => {
   let interrupts = 0;
-  const removeListener = processWorld({}).onInterrupt(() => interrupts++);
+  const removeListener = createProcessIo({}).onInterrupt(() => interrupts++);
   const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
   for (const signal of signals) process.emit(signal);
   expect(interrupts).toBe(3);
@@ -31,7 +31,7 @@ describe('a terminal', () => {
         if (typeof done === 'function') done();
         return true;
       });
-    const { out, err } = processWorld({});
+    const { out, err } = createProcessIo({});
     const text = Buffer.from('failed\rsucceeded \u001b[2J é');
     // The text is divided within its last character, which has two bytes.
     await out(text.subarray(0, -1));
@@ -57,7 +57,7 @@ describe('an interrupt that was ignored when the program started', () => {
   it('stays ignored: it neither calls the listener nor terminates the process', () => {
     let calls = 0;
     const before = process.listeners('SIGHUP');
-    const stop = processWorld({ DAS_IGNORED_SIGNALS: hangup }).onInterrupt(() => calls++);
+    const stop = createProcessIo({ DAS_IGNORED_SIGNALS: hangup }).onInterrupt(() => calls++);
     process.emit('SIGHUP');
     expect(calls).toBe(0);
     process.emit('SIGINT');
