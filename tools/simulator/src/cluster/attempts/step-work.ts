@@ -2,7 +2,15 @@ import type { OutputKind } from '@das/contracts';
 import { StepRows, toPartOutcome } from '@das/execution';
 import type { AttemptRun, Work } from './attempt-run.js';
 import { computeOutput } from './map-work.js';
-import { encodeText, gatherLine, splitLines, createMainLines, mergeLines, reduceLines, decodeText } from '../../script.js';
+import {
+  encodeText,
+  gatherLine,
+  splitLines,
+  createMainLines,
+  mergeLines,
+  reduceLines,
+  decodeText,
+} from '../../script.js';
 
 /** A step takes as long as this number of items. */
 const stepItems = 4;
