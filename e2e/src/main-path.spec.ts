@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JobView } from '@das/contracts';
+import { runWithGeneratedClient } from './generated-client.js';
 import { lines, repository, script, clusterForTests, until, parseLines } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
 import { RestError, type Rest } from './rest.js';
@@ -137,6 +138,16 @@ describe('a job in a cluster of three nodes', () => {
     const response = await it3.node(3).raw('/v1/jobs?wait=30s', init);
     expect(response.status).toBe(200);
     expect(await response.text()).toBe('1\n"two"\nnull\n');
+  });
+
+  it('can be submitted and read by a client that a third-party generator creates from /openapi.json', async () => {
+    // This client would parse NDJSON as a single JSON value, so it requests the result as text.
+    const program = `
+      const submission = { code: { text: 'def map(x): return x * x' }, input: { items: [1, 2, 3] } };
+      const job = await api.submitJob(submission, { wait: '60s' });
+      const result = await api.getResults(job.id, {}, { headers: { accept: 'text/plain' } });
+      console.log(JSON.stringify([job.state, result]));`;
+    expect(JSON.parse(await runWithGeneratedClient(it3, program))).toEqual(['succeeded', '1\n4\n9\n']);
   });
 
   it('can be submitted as plain JSON over NATS, and has the same results as over REST', async () => {
