@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { hashFile } from '../libs/bundles/dist/index.js';
+import { api } from '../libs/contracts/dist/index.js';
 import { withCluster } from './lib/cluster.mjs';
 import { measureGrowth, watchMemory } from './lib/process-memory.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
@@ -79,7 +80,7 @@ try {
 /** Kills the last node when a third of the items is done. */
 async function killMidway(das, cluster) {
   for (;;) {
-    const [job] = (await (await das.ask('/v1/jobs')).json()).jobs;
+    const [job] = (await das.call(api.listJobs, {})).jobs;
     if (job !== undefined && job.items.committed * 3 >= files) break;
     await new Promise((done) => setTimeout(done, 100));
   }
@@ -92,15 +93,12 @@ async function measureGzipGrowth(das, cluster) {
   const line = (n) =>
     `${n} line ${(n * 2_654_435_761) % 2 ** 32} of a log, with enough text for about a hundred bytes in each line\n`;
   const packed = gzipSync(Array.from({ length: 100_000 }, (_, n) => line(n)).join(''), { level: 1 });
-  const headers = { authorization: `Bearer ${cluster.token}` };
   const send = async (copies) => {
     const form = new FormData();
     form.set('spec', JSON.stringify({ code: { text: 'def map(line): pass' } }));
     form.set('input', new Blob(Array(copies).fill(packed)), 'lines.gz');
-    const response = await fetch(`${node.rest}/v1/jobs`, { method: 'POST', headers, body: form });
-    if (!response.ok) throw new Error(await response.text());
-    const { id } = /** @type {import('@das/contracts').JobView} */ (await response.json());
-    await das.ask(`/v1/jobs/${id}`, { method: 'DELETE' });
+    const { id } = await das.call(api.submitJob, {}, { upload: form });
+    await das.call(api.cancelJob, { job: id });
   };
   for (let n = 0; n < 3; n += 1) await send(2);
   return measureGrowth(node.pid, () => send(115));

@@ -11,6 +11,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
 import { chromium } from 'playwright-core';
 import { startSession } from '../e2e/src/page-pictures.mjs';
+import { api } from '../libs/contracts/dist/index.js';
 import { findProgram } from '../tools/prepare.mjs';
 import { median, spin, withCluster } from './lib/cluster.mjs';
 import { addParts, copyJob } from './lib/fill-store.mjs';
@@ -63,7 +64,7 @@ async function fill(das, cluster) {
     await copyJob(db, (await das.measureJob(small)).job.id, copies);
     const { id } = (await das.measureJob(small)).job;
     await addParts(db, id, parts);
-    return await (await das.ask(`/v1/jobs/${id}`)).json();
+    return await das.call(api.getJob, { job: id });
   } finally {
     await db.end();
   }
@@ -95,7 +96,7 @@ async function measureTimeline(das, { id, createdAt, wallMs }) {
   for (const share of [1, 0.1, 0.001]) {
     const reads = await repeat(async (run) => {
       const from = performance.now();
-      const response = await das.ask(`/v1/jobs/${id}/timeline?from=${start + run}&to=${start + share * wallMs}`);
+      const response = await das.open(api.getTimeline, { job: id, from: start + run, to: start + share * wallMs });
       const text = await response.text();
       const ms = performance.now() - from;
       const { done, failed } = JSON.parse(text).counts;
@@ -118,8 +119,8 @@ async function measureOpenPages(das, open) {
   const pages = await Promise.all(Array.from({ length: openPages }, open));
   const show = (toPath) => Promise.all(pages.map((page, i) => page.goto(toPath(i))));
   const items = Math.ceil((compilingMs + (2 * runs * pacesPerRun + 1) * (loadingMs + paceMs)) * 0.1);
-  const body = JSON.stringify({ code: { text: spin(10, 'time.time()') }, input: { range: [0, items] } });
-  const { id } = await (await das.ask('/v1/jobs', { method: 'POST', body })).json();
+  const upload = { code: { text: spin(10, 'time.time()') }, input: { range: [0, items] } };
+  const { id } = await das.call(api.submitJob, {}, { upload });
   const showNothing = () => show(() => 'about:blank');
   const showWork = () => show((i) => (i % 2 === 0 ? '/' : `/#/jobs/${id}`));
   const measure = async (showPages) => {
@@ -138,7 +139,7 @@ async function measureOpenPages(das, open) {
   const starts = await repeat(readPair, runs * pacesPerRun);
   await showNothing();
   // The stream ends when the job has ended.
-  const text = await (await das.ask(`/v1/jobs/${id}/results?follow`)).text();
+  const text = await (await das.open(api.followResults, { job: id })).text();
   const times = text
     .trim()
     .split('\n')

@@ -4,6 +4,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { parseArgs, promisify } from 'node:util';
+import { api } from '../libs/contracts/dist/index.js';
 import { median, measurePool, withCluster } from './lib/cluster.mjs';
 import { getResultPath, writeReport } from './lib/report.mjs';
 import { withConnection } from './lib/rest-latency.mjs';
@@ -36,7 +37,7 @@ async function compareJob(das, job) {
     const { job: ended, wallMs } = await das.measureItems(job);
     mine.push(wallMs);
     theirs.push(await measurePool(job, slots));
-    parts.push((await (await das.ask(`/v1/jobs/${ended.id}/parts?limit=1000`)).json()).parts.length);
+    parts.push((await das.call(api.listParts, { job: ended.id, limit: 1_000 })).parts.length);
   }
   return { name: job.name, mine, theirs, parts: median(parts) };
 }

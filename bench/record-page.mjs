@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from 'playwright-core';
+import { api } from '../libs/contracts/dist/index.js';
 import { withCluster } from './lib/cluster.mjs';
 import { findProgram } from '../tools/prepare.mjs';
 import { jobs, showPages } from '../e2e/src/page-pictures.mjs';
@@ -10,10 +11,7 @@ import { jobs, showPages } from '../e2e/src/page-pictures.mjs';
 const docs = join(import.meta.dirname, '../docs');
 
 await withCluster({ nodes: 3, slots: 4 }, async (das, cluster) => {
-  const submit = async (job) => {
-    const response = await das.ask('/v1/jobs', { method: 'POST', body: JSON.stringify(job) });
-    return (await response.json()).id;
-  };
+  const submit = async (upload) => (await das.call(api.submitJob, {}, { upload })).id;
   const browser = await chromium.launch({ executablePath: findProgram('chromium') ?? 'chromium' });
   const record = (names) =>
     showPages(browser, { url: cluster.urls[0], token: cluster.token, job, names }, async (page, file) => {
@@ -24,7 +22,7 @@ await withCluster({ nodes: 3, slots: 4 }, async (das, cluster) => {
   const [first, ...others] = jobs;
   const job = await submit(first);
   await sleep(30_000);
-  const { leader } = await (await das.ask('/v1/leader')).json();
+  const { leader } = await das.call(api.getLeader, {});
   const lost = cluster.getNode(leader === 'node-3' ? 'node-2' : 'node-3');
   await lost.kill('SIGKILL');
   await sleep(15_000);

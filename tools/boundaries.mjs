@@ -70,13 +70,13 @@ export const projects = {
     npm: [],
     node: true,
   },
-  'tools/reliability': { das: ['kernel', 'contracts', 'platform', 'supervisor'], npm: [], node: true },
+  'tools/reliability': { das: ['kernel', 'contracts', 'client', 'platform', 'supervisor'], npm: [], node: true },
   'tools/gossip-scale': { das: ['memberlist'], npm: [], node: true },
 };
 
 /**
- * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `contracts`, it
- * imports only types and pure functions, so that it contains no schemas.
+ * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `contracts` and
+ * `client`, it imports only types, pure functions and the client of one node, so that it contains no schemas.
  */
 export const page = {
   project: 'apps/dashboard',

@@ -122,7 +122,7 @@ function createFolderBlocks([project, table]) {
   });
 }
 
-/** Matches the values that the code in `src/core` may import from `contracts`. The code gets all other values as arguments. */
+/** Matches the values that the code in `src/core` may import from `contracts` and `client`. The code gets all other values as arguments. */
 const coreValues =
   '^(?:limits|\\w+AwayPeriods|\\w+Transitions|formatPartId|parsePartId|isFinalStep|isJobEnded|isPermitted|mayOverlap|explainNoneFits|namesNodes|nodeLimitNames|toLabelledNode)$';
 
@@ -161,9 +161,9 @@ function createCoreBlock([project, { das }]) {
   };
 }
 
-/** Matches the values that the web page may import from `contracts`. Their files must not create schemas. */
+/** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
-  '^(updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments)$';
+  '^(updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|NodeClient|ProblemError)$';
 
 /** Returns the rules of the web page. */
 function createPageBlock({ project, npm }) {
@@ -173,7 +173,7 @@ function createPageBlock({ project, npm }) {
     allowImportNamePattern: pageValues,
     message: 'The page may import only types and a few pure functions from contracts, not schemas.',
   };
-  const allowed = { das: ['contracts'], npm, node: false };
+  const allowed = { das: ['contracts', 'client'], npm, node: false };
   return {
     files: [`${project}/src/**/*.{ts,tsx}`],
     ignores: tests.map((name) => `**/${name}`),

@@ -5,6 +5,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { NodeClient } from '../../libs/client/dist/index.js';
+import { api } from '../../libs/contracts/dist/index.js';
 import { startCluster } from '../../libs/supervisor/dist/index.js';
 
 /**
@@ -74,21 +76,14 @@ export async function rejectOnAbort(signal) {
  * @param {Cluster} cluster
  */
 function createClient(cluster) {
-  const headers = { authorization: `Bearer ${cluster.token}`, 'content-type': 'application/json' };
-  const ask = async (path, init = {}) => {
-    const response = await fetch(`${cluster.urls[0]}${path}`, { ...init, headers });
-    if (!response.ok) throw new Error(`${response.status} ${await response.text()}`);
-    return response;
-  };
-  return {
-    ask,
+  const client = new NodeClient(cluster.urls[0], { authorization: `Bearer ${cluster.token}` });
+  return Object.assign(client, {
     /** Runs a job. Returns its result and the wall time from the submission to the last byte of the result (ms). */
     async measureJob(submission) {
       const from = performance.now();
-      const response = await ask('/v1/jobs?wait=300s', { method: 'POST', body: JSON.stringify(submission) });
-      const job = /** @type {import('@das/contracts').JobView} */ (await response.json());
+      const job = await client.call(api.submitJob, { wait: '300s' }, { upload: submission });
       if (job.state !== 'succeeded') throw new Error(`job ${job.state}: ${JSON.stringify(job.failure)}`);
-      const result = await (await ask(`/v1/jobs/${job.id}/results`)).text();
+      const result = await (await client.open(api.getResults, { job: job.id })).text();
       return { job, result, wallMs: performance.now() - from };
     },
     /** Runs a job whose items use `ms` milliseconds of CPU time each, like {@link measurePool}. */
@@ -98,7 +93,7 @@ function createClient(cluster) {
       if (measured.result.split('\n').length !== items + 1) throw new Error('results are missing');
       return measured;
     },
-  };
+  });
 }
 
 /** Runs items that use `ms` milliseconds of CPU time each with Python's `multiprocessing.Pool`. Returns the wall time (ms). */

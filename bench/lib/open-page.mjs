@@ -1,6 +1,7 @@
 // Keeps the page of a running job open for several minutes. Measures its memory and its tasks, and interrupts its connections.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findLongestTask, interrupt, readLog, startProxy } from '../../e2e/src/page-probe.mjs';
+import { api } from '../../libs/contracts/dist/index.js';
 
 /** On three slots, this script runs about 17 parts per second, and prints about 100 lines per second. */
 const code = `import time
@@ -17,7 +18,7 @@ const interruptions = 3;
 /**
  * Returns the growth of the heap after the first minute, the CPU time of the longest task, and the number of lines that the page did not
  * get. `open` opens a page that is signed in at an address.
- * @param {{ ask: (path: string, init?: object) => Promise<Response> }} das
+ * @param {import('../../libs/client/dist/index.js').NodeClient} das
  * @param {string} url
  * @param {(url: string) => Promise<import('playwright-core').Page>} open
  * @param {number} minutes
@@ -25,13 +26,8 @@ const interruptions = 3;
 export async function measureOpenPage(das, url, open, minutes) {
   const proxy = await startProxy(url);
   try {
-    const body = JSON.stringify({
-      code: { text: code },
-      input: { range: [0, partsPerMinute * minutes] },
-      itemsPerPart: 1,
-    });
-    const job = await (await das.ask('/v1/jobs', { method: 'POST', body })).json();
-    const { id } = /** @type {import('@das/contracts').JobView} */ (job);
+    const upload = { code: { text: code }, input: { range: [0, partsPerMinute * minutes] }, itemsPerPart: 1 };
+    const { id } = await das.call(api.submitJob, {}, { upload });
     const page = await open(proxy.url);
     const observe = (act) => findLongestTask(page.context().browser(), page, act);
     const end = Date.now() + minutes * 60_000;
@@ -70,7 +66,7 @@ async function compareLog(das, page, id) {
   // The page reads the last lines up to two seconds after the end of the job.
   await sleep(5_000);
   const shown = await readLog(page);
-  const all = (await (await das.ask(`/v1/jobs/${id}/logs`)).text()).trim().split('\n');
+  const all = (await (await das.open(api.getLogs, { job: id })).text()).trim().split('\n');
   const texts = all.map((line) => line.slice(line.indexOf('] ') + 2));
   const known = new Set(shown);
   const missing = texts.slice(texts.indexOf(shown[0])).filter((text) => !known.has(text));

@@ -1,5 +1,6 @@
 // Measures the latency of a trivial job over REST. One client uses one connection. Each request submits a job and returns its result.
 import { Agent, request } from 'node:http';
+import { api, toHttpRequest } from '../../libs/contracts/dist/index.js';
 import { quantile, spin, withCluster } from './cluster.mjs';
 
 /** Number of jobs before the measurement. They warm up the compilers of the node and the caches of its database. */
@@ -51,21 +52,18 @@ export async function withConnection({ urls, token }, use) {
     'content-type': 'application/json',
     'content-length': Buffer.byteLength(body),
   };
+  const { method, target } = toHttpRequest(api.submitJob.http, { wait: '30s', results: true }, true);
   const measureJob = () =>
     new Promise((resolve, reject) => {
       const from = performance.now();
-      const clientRequest = request(
-        `${urls[0]}/v1/jobs?wait=30s&results=1`,
-        { method: 'POST', agent, headers },
-        (response) => {
-          let text = '';
-          response.setEncoding('utf8').on('data', (chunk) => (text += chunk));
-          response.once('end', () => {
-            if (text === '1\n') resolve(performance.now() - from);
-            else reject(new Error(`wrong result: ${text}`));
-          });
-        },
-      );
+      const clientRequest = request(`${urls[0]}${target}`, { method, agent, headers }, (response) => {
+        let text = '';
+        response.setEncoding('utf8').on('data', (chunk) => (text += chunk));
+        response.once('end', () => {
+          if (text === '1\n') resolve(performance.now() - from);
+          else reject(new Error(`wrong result: ${text}`));
+        });
+      });
       clientRequest.once('error', reject).end(body);
     });
   try {

@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { script, clusterForTests } from './harness.js';
 import { getRejection } from './rest.js';
 
@@ -73,7 +74,7 @@ describe('an invalid submission', () => {
   });
 
   it('creates no job', async () => {
-    const { jobs } = await running.node(1).json<{ jobs: unknown[] }>('/v1/jobs');
+    const { jobs } = await running.node(1).call(api.listJobs, {});
     expect(jobs).toEqual([]);
   });
 });
@@ -85,7 +86,7 @@ describe('other invalid requests', () => {
     ['an unknown route', '/v1/nothing', 404, 'NOT_FOUND'],
     ['an unknown state', '/v1/jobs?state=lost', 400, 'REQUEST_INVALID'],
   ])('return an error code for %s', async (_what, path, status, code) => {
-    const refused = await getRejection(running.node(1).json(path));
+    const refused = await getRejection(running.node(1).get(path));
     expect(refused).toMatchObject({ status, problem: { code } });
   });
 

@@ -2,7 +2,7 @@ import { chmod, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { strToU8, zipSync } from 'fflate';
-import type { JobView } from '@das/contracts';
+import { type JobView, api } from '@das/contracts';
 import { type Ended, runDas, startProgram } from './command-line.js';
 import { dasProgram, clusterForTests, until, writeFiles } from './harness.js';
 import { getRejection } from './rest.js';
@@ -25,7 +25,7 @@ function submit(texts: Readonly<Record<string, string>>, spec: object, node = 1)
   const form = new FormData();
   form.set('spec', JSON.stringify(spec));
   form.set('code', new Blob([zipFiles(texts)]), 'code.zip');
-  return running.node(node).json('/v1/jobs', { method: 'POST', body: form });
+  return running.node(node).call(api.submitJob, {}, { upload: form });
 }
 
 const getCodePath = (node: string, digest: string): string => join(running.home, 'code', node, `b-${digest}`, 'code');
@@ -54,7 +54,7 @@ describe('das run with several files', () => {
     const again = await das('run', root, '--range', '0:1', '--json');
     expect(again.stdout).toBe('["größe",0,"main.py"]\n');
     expect(await readdir(join(running.home, 'objects'))).toEqual(stored);
-    const job = (await running.node(2).json<{ jobs: JobView[] }>('/v1/jobs')).jobs[0];
+    const job = (await running.node(2).call(api.listJobs, {})).jobs[0];
     expect(job).toMatchObject({ name: 'project', code: { entry: 'main.py', bundle: { files: 6 } } });
   });
 
@@ -104,8 +104,8 @@ describe('das sync', () => {
   });
 });
 
-const newest = async (state: string): Promise<JobView | undefined> =>
-  (await running.node(1).json<{ jobs: JobView[] }>(`/v1/jobs?state=${state}&limit=1`)).jobs[0];
+const newest = async (state: JobView['state']): Promise<JobView | undefined> =>
+  (await running.node(1).call(api.listJobs, { state, limit: 1 })).jobs[0];
 
 describe('a bundle', () => {
   it('with a syntax error in any file is rejected before a job is created', async () => {
@@ -175,7 +175,7 @@ describe('a bundle', () => {
     const named = running.node(1).submit({ code: { bundle: digest }, input: { range: [0, 1] } });
     await expect(named).rejects.toMatchObject({ problem: { code: 'CODE_NOT_FOUND' } });
     const job = await submit({ 'job.py': 'def map(n): return n' }, { input: { range: [0, 1] } });
-    const known = await running.node(2).json(`/v1/code/${job.code?.digest}`);
+    const known = await running.node(2).call(api.findCode, { digest: job.code!.digest });
     expect(known).toEqual({ digest: job.code?.digest, files: 1, bytes: 118 });
     const again = await running.node(2).submit({ code: { bundle: job.code?.digest }, input: { range: [3, 5] } });
     await running.waitForEnd(again.id);

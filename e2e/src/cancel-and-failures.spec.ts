@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { script, sleepy, clusterForTests, until, parseLines } from './harness.js';
 import { findProcesses } from './processes.js';
 
@@ -89,7 +90,7 @@ describe('a running job', () => {
       status: 409,
       problem: { code: 'JOB_UNFINISHED' },
     });
-    const followed = await (await running.node(2).raw(`/v1/jobs/${job.id}/results?follow`)).text();
+    const followed = await running.node(2).text(api.followResults, { job: job.id });
     expect(followed).toBe(Array.from({ length: 60 }, (_, n) => `${n * 2}\n`).join(''));
   });
 });

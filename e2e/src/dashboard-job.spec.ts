@@ -1,4 +1,4 @@
-import type { JobView, Report, Timeline } from '@das/contracts';
+import { type JobView, type Timeline, api } from '@das/contracts';
 import type { Browser, Page } from 'playwright-core';
 import { activate, checkState, describePage, findViolations, signIn, startBrowser } from './browser.js';
 import { startLine } from './command-line.js';
@@ -58,7 +58,7 @@ describePage('the page of a job', () => {
     await overview.close();
     expect(await page.title()).toMatch(/^\d+ % · count$/);
     await page.getByRole('status').getByText('Succeeded').waitFor({ timeout: 60_000 });
-    const { spans, counts, marks } = await running.node(1).json<Timeline>(`/v1/jobs/${job.id}/timeline`);
+    const { spans, counts, marks } = await running.node(1).call(api.getTimeline, { job: job.id });
     const done = spans.items.filter((_, i) => spans.out[i] === 'done' || spans.out[i] === 'again');
     expect(done.reduce((sum, count) => sum + count, 0)).toBeGreaterThanOrEqual(items - 1);
     expect(Object.values(counts).reduce((sum, count) => sum + count, 0)).toBe(spans.out.length);
@@ -71,7 +71,7 @@ describePage('the page of a job', () => {
   });
 
   it('shows where the time went, like the command line', async () => {
-    const { shares, slotMs, slots, wallMs } = await running.node(1).json<Report>(`/v1/jobs/${job.id}/report`);
+    const { shares, slotMs, slots, wallMs } = await running.node(1).call(api.getReport, { job: job.id });
     expect(Math.abs(shares.reduce((sum, { ms }) => sum + ms, 0) - slotMs)).toBeLessThanOrEqual(1);
     expect(Math.abs(slots * wallMs - slotMs)).toBeLessThanOrEqual(1);
     await page.reload();

@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import type { Browser, Page } from 'playwright-core';
 import { activate, describePage, findViolations, signIn, startBrowser, tabTo } from './browser.js';
 import { clusterForTests, script, until } from './harness.js';
@@ -105,14 +106,14 @@ describePage('the web page below a path of a proxy', () => {
     await page.getByRole('status').getByText('Succeeded').waitFor();
     const retried = /j-\w+$/.exec(page.url())?.[0] ?? '';
     expect(await running.node(1).view(retried)).toMatchObject({ retryOf: id, items: { committed: 8 } });
-    expect(await running.node(1).json(`/v1/jobs/${retried}/submission`)).toMatchObject({ timeoutMs: 90_000 });
+    expect(await running.node(1).call(api.getSubmission, { job: retried })).toMatchObject({ timeoutMs: 90_000 });
   });
 
   it('keeps all digits of a parameter in a clone, also after a reload', async () => {
     const params = '"params":{"seed":12345678901234567891}';
     const body = `{"name":"seeded","code":${JSON.stringify(script(broken))},"input":{"range":[0,1]},${params}}`;
     const headers = { 'content-type': 'application/json' };
-    const { id } = await running.node(1).json<{ id: string }>('/v1/jobs', { method: 'POST', body, headers });
+    const { id } = await running.node(1).call(api.submitJob, {}, { upload: new Blob([body]), headers });
     await running.waitForEnd(id);
     await page.goto(`${proxy.url}/#/submit?from=${id}`);
     await page.getByRole('heading', { name: 'Change seeded' }).waitFor();
@@ -120,7 +121,7 @@ describePage('the web page below a path of a proxy', () => {
     await page.getByRole('textbox', { name: 'Script', exact: true }).press('Control+Enter');
     await page.getByRole('status').getByText('Succeeded').waitFor();
     const clone = /j-\w+$/.exec(page.url())?.[0] ?? '';
-    expect(await (await running.node(1).raw(`/v1/jobs/${clone}/submission`)).text()).toContain(params);
+    expect(await running.node(1).text(api.getSubmission, { job: clone })).toContain(params);
   });
 
   it('tries a script with the files of another job, and with a table without a header', async () => {
@@ -177,7 +178,7 @@ describePage('the web page below a path of a proxy', () => {
     await until(
       'the page shows all lines',
       async () => {
-        const log = await (await running.node(1).raw(`/v1/jobs/${id}/logs`)).text();
+        const log = await running.node(1).text(api.getLogs, { job: id });
         const lines = log
           .trim()
           .split('\n')

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SessionView } from '@das/contracts';
+import { type SessionView, api } from '@das/contracts';
 import type { Browser, Page } from 'playwright-core';
 import { activate, checkState, describePage, findViolations, startBrowser } from './browser.js';
 import { clusterForTests, repository, script, until } from './harness.js';
@@ -41,7 +41,7 @@ describePage('the web page', () => {
     await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
     await tab.goto(`${url}/#ticket=old&to=/jobs`);
     await tab.getByText('The link to this page has expired. Run das open again').waitFor();
-    const { ticket } = await running.node(2).json<SessionView>('/v1/session');
+    const { ticket } = await running.node(2).call(api.getSession, {});
     await tab.goto(`${url}/#${new URLSearchParams({ ticket, to: '/jobs' }).toString()}`);
     await tab.getByRole('heading', { name: `${jobs.length} jobs` }).waitFor();
     expect(tab.url()).toBe(`${url}/#/jobs`);
@@ -49,7 +49,7 @@ describePage('the web page', () => {
   });
 
   it('uses a ticket once, downloads with its session, and signs out on all nodes', async () => {
-    const { ticket } = await running.node(1).json<SessionView>('/v1/session');
+    const { ticket } = await running.node(1).call(api.getSession, {});
     const context = await browser.newContext();
     const [first, second] = [await context.newPage(), await context.newPage()];
     await first.goto(`${running.node(1).url}/#ticket=${ticket}&to=/jobs/${job}/logs`);

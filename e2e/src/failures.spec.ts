@@ -1,7 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import type { FailuresView, Report, Timeline } from '@das/contracts';
+import { api } from '@das/contracts';
 import { openShell } from './command-line.js';
 import { script, clusterForTests, parseLines } from './harness.js';
 
@@ -32,9 +32,9 @@ describe('a job with failed items', () => {
     const text = 'def map(n):\n    return 1 // n\n';
     const options = { input: { range: [0, 20] }, retries: 0, tolerate: 1 };
     const job = await running.runJob({ code: script(text), ...options });
-    const { spans, counts } = await running.node(2).json<Timeline>(`/v1/jobs/${job.id}/timeline`);
+    const { spans, counts } = await running.node(2).call(api.getTimeline, { job: job.id });
     expect([counts.failed, spans.item[spans.out.indexOf('failed')]]).toEqual([1, 0]);
-    const { shares, slots, wallMs } = await running.node(2).json<Report>(`/v1/jobs/${job.id}/report`);
+    const { shares, slots, wallMs } = await running.node(2).call(api.getReport, { job: job.id });
     expect(slots).toBeGreaterThan(0);
     expect(Math.abs(shares.reduce((sum, { ms }) => sum + ms, 0) - slots * wallMs)).toBeLessThanOrEqual(1);
   });
@@ -46,7 +46,7 @@ describe('a job with failed items', () => {
     const calls = (await shell(`das logs ${job.id}`)).stdout.split('\n').length;
     expect(calls).toBeGreaterThan(20);
     expect(calls).toBeLessThan(1_000);
-    const { groups, more } = await running.node(2).json<FailuresView>(`/v1/jobs/${job.id}/failures`);
+    const { groups, more } = await running.node(2).call(api.listFailures, { job: job.id });
     expect([groups.map(({ error }) => error), more]).toEqual([['NameError'], 0]);
   });
 

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { api } from '@das/contracts';
 import { type TestCluster, repository, writeFiles } from './harness.js';
 
 /**
@@ -11,9 +12,9 @@ import { type TestCluster, repository, writeFiles } from './harness.js';
 export async function runWithGeneratedClient(running: TestCluster, program: string): Promise<string> {
   const cwd = join(running.home, 'generated-client');
   const node = running.node(1);
-  const defaults = { baseUrl: node.url, headers: { authorization: `Bearer ${running.cluster.token}` } };
+  const defaults = { baseUrl: node.url, headers: node.headers };
   await writeFiles(cwd, {
-    'openapi.json': await (await node.raw('/openapi.json')).text(),
+    'openapi.json': await node.text(api.getOpenApi, {}),
     'main.mts': `import * as api from './api.mjs';\nObject.assign(api.defaults, ${JSON.stringify(defaults)});\n${program}`,
   });
   await symlink(join(repository, 'node_modules'), join(cwd, 'node_modules'));

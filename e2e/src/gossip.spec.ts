@@ -1,7 +1,7 @@
 import { chmod, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import type { KeysView, Member, MembersView } from '@das/contracts';
+import { type Member, type MembersView, api } from '@das/contracts';
 import { type Ended, startLine } from './command-line.js';
 import { lines, script, sleepy, clusterForTests, testCluster, until } from './harness.js';
 
@@ -29,7 +29,7 @@ const running = clusterForTests({ env: { DAS_HEARTBEAT_TIMEOUT_MS: '60000', DAS_
 const das = (args: readonly string[], node = 1): Promise<Ended> =>
   startLine(running, running.home, 'das "$@"', args, { env: { DAS_URL: running.node(node).url } }).ended;
 const members = async (node = 1, of = running): Promise<readonly Member[]> =>
-  (await of.node(node).json<MembersView>('/v1/members')).members;
+  (await of.node(node).call(api.listMembers, {})).members;
 async function states(node = 1): Promise<Record<string, string>> {
   return Object.fromEntries((await members(node)).map((member) => [member.node, member.state]));
 }
@@ -104,7 +104,7 @@ describe('three nodes with gossip', () => {
       expect((await das(['gossip', 'keys', action, key], 3)).code).toBe(0);
     expect((await running.node(2).view(job.id)).state).toBe('running');
     await writeFile(gate, '');
-    const view = await running.node(1).json<KeysView>('/v1/gossip/keys');
+    const view = await running.node(1).call(api.listGossipKeys, {});
     expect(view.nodes.map(({ node, keys }) => [node, keys.length, keys[0]?.fingerprint === old])).toEqual(
       names.map((name) => [name, 1, false]),
     );
@@ -179,7 +179,7 @@ describe('three nodes with gossip', () => {
 
 /** Returns the fingerprint of the primary key of a node. */
 async function getPrimaryFingerprint(node: number): Promise<string> {
-  const { nodes } = await running.node(node).json<KeysView>('/v1/gossip/keys');
+  const { nodes } = await running.node(node).call(api.listGossipKeys, {});
   const found = nodes.find((one) => one.node === `node-${node}`)?.keys.find(({ primary }) => primary);
   if (found === undefined) throw new Error(`node-${node} has no key`);
   return found.fingerprint;

@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { script, clusterForTests, parseLines } from './harness.js';
 
 const mib = 1024 * 1024;
@@ -85,7 +86,7 @@ describe('limits of a job', () => {
     const text = 'def map(x):\n    for n in range(500): print("line", n)\n    return x\n';
     const limits = { logLinesPerSecond: 20, logBytes: 1_000 };
     const job = await running.runJob({ code: script(text), input: { range: [0, 1] }, limits });
-    const logs = await (await running.node(2).raw(`/v1/jobs/${job.id}/logs`)).text();
+    const logs = await running.node(2).text(api.getLogs, { job: job.id });
     expect(logs).toMatch(/… 4\d\d lines dropped: one attempt may print .*--log-rate/);
   });
 

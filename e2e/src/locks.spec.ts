@@ -2,7 +2,7 @@ import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { connect } from '@nats-io/transport-node';
-import type { LockView, Problem } from '@das/contracts';
+import { type LockView, type Problem, api } from '@das/contracts';
 import { script, clusterForTests, until } from './harness.js';
 import { type Rest, getRejection } from './rest.js';
 
@@ -12,9 +12,9 @@ beforeAll(() => chmod(folder, 0o777));
 const running = clusterForTests({ env: { DAS_SCRIPT_WRITE_PATHS: folder } });
 
 const lock = (rest: Rest, name: string, body: object): Promise<LockView> =>
-  rest.json(`/v1/locks/${name}`, { method: 'PUT', body: JSON.stringify(body) });
+  rest.call(api.acquireLock, { name, ...body });
 const release = (rest: Rest, name: string, token: string): Promise<{ released: boolean }> =>
-  rest.json(`/v1/locks/${name}?token=${token}`, { method: 'DELETE' });
+  rest.call(api.releaseLock, { name, token });
 
 const counting = [
   'import das',

@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { JobView } from '@das/contracts';
+import { ProblemError } from '@das/client';
+import { type JobView, api } from '@das/contracts';
 import { runWithGeneratedClient } from './generated-client.js';
 import { lines, repository, script, clusterForTests, until, parseLines } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
-import { RestError, type Rest } from './rest.js';
+import type { Rest } from './rest.js';
 
 const it3 = clusterForTests();
 
@@ -54,7 +55,7 @@ describe('a job in a cluster of three nodes', () => {
     const uploadWithRetry = (rest: Rest, text: string): Promise<JobView> =>
       until('the key is not in use', () =>
         rest.upload(submission, text, 'one').catch((error: unknown) => {
-          if (error instanceof RestError && error.problem.code === 'IDEMPOTENCY_KEY_IN_USE') return undefined;
+          if (error instanceof ProblemError && error.problem.code === 'IDEMPOTENCY_KEY_IN_USE') return undefined;
           throw error;
         }),
       );
@@ -63,7 +64,7 @@ describe('a job in a cluster of three nodes', () => {
     const other = await it3
       .node(2)
       .upload(submission, `${input}1\n`, 'one')
-      .then(String, (error: RestError) => error);
+      .then(String, (error: ProblemError) => error);
     expect(other).toMatchObject({ status: 422, problem: { code: 'IDEMPOTENCY_KEY_REUSED' } });
     await it3.waitForEnd(jobs[0]!.id);
     expect(await it3.node(3).results(jobs[0]!.id)).toBe(input);
@@ -165,12 +166,12 @@ describe('a job in a cluster of three nodes', () => {
       code: script('def map(x):\n    print("hello", x)\n    return x\n'),
       input: { items: [7] },
     });
-    const events = await (await it3.node(2).raw(`/v1/jobs/${job.id}/events`)).text();
+    const events = await it3.node(2).text(api.followEvents, { job: job.id });
     const states = [...events.matchAll(/"state":"(\w+)"/g)].map(([, state]) => state);
     expect(states[0]).toBe('running');
     expect(states.at(-1)).toBe('succeeded');
     await until('the log has arrived', async () => {
-      const log = await (await it3.node(3).raw(`/v1/jobs/${job.id}/logs`)).text();
+      const log = await it3.node(3).text(api.getLogs, { job: job.id });
       return log.includes('hello 7');
     });
   });
@@ -185,6 +186,6 @@ describe('a job in a cluster of three nodes', () => {
     expect(nodes.filter(({ leader }) => leader)).toHaveLength(1);
     expect((await it3.node(1).leader()).leader).toBe((await it3.node(3).leader()).leader);
     expect((await fetch(`${it3.node(1).url}/health/ready`)).status).toBe(200);
-    expect((await it3.node(1).json<{ openapi: string }>('/openapi.json')).openapi).toMatch(/^3\./);
+    expect((await it3.node(1).call(api.getOpenApi, {}))['openapi']).toMatch(/^3\./);
   });
 });

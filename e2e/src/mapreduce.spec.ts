@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { lines, script, clusterForTests, parseLines } from './harness.js';
 
 /**
@@ -115,7 +116,7 @@ describe('a job without a failure', () => {
     expect(parseLines<Pair>(await running.node(3).results(id))).toEqual(counted);
     const parts = await running.node(1).parts(id);
     expect(parts.map(({ attempts }) => attempts.length)).toEqual(parts.map(() => 1));
-    const printed = await (await running.node(2).raw(`/v1/jobs/${id}/logs`)).text();
+    const printed = await running.node(2).text(api.getLogs, { job: id });
     const ran = printed
       .trimEnd()
       .split('\n')

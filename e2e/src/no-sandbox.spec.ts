@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { script, clusterForTests, until } from './harness.js';
 
 describe('a cluster without a sandbox', () => {
@@ -8,7 +9,7 @@ describe('a cluster without a sandbox', () => {
       const { id } = await running.node(1).submit({ code: script(text), input: { range: [0, 3] } });
       expect(await running.waitForEnd(id)).toMatchObject({ sandboxes: ['none'] });
     }
-    const { jobs } = await running.node(1).json<{ jobs: unknown[] }>('/v1/jobs');
+    const { jobs } = await running.node(1).call(api.listJobs, {});
     expect(jobs).toMatchObject([{ sandboxes: ['none'] }, { sandboxes: ['none'] }]);
   });
 

@@ -8,6 +8,7 @@ import {
   type OptionField,
   type OptionUnit,
   type Submission,
+  api,
   getOption,
   optionFields,
 } from '@das/contracts';
@@ -77,10 +78,8 @@ async function das(...words: readonly string[]) {
   return { code: await runCli(words, io), ...printed };
 }
 
-const post = (path: string, body: object): Promise<JobView> =>
-  running
-    .node(1)
-    .json(path, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+const retry = (job: string, upload: object): Promise<JobView> =>
+  running.node(1).call(api.retryJob, { job }, { upload });
 
 /** The stored submission and the items of a job. */
 type Stored = Submission & { readonly items: string };
@@ -89,8 +88,8 @@ type Stored = Submission & { readonly items: string };
 async function end(id: string): Promise<Stored> {
   const node = running.node(1);
   const [{ origin: _, ...submission }, items] = await Promise.all([
-    node.json<Submission>(`/v1/jobs/${id}/submission`),
-    node.raw(`/v1/jobs/${id}/items`).then((response) => response.text()),
+    node.call(api.getSubmission, { job: id }),
+    node.text(api.getItems, { job: id }),
     node.cancel(id),
   ]);
   return { ...submission, items };
@@ -193,7 +192,7 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       expect(await end(getId(await das('retry', id, '--detach')))).toEqual(stored);
       const { items: _, ...submission } = stored;
       const draft = createDraft(submission, optionFields, { id, name: kind, failed: 0 });
-      const clone = await post('/v1/jobs', { ...toSpec(draft, optionFields), input: { job: id, retry: 'all' } });
+      const clone = await running.node(1).submit({ ...toSpec(draft, optionFields), input: { job: id, retry: 'all' } });
       expect(await end(clone.id)).toEqual(stored);
     });
 
@@ -255,11 +254,11 @@ describe('a retry of the failed items', () => {
   const failSecond = ['--command', 'test {} = 0 && echo {}', '--range', '0:2', '--retries', '0'];
 
   it('keeps the objects of the job, and refuses one that is not stored', async () => {
-    const { sha256 } = await running.node(1).json<{ sha256: string }>('/v1/objects', { method: 'POST', body: 'data' });
+    const { sha256 } = await running.node(1).call(api.storeObject, {}, { upload: new Blob(['data']) });
     const code = { text: 'def main(params): raise ValueError()' };
     const { id } = await running.runJob({ code, retries: 0, objects: [sha256] });
-    expect((await end((await post(`/v1/jobs/${id}/retry`, {})).id)).objects).toEqual([sha256]);
-    const refused = post(`/v1/jobs/${id}/retry`, { objects: ['a'.repeat(64)] });
+    expect((await end((await retry(id, {})).id)).objects).toEqual([sha256]);
+    const refused = retry(id, { objects: ['a'.repeat(64)] });
     await expect(refused).rejects.toMatchObject({ problem: { code: 'OBJECT_NOT_FOUND' } });
   });
 

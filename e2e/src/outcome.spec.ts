@@ -1,7 +1,7 @@
 import { chmod, readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import type { JobView } from '@das/contracts';
+import { type JobView, api } from '@das/contracts';
 import { lines, script, clusterForTests, until } from './harness.js';
 import { full, parseNodeNumber } from './faults/work.js';
 
@@ -85,7 +85,7 @@ describe('an outcome with a hook', () => {
       `${job.id}-succeeded`,
     ]);
     expect(await running.node(2).results(job.id)).toBe(lines(20, (n) => n * 2));
-    const events = await (await running.node(2).raw(`/v1/jobs/${job.id}/events`)).text();
+    const events = await running.node(2).text(api.followEvents, { job: job.id });
     const states = [...events.matchAll(/"state":"(\w+)"/g)].map(([, state]) => state);
     expect(states).toEqual(['running', 'finalizing', 'succeeded']);
     expect((await readHookRuns('held')).map(({ ids }) => ids)).toEqual([[`${job.id}-succeeded`]]);

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import type { FileList } from '@das/contracts';
+import { api } from '@das/contracts';
 import { type Ended, runDas } from './command-line.js';
 import { clusterForTests, until, writeFiles } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
@@ -73,7 +73,7 @@ describe('the files that a script writes', () => {
   it('have the same bytes on every node, as files, by range and as an archive', async () => {
     expect((await das('run', 'sizes.js', '--range', '0:4', '--output-dir', 'sizes/{n}')).code).toBe(0);
     expect(await list('sizes')).toEqual(['0/data.bin', '1/data.bin', '2/data.bin', '3/data.bin']);
-    const { files } = await running.node(2).json<FileList>('/v1/jobs/last/files');
+    const { files } = await running.node(2).call(api.listFiles, { job: 'last' });
     for (const { item, sha256, bytes } of files) {
       const content = await readFile(join(folder, `sizes/${item}/data.bin`));
       expect([content.length, createHash('sha256').update(content).digest('hex')]).toEqual([bytes, sha256]);
@@ -159,7 +159,7 @@ describe('the files that a script writes', () => {
     await running.cluster.getNode('node-3').kill('SIGKILL');
     expect((await begun).code).toBe(0);
     expect(await list('slow')).toHaveLength(60);
-    const { files } = await running.node(1).json<FileList>('/v1/jobs/last/files');
+    const { files } = await running.node(1).call(api.listFiles, { job: 'last' });
     expect(files.map(({ item }) => item)).toEqual([...Array(60).keys()]);
   });
 });

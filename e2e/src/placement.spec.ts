@@ -1,4 +1,4 @@
-import type { NodeView } from '@das/contracts';
+import { type NodeView, api } from '@das/contracts';
 import { script, clusterForTests, until } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
 
@@ -34,7 +34,7 @@ describe('the nodes of a cluster', () => {
 
   it('get no new work while they are drained, also after a restart', async () => {
     const { id } = await findNode('node-2');
-    expect(await running.node(1).json('/v1/nodes/node-2/drain', { method: 'POST' })).toMatchObject({
+    expect(await running.node(1).call(api.drainNode, { node: 'node-2' })).toMatchObject({
       id,
       drained: true,
     });

@@ -1,43 +1,34 @@
-import type { JobView, NodeView, PartView, Problem } from '@das/contracts';
-
-/** The cluster has rejected the request. The error contains the HTTP status and the problem document. */
-export class RestError extends Error {
-  constructor(
-    readonly status: number,
-    readonly problem: Problem,
-  ) {
-    super(`${status} ${problem.code}: ${problem.detail}`);
-  }
-}
+import { type RequestAt, type Route, NodeClient, ProblemError } from '@das/client';
+import { type JobView, type NodeView, type PartView, api } from '@das/contracts';
 
 /** Returns the error with which the cluster rejects a request. @throws Error if the request does not fail in this way. */
-export async function getRejection(request: Promise<unknown>): Promise<RestError> {
+export async function getRejection(request: Promise<unknown>): Promise<ProblemError> {
   const outcome = await request.catch((error: unknown) => error);
-  if (outcome instanceof RestError) return outcome;
+  if (outcome instanceof ProblemError) return outcome;
   throw new Error('the cluster did not reject the request', { cause: outcome });
 }
 
-/** A simple REST client, such as a user could write. It needs only the address and the token. */
-export class Rest {
-  constructor(
-    readonly url: string,
-    private readonly token: string,
-    /** Sends the requests. A test can send them from another host. */
-    private readonly send: (url: string, init: RequestInit) => Promise<Response> = fetch,
-  ) {}
-
-  async raw(path: string, init: RequestInit = {}): Promise<Response> {
-    const headers = { authorization: `Bearer ${this.token}`, ...(init.headers as Record<string, string> | undefined) };
-    return this.send(`${this.url}${path}`, { ...init, headers });
+/** The client of one node, with shortcuts for the requests that most tests send. */
+export class Rest extends NodeClient {
+  /** With `fetchUrl`, a test can send the requests from another host. */
+  constructor(url: string, token: string, fetchUrl?: (url: string, init: RequestInit) => Promise<Response>) {
+    super(url, { authorization: `Bearer ${token}` }, fetchUrl);
   }
-  async json<T>(path: string, init: RequestInit = {}): Promise<T> {
-    const response = await this.raw(path, init);
-    if (!response.ok) throw new RestError(response.status, (await response.json()) as Problem);
-    return (await response.json()) as T;
+
+  /** Returns the response with any status. It serves tests that check HTTP itself. */
+  raw(path: string, init: RequestInit = {}): Promise<Response> {
+    const headers = { ...this.headers, ...(init.headers as Record<string, string> | undefined) };
+    return this.fetchUrl(`${this.url}${path}`, { ...init, headers });
+  }
+  /** Requests a path that the table of operations would not permit. @throws ProblemError. */
+  get(path: string): Promise<Response> {
+    return this.send(path, { method: 'GET' });
+  }
+  async text<R extends Route>(operation: { readonly http: R }, request: RequestAt<R>): Promise<string> {
+    return (await this.open(operation, request)).text();
   }
   submit(submission: object): Promise<JobView> {
-    const headers = { 'content-type': 'application/json' };
-    return this.json('/v1/jobs', { method: 'POST', body: JSON.stringify(submission), headers });
+    return this.call(api.submitJob, {}, { upload: submission });
   }
   /** Submits a job and uploads `input` in the same request. `key` is sent in the header `Idempotency-Key`. */
   async upload(submission: object, input: string | Blob, key?: string): Promise<JobView> {
@@ -45,17 +36,16 @@ export class Rest {
     form.set('spec', JSON.stringify(submission));
     form.set('input', typeof input === 'string' ? new Blob([input]) : input, 'input');
     const headers: Record<string, string> = key === undefined ? {} : { 'idempotency-key': key };
-    return this.json('/v1/jobs', { method: 'POST', body: form, headers });
+    return this.call(api.submitJob, {}, { upload: form, headers });
   }
   view(id: string): Promise<JobView> {
-    return this.json(`/v1/jobs/${id}`);
+    return this.call(api.getJob, { job: id });
   }
   async parts(id: string): Promise<PartView[]> {
     const all: PartView[] = [];
     let after: string | undefined;
     do {
-      const query = after === undefined ? '?limit=1000' : `?limit=1000&after=${encodeURIComponent(after)}`;
-      const page = await this.json<{ parts: PartView[]; next?: string }>(`/v1/jobs/${id}/parts${query}`);
+      const page = await this.call(api.listParts, { job: id, limit: 1_000, after });
       all.push(...page.parts);
       after = page.next;
     } while (after !== undefined);
@@ -67,18 +57,16 @@ export class Rest {
       state === 'live' && (on === undefined || node === on);
     return (await this.parts(id)).filter(({ attempts }) => attempts.some(isLive));
   }
-  async results(id: string): Promise<string> {
-    const response = await this.raw(`/v1/jobs/${id}/results`);
-    if (!response.ok) throw new RestError(response.status, (await response.json()) as Problem);
-    return response.text();
+  results(id: string): Promise<string> {
+    return this.text(api.getResults, { job: id });
   }
   async nodes(): Promise<NodeView[]> {
-    return (await this.json<{ nodes: NodeView[] }>('/v1/nodes')).nodes;
+    return (await this.call(api.listNodes, {})).nodes;
   }
   leader(): Promise<{ leader?: string; term: number; noLeaderReason?: string }> {
-    return this.json('/v1/leader');
+    return this.call(api.getLeader, {});
   }
   cancel(id: string): Promise<JobView> {
-    return this.json(`/v1/jobs/${id}`, { method: 'DELETE' });
+    return this.call(api.cancelJob, { job: id });
   }
 }

@@ -1,5 +1,5 @@
 import { createTestFolder } from '@das/testing/folder';
-import type { JobView } from '@das/contracts';
+import { type JobView, api } from '@das/contracts';
 import { openShell } from './command-line.js';
 import { readRecipe } from './recipe.js';
 import { script, clusterForTests, until } from './harness.js';
@@ -9,11 +9,7 @@ const running = clusterForTests({ nodes: 3 });
 const shell = openShell(running, folder);
 
 const retry = (id: string, body: object = {}): Promise<JobView> =>
-  running.node(1).json(`/v1/jobs/${id}/retry`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(body),
-  });
+  running.node(1).call(api.retryJob, { job: id }, { upload: body });
 const countCalls = async (id: string): Promise<number> =>
   (await shell(`das logs ${id}`)).stdout.split('\n').filter((line) => line.endsWith('called')).length;
 const isBad = 'if n % 100 in (7, 50, 93):\n        raise ValueError("no")\n    ';

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import type { AlertsView } from '@das/contracts';
+import { api } from '@das/contracts';
 import fc from 'fast-check';
 import { type Ended, runDas } from './command-line.js';
 import { tree, treeScript } from './fuzz/trees.js';
@@ -142,7 +142,7 @@ describe('the folders that a script controls', () => {
     for (let jobs = 0; jobs < 5; jobs++) await running.node(1).submit(createTrivialJob(2));
     await until('node-2 is not ready', async () => (await readStatus()) === 503);
     await until('the alert begins', async () => {
-      const { alerts } = await running.node(1).json<AlertsView>('/v1/alerts');
+      const { alerts } = await running.node(1).call(api.listAlerts, {});
       return alerts.some(({ code, node }) => code === 'WORKERS_FAIL' && node === 'node-2');
     });
     renameSync(join(shared, 'away'), landlock.DAS_SCRATCH);

@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { clusterForTests, script, sleepy, until } from './harness.js';
 import { OtlpReceiver, type Span } from './otlp-receiver.js';
 
@@ -14,11 +15,8 @@ let traces = 0;
 
 async function submit(submission: object): Promise<{ job: string; traceId: string }> {
   const traceId = `4bf92f3577b34da6a3ce929d0e0e47${(traces += 1).toString().padStart(2, '0')}`;
-  const job = await running.node(1).json<{ id: string }>('/v1/jobs', {
-    method: 'POST',
-    body: JSON.stringify(submission),
-    headers: { 'content-type': 'application/json', traceparent: `00-${traceId}-${client}-01` },
-  });
+  const headers = { traceparent: `00-${traceId}-${client}-01` };
+  const job = await running.node(1).call(api.submitJob, {}, { upload: submission, headers });
   return { job: job.id, traceId };
 }
 
@@ -96,7 +94,7 @@ it('the trace of a job contains the request of the client, each step and attempt
 it('a job with a killed node shows the lost attempts, linked with those that repeat them', async () => {
   const { job, traceId } = await submit({ code: script(sleepy(1)), input: { range: [0, 12] }, itemsPerPart: 1 });
   await until('node-2 runs a part', async () => {
-    const { nodes } = await running.node(1).json<{ nodes: { name: string; running: number }[] }>('/v1/nodes');
+    const { nodes } = await running.node(1).call(api.listNodes, {});
     return nodes.find(({ name, running }) => name === 'node-2' && running > 0);
   });
   await running.cluster.getNode('node-2').kill('SIGKILL');

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { chmod, mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { clusterForTests, script, until } from './harness.js';
 
@@ -49,7 +50,7 @@ describe('jobs with a virtual environment', () => {
   const hasEvent = async (id: string, words: string): Promise<boolean> => {
     const end = new AbortController();
     try {
-      const { body } = await running.node(2).raw(`/v1/jobs/${id}/events`, { signal: end.signal });
+      const { body } = await running.node(2).open(api.followEvents, { job: id }, { signal: end.signal });
       let received = '';
       for await (const chunk of body!.pipeThrough(new TextDecoderStream())) {
         received += chunk;

@@ -1,4 +1,5 @@
-import type { Problem, SessionView, SignedIn, Submission } from '@das/contracts';
+import { type HttpInit, type RequestAt, type Route, NodeClient, ProblemError } from '@das/client';
+import { type Submission, toHttpRequest } from '@das/contracts';
 import { QueryClient, useQuery } from '@tanstack/react-query';
 import { endSentence } from './format.js';
 import { parseExactJson } from './exact-json.js';
@@ -31,53 +32,45 @@ const getSecretKey = (): string => `${secretName} ${window.location.pathname}`;
 const readSecret = (): string => window.localStorage.getItem(getSecretKey()) ?? '';
 
 /** Returns the address of a download or an event stream. They cannot send headers, so the address contains the secret of the session. */
-export const toSessionUrl = (path: string): string =>
-  `./${path}${path.includes('?') ? '&' : '?'}${secretName}=${readSecret()}`;
+export function toSessionUrl<R extends Route>(route: R, request: RequestAt<R>): string {
+  return `.${toHttpRequest(route, { ...request, [secretName]: readSecret() }).target}`;
+}
+
+class PageClient extends NodeClient {
+  protected override async send(target: string, init: HttpInit): Promise<Response> {
+    try {
+      return await super.send(target, { ...init, headers: { ...init.headers, [secretName]: readSecret() } });
+    } catch (thrown) {
+      if (!(thrown instanceof ProblemError)) throw new RequestError(0, 'The node does not respond.');
+      const { type, status, detail, code, hint } = thrown.problem;
+      // The error page of a proxy is HTML, which would not help the user.
+      if (type === 'about:blank') throw new RequestError(status, `The node replied with status ${status}.`);
+      throw new RequestError(status, capitalize(detail), code, hint);
+    }
+  }
+}
 
 /**
- * Sends a request to the node that serves the page. Uses relative addresses, because a proxy may serve the page below a path of its own.
- * @throws RequestError.
+ * Sends requests to the node that serves the page. Uses relative addresses, because a proxy may serve the page below a path of its own.
+ * Its methods throw RequestError.
  */
-export async function send(
-  path: string,
-  options: Omit<RequestInit, 'headers'> & { readonly headers?: object } = {},
-): Promise<Response> {
-  const headers = { ...options.headers, [secretName]: readSecret() };
-  const response = await fetch(`./${path}`, { credentials: 'same-origin', ...options, headers }).catch(() => undefined);
-  if (response === undefined) throw new RequestError(0, 'The node does not respond.');
-  if (response.ok) return response;
-  const problem = (await response.json().catch(() => ({}))) as Partial<Problem>;
-  const message = problem.detail ?? `The node replied with status ${response.status}.`;
-  throw new RequestError(response.status, capitalize(message), problem.code, problem.hint);
-}
-
-/** Gets JSON. The response is not validated here, because the API validates its responses. */
-export async function get<T>(path: string): Promise<T> {
-  return (await (await send(path)).json()) as T;
-}
+export const client = new PageClient('.');
 
 /** Gets the submission of a job. Its parameters keep all digits. */
 export async function getSubmission(job: string): Promise<Submission> {
-  return parseExactJson(await (await send(`v1/jobs/${encodeURIComponent(job)}/submission`)).text()) as Submission;
+  return parseExactJson(await (await client.open('GET /v1/jobs/{id}/submission', { job })).text()) as Submission;
 }
-
-export const post = (path: string, body: unknown, headers: object = {}): Promise<Response> =>
-  send(path, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', ...headers },
-    body: JSON.stringify(body),
-  });
 
 /** Signs in, and loads all data again. @throws RequestError. */
 export async function signIn(given: { token: string } | { ticket: string }): Promise<void> {
-  const { secret } = (await (await post('v1/session', given)).json()) as SignedIn;
+  const { secret } = await client.call('POST /v1/session', given);
   window.localStorage.setItem(getSecretKey(), secret);
   void queries.invalidateQueries();
 }
 
 /** Terminates the session on all nodes. Then loads the page again, so that the tab keeps no data. @throws RequestError. */
 export async function signOut(): Promise<void> {
-  await send('v1/session', { method: 'DELETE' });
+  await client.open('DELETE /v1/session', {});
   window.localStorage.removeItem(getSecretKey());
   window.location.reload();
 }
@@ -113,7 +106,7 @@ const ticketEveryMs = 300_000;
 export const useSession = () =>
   useQuery({
     queryKey: ['session'],
-    queryFn: () => get<SessionView>('v1/session'),
+    queryFn: () => client.call('GET /v1/session', {}),
     refetchInterval: ticketEveryMs,
     // The ticket is also renewed while the tab is hidden. If the node stops during that time, the user needs a valid ticket to continue on
     // another node.
@@ -122,4 +115,4 @@ export const useSession = () =>
   });
 
 /** Returns whether the node supports a request, for example `POST /v1/nodes/{node}/drain`. Buttons for unsupported requests are hidden. */
-export const useSupport = (request: string): boolean => useSession().data?.requests.includes(request) ?? false;
+export const useSupport = (request: Route): boolean => useSession().data?.requests.includes(request) ?? false;

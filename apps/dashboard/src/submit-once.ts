@@ -1,9 +1,7 @@
 import { RequestError } from './api.js';
 
 /** Header with which the cluster recognizes a repeated submission. */
-export interface KeyHeader {
-  readonly 'idempotency-key': string;
-}
+export type KeyHeader = Readonly<Record<'idempotency-key', string>>;
 
 /** For each submission with an unknown outcome: its content and its key. */
 const keys = new Map<string, string>();

@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { clusterForTests, until } from '../harness.js';
 import { NatsTrio } from './nats-trio.js';
 import { expectCompleteResult, full, waitForMidway, work } from './work.js';
@@ -41,8 +42,7 @@ whenFull('a NATS cluster with three servers', () => {
     expect(copies).toBe(3);
     const job = await runWithout(async () => leader);
     const printed = await until('the events of the job are complete', async () => {
-      const response = await running.node(2).raw(`/v1/jobs/${job}/events`);
-      const text = await response.text();
+      const text = await running.node(2).text(api.followEvents, { job });
       return text.includes('succeeded') ? text : undefined;
     });
     expect(printed).toContain('running');

@@ -1,3 +1,4 @@
+import { api } from '@das/contracts';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { closeTestServers, startTestServer as serve } from '@das/testing/http';
@@ -19,7 +20,7 @@ describe('a client of several nodes', () => {
     const url = await serve((request, response) =>
       response.end(JSON.stringify({ auth: request.headers.authorization, path: request.url })),
     );
-    expect(await createClient(url).get('/v1/jobs', { state: undefined, limit: 3 })).toEqual({
+    expect(await createClient(url).call(api.listJobs, { state: undefined, limit: 3 })).toEqual({
       auth: 'Bearer secret',
       path: '/v1/jobs?limit=3',
     });
@@ -27,14 +28,14 @@ describe('a client of several nodes', () => {
 
   it('sends a request to the next node if one is unavailable', async () => {
     const url = await serve((_, response) => response.end('{"ok":true}'));
-    expect(await createClient(unreachable, url).get('/x')).toEqual({ ok: true });
+    expect(await createClient(unreachable, url).call(api.listNodes, {})).toEqual({ ok: true });
   });
 
   it('reports an error response without asking another node', async () => {
     let requests = 0;
     const problem = { type: '/docs', title: 't', status: 404, detail: 'there is no job x', code: 'JOB_NOT_FOUND' };
     const url = await serve((_, response) => (requests++, response.writeHead(404).end(JSON.stringify(problem))));
-    await expect(createClient(url, url).get('/x')).rejects.toThrow(new ProblemError(problem));
+    await expect(createClient(url, url).call(api.listNodes, {})).rejects.toThrow(new ProblemError(problem));
     expect(requests).toBe(1);
   });
 
@@ -45,7 +46,7 @@ describe('a client of several nodes', () => {
     );
     const live = await serve((_, response) => response.end('{}'));
     const client = createClient(url, live);
-    expect(await client.get('/x')).toEqual({});
+    expect(await client.call(api.listNodes, {})).toEqual({});
     expect(requests).toBe(1);
   });
 
@@ -68,7 +69,7 @@ describe('a client of several nodes', () => {
     });
     const whole = await serve((_, response) => response.end(lines));
     let got = '';
-    for await (const bytes of readWithFailover(createClient(breaking, whole), '/results'))
+    for await (const bytes of readWithFailover(createClient(breaking, whole), api.getResults, { job: 'j-1' }))
       got += Buffer.from(bytes).toString();
     expect(got).toBe(lines);
   });
@@ -79,7 +80,7 @@ describe('a client of several nodes', () => {
         response.write('1\n');
         response.on('close', done);
       }).then(async (url) => {
-        for await (const _ of readWithFailover(createClient(url), '/results')) break;
+        for await (const _ of readWithFailover(createClient(url), api.getResults, { job: 'j-1' })) break;
       });
     });
     await closed;
@@ -92,7 +93,7 @@ describe('a client of several nodes', () => {
     const client = new ClusterClient({ urls: [one, ...others], token: 't' }, new FastClock(), (line) =>
       notes.push(line),
     );
-    await client.get('/v1/jobs/j-1');
+    await client.call(api.getJob, { job: 'j-1' });
     closeTestServers();
     const ended = followJob(client, 'j-1', () => undefined);
     await expect(ended).rejects.toMatchObject({

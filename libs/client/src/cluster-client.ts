@@ -1,5 +1,6 @@
-import type { NodeView } from '@das/contracts';
+import { api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { type HttpInit, Client } from './client.js';
 import { NoClusterError, ProblemError, describeError, parseProblem } from './errors.js';
 import { responseTimeoutMs, watchNode } from './node-watch.js';
 
@@ -9,17 +10,8 @@ const roundPauseMs = 500;
 /** Maximum number of nodes that a client remembers. */
 const urlsMax = 64;
 
-interface Init {
-  readonly method?: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string;
-  /** Aborts the request and the reading of the response body. */
-  readonly signal?: AbortSignal | undefined;
-}
-export type Query = Readonly<Record<string, string | number | undefined>>;
-
 /** Sends requests to one node of a cluster. If that node is unavailable, sends them to the next node. */
-export class ClusterClient {
+export class ClusterClient extends Client {
   readonly #urls: string[];
   #at = 0;
 
@@ -29,6 +21,7 @@ export class ClusterClient {
     /** Prints a note for the user. */
     readonly note: (message: string) => void = () => undefined,
   ) {
+    super();
     this.#urls = [...cluster.urls];
   }
 
@@ -46,35 +39,18 @@ export class ClusterClient {
     return token === undefined ? {} : { authorization: `Bearer ${token}` };
   }
 
-  /** Sends a GET request. @throws ProblemError, NoClusterError. */
-  async get<T>(path: string, query: Query = {}, signal?: AbortSignal): Promise<T> {
-    return (await (await this.open(path, query, { signal })).json()) as T;
-  }
-
-  async delete<T>(path: string, signal?: AbortSignal): Promise<T> {
-    return (await (await this.open(path, {}, { method: 'DELETE', signal })).json()) as T;
-  }
-
-  /** Sends a POST request. If the node does not respond, sends the same request to another node. So the request must be idempotent. */
-  async post<T>(path: string, body: unknown, more: Readonly<Record<string, string>> = {}): Promise<T> {
-    const headers = { 'content-type': 'application/json', ...more };
-    const init = { method: 'POST', headers, body: JSON.stringify(body) };
-    return (await (await this.open(path, {}, init)).json()) as T;
-  }
-
   /**
-   * Sends a request and returns the successful response, whose body is not read yet. If the node does not respond, sends the same request
-   * to another node. So the request must be idempotent.
+   * If the node does not respond, sends the same request to another node. So the request must be idempotent.
    * @throws ProblemError, NoClusterError.
    */
-  async open(path: string, query: Query = {}, init: Init = {}): Promise<Response> {
+  protected async send(target: string, init: HttpInit): Promise<Response> {
     const began = this.clock.monotonic();
     const first = this.current;
     for (let tries = 1; ; tries++) {
       const url = this.current;
       const allTried = tries % this.#urls.length === 0;
       try {
-        const response = await this.#send(`${url}${path}${formatQuery(query)}`, init, allTried ? undefined : url);
+        const response = await this.#sendOnce(`${url}${target}`, init, allTried ? undefined : url);
         this.#reportNode(first);
         return response;
       } catch (thrown) {
@@ -118,8 +94,7 @@ export class ClusterClient {
 
   /** Reads the addresses of the other nodes, so that requests can go to them if the current node becomes unavailable. */
   async learn(signal?: AbortSignal): Promise<void> {
-    const none = { nodes: [] as NodeView[] };
-    const { nodes } = await this.get<{ nodes: NodeView[] }>('/v1/nodes', {}, signal).catch(() => none);
+    const { nodes } = await this.call(api.listNodes, {}, { signal }).catch(() => ({ nodes: [] }));
     for (const { restUrl, state } of nodes) {
       if (restUrl !== undefined && state === 'alive' && !this.#urls.includes(restUrl) && this.#urls.length < urlsMax)
         this.#urls.push(restUrl);
@@ -154,7 +129,7 @@ export class ClusterClient {
   }
 
   /** `watched` is the node of the request, if the request may leave it early for a node that responds. */
-  async #send(url: string, init: Init, watched: string | undefined): Promise<Response> {
+  async #sendOnce(url: string, init: HttpInit, watched: string | undefined): Promise<Response> {
     const late = new AbortController();
     const cancel = this.clock.callAfter(responseTimeoutMs, () =>
       late.abort(new Error(`no response within ${responseTimeoutMs / 1000} s`)),
@@ -175,11 +150,4 @@ export class ClusterClient {
       unwatch?.();
     }
   }
-}
-
-function formatQuery(query: Query): string {
-  const given = Object.entries(query).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, String(value)] as [string, string]],
-  );
-  return given.length === 0 ? '' : `?${new URLSearchParams(given).toString()}`;
 }

@@ -3,9 +3,12 @@ import { getErrorMessage } from '@das/kernel';
 
 /** The cluster rejected the request. docs/errors.md describes the error codes, and the state after each error. */
 export class ProblemError extends Error {
+  readonly status: number;
+
   constructor(readonly problem: Problem) {
     super(problem.detail);
     this.name = 'ProblemError';
+    this.status = problem.status;
   }
 }
 

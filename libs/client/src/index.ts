@@ -1,4 +1,5 @@
-/** The client of the REST API, for Node.js and browsers. Read cluster-client.ts first. */
+/** The client of the REST API, for Node.js and browsers. Read client.ts first. */
+export { type HttpInit, NodeClient, type RequestAt, type RequestOptions, type Route } from './client.js';
 export { ClusterClient } from './cluster-client.js';
 export { NoClusterError, ProblemError, describeError } from './errors.js';
 export { followJob, readBody, readPastEvents, readWithFailover } from './job-follower.js';

@@ -1,4 +1,5 @@
-import { type JobEvent, type JobView, isJobEnded, jobEventSchema } from '@das/contracts';
+import { type JobEvent, type JobView, api, isJobEnded, jobEventSchema, toHttpRequest } from '@das/contracts';
+import { type Operation, type RequestAt, type RequestOptions, type Route, getRoute } from './client.js';
 import type { ClusterClient } from './cluster-client.js';
 import { NoClusterError, ProblemError } from './errors.js';
 import { responseTimeoutMs, watchNode, withWatch } from './node-watch.js';
@@ -24,7 +25,7 @@ export async function followJob(
   for (;;) {
     last = await readEvents(client, id, last, onEvent, signal);
     signal?.throwIfAborted();
-    const job = await client.get<JobView>(`/v1/jobs/${id}`, {}, signal);
+    const job = await client.call(api.getJob, { job: id }, { signal });
     if (isJobEnded(job.state)) return job;
     await client.pause(retryPauseMs);
   }
@@ -42,10 +43,15 @@ async function readEvents(
   const broken = new AbortController();
   try {
     const headers: Record<string, string> = after === undefined ? {} : { 'last-event-id': after };
-    const { body } = await openWatched(client, `/v1/jobs/${id}/events`, {
-      headers,
-      signal: withSignal(broken, signal),
-    });
+    const { body } = await openWatched(
+      client,
+      api.followEvents,
+      { job: id },
+      {
+        headers,
+        signal: withSignal(broken, signal),
+      },
+    );
     // Without keep-alives, the connection is broken even if the node responds, for example because its machine has restarted.
     const watch = () => client.clock.callAfter(responseTimeoutMs, () => broken.abort());
     for await (const event of readServerEvents(withWatch(body, watch))) {
@@ -69,7 +75,7 @@ export async function readPastEvents(
   onEvent: (event: JobEvent) => void,
   signal?: AbortSignal,
 ): Promise<void> {
-  const body = readWithFailover(client, `/v1/jobs/${id}/events`, { query: { follow: '0' }, signal });
+  const body = readWithFailover(client, api.followEvents, { job: id, follow: false }, { signal });
   for await (const event of readServerEvents(body)) reportEvent(event, onEvent);
 }
 
@@ -90,19 +96,18 @@ export async function* readBody(response: Response): AsyncGenerator<Uint8Array, 
   }
 }
 
-interface ReadOptions {
-  readonly query?: Readonly<Record<string, string>>;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly signal?: AbortSignal | undefined;
-}
-
 /**
  * Sends a request and returns the data of the response as a stream. A running job may produce no result for hours, so missing data alone is
  * no error. But if the node stops responding, the client selects the next node, `lost` aborts, and the stream fails.
  */
-async function openWatched(client: ClusterClient, path: string, { query = {}, headers = {}, signal }: ReadOptions) {
+async function openWatched<R extends Route>(
+  client: ClusterClient,
+  operation: Operation<R>,
+  request: RequestAt<R>,
+  { headers, signal }: RequestOptions,
+) {
   const lost = new AbortController();
-  const response = await client.open(path, query, { headers, signal: withSignal(lost, signal) });
+  const response = await client.open(operation, request, { headers, signal: withSignal(lost, signal) });
   const node = client.urls.find((url) => response.url.startsWith(`${url}/`)) ?? client.current;
   const leave = (): void => {
     client.switchNode('does not respond', node);
@@ -115,14 +120,15 @@ async function openWatched(client: ClusterClient, path: string, { query = {}, he
  * Yields the bytes of a response that is the same on every node. If the node becomes unavailable, reads the response of another node from
  * its beginning, and skips the bytes that were already yielded. So no line is lost or repeated.
  */
-export async function* readWithFailover(
+export async function* readWithFailover<R extends Route>(
   client: ClusterClient,
-  path: string,
-  options: ReadOptions = {},
+  operation: Operation<R>,
+  request: RequestAt<R>,
+  options: RequestOptions = {},
 ): AsyncGenerator<Uint8Array, void> {
   let returned = 0;
   for (let stalls = 0; stalls < stallsMax;) {
-    const { body, node, lost } = await openWatched(client, path, options);
+    const { body, node, lost } = await openWatched(client, operation, request, options);
     try {
       for (let position = 0; ;) {
         const next = await body.next().catch(() => 'broken' as const);
@@ -145,5 +151,6 @@ export async function* readWithFailover(
     client.switchNode('closed the connection', node);
     await client.pause(retryPauseMs);
   }
-  throw new NoClusterError(`the response to ${path} was interrupted ${stallsMax} times at byte ${returned}`);
+  const { target } = toHttpRequest(getRoute(operation), request);
+  throw new NoClusterError(`the response to ${target} was interrupted ${stallsMax} times at byte ${returned}`);
 }

@@ -1,3 +1,4 @@
+import { api, toHttpRequest } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 
 /** If a node sends nothing for this time (ms), the client checks whether it still responds. Event streams send a keep-alive every 2 s. */
@@ -39,7 +40,7 @@ async function findResponding({ clock, urls }: Nodes, url: string, stop: AbortSi
   const signal = AbortSignal.any([stop, over.signal]);
   const timers = [clock.callAfter(responseTimeoutMs, () => over.abort())];
   const probe = async (node: string): Promise<string> => {
-    await (await fetch(`${node}/health/live`, { signal })).text();
+    await (await fetch(`${node}${toHttpRequest(api.isLive.http, {}).target}`, { signal })).text();
     return node;
   };
   const own = probe(url);

@@ -1,4 +1,5 @@
-import type { JobView, NodeView, PartView } from '@das/contracts';
+import { NodeClient } from '@das/client';
+import { type JobView, type NodeView, type PartView, api } from '@das/contracts';
 import type { Cluster } from '@das/supervisor';
 
 /** Maximum time to wait for the reply of a node (ms). Without this limit, a request to a suspended node would never end. */
@@ -15,39 +16,31 @@ export interface ObservedLeader {
 export class ClusterObserver {
   constructor(private readonly cluster: Cluster) {}
 
-  /** Sends a request to a node. @throws Error if the node rejects it or does not reply in time. */
-  async ask<T>(node: string, path: string, init: RequestInit = {}, withinMs = responseMs): Promise<T> {
-    return (await this.#open(node, path, init, withinMs)).json() as Promise<T>;
-  }
-
-  submit(node: string, submission: object): Promise<JobView> {
-    const headers = { 'content-type': 'application/json' };
-    return this.ask(node, '/v1/jobs', { method: 'POST', headers, body: JSON.stringify(submission) }, resultsMs);
+  async submit(node: string, submission: object): Promise<JobView> {
+    return this.#connect(node, resultsMs).call(api.submitJob, {}, { upload: submission });
   }
   readJob(id: string): Promise<JobView> {
-    return this.#askAny((node) => this.ask<JobView>(node, `/v1/jobs/${id}`));
+    return this.#askAny(async (node) => this.#connect(node).call(api.getJob, { job: id }));
   }
-  readResults(node: string, id: string): Promise<string> {
-    return this.#open(node, `/v1/jobs/${id}/results`, {}, resultsMs).then((response) => response.text());
+  async readResults(node: string, id: string): Promise<string> {
+    return (await this.#connect(node, resultsMs).open(api.getResults, { job: id })).text();
   }
-  readLeader(node: string): Promise<ObservedLeader> {
-    return this.ask(node, '/v1/leader');
+  async readLeader(node: string): Promise<ObservedLeader> {
+    return this.#connect(node).call(api.getLeader, {});
   }
   findLeader(): Promise<ObservedLeader> {
     return this.#askAny((node) => this.readLeader(node));
   }
   async readNodes(node: string): Promise<readonly NodeView[]> {
-    return (await this.ask<{ nodes: NodeView[] }>(node, '/v1/nodes')).nodes;
+    return (await this.#connect(node).call(api.listNodes, {})).nodes;
   }
 
   /** Returns all parts of a job with all their attempts. */
   async readParts(id: string): Promise<PartView[]> {
     const all: PartView[] = [];
     for (let after: string | undefined; ;) {
-      const from = after === undefined ? '' : `&after=${encodeURIComponent(after)}`;
-      const page = await this.#askAny((node) =>
-        this.ask<{ parts: PartView[]; next?: string }>(node, `/v1/jobs/${id}/parts?limit=${pageMax}${from}`),
-      );
+      const request = { job: id, limit: pageMax, after };
+      const page = await this.#askAny(async (node) => this.#connect(node).call(api.listParts, request));
       all.push(...page.parts);
       if (page.next === undefined) return all;
       after = page.next;
@@ -59,13 +52,11 @@ export class ClusterObserver {
     return Promise.any(this.cluster.nodes.filter(({ state }) => state === 'ready').map(({ name }) => request(name)));
   }
 
-  async #open(node: string, path: string, init: RequestInit, withinMs: number): Promise<Response> {
+  /** Returns a client whose requests fail after `withinMs`. */
+  #connect(node: string, withinMs = responseMs): NodeClient {
     const { rest } = this.cluster.getNode(node);
     if (rest === undefined) throw new Error(`${node} has no REST address`);
-    const headers = { ...(init.headers as Record<string, string>), authorization: `Bearer ${this.cluster.token}` };
-    const response = await fetch(`${rest}${path}`, { ...init, headers, signal: AbortSignal.timeout(withinMs) });
-    if (!response.ok)
-      throw new Error(`${node} responded with ${response.status}: ${(await response.text()).slice(0, 500)}`);
-    return response;
+    const headers = { authorization: `Bearer ${this.cluster.token}` };
+    return new NodeClient(rest, headers, (url, init) => fetch(url, { ...init, signal: AbortSignal.timeout(withinMs) }));
   }
 }

@@ -1,4 +1,5 @@
 import { NoClusterError } from '@das/client';
+import { api } from '@das/contracts';
 import { SystemClock } from '@das/platform/basics';
 import { closeTestServers, startTestServer as serve } from '@das/testing/http';
 import { CliClient, withJobHint } from './cli-client.js';
@@ -9,11 +10,11 @@ describe('the client of a command', () => {
   it('explains how to start a cluster if no node has ever responded', async () => {
     const unreachable = await serve(() => undefined);
     closeTestServers();
-    await expect(createClient(unreachable).get('/x')).rejects.toThrow(NoClusterError);
-    await expect(createClient(unreachable).get('/x')).rejects.toThrow(
+    await expect(createClient(unreachable).call(api.listNodes, {})).rejects.toThrow(NoClusterError);
+    await expect(createClient(unreachable).call(api.listNodes, {})).rejects.toThrow(
       `no cluster at ${unreachable} (connection refused); start one with \`das up\`, or set DAS_URL`,
     );
-    await expect(createClient().get('/x')).rejects.toThrow(
+    await expect(createClient().call(api.listNodes, {})).rejects.toThrow(
       /no cluster found in this folder or its parent folders; start one/,
     );
   });
@@ -22,7 +23,7 @@ describe('the client of a command', () => {
     const refusal = { type: 't', title: 't', status: 401, detail: 'this needs the token', code: 'UNAUTHORIZED' };
     const url = await serve((_, response) => response.writeHead(401).end(JSON.stringify(refusal)));
     const client = new CliClient({ urls: [url], token: 'x', tokenFrom: '/home/me/.das/token' }, new SystemClock());
-    await expect(client.get('/v1/jobs')).rejects.toThrow(
+    await expect(client.call(api.listJobs, {})).rejects.toThrow(
       `the cluster at ${url} rejected the token from /home/me/.das/token`,
     );
   });

@@ -3,7 +3,7 @@ import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hashFile } from '@das/bundles';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
-import type { FileList, OutputFile } from '@das/contracts';
+import { type OutputFile, api } from '@das/contracts';
 import pMap from 'p-map';
 import { DownloadPlan, type FileDestination } from './download-plan.js';
 import { toOutputError } from '../process-io.js';
@@ -18,7 +18,7 @@ const retryPauseMs = 300;
 export async function* listFiles(client: ClusterClient, job: string): AsyncGenerator<OutputFile, void> {
   let after: string | undefined;
   do {
-    const page = await client.get<FileList>(`/v1/jobs/${job}/files`, after === undefined ? {} : { after });
+    const page = await client.call(api.listFiles, { job, after });
     yield* page.files;
     after = page.next;
   } while (after !== undefined);
@@ -114,7 +114,7 @@ async function appendBytes(
   signal: AbortSignal,
 ): Promise<number> {
   let size = from;
-  const response = await client.open(`/v1/objects/${sha256}`, {}, { headers: { range: `bytes=${from}-` }, signal });
+  const response = await client.open(api.getObject, { sha256 }, { headers: { range: `bytes=${from}-` }, signal });
   const body = (response.body ?? []) as unknown as AsyncIterable<Uint8Array>;
   try {
     for await (const chunk of body) {

@@ -1,5 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { ClusterClient, compareAfterMs, followJob, quietMs, readWithFailover } from '@das/client';
+import { api } from '@das/contracts';
 import { SystemClock } from '@das/platform/basics';
 import { startTestServer as serve } from '@das/testing/http';
 import { newEndedEvent, progress, sse, view } from '../testing/stub-cluster.js';
@@ -27,7 +28,7 @@ describe('a node that loses power', () => {
     '/v1/jobs/j-1/events': sse(progress, newEndedEvent('succeeded')),
     '/v1/jobs/j-1': JSON.stringify(view('succeeded')),
     '/v1/jobs': JSON.stringify(view('running')),
-    '/results': '1\n',
+    '/v1/jobs/j-1/results': '1\n',
   };
 
   /** The first node stops at its first request for `path`, and closes no connection. With `begin`, it first sends the headers. */
@@ -52,8 +53,8 @@ describe('a node that loses power', () => {
   });
 
   it.each([true, false])('is replaced by another node for results (headers sent: %s)', async (begin) => {
-    const { client, notes, note } = await startNodes('/results', begin);
-    expect([await readText(readWithFailover(client, '/results')), notes]).toEqual(['1\n', [note]]);
+    const { client, notes, note } = await startNodes('/v1/jobs/j-1/results', begin);
+    expect([await readText(readWithFailover(client, api.getResults, { job: 'j-1' })), notes]).toEqual(['1\n', [note]]);
   });
 
   it('is replaced by another node for a submission', async () => {
@@ -76,13 +77,14 @@ describe('a node whose response pauses', () => {
       if (responses === 3) following?.end('2\n');
     };
     const url = await serve((request, response) => {
-      if (request.url === '/results') (following = response).write('1\n');
+      if (request.url === '/v1/jobs/j-1/results') (following = response).write('1\n');
       else probes.push(response);
       respond();
     });
     const slower = await serve(() => ((comparisons += 1), respond()));
     const client = createClient([url, slower], () => text !== '', notes);
-    for await (const bytes of readWithFailover(client, '/results')) text += Buffer.from(bytes).toString();
+    for await (const bytes of readWithFailover(client, api.getResults, { job: 'j-1' }))
+      text += Buffer.from(bytes).toString();
     expect([text, notes]).toEqual(['1\n2\n', []]);
   });
 });

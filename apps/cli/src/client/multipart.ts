@@ -17,8 +17,8 @@ export interface InputPart {
 /** Parts of a submission: `spec` (JSON), `code` (the script), `input` (files, streamed). */
 export interface SubmissionParts {
   readonly spec: object;
-  /** Path of the request. The default creates a new job. */
-  readonly path?: string;
+  /** ID of the job that this submission retries. */
+  readonly retryOf?: string;
   /** The code of the job. Undefined if the cluster already stores the code. In this case, `spec` refers to the stored bundle. */
   readonly code: CodeUpload | undefined;
   readonly input: readonly InputPart[] | undefined;

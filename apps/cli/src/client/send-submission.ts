@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import type { ClusterClient } from '@das/client';
-import { type JobView, jobViewSchema } from '@das/contracts';
+import { type JobView, api, jobViewSchema, toHttpRequest } from '@das/contracts';
 import { type SubmissionParts, createMultipartBody, createMultipartEnd } from './multipart.js';
 import { startRequest } from './start-request.js';
 
@@ -37,9 +37,10 @@ async function send(
   id: string,
   submission: Submission,
 ): Promise<IncomingMessage> {
-  const url = new URL(parts.path ?? '/v1/jobs', client.current);
-  const headers = { ...client.headers, 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
-  const { request, responded } = startRequest(url, { method: 'POST', headers, signal: submission.signal });
+  const { http } = parts.retryOf === undefined ? api.submitJob : api.retryJob;
+  const headers = { 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
+  const options = { headers, signal: submission.signal };
+  const { request, responded } = startRequest(client, toHttpRequest(http, { job: parts.retryOf }, true), options);
   let done = false;
   const onDone = (): void => {
     done = true;

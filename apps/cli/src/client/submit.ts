@@ -1,5 +1,5 @@
 import { type ClusterClient, NoClusterError, ProblemError, describeError, watchNode } from '@das/client';
-import type { JobView } from '@das/contracts';
+import { type JobView, api } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { createClusterSilentError, createUnansweredError, mayBeRunningHint } from '../errors.js';
 import type { SubmissionParts } from './multipart.js';
@@ -72,7 +72,7 @@ class Sender {
   async send(): Promise<JobView> {
     const { client, submission } = this;
     // This request selects a node that responds. The submission then goes to that node.
-    await client.open('/health/live', {}, { signal: submission.signal });
+    await client.open(api.isLive, {}, { signal: submission.signal });
     this.#node = client.current;
     const late = new AbortController();
     const signal = AbortSignal.any([submission.signal, late.signal]);

@@ -1,8 +1,8 @@
 import { createReadStream } from 'node:fs';
-import type { RequestOptions } from 'node:http';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { type ClusterClient, ProblemError } from '@das/client';
+import { type ClusterClient, type RequestOptions, ProblemError } from '@das/client';
+import { type HttpRequest, api, toHttpRequest } from '@das/contracts';
 import { startRequest } from './start-request.js';
 
 /** A file whose content is sent as an object. */
@@ -41,18 +41,17 @@ export async function uploadObject(client: ClusterClient, file: ObjectFile, sign
 
 /** Returns the position of the first byte that is not stored, or undefined if the object is complete. */
 async function findStart(client: ClusterClient, sha256: string, signal: AbortSignal): Promise<number | undefined> {
-  const url = new URL(`/v1/objects/${sha256}`, client.current);
-  const response = await fetch(url, { method: 'HEAD', headers: client.headers, signal });
+  const { method, target } = toHttpRequest(api.checkObject.http, { sha256 });
+  const response = await fetch(`${client.current}${target}`, { method, headers: client.headers, signal });
   return response.ok ? undefined : Number(response.headers.get('das-stored') ?? 0);
 }
 
 /** Sends a file from the position `start` on. */
 async function put(client: ClusterClient, file: ObjectFile, start: number, signal: AbortSignal): Promise<void> {
   const { path, sha256, bytes } = file;
-  const url = new URL(`/v1/objects/${sha256}`, client.current);
-  const range = start === 0 ? {} : { 'content-range': `bytes ${start}-${bytes - 1}/${bytes}` };
+  const headers = start === 0 ? undefined : { 'content-range': `bytes ${start}-${bytes - 1}/${bytes}` };
   const stream = createReadStream(path, { start, highWaterMark: 1024 * 1024 });
-  await sendStream(client, url, { method: 'PUT', headers: range, signal }, stream);
+  await sendStream(client, toHttpRequest(api.putObject.http, { sha256 }, true), { headers, signal }, stream);
 }
 
 /**
@@ -62,12 +61,11 @@ async function put(client: ClusterClient, file: ObjectFile, start: number, signa
  */
 export async function sendStream(
   client: ClusterClient,
-  url: URL,
+  upload: HttpRequest,
   options: RequestOptions,
   stream: Readable,
 ): Promise<string> {
-  const headers = { ...client.headers, ...options.headers };
-  const { request, responded } = startRequest(url, { ...options, headers });
+  const { request, responded } = startRequest(client, upload, options);
   const failed = new Promise<never>((_, reject) => stream.once('error', reject));
   stream.pipe(request);
   try {

@@ -1,14 +1,12 @@
 import type { ClusterClient } from '@das/client';
-import type { JobView } from '@das/contracts';
+import { type HttpRequest, type JobView, api, toHttpRequest } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
-import { z } from 'zod';
 
 /** Time before the first search for the reason of a wait, and between later ones (ms). */
 const explainAfterMs = 3_000;
 /** Time limit of a request for the reason (ms). A node needs up to 2 s to find out that the database does not reply. */
 const askMs = 6_000;
 
-const readinessSchema = z.object({ reasons: z.array(z.string()) });
 /** Texts for the reasons of `/health/ready` that stop every command, by their first word. */
 const outages: ReadonlyMap<string, string> = new Map([
   ['bus', 'The node has no connection to NATS.'],
@@ -66,7 +64,9 @@ class WaitNotes {
   }
 
   async #findReason(): Promise<Reason | undefined> {
-    const [outage] = readinessSchema.parse(await this.#ask('/health/ready')).reasons;
+    const [outage] = api.isReady.reply
+      .pick({ reasons: true })
+      .parse(await this.#ask(toHttpRequest(api.isReady.http, {}))).reasons;
     if (outage === undefined) return this.#explainJob();
     const [code = ''] = outage.split(':');
     const text = outages.get(code);
@@ -76,7 +76,8 @@ class WaitNotes {
 
   async #explainJob(problem?: Reason): Promise<Reason | undefined> {
     if (this.wait.job === undefined || this.#hasCommandStarted) return undefined;
-    const { items, running = [], waiting, command } = (await this.#ask(`/v1/jobs/${this.wait.job}`)) as JobView;
+    const request = toHttpRequest(api.getJob.http, { job: this.wait.job });
+    const { items, running = [], waiting, command } = (await this.#ask(request)) as JobView;
     const before = this.#finishedItems;
     this.#finishedItems = items.committed + items.failed;
     this.#hasCommandStarted = command?.startedAt !== undefined;
@@ -85,12 +86,12 @@ class WaitNotes {
   }
 
   /** Asks only the current node, once. Retries would delay the note. */
-  async #ask(path: string): Promise<unknown> {
+  async #ask({ target }: HttpRequest): Promise<unknown> {
     const { clock, current, headers } = this.wait.client;
     const late = new AbortController();
     const cancel = clock.callAfter(askMs, () => late.abort(silence));
     const signal = AbortSignal.any([this.signal, late.signal]);
-    return fetch(`${current}${path}`, { headers, signal })
+    return fetch(`${current}${target}`, { headers, signal })
       .then((response) => response.json())
       .finally(cancel);
   }

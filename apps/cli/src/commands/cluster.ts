@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/client';
-import type { JobView, NodeView, ReplyOf, getLeader } from '@das/contracts';
+import { type NodeView, type ReplyOf, type getLeader, api } from '@das/contracts';
 import { checkDiskSpace, readState } from '@das/supervisor';
 import { resolveOwnHome } from '../client/endpoint.js';
 import type { Context } from '../context.js';
@@ -8,7 +8,7 @@ import { formatNodes } from './nodes.js';
 /** Maximum number of jobs that the API returns at a time. */
 const jobsPerPageMax = 1000;
 
-export type LeaderView = ReplyOf<typeof getLeader>;
+type LeaderView = ReplyOf<typeof getLeader>;
 
 /** Returns the election problems that the node reported, without duplicates. */
 export const listLeaderProblems = ({ noLeaderReason, configMismatch }: LeaderView): string[] =>
@@ -16,7 +16,7 @@ export const listLeaderProblems = ({ noLeaderReason, configMismatch }: LeaderVie
 
 /** `das leader`: prints the leader and its term. */
 export async function printLeader(context: Context): Promise<void> {
-  const view = await (await context.createClient()).get<LeaderView>('/v1/leader');
+  const view = await (await context.createClient()).call(api.getLeader, {});
   const known = view.leader === undefined ? 'no leader is known' : `${view.leader}  term ${view.term}`;
   await context.print(view, [known, ...listLeaderProblems(view)].join('\n'));
 }
@@ -31,8 +31,8 @@ export async function printStatus(context: Context): Promise<void> {
   if (full !== undefined) io.err(`warning: ${full}`);
   const client = await context.createClient();
   const [{ nodes: members }, lead, runningJobs] = await Promise.all([
-    client.get<{ nodes: NodeView[] }>('/v1/nodes'),
-    client.get<LeaderView>('/v1/leader'),
+    client.call(api.listNodes, {}),
+    client.call(api.getLeader, {}),
     countRunningJobs(client),
   ]);
   const value = { home, local, nodes: members, leader: lead, runningJobs };
@@ -51,8 +51,7 @@ async function countRunningJobs(client: ClusterClient): Promise<number> {
   let count = 0;
   let cursor: string | undefined;
   do {
-    const query = { state: 'running', limit: jobsPerPageMax, cursor };
-    const page = await client.get<{ jobs: JobView[]; next?: string }>('/v1/jobs', query);
+    const page = await client.call(api.listJobs, { state: 'running', limit: jobsPerPageMax, cursor });
     count += page.jobs.length;
     cursor = page.next;
   } while (cursor !== undefined);

@@ -4,11 +4,12 @@ import type { Readable } from 'node:stream';
 import type { ClusterClient } from '@das/client';
 import {
   type JobView,
-  type NodeView,
   type Placement,
+  api,
   isPermitted,
   listSkipped,
   optionFields,
+  toHttpRequest,
   toLabelledNode,
 } from '@das/contracts';
 import { createId } from '@das/platform/basics';
@@ -100,10 +101,10 @@ async function openFiles(
 async function sendStdin({ options, io }: Context<ExecOptions>, client: ClusterClient): Promise<{ stdin?: string }> {
   if (options.stdin !== true) return {};
   // Selects a node that responds, because standard input can be sent only once.
-  await client.open('/health/live');
+  await client.open(api.isLive, {});
   const headers = { 'content-type': 'application/octet-stream' };
-  const url = new URL('/v1/objects', client.current);
-  const text = await sendStream(client, url, { method: 'POST', headers }, io.stdin as Readable);
+  const upload = toHttpRequest(api.storeObject.http, {}, true);
+  const text = await sendStream(client, upload, { headers }, io.stdin as Readable);
   return { stdin: (JSON.parse(text) as { sha256: string }).sha256 };
 }
 
@@ -124,7 +125,7 @@ async function submitCommand(
 
 /** Runs the command on each available node that fits the placement. Returns the highest exit code; a named node that is skipped counts as 125. */
 async function execOnEach(context: Context<ExecOptions>, client: ClusterClient, spec: ExecSpec): Promise<number> {
-  const { nodes } = await client.get<{ nodes: NodeView[] }>('/v1/nodes');
+  const { nodes } = await client.call(api.listNodes, {});
   const names = nodes
     .filter(({ state }) => state === 'alive')
     .filter(({ name, id, labels }) => isPermitted(spec.placement, toLabelledNode(name, id, labels)))
@@ -194,7 +195,7 @@ async function execOn(context: Context<ExecOptions>, client: ClusterClient, spec
     const write = stopIfClosed(io.write, client, job.id);
     const copying = copyCommandOutput(client, job.id, { follow: true, signal: interrupt.signal }, write);
     await withWaitNotes({ client, job: job.id, note }, interrupt.waitFor(copying));
-    return reportEnd(context, await interrupt.waitFor(client.get<JobView>(`/v1/jobs/${job.id}`)));
+    return reportEnd(context, await interrupt.waitFor(client.call(api.getJob, { job: job.id })));
   } finally {
     removeListener();
     interrupt.close();
@@ -206,7 +207,7 @@ const stopIfClosed =
   (write: WriteStream, client: ClusterClient, job: string): WriteStream =>
   (stream, bytes) =>
     write(stream, bytes).catch(async (thrown: unknown) => {
-      await client.delete(`/v1/jobs/${job}`).catch(() => undefined);
+      await client.call(api.cancelJob, { job }).catch(() => undefined);
       throw thrown;
     });
 

@@ -1,5 +1,5 @@
 import { readWithFailover } from '@das/client';
-import type { FailuresView, JobView } from '@das/contracts';
+import { api } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { Context } from '../context.js';
 import { formatFailures } from '../output/failures.js';
@@ -10,13 +10,13 @@ import { formatFailures } from '../output/failures.js';
  */
 export async function printFailures(context: Context, given: string): Promise<void> {
   const client = await context.createClient();
-  const job = await client.get<JobView>(`/v1/jobs/${encodeURIComponent(given)}`);
-  const path = `/v1/jobs/${job.id}/failures`;
+  const job = await client.call(api.getJob, { job: given });
   if (context.options.json !== true)
-    return context.print(undefined, formatFailures(job, await client.get<FailuresView>(path)));
+    return context.print(undefined, formatFailures(job, await client.call(api.listFailures, { job: job.id })));
   await client.learn();
   const copy = async (): Promise<void> => {
-    for await (const bytes of readWithFailover(client, path, { query: { items: '1' } })) await context.io.out(bytes);
+    for await (const bytes of readWithFailover(client, api.listFailures, { job: job.id, items: true }))
+      await context.io.out(bytes);
   };
   await withJobHint(job.id, copy());
 }

@@ -1,5 +1,5 @@
 import { NoClusterError } from '@das/client';
-import { type JobView, type OutputFile, isJobEnded } from '@das/contracts';
+import { type JobView, type OutputFile, api, isJobEnded } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatCount, formatShellWords, formatTable } from '../core/format.js';
@@ -19,7 +19,7 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
   const { options, io } = context;
   await checkOutputFolder(options, io);
   const client = await context.createClient();
-  const job = await client.get<JobView>(`/v1/jobs/${encodeURIComponent(id)}`);
+  const job = await client.call(api.getJob, { job: id });
   if (!isJobEnded(job.state))
     context.note(`job ${job.id} is ${job.state}, so files may be missing; repeat this command after its end`);
   if (options.outputDir !== undefined) return saveFiles(context, job.id, options.outputDir);

@@ -1,4 +1,4 @@
-import type { KeysView } from '@das/contracts';
+import { type KeysView, api } from '@das/contracts';
 import { createRandomKey } from '@das/platform/basics';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
@@ -10,7 +10,6 @@ import { ExitError, exitCodes } from '../errors.js';
 const keyBytes = 32;
 /** Maximum number of characters to read from standard input. Every valid key is shorter. */
 const keyCharsMax = 1_000;
-const path = '/v1/gossip/keys';
 
 /**
  * The cluster cannot change the gossip keys of foreign members, because they are not DAS nodes. With `--foreign-changed`, the user confirms
@@ -22,7 +21,7 @@ export interface KeyOptions extends GlobalOptions {
 
 /** `das gossip keys list`: prints the keys of each node. */
 export async function listKeys(context: Context): Promise<void> {
-  await printKeys(context, await (await context.createClient()).get<KeysView>(path));
+  await printKeys(context, await (await context.createClient()).call(api.listGossipKeys, {}));
 }
 
 /** `das gossip keys generate`: prints a new key. Does not change the keys of the cluster. */
@@ -39,9 +38,9 @@ export const changeKeys =
   (action: 'install' | 'use' | 'remove') =>
   async (context: Context<KeyOptions>, given: string): Promise<void> => {
     const key = given === '-' ? await readKey(context) : given;
-    const foreign = context.options.foreignChanged === true ? { foreign: 'changed' } : {};
+    const foreign = context.options.foreignChanged === true ? 'changed' : undefined;
     // The request can be repeated, because each step of a key rotation is idempotent.
-    await printKeys(context, await (await context.createClient()).post<KeysView>(path, { action, key, ...foreign }));
+    await printKeys(context, await (await context.createClient()).call(api.changeGossipKeys, { action, key, foreign }));
   };
 
 /** Reads the key from standard input, so that it does not appear in process lists. */

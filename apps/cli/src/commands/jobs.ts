@@ -1,5 +1,5 @@
 import { type ClusterClient, followJob, readPastEvents, readWithFailover, splitLines } from '@das/client';
-import { type JobEvent, type JobView, type Report, isJobEnded } from '@das/contracts';
+import { type JobEvent, type JobView, api, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -19,15 +19,17 @@ export interface FollowOptions extends GlobalOptions {
   readonly follow?: boolean;
 }
 
-const toJobPath = (id: string, rest = ''): string => `/v1/jobs/${encodeURIComponent(id)}${rest}`;
-
 const columns = ['JOB', 'NAME', 'CODE', 'STATE', 'ITEMS', 'FAILED', 'CREATED', 'TOOK'];
 
 /** `das jobs`: lists jobs, newest first. */
 export async function printJobs(context: Context<JobsOptions>): Promise<void> {
   const { state, limit = '20' } = context.options;
   const client = await context.createClient();
-  const list = await client.get<{ jobs: JobView[] }>('/v1/jobs', { state, limit: parseInteger(limit, '--limit', 1) });
+  // The node validates the state.
+  const list = await client.call(api.listJobs, {
+    state: state as JobView['state'],
+    limit: parseInteger(limit, '--limit', 1),
+  });
   const isAnyWaiting = list.jobs.some(({ waiting }) => waiting !== undefined);
   const rows = list.jobs.map((job) => [
     job.id,
@@ -52,16 +54,16 @@ export async function printJob(
   id: string,
 ): Promise<void> {
   if (context.options.report === true) {
-    const report = await (await context.createClient()).get<Report>(toJobPath(id, '/report'));
+    const report = await (await context.createClient()).call(api.getReport, { job: id });
     return context.print(report, formatReport(report));
   }
-  const view = await (await context.createClient()).get<JobView>(toJobPath(id));
+  const view = await (await context.createClient()).call(api.getJob, { job: id });
   await context.print(view, formatJob(view));
 }
 
 /** `das cancel ID`: cancels a job. The request is idempotent. */
 export async function cancel(context: Context, id: string): Promise<void> {
-  const view = await (await context.createClient()).delete<JobView>(toJobPath(id));
+  const view = await (await context.createClient()).call(api.cancelJob, { job: id });
   await context.print(view, `job ${view.id} is ${view.state}`);
 }
 
@@ -69,8 +71,8 @@ export async function cancel(context: Context, id: string): Promise<void> {
 export async function deleteJob(context: Context, given: string): Promise<void> {
   const client = await context.createClient();
   // A repeated request for `last` would delete a second job.
-  const { id } = await client.get<JobView>(toJobPath(given));
-  const reply = await client.post<{ deleted: string }>(toJobPath(id, '/delete'), {});
+  const { id } = await client.call(api.getJob, { job: given });
+  const reply = await client.call(api.deleteJob, { job: id });
   await context.print(reply, `job ${id} is deleted; its space is freed within two minutes`);
 }
 
@@ -80,7 +82,7 @@ export async function deleteJob(context: Context, given: string): Promise<void> 
  */
 export async function printLogs(context: Context<FollowOptions>, id: string): Promise<void> {
   const client = await context.createClient();
-  const [view] = await Promise.all([client.get<JobView>(toJobPath(id)), client.learn()]);
+  const [view] = await Promise.all([client.call(api.getJob, { job: id }), client.learn()]);
   await withWaitNotes({ client, job: view.id }, copyLogs(context, client, view));
 }
 
@@ -88,11 +90,7 @@ async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, 
   const { io, options } = context;
   if (view.command !== undefined)
     return copyCommandOutput(client, view.id, { follow: options.follow === true }, io.write);
-  const text = readWithFailover(
-    client,
-    toJobPath(view.id, '/logs'),
-    options.follow === true ? { query: { follow: '1' } } : {},
-  );
+  const text = readWithFailover(client, api.getLogs, { job: view.id, follow: options.follow });
   if (options.json === true) {
     for await (const line of splitLines(text)) await io.out(`${JSON.stringify(parseLogLine(line))}\n`);
     return;
@@ -109,7 +107,7 @@ async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, 
 export async function printEvents(context: Context<FollowOptions>, id: string): Promise<void> {
   const { io, options } = context;
   const client = await context.createClient();
-  const view = await client.get<JobView>(toJobPath(id));
+  const view = await client.call(api.getJob, { job: id });
   await client.learn();
   const unread = new AbortController();
   let written = Promise.resolve();

@@ -1,4 +1,4 @@
-import type { Member, MembersView } from '@das/contracts';
+import { type Member, type MembersView, api } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatDuration, formatTable } from '../core/format.js';
@@ -9,7 +9,7 @@ export interface MembersOptions extends GlobalOptions {
 
 /** `das members`: lists the members of the gossip protocol, as one node sees them. */
 export async function printMembers(context: Context<MembersOptions>): Promise<void> {
-  const view = await (await context.createClient()).get<MembersView>('/v1/members');
+  const view = await (await context.createClient()).call(api.listMembers, {});
   const rows = context.options.wide === true ? formatWide(view) : narrow(view);
   const isShort = context.options.wide !== true;
   await context.print(isShort ? { reportedBy: view.reportedBy, members: view.members } : view, rows);

@@ -1,10 +1,10 @@
-import type { DrainedNode, NodeView } from '@das/contracts';
+import { type NodeView, api } from '@das/contracts';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
 
 /** `das nodes`: prints the nodes and their load. */
 export async function printNodes(context: Context): Promise<void> {
-  const list = await (await context.createClient()).get<{ nodes: NodeView[] }>('/v1/nodes');
+  const list = await (await context.createClient()).call(api.listNodes, {});
   await context.print(list, formatNodes(list.nodes));
 }
 
@@ -13,7 +13,7 @@ export const setDrained =
   (action: 'drain' | 'resume') =>
   async (context: Context, node: string): Promise<void> => {
     const client = await context.createClient();
-    const changed = await client.post<DrainedNode>(`/v1/nodes/${encodeURIComponent(node)}/${action}`, {});
+    const changed = await client.call(api[`${action}Node`], { node });
     const text =
       changed.drained === true ? 'is drained: running work continues, and no new work starts' : 'gets new work';
     await context.print(changed, `${changed.name} ${text}`);

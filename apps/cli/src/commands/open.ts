@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import type { SessionView } from '@das/contracts';
+import { api } from '@das/contracts';
 import type { Context } from '../context.js';
 
 /**
@@ -8,7 +8,7 @@ import type { Context } from '../context.js';
  */
 export async function open(context: Context): Promise<void> {
   const client = await context.createClient();
-  const { ticket } = await client.get<SessionView>('/v1/session');
+  const { ticket } = await client.call(api.getSession, {});
   const url = `${client.current}/#${new URLSearchParams({ ticket, to: '/' }).toString()}`;
   await context.print({ url }, url);
   const { DISPLAY, WAYLAND_DISPLAY } = context.io.env;

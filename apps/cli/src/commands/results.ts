@@ -1,5 +1,5 @@
 import { type ClusterClient, followJob, readWithFailover } from '@das/client';
-import { type JobView, isJobEnded } from '@das/contracts';
+import { type JobView, api, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -20,7 +20,6 @@ export interface ResultsOptions extends GlobalOptions {
 }
 
 type Write = (bytes: Uint8Array) => Promise<void>;
-const toJobPath = (id: string): string => `/v1/jobs/${encodeURIComponent(id)}`;
 
 /**
  * `das results ID`: waits for the end of the job, and prints the result as NDJSON. With `--follow`, prints each result when it arrives.
@@ -31,7 +30,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   if (follow === true && partial === true)
     throw new UsageError('--partial and --follow cannot be combined', { field: '--partial', expected: 'one of them' });
   const client = await context.createClient();
-  const job = await client.get<JobView>(toJobPath(id));
+  const job = await client.call(api.getJob, { job: id });
   await client.learn();
   if (partial === true) return withJobHint(job.id, copyPartial(context, client, job, output));
   const copying =
@@ -61,10 +60,8 @@ export function copyResults(
 ): Promise<void> {
   return copy(context, job, output, async (write, signal) => {
     const nulls = new NullResults();
-    for await (const bytes of readWithFailover(client, `${toJobPath(job.id)}/results`, {
-      headers: acceptText(context, job),
-      signal,
-    })) {
+    const options = { headers: acceptText(context, job), signal };
+    for await (const bytes of readWithFailover(client, api.getResults, { job: job.id }, options)) {
       nulls.take(bytes);
       await write(bytes);
     }
@@ -79,8 +76,8 @@ export function copyResults(
  */
 function copyPartial(context: Context, client: ClusterClient, job: JobView, output: string | undefined): Promise<void> {
   return copy(context, job, output, async (write, signal) => {
-    const options = { query: { partial: '1' }, signal };
-    for await (const bytes of readWithFailover(client, `${toJobPath(job.id)}/results`, options)) await write(bytes);
+    const request = { job: job.id, partial: true };
+    for await (const bytes of readWithFailover(client, api.getResults, request, { signal })) await write(bytes);
   });
 }
 
@@ -93,15 +90,12 @@ async function copyFollowed(
   signal: AbortSignal,
 ): Promise<void> {
   const followed = new FollowedResult(write);
-  const body = readWithFailover(client, `${toJobPath(job.id)}/results`, {
-    query: { follow: '1' },
-    headers: acceptText(context, job),
-    signal,
-  });
+  const options = { headers: acceptText(context, job), signal };
+  const body = readWithFailover(client, api.followResults, { job: job.id }, options);
   for await (const bytes of body) await followed.take(bytes);
   // If the job restarts during the copy, its results belong to a new generation. The copy can then contain lines of both generations. So
   // the copy is valid only if the job has succeeded and its generation has not changed.
-  const now = await client.get<JobView>(toJobPath(job.id), {}, signal);
+  const now = await client.call(api.getJob, { job: job.id }, { signal });
   if (now.state === 'succeeded' && now.generation === job.generation) return followed.takeKept();
   printOutcome(context, now);
   throw new ExitError(now.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import type { ClusterClient } from '@das/client';
-import type { JobView, Origin, Submission } from '@das/contracts';
+import { type JobView, type Origin, type Submission, api } from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import { submitJob } from '../client/submit.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -26,7 +26,7 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
   const changes = await createSpec(given);
   const reader = await given.createClient();
   const job = await withWaitNotes({ client: reader }, findJob(reader, id));
-  const old = await reader.get<Submission>(`/v1/jobs/${job.id}/submission`);
+  const old = await reader.call(api.getSubmission, { job: job.id });
   const command = recallCommand(given, old);
   checkCodeFlags({ ...given.options, ...command });
   const recalled = { ...(await recallOutputs(given, old.origin)), ...(await recallIncludes(given, old)), ...command };
@@ -46,7 +46,7 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
   await runJob(context, async (client, interrupt) => {
     const sent = program && (await interrupt.waitFor(createCodeParts(client, program.code)));
     const parts = {
-      path: `/v1/jobs/${job.id}/retry`,
+      retryOf: job.id,
       spec: { ...spec, ...program?.spec, ...sent?.spec },
       code: sent?.code,
       input: undefined,
@@ -60,8 +60,8 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
  * failure. It is resolved before the submission, because a repeated submission would otherwise find the retry itself.
  */
 async function findJob(client: ClusterClient, given: string): Promise<JobView> {
-  if (given !== 'last') return client.get<JobView>(`/v1/jobs/${encodeURIComponent(given)}`);
-  const [newest] = (await client.get<{ jobs: JobView[] }>('/v1/jobs', { once: 0, limit: 1 })).jobs;
+  if (given !== 'last') return client.call(api.getJob, { job: given });
+  const [newest] = (await client.call(api.listJobs, { once: false, limit: 1 })).jobs;
   if (newest !== undefined) return newest;
   throw new UsageError('there is no job to retry; `last` skips the commands of `das exec`', {
     hint: 'start a job with das run SCRIPT',

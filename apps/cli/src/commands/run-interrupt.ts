@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/client';
-import { type JobView } from '@das/contracts';
+import { api } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { ExitError, exitCodes } from '../errors.js';
 
@@ -12,7 +12,7 @@ const jobIdTimeoutMs = 10_000;
 const cancelTriesMax = 3;
 
 interface Context {
-  readonly client: Pick<ClusterClient, 'delete'>;
+  readonly client: Pick<ClusterClient, 'call'>;
   readonly clock: Clock;
   readonly writeErr: (line: string) => void;
 }
@@ -86,7 +86,7 @@ export class RunInterrupt {
     const { client, writeErr: err } = this.context;
     this.#tries++;
     err(`cancelling job ${job} … (press Ctrl-C again to exit immediately)`);
-    client.delete<JobView>(`/v1/jobs/${job}`, this.signal).catch((thrown: unknown) => {
+    client.call(api.cancelJob, { job }, { signal: this.signal }).catch((thrown: unknown) => {
       if (this.signal.aborted) return;
       this.#cancelling = false;
       const next = this.#tries < cancelTriesMax ? 'retry' : 'exit';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { type ClusterClient, followJob } from '@das/client';
-import type { JobEvent, JobView } from '@das/contracts';
+import { type JobEvent, type JobView, api } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
@@ -112,7 +112,7 @@ async function watch(
     writeErr: io.err,
     clock,
   });
-  const readJob = (): Promise<JobView> => client.get(`/v1/jobs/${job.id}`, {}, interrupt.signal);
+  const readJob = (): Promise<JobView> => client.call(api.getJob, { job: job.id }, { signal: interrupt.signal });
   const stalls = new StallWatch(clock, readJob, (note) => view.showEvent(note));
   const onEvent = (event: JobEvent): void => {
     stalls.handleEvent(event);

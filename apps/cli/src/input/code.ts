@@ -12,7 +12,7 @@ import {
   findCaseConflicts,
 } from '@das/bundles';
 import { type ClusterClient, ProblemError } from '@das/client';
-import { type Language, limits } from '@das/contracts';
+import { type Language, api, limits } from '@das/contracts';
 import type { CodeUpload } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
@@ -135,7 +135,7 @@ async function withUsageError<T>(shown: string, action: () => Promise<T>, field 
  * @throws ProblemError, NoClusterError.
  */
 export async function createCodeParts(
-  client: Pick<ClusterClient, 'get'>,
+  client: Pick<ClusterClient, 'call'>,
   { filename, bytes, bundle, entry, language }: Code,
 ): Promise<{ readonly spec: object; readonly code: CodeUpload | undefined }> {
   if (bundle === undefined) return { spec: {}, code: { filename, bytes: bytes ?? Buffer.of() } };
@@ -145,9 +145,9 @@ export async function createCodeParts(
   return { spec: { code: named }, code: { filename, pack: () => packChunks(bundle) } };
 }
 
-async function isStored(client: Pick<ClusterClient, 'get'>, digest: string): Promise<boolean> {
+async function isStored(client: Pick<ClusterClient, 'call'>, digest: string): Promise<boolean> {
   try {
-    await client.get(`/v1/code/${digest}`);
+    await client.call(api.findCode, { digest });
     return true;
   } catch (thrown) {
     // Either the bundle is not stored, or the node has an earlier version without this endpoint. In both cases, the bundle is sent with the

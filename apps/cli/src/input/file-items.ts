@@ -1,7 +1,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { hashFile } from '@das/bundles';
 import { type ClusterClient, ProblemError } from '@das/client';
-import { limits } from '@das/contracts';
+import { api, limits } from '@das/contracts';
 import { toFileAttributes, toFileContent } from '@das/input';
 import pMap from 'p-map';
 import { type ObjectFile, uploadObject } from '../client/upload-object.js';
@@ -39,7 +39,7 @@ export class JobFiles {
       await pMap(this.files.slice(at, at + batchMax), hash, { concurrency: atOnce });
       if (large.length === 0) continue;
       const sha256 = large.map(([, object]) => object.sha256);
-      const missing = new Set((await client.post<{ sha256: string[] }>('/v1/objects/missing', { sha256 })).sha256);
+      const missing = new Set((await client.call(api.findMissingObjects, { sha256 })).sha256);
       const upload = async ([file, object]: (typeof large)[number]): Promise<void> => {
         this.#objects.set(file, object);
         if (!missing.delete(object.sha256)) return;

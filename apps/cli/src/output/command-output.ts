@@ -1,5 +1,5 @@
 import { type ClusterClient, readWithFailover } from '@das/client';
-import { type OutputStream, outputFramesType, outputStreams, parseFrames } from '@das/contracts';
+import { type OutputStream, api, outputFramesType, outputStreams, parseFrames } from '@das/contracts';
 
 /** Writes bytes to standard output or standard error. */
 export type WriteStream = (stream: OutputStream, bytes: Uint8Array) => Promise<void>;
@@ -11,10 +11,9 @@ export async function copyCommandOutput(
   { follow, signal }: { readonly follow: boolean; readonly signal?: AbortSignal },
   write: WriteStream,
 ): Promise<void> {
-  const options = { query: { follow: follow ? '1' : '0' }, headers: { accept: outputFramesType }, signal };
-  const path = `/v1/jobs/${encodeURIComponent(job)}/output`;
+  const options = { headers: { accept: outputFramesType }, signal };
   let left: Uint8Array = new Uint8Array();
-  for await (const bytes of readWithFailover(client, path, options)) {
+  for await (const bytes of readWithFailover(client, api.getOutput, { job, follow }, options)) {
     const { frames, rest } = parseFrames(left.length === 0 ? bytes : Buffer.concat([left, bytes]));
     left = rest;
     for (const { stream, data } of frames) await write(stream, data);

@@ -1,4 +1,4 @@
-import type { NodeView } from '@das/contracts';
+import { type NodeView, api } from '@das/contracts';
 import { waitUntil } from '@das/supervisor';
 import { CliClient } from '../client/cli-client.js';
 import { resolveToken } from '../client/endpoint.js';
@@ -19,7 +19,7 @@ export async function warnOfWeakSandboxes(
   );
   let known: NodeView[] = [];
   const areAllKnown = async (): Promise<boolean> => {
-    const reply = client.get<{ nodes: NodeView[] }>('/v1/nodes', {}, AbortSignal.timeout(heartbeatsWithinMs));
+    const reply = client.call(api.listNodes, {}, { signal: AbortSignal.timeout(heartbeatsWithinMs) });
     const { nodes } = await reply.catch(() => ({ nodes: known }));
     known = nodes.filter(({ name, sandbox }) => sandbox !== undefined && started.some((node) => node.name === name));
     return known.length === started.length;

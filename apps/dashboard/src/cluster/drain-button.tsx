@@ -1,16 +1,17 @@
 import type { NodeView } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
-import { post, useSupport } from '../api.js';
+import { client, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { Button } from '../ui/panel.js';
 
 /** Drains or resumes a node. The button is hidden if the node that serves the page does not support these requests. */
 export function DrainButton({ node: { name, drained, state } }: { readonly node: NodeView }) {
   const verb = drained === true ? 'resume' : 'drain';
-  const isSupported = useSupport(`POST /v1/nodes/{node}/${verb}`);
+  const route = `POST /v1/nodes/{node}/${verb}` as const;
+  const isSupported = useSupport(route);
   const isLost = useLive('connection')?.state === 'lost';
   const { mutate, isPending, error } = useMutation({
-    mutationFn: () => post(`v1/nodes/${encodeURIComponent(name)}/${verb}`, {}),
+    mutationFn: () => client.call(route, { node: name }),
   });
   if (!isSupported || state !== 'alive') return null;
   const text = verb === 'drain' ? 'Drain' : 'Resume';

@@ -1,6 +1,5 @@
-import type { SlotHistoryView } from '@das/contracts';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { get } from '../api.js';
+import { client } from '../api.js';
 import { omitStart } from './stack.js';
 
 export type Minutes = 15 | 180 | 1_440;
@@ -9,7 +8,7 @@ export type Minutes = 15 | 180 | 1_440;
 export const useHistory = (minutes: Minutes) =>
   useQuery({
     queryKey: ['history', minutes],
-    queryFn: () => get<SlotHistoryView>(`v1/history?minutes=${minutes}`),
+    queryFn: () => client.call('GET /v1/history', { minutes }),
     refetchInterval: Math.min(30_000, minutes * 667),
     placeholderData: keepPreviousData,
     select: omitStart,

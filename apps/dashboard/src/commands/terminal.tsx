@@ -37,7 +37,7 @@ export function Terminal({ job, commands, now }: Props) {
         {omitted > 0 && <span>{formatBytes(omitted)} of older output is in the download</span>}
         <a
           className={ui.end}
-          href={toSessionUrl(`v1/jobs/${job.id}/output`)}
+          href={toSessionUrl('GET /v1/jobs/{id}/output', { job: job.id })}
           download={`${node}.txt`}
           aria-label={`Download the output on ${node}`}
         >

@@ -1,6 +1,6 @@
 import type { JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
-import { getErrorMessage, get, post, queries, send } from '../api.js';
+import { client, getErrorMessage, queries } from '../api.js';
 import { getNodeTime } from '../live/connection.js';
 import { submitOnce } from '../submit-once.js';
 import { type Run, groupRuns, isOpen, getState } from './runs.js';
@@ -21,7 +21,7 @@ const waitMs = 400;
 export const useRuns = () =>
   useQuery({
     queryKey: ['commands'],
-    queryFn: async () => (await get<{ jobs: JobView[] }>(`v1/jobs?once=1&limit=${listedMax}`)).jobs,
+    queryFn: async () => (await client.call('GET /v1/jobs', { once: true, limit: listedMax })).jobs,
     select: groupRuns,
     refetchInterval: ({ state: { data } }) => choosePollMs(data),
   });
@@ -34,7 +34,7 @@ export const choosePollMs = (jobs: readonly JobView[] = []): number =>
 export const useOlderRun = (id: string, isNeeded: boolean) =>
   useQuery({
     queryKey: ['job', id],
-    queryFn: () => get<JobView>(`v1/jobs/${encodeURIComponent(id)}`),
+    queryFn: () => client.call('GET /v1/jobs/{id}', { job: id }),
     select: (job) => groupRuns([job])[0],
     enabled: isNeeded,
   });
@@ -79,14 +79,14 @@ function startOn(node: string | undefined, text: string, network: boolean): Prom
     network,
     ...(node !== undefined && { placement: { name: [node] } }),
   };
-  return submitOnce(JSON.stringify(body), async (header) => {
-    return (await (await post(`v1/jobs?wait=${waitMs}ms`, body, header)).json()) as JobView;
-  });
+  return submitOnce(JSON.stringify(body), (headers) =>
+    client.call('POST /v1/jobs', { wait: `${waitMs}ms` }, { upload: body, headers }),
+  );
 }
 
 /** Stops the command on all nodes where it still runs. */
 export async function stopRun({ jobs }: Run): Promise<void> {
   const open = jobs.filter((job) => ['waiting', 'running'].includes(getState(job, getNodeTime())));
-  await Promise.all(open.map(({ id }) => send(`v1/jobs/${id}`, { method: 'DELETE' })));
+  await Promise.all(open.map(({ id }) => client.call('DELETE /v1/jobs/{id}', { job: id })));
   await queries.invalidateQueries({ queryKey: ['commands'] });
 }

@@ -1,6 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
-import { queries, send } from '../api.js';
+import { client, queries } from '../api.js';
 
 /** The page keeps this number of bytes from the end of a command's output. The download contains the complete output. */
 const keptBytesMax = 256 * 1024;
@@ -28,7 +28,7 @@ export function useOutput(job: string, isOpen: boolean, commands: number) {
     queryKey,
     queryFn: async ({ signal }) => {
       const before = queries.getQueryData<Output>(queryKey) ?? nothing;
-      return readOutput(await send(`v1/jobs/${job}/output?from=${before.next}`, { signal }), before);
+      return readOutput(await client.open('GET /v1/jobs/{id}/output', { job, from: before.next }, { signal }), before);
     },
     refetchInterval: ({ state }) =>
       isOpen || state.data?.isComplete === false ? pollMs * Math.min(10, commands) : false,

@@ -1,7 +1,6 @@
-import type { JobRows } from '@das/contracts';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type KeyboardEvent, useState } from 'react';
-import { get } from '../api.js';
+import { client } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { Dialog } from '../ui/dialog.js';
 import { JobStateMark } from '../ui/state.js';
@@ -73,7 +72,7 @@ function useResults(text: string) {
   const nodes = useLive('cluster')?.nodes ?? [];
   const { data } = useQuery({
     queryKey: ['find', text],
-    queryFn: () => get<JobRows>(`v1/jobs?view=row&limit=${resultsMax}&search=${encodeURIComponent(text)}`),
+    queryFn: () => client.call('GET /v1/jobs?view=row', { limit: resultsMax, search: text }),
     placeholderData: keepPreviousData,
   });
   const found = text === '' ? [] : nodes.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));

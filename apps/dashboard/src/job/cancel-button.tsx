@@ -1,7 +1,7 @@
 import type { JobRow, JobView } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { queries, send } from '../api.js';
+import { client, queries } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { Dialog } from '../ui/dialog.js';
 import { Button } from '../ui/panel.js';
@@ -12,7 +12,7 @@ export function CancelButton({ job, row }: { readonly job: JobView; readonly row
   const [isAsking, setAsking] = useState(false);
   const isLost = useLive('connection')?.state === 'lost';
   const { mutate, isPending, error } = useMutation({
-    mutationFn: () => send(`v1/jobs/${job.id}`, { method: 'DELETE' }),
+    mutationFn: () => client.call('DELETE /v1/jobs/{id}', { job: job.id }),
     onSuccess: async () => {
       setAsking(false);
       await queries.invalidateQueries({ queryKey: ['job'] });

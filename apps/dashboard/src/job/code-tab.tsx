@@ -1,6 +1,6 @@
 import type { JobView, Submission } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
-import { send, useSupport } from '../api.js';
+import { client, useSupport } from '../api.js';
 import { formatBytes, formatCount } from '../format.js';
 import { type Fact, Facts } from '../ui/facts.js';
 import { toCommandLine } from '../submit/command-line.js';
@@ -68,7 +68,8 @@ function Items({ job }: { readonly job: JobView }) {
   const isSupported = useSupport('GET /v1/jobs/{id}/items');
   const { data, error, refetch } = useQuery({
     queryKey: ['items', job.id],
-    queryFn: async () => readLines(await send(`v1/jobs/${job.id}/items?limit=${itemsShown}`), itemsShown),
+    queryFn: async () =>
+      readLines(await client.open('GET /v1/jobs/{id}/items', { job: job.id, limit: itemsShown }), itemsShown),
     enabled: isSupported,
     staleTime: Infinity,
   });

@@ -1,7 +1,7 @@
 import type { FailureGroup } from '@das/contracts';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { send, toSessionUrl } from '../api.js';
+import { client, toSessionUrl } from '../api.js';
 import { formatNumber } from '../format.js';
 import { Button, Failed, Loading } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
@@ -13,14 +13,16 @@ import { toFailureCells } from './result-table.js';
 /** Maximum number of items in the table. The download contains all of them. */
 const shownMax = 100;
 
+const route = 'GET /v1/jobs/{id}/failures';
+
 /** Lists the failed items of a group on request, and offers them as a download. */
 export function FailedItems({ job, group }: { readonly job: string; readonly group: FailureGroup }) {
   const [isOpen, setOpen] = useState(false);
-  const path = `v1/jobs/${job}/failures?group=${group.id}`;
+  const request = { job, group: group.id };
   const { data, error, refetch } = useQuery({
     // The number in the key loads the table again while it grows.
-    queryKey: ['failed items', path, Math.min(group.items, shownMax + 1)],
-    queryFn: async () => readLines(await send(path), shownMax),
+    queryKey: ['failed items', request, Math.min(group.items, shownMax + 1)],
+    queryFn: async () => readLines(await client.open(route, request), shownMax),
     enabled: isOpen,
     placeholderData: keepPreviousData,
   });
@@ -30,7 +32,11 @@ export function FailedItems({ job, group }: { readonly job: string; readonly gro
         <Button small aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
           {isOpen ? 'Hide the items' : 'Show the items'}
         </Button>
-        <a className={`${ui.button} ${ui.small}`} href={toSessionUrl(path)} download={`${job}-${group.id}.ndjson`}>
+        <a
+          className={`${ui.button} ${ui.small}`}
+          href={toSessionUrl(route, request)}
+          download={`${job}-${group.id}.ndjson`}
+        >
           Download the items
         </a>
       </div>

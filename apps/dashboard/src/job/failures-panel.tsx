@@ -1,6 +1,6 @@
 import type { FailureGroup, FailuresView, JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
-import { get, useSupport } from '../api.js';
+import { client, useSupport } from '../api.js';
 import { formatCount, formatNumber } from '../format.js';
 import { useLiveJob } from '../live/connection.js';
 import { Failed, Loading, Panel } from '../ui/panel.js';
@@ -19,7 +19,7 @@ export function FailuresPanel({ job }: { readonly job: JobView }) {
   const failed = useLiveJob(job.id)?.failed ?? 0;
   const { data, error, refetch } = useQuery({
     queryKey: ['failures', job.id, hasEnded(job)],
-    queryFn: () => get<FailuresView>(`v1/jobs/${job.id}/failures`),
+    queryFn: () => client.call('GET /v1/jobs/{id}/failures', { job: job.id }),
     refetchInterval: ({ state }) => !hasEnded(job) && failed !== countItems(state.data) && pollMs,
   });
   const canFix = hasEnded(job) && data !== undefined && data.groups.length > 0;

@@ -44,7 +44,11 @@ export function LogsPanel({ job, isShort = false }: { readonly job: JobView; rea
           ) : (
             <FilterFields what="logs" filters={filters} states={streams} nodes={nodes} />
           )}
-          <a className={button} href={toSessionUrl(`v1/jobs/${job.id}/logs`)} download={`${job.name}.log`}>
+          <a
+            className={button}
+            href={toSessionUrl('GET /v1/jobs/{id}/logs', { job: job.id })}
+            download={`${job.name}.log`}
+          >
             Download
           </a>
         </div>

@@ -1,6 +1,6 @@
 import type { JobView, Report } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
-import { get, useSupport } from '../api.js';
+import { client, useSupport } from '../api.js';
 import { formatCount, formatDuration, formatNumber, formatShortTime } from '../format.js';
 import { Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
@@ -19,7 +19,7 @@ export function useReport(job: JobView) {
   const isSupported = useSupport('GET /v1/jobs/{id}/report');
   return useQuery({
     queryKey: ['report', job.id, hasEnded(job)],
-    queryFn: () => get<Report>(`v1/jobs/${job.id}/report`),
+    queryFn: () => client.call('GET /v1/jobs/{id}/report', { job: job.id }),
     enabled: isSupported,
     refetchInterval: ({ state: { data } }) => !hasEnded(job) && (data === undefined ? pollMsMin : toPollMs(data)),
   });

@@ -1,7 +1,8 @@
+import type { RequestAt } from '@das/client';
 import type { JobView } from '@das/contracts';
-import { useQuery } from '@tanstack/react-query';
+import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
-import { send, toSessionUrl } from '../api.js';
+import { client, toSessionUrl } from '../api.js';
 import { formatCount } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
@@ -16,31 +17,32 @@ const shownMax = 1_000;
 const shortMax = 8;
 const pollMs = 5_000;
 
+const route = 'GET /v1/jobs/{id}/results';
+
 /**
- * Returns the address of the results. Before the job has succeeded, only the results of single items are available. Returns undefined if
+ * Returns the request for the results. Before the job has succeeded, only the results of single items are available. Returns undefined if
  * the script has no such results, because it defines `reduce` or no `map`.
  */
-function findResults({ id, state, functions }: JobView): string | undefined {
-  if (state === 'succeeded') return `v1/jobs/${id}/results`;
-  return functions.map && !functions.reduce ? `v1/jobs/${id}/results?partial=1` : undefined;
+function findResults({ id, state, functions }: JobView): RequestAt<typeof route> | undefined {
+  if (state === 'succeeded') return { job: id };
+  return functions.map && !functions.reduce ? { job: id, partial: true } : undefined;
 }
 
 /** The first results as a table or as text, and all of them as a download. The overview shows results only if the job has succeeded. */
 export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; readonly isShort?: boolean }) {
   const max = isShort ? shortMax : shownMax;
   const hasSucceeded = job.state === 'succeeded';
-  const path = isShort && !hasSucceeded ? undefined : findResults(job);
+  const request = isShort && !hasSucceeded ? undefined : findResults(job);
   const { data, error, refetch } = useQuery({
-    queryKey: ['results', path, max],
-    queryFn: async () => readLines(await send(path ?? ''), max),
-    enabled: path !== undefined,
+    queryKey: ['results', request, max],
+    queryFn: request === undefined ? skipToken : async () => readLines(await client.open(route, request), max),
     staleTime: hasSucceeded ? Infinity : 0,
     refetchInterval: hasEnded(job) ? false : pollMs,
   });
   const [isText, setText] = useState(false);
   const table = data === undefined || isText ? undefined : toTable(data.lines);
   if (isShort && !hasSucceeded) return null;
-  if (path === undefined)
+  if (request === undefined)
     return (
       <Panel title="Results">
         <p className={ui.message}>
@@ -60,7 +62,7 @@ export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; 
               Text
             </Button>
           )}
-          <a className={`${ui.button} ${ui.small}`} href={toSessionUrl(path)} download={`${job.name}.ndjson`}>
+          <a className={`${ui.button} ${ui.small}`} href={toSessionUrl(route, request)} download={`${job.name}.ndjson`}>
             Download
           </a>
         </div>

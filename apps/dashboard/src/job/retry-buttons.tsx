@@ -1,6 +1,6 @@
 import type { JobRow, JobView } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
-import { post, queries, useSupport } from '../api.js';
+import { client, queries, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { submitOnce } from '../submit-once.js';
 import { Button } from '../ui/panel.js';
@@ -20,10 +20,9 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
   const isLost = useLive('connection')?.state === 'lost';
   const { mutate, isPending, error } = useMutation({
     mutationFn: (items: Items) =>
-      submitOnce(`retry ${job.id} ${items}`, async (header) => {
-        const response = await post(`v1/jobs/${job.id}/retry`, { items }, header);
-        return (await response.json()) as JobView;
-      }),
+      submitOnce(`retry ${job.id} ${items}`, (headers) =>
+        client.call('POST /v1/jobs/{id}/retry', { job: job.id }, { upload: { items }, headers }),
+      ),
     onSuccess: ({ id }) => {
       void queries.invalidateQueries({ queryKey: ['jobs'] });
       window.location.hash = `/jobs/${id}`;

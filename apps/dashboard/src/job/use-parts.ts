@@ -1,7 +1,7 @@
-import type { JobView, PartView } from '@das/contracts';
+import type { JobView } from '@das/contracts';
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
-import { get } from '../api.js';
+import { client } from '../api.js';
 import { type Filters, matchesPartView } from './filters.js';
 import { hasEnded } from '../live/use-job.js';
 
@@ -21,9 +21,7 @@ export function useParts(job: JobView, filters: Filters, wanted: Wanted) {
   const query = useInfiniteQuery({
     queryKey: ['parts', job.id, hasEnded(job)],
     queryFn: ({ pageParam }) =>
-      get<{ parts: PartView[]; next?: string }>(
-        `v1/jobs/${job.id}/parts?limit=${pageParts}${pageParam === '' ? '' : `&after=${encodeURIComponent(pageParam)}`}`,
-      ),
+      client.call('GET /v1/jobs/{id}/parts', { job: job.id, limit: pageParts, after: pageParam || undefined }),
     initialPageParam: '',
     getNextPageParam: ({ next }) => next,
     // The list is not updated while it contains more than one page. Otherwise, its rows would move while the user reads them.

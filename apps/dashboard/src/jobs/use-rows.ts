@@ -1,6 +1,6 @@
-import type { JobGroup, JobRows, JobsEvent, JobsSummary } from '@das/contracts';
+import type { JobGroup, JobRows, JobsEvent } from '@das/contracts';
 import { type InfiniteData, useInfiniteQuery, useQuery } from '@tanstack/react-query';
-import { get, queries } from '../api.js';
+import { client, queries } from '../api.js';
 
 /** The filter of the list. All values are strings from the address of the page. */
 export interface Filter {
@@ -20,13 +20,14 @@ const rowsPerPage = 100;
 export const useRows = (filter: Filter) =>
   useInfiniteQuery({
     queryKey: ['rows', filter],
-    queryFn: ({ pageParam }) => {
-      const given = { state: parseGroups(filter).join(','), search: filter.search, before: filter.before };
-      const query = new URLSearchParams({ view: 'row', limit: String(rowsPerPage) });
-      for (const [name, value] of Object.entries({ ...given, cursor: pageParam }))
-        if (value !== '') query.set(name, value);
-      return get<JobRows>(`v1/jobs?${query.toString()}`);
-    },
+    queryFn: ({ pageParam }) =>
+      client.call('GET /v1/jobs?view=row', {
+        limit: rowsPerPage,
+        state: parseGroups(filter).join(',') || undefined,
+        search: filter.search || undefined,
+        before: filter.before === '' ? undefined : Number(filter.before),
+        cursor: pageParam || undefined,
+      }),
     initialPageParam: '',
     getNextPageParam: ({ next }) => next,
     placeholderData: (previous) => previous ?? toFirstPage(filter),
@@ -43,6 +44,6 @@ function toFirstPage({ state, search, before }: Filter): InfiniteData<JobRows, s
 export const useSummary = () =>
   useQuery({
     queryKey: ['summary'],
-    queryFn: () => get<JobsSummary>('v1/jobs/summary?hours=168'),
+    queryFn: () => client.call('GET /v1/jobs/summary', { hours: 168 }),
     refetchInterval: 15_000,
   });

@@ -1,6 +1,6 @@
 import type { Change, ClusterEvent, JobsEvent, LiveJob, SpansEvent } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
-import { RequestError, queries, send, toSessionUrl } from '../api.js';
+import { RequestError, client, queries, toSessionUrl } from '../api.js';
 import { addChange, mergeCluster } from './merge.js';
 
 /** Time without events after which the connection counts as lost (ms). The node sends an event at least every 5 s. */
@@ -140,7 +140,7 @@ class LiveConnection {
     this.#lastAt = Date.now();
     this.#subjects = getSubjects();
     this.#isBusAway = false;
-    const source = (this.#source = new EventSource(toSessionUrl(`v1/live?watch=${this.#subjects}`)));
+    const source = (this.#source = new EventSource(toSessionUrl('GET /v1/live', { watch: this.#subjects })));
     const on = <T>(name: string, handle: (data: T) => void): void =>
       source.addEventListener(name, ({ data }: MessageEvent<string>) => {
         this.#noteEvent();
@@ -209,7 +209,7 @@ class LiveConnection {
     if (source.readyState !== EventSource.CLOSED || source !== this.#source) return;
     this.#source = undefined;
     this.#reopening = window.setTimeout(() => document.visibilityState === 'visible' && this.#open(), reconnectMs);
-    send('v1/session').catch((error: unknown) => {
+    client.open('GET /v1/session', {}).catch((error: unknown) => {
       if (error instanceof RequestError && error.status === 401 && !this.#isClosed) this.onSignedOut();
     });
   }

@@ -1,7 +1,7 @@
 import type { JobRow, JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
-import { get, getSubmission, queries, useSupport } from '../api.js';
+import { client, getSubmission, queries, useSupport } from '../api.js';
 import { useLiveJob, watch } from './connection.js';
 
 /** Returns whether a job has ended. An ended job never changes its state. */
@@ -17,7 +17,7 @@ export function useJob(id: string) {
     data: job,
     error,
     refetch,
-  } = useQuery({ queryKey: ['job', id], queryFn: () => get<JobView>(`v1/jobs/${encodeURIComponent(id)}`) });
+  } = useQuery({ queryKey: ['job', id], queryFn: () => client.call('GET /v1/jobs/{id}', { job: id }) });
   const jobId = job?.id;
   const isOpen = job !== undefined && !hasEnded(job);
   useEffect(() => (jobId !== undefined && isOpen ? watch(`job:${jobId}`) : undefined), [jobId, isOpen]);

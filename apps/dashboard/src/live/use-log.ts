@@ -1,6 +1,6 @@
 import type { JobView, LogLine, LogLines } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
-import { get, queries } from '../api.js';
+import { client, queries } from '../api.js';
 import { useLiveJob } from './connection.js';
 import { hasEnded } from './use-job.js';
 
@@ -54,7 +54,7 @@ export function useLog(job: JobView, isComplete: boolean) {
 }
 
 const readPage = (id: string, after?: number): Promise<LogLines> =>
-  get(`v1/jobs/${id}/logs?view=lines&limit=${pageLines}${after === undefined ? '' : `&after=${after}`}`);
+  client.call('GET /v1/jobs/{id}/logs?view=lines', { job: id, limit: pageLines, after });
 
 /** Reads the lines that follow those in `before`. The last page of the log is the first one that is not full. */
 async function readNewer(id: string, before: Log): Promise<Log> {

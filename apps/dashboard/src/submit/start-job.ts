@@ -1,5 +1,5 @@
 import type { JobView, OptionField } from '@das/contracts';
-import { get, post, send } from '../api.js';
+import { client } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
 import { type Draft, type InputKind, toSpec } from './draft.js';
 import { toInputFormat } from './input-format.js';
@@ -21,8 +21,8 @@ export function startJob(
   return submitOnce(describeContent('job', draft, input, files), async (header) => {
     const spec = toSpec(draft, fields);
     if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header });
-    const body = { ...spec, input: { job: draft.source.id, retry: draft.isOnlyFailed ? 'failed' : 'all' } };
-    return (await (await post('v1/jobs', body, header)).json()) as JobView;
+    const retry = draft.isOnlyFailed ? 'failed' : 'all';
+    return sendJob({ ...spec, input: { job: draft.source.id, retry } }, header);
   });
 }
 
@@ -38,11 +38,11 @@ export function startTrial(
 ): Promise<JobView> {
   return submitOnce(describeContent('trial', draft, input, files), async (header) => {
     const spec = { ...toSpec(draft, fields), sample: trialItems };
-    const query = `?wait=${trialWaitMs}ms`;
-    if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header, query });
+    const wait = `${trialWaitMs}ms`;
+    if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header, wait });
     const items = new File([await readItems(draft.source, draft.isOnlyFailed)], 'items.ndjson');
-    const { inputFiles } = await get<JobView>(`v1/jobs/${draft.source.id}`);
-    return sendFiles({ ...spec, input: { format: inputFiles === true ? 'files' : 'ndjson' } }, [items], header, query);
+    const { inputFiles } = await client.call('GET /v1/jobs/{id}', { job: draft.source.id });
+    return sendFiles({ ...spec, input: { format: inputFiles === true ? 'files' : 'ndjson' } }, [items], header, wait);
   });
 }
 
@@ -52,12 +52,14 @@ const describeContent = (what: string, draft: Draft, input: InputKind, files: re
 
 /** Returns the first items of a job, or the first items that failed. */
 async function readItems({ id }: NonNullable<Draft['source']>, isOnlyFailed: boolean): Promise<string> {
-  if (!isOnlyFailed) return (await send(`v1/jobs/${id}/items?limit=${trialItems}`)).text();
-  const lines = (await (await send(`v1/jobs/${id}/failures?items`)).text()).trim().split('\n').slice(0, trialItems);
+  const read = async (from: number, limit: number) =>
+    (await client.open('GET /v1/jobs/{id}/items', { job: id, from, limit })).text();
+  if (!isOnlyFailed) return read(0, trialItems);
+  const failures = await client.open('GET /v1/jobs/{id}/failures', { job: id, items: true });
+  const lines = (await failures.text()).trim().split('\n').slice(0, trialItems);
   // The list of failures does not contain the content of files, so each item is read by its number.
   const numbers = lines.flatMap((line) => (JSON.parse(line) as { item?: number }).item ?? []);
-  const read = async (item: number) => (await send(`v1/jobs/${id}/items?from=${item}&limit=1`)).text();
-  return (await Promise.all(numbers.map(read))).join('');
+  return (await Promise.all(numbers.map((item) => read(item, 1)))).join('');
 }
 
 interface Submission {
@@ -66,28 +68,31 @@ interface Submission {
   readonly input: InputKind;
   readonly files: readonly File[];
   readonly header: KeyHeader;
-  readonly query?: string;
+  readonly wait?: string;
 }
 
-async function submit({ spec, draft, input, files, header, query = '' }: Submission): Promise<JobView> {
+async function submit({ spec, draft, input, files, header, wait }: Submission): Promise<JobView> {
   const withFormat = { ...spec, input: toInputFormat(draft.format) };
-  if (input === 'lines') return sendFiles(withFormat, [new File([draft.lines], 'items.txt')], header, query);
-  if (input === 'files' && !draft.isEachFile) return sendFiles(withFormat, files, header, query);
+  if (input === 'lines') return sendFiles(withFormat, [new File([draft.lines], 'items.txt')], header, wait);
+  if (input === 'files' && !draft.isEachFile) return sendFiles(withFormat, files, header, wait);
   const given =
     input === 'numbers'
       ? { input: { range: [Number(draft.from), Number(draft.to)] } }
       : input === 'files'
         ? { input: { files: await storeFiles(files) } }
         : {};
-  return (await (await post(`v1/jobs${query}`, { ...spec, ...given }, header)).json()) as JobView;
+  return sendJob({ ...spec, ...given }, header, wait);
 }
 
+const sendJob = (upload: object, headers: KeyHeader, wait?: string): Promise<JobView> =>
+  client.call('POST /v1/jobs', { wait }, { upload, headers });
+
 /** Submits a job together with files. The lines or rows of the files are the items. */
-async function sendFiles(spec: object, files: readonly File[], header: KeyHeader, query = ''): Promise<JobView> {
+async function sendFiles(spec: object, files: readonly File[], header: KeyHeader, wait?: string): Promise<JobView> {
   const body = new FormData();
   body.append('spec', JSON.stringify(spec));
   for (const file of files) body.append('input', file, file.name);
-  return (await (await send(`v1/jobs${query}`, { method: 'POST', body, headers: header })).json()) as JobView;
+  return sendJob(body, header, wait);
 }
 
 /** Uploads files that are items. Returns references to the stored files. */
@@ -97,9 +102,7 @@ async function storeFiles(files: readonly File[]): Promise<object[]> {
   const storeNext = async (): Promise<void> => {
     for (let at = next++; at < files.length; at = next++) {
       const file = files[at] as File;
-      const headers = { 'content-type': 'application/octet-stream' };
-      const response = await send('v1/objects', { method: 'POST', body: file, headers });
-      const { sha256 } = (await response.json()) as { sha256: string };
+      const { sha256 } = await client.call('POST /v1/objects', {}, { upload: file });
       stored[at] = { name: file.name, modifiedMs: file.lastModified, object: sha256 };
     }
   };

@@ -1,6 +1,6 @@
 import type { JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
-import { get, send } from '../api.js';
+import { client } from '../api.js';
 import { formatCount, formatDuration } from '../format.js';
 import { readLines } from '../live/read-lines.js';
 import { hasEnded } from '../live/use-job.js';
@@ -18,14 +18,17 @@ export function useTrial(started: JobView | undefined) {
   const id = started?.id ?? '';
   const { data: job = started } = useQuery({
     queryKey: ['trial', id],
-    queryFn: () => get<JobView>(`v1/jobs/${id}`),
+    queryFn: () => client.call('GET /v1/jobs/{id}', { job: id }),
     enabled: started !== undefined && !hasEnded(started),
     refetchInterval: ({ state: { data } }) => (data !== undefined && hasEnded(data) ? false : pollMs),
   });
   const isEnded = job !== undefined && hasEnded(job);
   const output = useQuery({
     queryKey: ['trial output', id],
-    queryFn: async () => (job?.state === 'succeeded' ? readLines(await send(`v1/jobs/${id}/results`), shownMax) : null),
+    queryFn: async () =>
+      job?.state === 'succeeded'
+        ? readLines(await client.open('GET /v1/jobs/{id}/results', { job: id }), shownMax)
+        : null,
     enabled: isEnded,
     staleTime: Infinity,
   });
@@ -44,7 +47,7 @@ export function TrialPanel({ trial: { job, output } }: { readonly trial: Trial }
         <h2>Tried with {trialItems} items</h2>
         <p role="status">{describe(job, results?.lines.length, wallMs)}</p>
         {!hasEnded(job) && (
-          <Button small onClick={() => void send(`v1/jobs/${job.id}`, { method: 'DELETE' })}>
+          <Button small onClick={() => void client.call('DELETE /v1/jobs/{id}', { job: job.id })}>
             Stop
           </Button>
         )}

@@ -1,7 +1,6 @@
-import type { JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useCallback, useEffect, useState } from 'react';
-import { get, getSubmission, queries } from '../api.js';
+import { client, getSubmission, queries } from '../api.js';
 import { parseExactJson } from '../exact-json.js';
 import { hasEnded } from '../live/use-job.js';
 import { type Draft, defaults, createDraft } from './draft.js';
@@ -42,8 +41,8 @@ export function useDraft(from: string | null) {
   const { data, error, refetch } = useQuery({
     queryKey: ['submission', from],
     queryFn: async () => {
-      const path = `v1/jobs/${encodeURIComponent(from ?? '')}`;
-      const [submission, job] = await Promise.all([getSubmission(from ?? ''), get<JobView>(path)]);
+      const id = from ?? '';
+      const [submission, job] = await Promise.all([getSubmission(id), client.call('GET /v1/jobs/{id}', { job: id })]);
       const isOpen = !hasEnded(job);
       const source = { id: job.id, name: job.name, failed: isOpen ? 0 : job.items.failed };
       const copy = createDraft(submission, await queries.ensureQueryData(fieldsQuery), source);

@@ -1,6 +1,5 @@
-import type { ScriptInspection } from '@das/contracts';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { post } from '../api.js';
+import { client } from '../api.js';
 import { useSettled } from '../ui/settled.js';
 import type { Draft } from './draft.js';
 
@@ -15,8 +14,7 @@ export function useInspection({ kind, filename, text }: Draft) {
   const language = kind === 'command' ? { language: kind } : {};
   const query = useQuery({
     queryKey: ['inspect', kind, filename, settled],
-    queryFn: async () =>
-      (await (await post('v1/scripts/inspect', { ...language, filename, text: settled })).json()) as ScriptInspection,
+    queryFn: () => client.call('POST /v1/scripts/inspect', { ...language, filename, text: settled }),
     enabled: isChecked,
     placeholderData: keepPreviousData,
     staleTime: Infinity,

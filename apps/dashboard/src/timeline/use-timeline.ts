@@ -1,7 +1,7 @@
 import type { JobView, SpansEvent, Timeline } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useMemo, useRef } from 'react';
-import { get, queries } from '../api.js';
+import { client, queries } from '../api.js';
 import { onSpans, useLive } from '../live/connection.js';
 import type { Period } from './axis.js';
 import { type AttemptsEvent, mergeSpans, prepareTimeline } from './merge-spans.js';
@@ -28,7 +28,7 @@ export function useTimeline(job: JobView, view: Period | undefined) {
     refetch,
   } = useQuery({
     queryKey: ['timeline', job.id],
-    queryFn: async () => addLatest(await get<Timeline>(`v1/jobs/${job.id}/timeline`), latest.current),
+    queryFn: async () => addLatest(await client.call('GET /v1/jobs/{id}/timeline', { job: job.id }), latest.current),
     structuralSharing: false,
     staleTime: Infinity,
   });
@@ -93,9 +93,11 @@ function usePart(id: string, whole: Timeline | undefined, view: Period | undefin
   const { data } = useQuery({
     queryKey: ['timeline', id, period?.from, period?.to],
     queryFn: () =>
-      get<Timeline>(
-        `v1/jobs/${id}/timeline?from=${(whole?.startedAt ?? 0) + (period?.from ?? 0)}&to=${(whole?.startedAt ?? 0) + (period?.to ?? 0)}`,
-      ),
+      client.call('GET /v1/jobs/{id}/timeline', {
+        job: id,
+        from: (whole?.startedAt ?? 0) + (period?.from ?? 0),
+        to: (whole?.startedAt ?? 0) + (period?.to ?? 0),
+      }),
     enabled: period !== undefined,
     structuralSharing: false,
     staleTime: Infinity,

@@ -52,7 +52,8 @@ export function toHttpRequest(route: HttpRoute, request: object, isUpload = fals
     fields.delete(field);
   }
   if (hasBody && !isUpload) return { method, target, body: Object.fromEntries(fields) };
-  const pairs = [...fields].map(([name, value]) => `${name}=${encodeURIComponent(String(value))}`);
+  const format = (value: unknown) => encodeURIComponent(String(typeof value === 'boolean' ? Number(value) : value));
+  const pairs = [...fields].map(([name, value]) => `${name}=${format(value)}`);
   const query = [...(selector ? [selector] : []), ...pairs].join('&');
   return { method, target: query === '' ? target : `${target}?${query}`, body: undefined };
 }

@@ -3,11 +3,11 @@ import { access } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
 import { findNatsServer, findPostgres, findSupervisor, readState } from '@das/supervisor';
-import type { NodeView } from '@das/contracts';
+import { api } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { type LeaderView, listLeaderProblems } from '../cluster.js';
+import { listLeaderProblems } from '../cluster.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
 import { checkDisk } from './doctor-disk.js';
@@ -102,11 +102,8 @@ async function checkCluster(context: Context, local: LocalState): Promise<Findin
     const client = await context.createClient();
     if (client.urls.length === 0)
       return [{ level: 'warning', what: 'cluster', says: 'none found; start one with `das up`, or set DAS_URL' }];
-    await client.open('/health/ready');
-    const [{ nodes }, lead] = await Promise.all([
-      client.get<{ nodes: NodeView[] }>('/v1/nodes'),
-      client.get<LeaderView>('/v1/leader'),
-    ]);
+    await client.open(api.isReady, {});
+    const [{ nodes }, lead] = await Promise.all([client.call(api.listNodes, {}), client.call(api.getLeader, {})]);
     const alive = nodes.filter(({ state }) => state === 'alive').length;
     findings.push({
       level: alive === nodes.length ? 'ok' : 'warning',

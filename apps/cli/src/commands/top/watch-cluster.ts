@@ -1,5 +1,5 @@
 import { type ClusterClient, NoClusterError, ProblemError, readBody, readServerEvents, withWatch } from '@das/client';
-import type { ClusterEvent, JobRow, JobsEvent, NodeView } from '@das/contracts';
+import { type ClusterEvent, type JobRow, type JobsEvent, type NodeView, api } from '@das/contracts';
 import type { TopView } from './layout.js';
 
 /** Pause before the stream is opened again (ms). */
@@ -17,7 +17,7 @@ export async function* watchCluster(client: ClusterClient, signal: AbortSignal):
     const frozen = new AbortController();
     try {
       const init = { signal: AbortSignal.any([signal, frozen.signal]) };
-      const body = readBody(await client.open('/v1/live', { watch: 'cluster,jobs' }, init));
+      const body = readBody(await client.open(api.watch, { watch: 'cluster,jobs' }, init));
       const watch = () => client.clock.callAfter(silentMsMax, () => frozen.abort());
       yield* readViews(readServerEvents(withWatch(body, watch)));
     } catch (thrown) {

@@ -1,0 +1,46 @@
+import { text } from 'node:stream/consumers';
+import { api } from '@das/contracts';
+import { startTestServer } from '@das/testing/http';
+import { NodeClient } from './client.js';
+
+describe('a call of an operation', () => {
+  let client: NodeClient;
+  beforeEach(async () => {
+    const url = await startTestServer((request, response) => {
+      const { method, url: target, headers } = request;
+      void text(request).then((body) => response.end(JSON.stringify([method, target, headers['content-type'], body])));
+    });
+    client = new NodeClient(url);
+  });
+
+  it('is the same with the row of the table and with its route', async () => {
+    const sent = ['DELETE', '/v1/jobs/j-1', null, ''];
+    expect(await client.call(api.cancelJob, { job: 'j-1' })).toEqual(sent);
+    expect(await client.call('DELETE /v1/jobs/{id}', { job: 'j-1' })).toEqual(sent);
+  });
+
+  it('sends the fields of a POST as JSON', async () => {
+    const sent = await client.call(api.findMissingObjects, { sha256: [] });
+    expect(sent).toEqual(['POST', '/v1/objects/missing', 'application/json', '{"sha256":[]}']);
+  });
+
+  it.each([
+    [{ name: 'a' }, 'application/json', '{"name":"a"}'],
+    [new Blob(['bytes']), 'application/octet-stream', 'bytes'],
+    [new FormData(), expect.stringContaining('multipart/form-data; boundary='), expect.any(String)],
+  ])('sends an upload as the body, and the fields as the query: %p', async (upload, type, body) => {
+    const sent = await client.call(api.submitJob, { wait: '1s' }, { upload });
+    expect(sent).toEqual(['POST', '/v1/jobs?wait=1s', type, body]);
+  });
+
+  it('compiles only if it matches the table', async () => {
+    // @ts-expect-error The field `job` is missing.
+    await client.call(api.getJob, {});
+    // @ts-expect-error The table has no such route.
+    await client.call('GET /v1/job', {});
+    // @ts-expect-error The operation has no upload.
+    await client.call(api.drainNode, { node: 'a' }, { upload: new Blob([]) });
+    // @ts-expect-error The reply has no such field.
+    expect((await client.call(api.listNodes, {})).jobs).toBeUndefined();
+  });
+});

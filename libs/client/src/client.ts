@@ -1,0 +1,86 @@
+import { type InputOf, type OperationAt, type RestOperation, toHttpRequest } from '@das/contracts';
+import { ProblemError, parseProblem } from './errors.js';
+
+/** The method and path of an operation, such as `GET /v1/jobs/{id}`. */
+export type Route = RestOperation['http'];
+/** A row of the table `api`, or only its route. A web page uses the route, because the table would add all schemas to its bundle. */
+export type Operation<R extends Route> = R | { readonly http: R };
+/** The fields of the path, together with those of the query or of the JSON body. */
+export type RequestAt<R extends Route> = InputOf<OperationAt<R>>;
+
+type ReplyOf<O> = O extends { reply: { _zod: { output: infer Reply } } } ? Reply : never;
+type JsonUploadOf<O> = O extends { upload: { 'application/json': { _zod: { input: infer Json } } } } ? Json : never;
+type UploadOf<O> = O extends { upload: object } ? JsonUploadOf<O> | FormData | Blob : never;
+
+/** Options that every operation accepts. */
+export interface RequestOptions {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Aborts the request and the reading of the response body. */
+  readonly signal?: AbortSignal | undefined;
+}
+type OptionsAt<R extends Route> = RequestOptions & {
+  /** The body of an operation that declares an upload: a form, bytes, or a value that is sent as JSON. */
+  readonly upload?: UploadOf<OperationAt<R>>;
+};
+
+/** The arguments of `fetch`, without the address. */
+export interface HttpInit extends RequestOptions {
+  readonly method: string;
+  readonly body?: string | FormData | Blob;
+}
+
+/** Returns the route of an operation. */
+export const getRoute = <R extends Route>(operation: Operation<R>): R =>
+  typeof operation === 'string' ? operation : operation.http;
+
+/** Calls the operations of the REST API. A subclass decides which node gets a request. */
+export abstract class Client {
+  /** Returns the JSON reply of an operation. The client trusts the node and does not validate it. @throws the errors of `send`. */
+  async call<R extends Route>(
+    operation: Operation<R>,
+    request: RequestAt<R>,
+    options?: OptionsAt<R>,
+  ): Promise<ReplyOf<OperationAt<R>>> {
+    return (await (await this.open(operation, request, options)).json()) as ReplyOf<OperationAt<R>>;
+  }
+
+  /** Returns the successful response of an operation, whose body is not read yet. @throws the errors of `send`. */
+  open<R extends Route>(operation: Operation<R>, request: RequestAt<R>, options: OptionsAt<R> = {}): Promise<Response> {
+    const { upload, headers, signal } = options;
+    const { method, target, body: fields } = toHttpRequest(getRoute(operation), request, upload !== undefined);
+    const { type, body } = encodeBody(upload ?? fields);
+    return this.send(target, { method, body, signal, headers: { ...(type && { 'content-type': type }), ...headers } });
+  }
+
+  /** Sends a request to `target`, a path with its query. Rejects unless the response is successful. */
+  protected abstract send(target: string, init: HttpInit): Promise<Response>;
+}
+
+/** A form gets no type here, because `fetch` adds one with the boundary. */
+function encodeBody(value: unknown): { readonly type?: string; readonly body?: HttpInit['body'] } {
+  if (value === undefined || value instanceof FormData) return { body: value };
+  if (value instanceof Blob) return { type: 'application/octet-stream', body: value };
+  return { type: 'application/json', body: JSON.stringify(value) };
+}
+
+/** Sends each request once, to one node, and without a time limit. */
+export class NodeClient extends Client {
+  constructor(
+    readonly url: string,
+    /** The credentials, such as the header `authorization`. */
+    readonly headers: Readonly<Record<string, string>> = {},
+    protected readonly fetchUrl = (address: string, init: RequestInit): Promise<Response> => fetch(address, init),
+  ) {
+    super();
+  }
+
+  /** @throws ProblemError; the error of `fetch` if the node does not respond. */
+  protected async send(target: string, init: HttpInit): Promise<Response> {
+    const response = await this.fetchUrl(`${this.url}${target}`, {
+      ...init,
+      headers: { ...this.headers, ...init.headers },
+    });
+    if (!response.ok) throw new ProblemError(parseProblem(response.status, await response.text()));
+    return response;
+  }
+}
