@@ -14,7 +14,7 @@ import type { Database, Query } from '../database/database.js';
 import { BlockEntity } from '../database/entities.js';
 import { inline, nowMs, raw, sql } from '../database/sql.js';
 import { pack, unpack } from '../tables/pack.js';
-import type { BlockCache } from './block-cache.js';
+import type { BlockCache } from '../tables/block-cache.js';
 import {
   type FactsRow,
   findJob,

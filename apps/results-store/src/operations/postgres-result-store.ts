@@ -5,7 +5,7 @@ import type { JobId } from '@das/kernel';
 import type { Database } from '../database/database.js';
 import { sql } from '../database/sql.js';
 import * as plans from './save-plan.js';
-import { BlockCache } from './block-cache.js';
+import { BlockCache } from '../tables/block-cache.js';
 import * as code from './code.js';
 import { createJob } from './create-job.js';
 import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
