@@ -14,8 +14,8 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const reports = join(root, 'coverage');
 const getBinPath = (name) => join(root, 'node_modules', '.bin', name);
 /**
- * The test tier. `npm test` runs the fast tests. `--ci` adds the slow tests, `--full` adds more random cases, and `--nightly` runs random
- * cases for hours.
+ * The test tier. `npm test` runs the fast tests. `--ci` adds the slow tests, with one case of each kind of fault. `--full` adds all
+ * faults and more random cases, and `--nightly` runs random cases for hours.
  */
 const tier = ['nightly', 'full', 'ci'].find((name) => process.argv.includes(`--${name}`)) ?? 'test';
 await prepare({ interop: tier !== 'test' });

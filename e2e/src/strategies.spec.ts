@@ -38,10 +38,7 @@ async function das(running: TestCluster, rest: Rest, command: string): Promise<s
   return stdout;
 }
 
-/** These tests take long, so they run only in `npm test -- --full` and `npm test -- --nightly`. */
-const whenFull = full ? describe : describe.skip;
-
-whenFull.each([
+describe.each([
   ['raft', voters],
   ['lease', {}],
 ])('three nodes with DAS_ELECTION=%s', (strategy, more) => {
@@ -55,6 +52,9 @@ whenFull.each([
     await testLeaderFailure(running);
   });
 });
+
+/** These tests take long, so they run only in `npm test -- --full` and `npm test -- --nightly`. */
+const whenFull = full ? describe : describe.skip;
 
 whenFull('raft without a majority', () => {
   it('reports the voters that do not reply, and elects a leader when one of them is available again', async () => {

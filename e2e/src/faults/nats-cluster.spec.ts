@@ -4,10 +4,9 @@ import { NatsTrio } from './nats-trio.js';
 import { expectCompleteResult, full, waitForMidway, work } from './work.js';
 
 const shape = work(400, 0.08);
+const whenFull = full ? it : it.skip;
 
-const whenFull = full ? describe : describe.skip;
-
-whenFull('a NATS cluster with three servers', () => {
+describe('a NATS cluster with three servers', () => {
   let trio: NatsTrio;
   beforeAll(async () => void (trio = await NatsTrio.start()));
   const running = clusterForTests(() => ({ natsUrl: trio.url, env: { DAS_NATS_TOKEN: trio.token } }));
@@ -37,7 +36,7 @@ whenFull('a NATS cluster with three servers', () => {
     await runWithout((leader) => trio.findServer(`${leader}/job-splitter`));
   });
 
-  it('loses no result and no event if the leader of the event stream is killed', async () => {
+  whenFull('loses no result and no event if the leader of the event stream is killed', async () => {
     const { leader, copies } = await trio.findStreamHolders('das-events');
     expect(copies).toBe(3);
     const job = await runWithout(async () => leader);

@@ -5,6 +5,8 @@ import { expectCompleteResult, full, waitForMidway, work } from './work.js';
 
 const whenPossible = canHaveNetwork ? describe : describe.skip;
 const whenFull = full ? it : it.skip;
+/** Without `--full`, only the first case of a table runs. */
+const pickCases = <T>(cases: T[]): T[] => (full ? cases : cases.slice(0, 1));
 const shape = work(full ? 240 : 160, 0.08);
 const flapMs = 1_000;
 /**
@@ -63,23 +65,25 @@ whenPossible('a cluster with network faults', () => {
     },
   );
 
-  whenFull('completes the job if two groups of nodes cannot reach each other, but can reach the servers', async () => {
+  it('completes the job if two groups of nodes cannot reach each other, but can reach the servers', async () => {
     const { leader } = await cluster.waitForLeader(cluster.nodes);
     const [one, two] = [others(leader)[0]!, others(leader)[1]!];
     await runWithFault(one, () => network.between([one, two], others(one, two), 'cut'));
   });
 
-  whenFull.each<[string, (leader: string) => Promise<void>]>([
-    ['can send but not receive', (leader) => network.oneWay([...others(leader), ...servers], [leader], 'cut')],
-    ['can receive but not send', (leader) => network.oneWay([leader], [...others(leader), ...servers], 'cut')],
-    ['cannot reach NATS', (leader) => network.between([leader], [bus], 'cut')],
-  ])('elects a new leader if the leader %s', async (_, cut) => {
+  it.each(
+    pickCases<[string, (leader: string) => Promise<void>]>([
+      ['can send but not receive', (leader) => network.oneWay([...others(leader), ...servers], [leader], 'cut')],
+      ['can receive but not send', (leader) => network.oneWay([leader], [...others(leader), ...servers], 'cut')],
+      ['cannot reach NATS', (leader) => network.between([leader], [bus], 'cut')],
+    ]),
+  )('elects a new leader if the leader %s', async (_, cut) => {
     const { leader } = await cluster.waitForLeader(cluster.nodes);
     await runWithFault(others(leader)[0]!, () => cut(leader));
     await cluster.waitForLeader(others(leader));
   });
 
-  whenFull('completes the job if the leader cannot reach the database', async () => {
+  it('completes the job if the leader cannot reach the database', async () => {
     const { leader } = await cluster.waitForLeader(cluster.nodes);
     await runWithFault(others(leader)[0]!, () => network.between([leader], [database], 'cut'));
   });
@@ -91,11 +95,11 @@ whenPossible('a cluster with network faults', () => {
     });
   });
 
-  whenFull('completes the job with a delay of 25 ms in each direction', async () => {
+  it('completes the job with a delay of 25 ms in each direction', async () => {
     await runWithFault(cluster.nodes[1]!, () => network.between(network.hosts, network.hosts, { delayMs: 25 }));
   });
 
-  whenFull.each([10, 30])(
+  it.each(pickCases([10, 30]))(
     'completes the job with %i %% packet loss',
     async (lossPercent) => {
       const { lost } = await network.counts();
@@ -110,7 +114,7 @@ whenPossible('a cluster with network faults', () => {
     lossyMs + 60_000,
   );
 
-  whenFull('completes the job if the connection of the leader fails repeatedly', async () => {
+  it('completes the job if the connection of the leader fails repeatedly', async () => {
     const { leader } = await cluster.waitForLeader(cluster.nodes);
     const contact = others(leader)[0]!;
     const job = await cluster.rest(contact).submit(shape.submission);

@@ -1,7 +1,7 @@
 import { ReplicatedPostgres, queryOnce } from '@das/testing';
 import { startLine } from '../command-line.js';
 import { clusterForTests, until } from '../harness.js';
-import { expectCompleteResult, full, waitForMidway, work } from './work.js';
+import { expectCompleteResult, waitForMidway, work } from './work.js';
 
 const shape = work(400, 0.08);
 
@@ -30,9 +30,7 @@ describe('a job that only the primary has stored', () => {
   });
 });
 
-const whenFull = full ? describe : describe.skip;
-
-whenFull('a Postgres with a synchronous standby', () => {
+describe('a Postgres with a synchronous standby', () => {
   let postgres: ReplicatedPostgres;
   beforeAll(async () => void (postgres = await ReplicatedPostgres.start()));
   const running = clusterForTests(() => ({ databaseUrl: postgres.url }));
