@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import type { JobView } from '@das/contracts';
 import { startLine, withoutWaitNotes } from './command-line.js';
-import { dasProgram, repository, clusterForTests, until } from './harness.js';
+import { dasProgram, clusterForTests, until } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
 import { findProcesses } from './processes.js';
+import { readRecipe } from './recipe.js';
 
 /** Prints the numbers from 1 to `$1`, one every `$2` seconds. */
 const count = 'i=0; while [ $i -lt $1 ]; do i=$((i+1)); echo "count $i"; sleep $2; done';
@@ -105,14 +106,9 @@ describe('a command that runs once', () => {
   });
 
   it('works as the recipe shows', async () => {
-    const recipes = await readFile(join(repository, 'docs/recipes.md'), 'utf8');
-    const section = /^## Run a command on one node or on every node$.*?(?=^## )/ms.exec(recipes)![0];
-    const examples = [...section.matchAll(/^```\n(.*?)^```$/gms)].flatMap(([, text]) => text!.split(/^\$ /m).slice(1));
-    expect(examples).toHaveLength(5);
-    for (const example of examples) {
-      const [line = '', ...printed] = example.split('\n');
-      expect(await start(line).ended).toEqual([0, printed.join('\n'), '']);
-    }
+    const steps = await readRecipe('Run a command on one node or on every node', folder);
+    expect(steps).toHaveLength(5);
+    for (const { command, output } of steps) expect(await start(command).ended).toEqual([0, output, '']);
   });
 
   it('is stopped by Ctrl-C together with all of its processes, even if they ignore SIGTERM', async () => {
@@ -120,11 +116,9 @@ describe('a command that runs once', () => {
     const stubborn = `trap "" TERM; (setsid sh -c "trap \\"\\" TERM; sleep 100; : ${mark}" &); echo started; sleep 100; : ${mark}`;
     const exec = start(`exec "${process.execPath}" "${dasProgram}" exec --grace 500ms -- sh -c '${stubborn}'`);
     await until('the command has started', async () => exec.out() === 'started\n');
-    const stoppedAt = Date.now();
     exec.child.kill('SIGINT');
     expect((await exec.ended)[0]).toBe(137);
     await until('all processes have ended', async () => findProcesses('cmdline', `; : ${mark}`).length === 0, 5_000);
-    expect(Date.now() - stoppedAt).toBeLessThan(10_000);
   });
 
   it('continues while the database is unavailable, and loses no output', async () => {

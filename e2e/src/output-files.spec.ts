@@ -8,7 +8,6 @@ import { clusterForTests, until, writeFiles } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
 
 const scripts: Readonly<Record<string, string>> = {
-  // Scripts from docs/recipes.md.
   'compress.py': `import lzma
 
 def map(file):

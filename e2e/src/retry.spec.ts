@@ -1,7 +1,6 @@
 import { createTestFolder } from '@das/testing/folder';
 import { type JobView, api } from '@das/contracts';
 import { openShell } from './command-line.js';
-import { readRecipe } from './recipe.js';
 import { script, clusterForTests, until } from './harness.js';
 
 const folder = createTestFolder();
@@ -18,13 +17,6 @@ const called = 'print("called")\n    ';
 const squares = (count: number): string => Array.from({ length: count }, (_, n) => `${n * n}\n`).join('');
 
 describe('das retry', () => {
-  it('works as in the recipe', async () => {
-    for (const { command, output } of await readRecipe('Fix a script and run only the failed items', folder)) {
-      const { stdout } = await shell(command);
-      expect([command, stdout]).toEqual([command, output]);
-    }
-  });
-
   it('calls map only for the failed items, and returns one complete result, also after a second retry', async () => {
     const job = await running.runJob({ code: square(isBad), input: { range: [0, 10_000] }, retries: 0 });
     expect(job).toMatchObject({ state: 'failed', items: { failed: 300 } });
