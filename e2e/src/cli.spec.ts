@@ -174,7 +174,9 @@ describe('das up --detach', () => {
     const { code, stderr } = await das(['--home', 'failing', 'up', '--detach', '--nodes', '1'], '', nowhere);
     expect([code, stderr]).toEqual([1, expect.stringMatching(/^error: the cluster did not start: .*127\.0\.0\.1:9/m)]);
     const log = await readFile(join(folder, 'failing/log/supervisor.log'), 'utf8');
-    expect(log).toMatch(/^\d{4}-\S+Z {2}starting …\n\d{4}-\S+Z {2}error: /);
+    // The variables of the test run begin with DAS_, so they cause warnings.
+    const lines = log.replaceAll(/^warning: DAS_\w+ is not a setting.*\n/gm, '');
+    expect(lines).toMatch(/^\d{4}-\S+Z {2}starting …\n\d{4}-\S+Z {2}error: /);
   });
 
   it('starts one node, passes on LD_LIBRARY_PATH, warns of a weaker sandbox, and remembers its settings', async () => {

@@ -102,6 +102,8 @@ interface Case {
   readonly refusedBy?: readonly Kind[] | undefined;
   /** The option describes the items or the code. A retry refuses it, unless it gets new code. */
   readonly isFixed?: boolean;
+  /** The kind of job whose retry accepts the option although it is fixed. */
+  readonly addedTo?: Kind;
 }
 
 const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
@@ -147,6 +149,7 @@ const cases: Record<string, Case> = {
     check: has({ code: { bundle: expect.any(String) } }),
     refusedBy: ['bundle'],
     isFixed: true,
+    addedTo: 'command',
   },
   '--entry': {
     words: ['--entry', 'other.py'],
@@ -181,7 +184,8 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       const refusal = { code: 2, err: expect.stringContaining(flag) };
       const isRefused = one.refusedBy?.includes(kind) === true;
       const changed = await das('retry', plain, '--detach', ...one.words);
-      if (isRefused || one.isFixed === true) expect(changed).toMatchObject(one.isFixed ? { code: 2 } : refusal);
+      const isFixed = one.isFixed === true && one.addedTo !== kind;
+      if (isRefused || isFixed) expect(changed).toMatchObject(isFixed ? { code: 2 } : refusal);
       else one.check(await end(getId(changed)));
 
       const submitted = await run('--detach', ...one.words);
