@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { chmod, mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createTestFolder } from '@das/testing/folder';
 import { FakeClock, flushPromises, isRunning, until } from '@das/testing';
 import { testNodeLimits } from '../core/node-limits.js';
