@@ -208,8 +208,8 @@ for (const [path, text] of [
   ['apps/cli/src/core/setting-names.ts', settingNames],
 ]) {
   const file = join(root, path);
-  const { format } = await import('prettier');
-  const expected = await format(text, { filepath: file, printWidth: 120, singleQuote: path.endsWith('.ts') });
+  const { format, resolveConfig } = await import('prettier');
+  const expected = await format(text, { ...(await resolveConfig(file)), filepath: file });
   if (!process.argv.includes('--check')) writeFileSync(file, expected);
   else if (readFileSync(file, 'utf8') !== expected) {
     outdated += 1;
