@@ -157,7 +157,7 @@ export const folders = {
     operations: ['body', 'shared'],
     locks: ['operations'],
     objects: ['body', 'operations', 'shared'],
-    auth: ['operations'],
+    auth: ['operations', 'shared'],
     cluster: ['operations', 'shared'],
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
