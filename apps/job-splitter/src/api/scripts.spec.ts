@@ -41,4 +41,26 @@ describe('the requests that help to write a script', () => {
     expect(await list({ items: ['a', { b: 1 }] })).toBe('{"b":1}\n');
     expect(await list({ range: [5, 9] })).toBe('6\n7\n');
   });
+
+  it('return large items in pages over NATS, and all at once over REST', async () => {
+    const lines = ['a', 'b', 'c', 'd', 'e'].map((letter) => `"${letter.repeat(800_000)}"\n`);
+    const { body: job } = await api.rest
+      .post('/v1/jobs')
+      .field('spec', JSON.stringify({ code: { text }, input: { format: 'ndjson' } }))
+      .attach('input', Buffer.from(lines.join('')), 'items.ndjson');
+    const shorten = (items: string) => items.replace(/[a-e]{9,}/g, (letters) => `${letters[0]} × ${letters.length}`);
+    let [received, cursor] = ['', undefined as string | undefined];
+    do {
+      const payload = Buffer.from(JSON.stringify({ job: job.id, from: 1, limit: 3, cursor }));
+      const reply = await api.plain.request(
+        { subject: 'das.v1.jobs.items', envelope: {}, payload },
+        { timeoutMs: 5_000 },
+      );
+      received += Buffer.from(reply.payload).toString();
+      cursor = reply.headers?.['das-next'];
+    } while (cursor !== undefined);
+    const expected = shorten(lines.slice(1, 4).join(''));
+    expect(shorten(received)).toBe(expected);
+    expect(shorten((await get(`/v1/jobs/${job.id}/items?from=1&limit=3`)).text)).toBe(expected);
+  });
 });

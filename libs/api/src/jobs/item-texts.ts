@@ -1,5 +1,6 @@
 import { type JobRecord, readItems } from '@das/contracts';
-import type { JobStoreClient } from '../shared/job-store-client.js';
+import type { BytesPage, JobStoreClient } from '../shared/job-store-client.js';
+import { parseCursor } from './results/cursor.js';
 
 /** Two requested items are read together if their numbers differ by at most this value. The items between them are discarded. */
 const gapMax = 16;
@@ -23,6 +24,26 @@ export async function readItemTexts(
     for (; (items[i] ?? body.to) < body.to; i += 1) texts.set(items[i] ?? 0, lines[(items[i] ?? 0) - from] ?? '');
   }
   return texts;
+}
+
+/**
+ * Returns one page of the items `from` to `to - 1` as NDJSON. A cursor is the number of the next item.
+ * @throws Fault REQUEST_INVALID if the cursor is not valid.
+ */
+export async function readItemPage(
+  store: JobStoreClient,
+  { spec: { input, job }, generation }: JobRecord,
+  { from: first, to }: { readonly from: number; readonly to: number },
+  cursor: string | undefined,
+): Promise<BytesPage<string>> {
+  const from = Math.max(first, ...(cursor === undefined ? [] : parseCursor(cursor, 1)));
+  if (input.kind === 'none' || from >= to) return { bytes: new Uint8Array(), next: undefined };
+  if (input.kind === 'range') {
+    const lines = Array.from({ length: to - from }, (_, i) => `${input.from + from + i}\n`);
+    return { bytes: Buffer.from(lines.join('')), next: undefined };
+  }
+  const { body, raw } = await store.ask(readItems, { job, generation, from, to });
+  return { bytes: raw, next: from < body.to && body.to < to ? String(body.to) : undefined };
 }
 
 /** Finds the range of items for the next request. The range starts with `items[start]`. Returns its exclusive end. */

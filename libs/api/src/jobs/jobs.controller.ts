@@ -4,7 +4,7 @@ import { Pages } from '../operations/pages.js';
 import { Serves } from '../operations/serves.js';
 import { JobStoreClient } from '../shared/job-store-client.js';
 import { Failures } from './failures.js';
-import { readItemTexts } from './item-texts.js';
+import { readItemPage } from './item-texts.js';
 import { Jobs } from './jobs.js';
 
 /** Existing jobs, with their parts, items and failures. */
@@ -48,14 +48,10 @@ export class JobsController {
     return new Pages((cursor) => this.failures.readPage(record, cursor, group));
   }
 
-  /** The reply has one page, because clients select their pages with `from` and `limit`. */
   @Serves(api.getItems)
   async getItems({ job, from, limit }: RequestOf<typeof api.getItems>) {
     const { record } = await this.store.readJob(job);
-    const count = Math.max(0, Math.min(limit, record.items - from));
-    const wanted = Array.from({ length: count }, (_, i) => from + i);
-    const texts = await readItemTexts(this.store, record, wanted);
-    const bytes = Buffer.from([...texts.values()].map((text) => `${text}\n`).join(''));
-    return new Pages(async () => ({ bytes, next: undefined }));
+    const to = Math.min(from + limit, record.items);
+    return new Pages((cursor) => readItemPage(this.store, record, { from, to }, cursor));
   }
 }
