@@ -74,6 +74,8 @@ export async function checkState(page: Page, name: string): Promise<string[]> {
   for (const { colorScheme, width } of views) {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 900 });
+    // A click can scroll the page. The bar at the top then covers a part of a button, which axe reports as too small.
+    await page.evaluate('scrollTo(0, 0)');
     const results = await page.evaluate<axe.AxeResults>(`axe.run({ runOnly: ${JSON.stringify(rules)} })`);
     const view = `${name} ${colorScheme} ${width}`;
     found.push(...results.violations.map(({ id, nodes }) => `${view}: ${id} ${nodes[0]?.html}`));
