@@ -11,28 +11,37 @@ const openParts = (count: number, assigned: boolean): OpenPart[] =>
     return openPart('map', i, i + 1, assigned ? { state: 'assigned', lastAttempt: 1, live } : {});
   });
 
-/** Returns the CPU time of the work (ms): the minimum of 3 measurements. CPU time does not depend on the load of the machine. */
-function cpuMs(work: () => void): number {
-  const tries = Array.from({ length: 3 }, () => {
-    const from = process.cpuUsage();
+/** The methods that can visit all elements of an array, a set or a map. */
+const scans = [
+  Symbol.iterator,
+  ...'keys values entries forEach filter map flatMap reduce find findIndex some every'.split(' '),
+  ...'indexOf includes shift unshift splice slice concat sort toSorted'.split(' '),
+];
+
+/** Returns the number of elements that the work can visit. Each scan counts as the size of its collection. Loops over an index do not count. */
+function countVisits(work: () => void): number {
+  let visits = 0;
+  const methods = [Array.prototype, Set.prototype, Map.prototype].flatMap((owner: object) =>
+    scans
+      .filter((name) => name in owner)
+      .map((name) => ({ owner, name, scan: Reflect.get(owner, name) as () => unknown })),
+  );
+  for (const { owner, name, scan } of methods)
+    Reflect.set(owner, name, function (this: { length?: number; size?: number }, ...args: unknown[]): unknown {
+      visits += this.length ?? this.size ?? 0;
+      return Reflect.apply(scan, this, args);
+    });
+  try {
     work();
-    const { user, system } = process.cpuUsage(from);
-    return (user + system) / 1000;
-  });
-  return Math.min(...tries);
+  } finally {
+    for (const { owner, name, scan } of methods) Reflect.set(owner, name, scan);
+  }
+  return visits;
 }
 
-/**
- * Linear work takes 8 times as long for 8 times as many elements, and quadratic work 64 times. The limit of 28 leaves room for the garbage
- * collector.
- */
-const size = 6_000;
-const larger = 8;
-const growthMax = 28;
-const growth = (work: (elements: number) => void): number => {
-  work(size);
-  return cpuMs(() => work(larger * size)) / cpuMs(() => work(size));
-};
+const size = 2_000;
+/** Linear work visits each element a few times. Quadratic work visits it about `size / 2` times. */
+const visitsMax = 20 * size;
 
 /** Loads a job with these open parts, as a new leader does. */
 const loadParts = (parts: readonly OpenPart[]): Scenario => {
@@ -45,19 +54,18 @@ describe('loading many open parts', () => {
   it.each([
     ['pending', false],
     ['assigned', true],
-  ])('takes linear time: %s', (_, assigned) => {
-    const [few, many] = [openParts(size, assigned), openParts(larger * size, assigned)];
-    expect(growth((count) => void loadParts(count === size ? few : many))).toBeLessThan(growthMax);
+  ])('visits each part only a few times: %s', (_, assigned) => {
+    const parts = openParts(size, assigned);
+    expect(countVisits(() => loadParts(parts))).toBeLessThan(visitsMax);
   });
 
-  it('takes linear time to assign them', () => {
-    expect(
-      growth((count) => {
-        const queue = new PendingQueue<object>();
-        for (let i = 0; i < count; i++) queue.push({ i });
-        for (let next = queue.peek(); next !== undefined; next = queue.peek()) queue.delete(next);
-      }),
-    ).toBeLessThan(growthMax);
+  it('visits each part only a few times to assign them', () => {
+    const queue = new PendingQueue<number>();
+    const visits = countVisits(() => {
+      for (let i = 0; i < size; i++) queue.push(i);
+      for (let next = queue.peek(); next !== undefined; next = queue.peek()) queue.delete(next);
+    });
+    expect(visits).toBeLessThan(visitsMax);
   });
 
   it('keeps one record for each open part and deletes the records of ended parts', () => {
