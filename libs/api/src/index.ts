@@ -18,6 +18,5 @@ export { openApiDocument } from './operations/openapi.js';
 export { OPERATION, Serves, createHttpCall } from './operations/serves.js';
 export { UnknownRouteModule } from './operations/unknown-route.module.js';
 export { apiConfig, apiLimits } from './shared/config.js';
-export { JobStoreClient, type JobWithCounts } from './shared/job-store-client.js';
 export { Metrics } from './shared/metrics.js';
 export { prefersText, sendLines } from './shared/streaming.js';

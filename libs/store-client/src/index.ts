@@ -1,4 +1,4 @@
 export { LockClient, type LockReply, describeHolder } from './lock-client.js';
 export { readCode } from './read-code.js';
 export { type RetryOptions, StoppedError, waitUnlessStopped, isTransient, retry } from './retry.js';
-export { StoreClient } from './store-client.js';
+export { type JobWithCounts, StoreClient, createUnknownJobFault } from './store-client.js';

@@ -1,7 +1,12 @@
-import { Fault, type Operation } from '@das/contracts';
-import { type Clock, withTimeout } from '@das/kernel';
+import { Fault, type JobCounts, type JobRecord, type Operation, getJob, jobIdSchema, listJobs } from '@das/contracts';
+import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import type { ServiceBus, TypedReply } from '@das/messaging';
 import { isTransient, retry } from './retry.js';
+
+export interface JobWithCounts {
+  readonly record: JobRecord;
+  readonly counts: JobCounts | undefined;
+}
 
 /** Sends requests to the results-store, and repeats them while the store is unavailable. */
 export class StoreClient {
@@ -65,4 +70,39 @@ export class StoreClient {
       throw last ?? new Fault('REQUEST_TIMEOUT', `the store did not reply within ${forMs / 1_000} s`);
     });
   }
+
+  /**
+   * Returns a job with its counts. `id` is the ID of a job, or `last` for the newest job.
+   * @throws Fault JOB_NOT_FOUND.
+   */
+  async readJob(id: string): Promise<JobWithCounts> {
+    const job = await this.resolve(id);
+    const { body } = await this.ask(getJob, { job });
+    if (body.job === undefined) throw createUnknownJobFault(id);
+    return { record: body.job, counts: body.counts };
+  }
+
+  /**
+   * Returns the ID of a job. `id` is this ID, or `last` for the newest job that matches `filter`.
+   * @throws Fault JOB_NOT_FOUND.
+   */
+  async resolve(id: string, filter: { readonly once?: boolean } = {}): Promise<JobId> {
+    if (id !== 'last') {
+      const parsed = jobIdSchema.safeParse(id);
+      if (!parsed.success) throw createUnknownJobFault(id);
+      return parsed.data;
+    }
+    const { body } = await this.ask(listJobs, { ...filter, limit: 1 });
+    const newest = body.jobs[0];
+    if (newest === undefined)
+      throw new Fault('JOB_NOT_FOUND', 'there are no jobs yet', { hint: 'start one with das run SCRIPT' });
+    return newest.spec.job;
+  }
+}
+
+/** Returns the fault JOB_NOT_FOUND. */
+export function createUnknownJobFault(id: string): Fault {
+  return new Fault('JOB_NOT_FOUND', `job ${JSON.stringify(id.slice(0, 64))} does not exist`, {
+    hint: 'run das jobs to list all jobs',
+  });
 }

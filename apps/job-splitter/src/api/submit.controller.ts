@@ -2,7 +2,6 @@ import { Controller, Inject, Req, Res } from '@nestjs/common';
 import {
   type JobEndSignal,
   JobSignals,
-  type JobWithCounts,
   Jobs,
   Metrics,
   Results,
@@ -22,6 +21,7 @@ import { CLOCK } from '@das/platform';
 import type { Clock } from '@das/kernel';
 import type { Request, Response } from 'express';
 import { type CallContext, HandlesRequest } from '@das/messaging';
+import type { JobWithCounts } from '@das/store-client';
 import { CodeBundles } from '../submission/code-bundles.js';
 import { parseKey } from '../submission/submission-key.js';
 import { jsonBodyBytesMax } from '../submission/submission.js';

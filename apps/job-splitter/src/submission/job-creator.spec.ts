@@ -1,4 +1,3 @@
-import { JobStoreClient } from '@das/api';
 import { type RequestOf, assignParts, countFreeSlots, createJob } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { MemoryHub, TypedServiceBus } from '@das/messaging';
@@ -6,6 +5,7 @@ import type { Logger } from '@das/platform';
 import { MemoryResultStore } from '@das/store';
 import { createJobSpec } from '@das/store/contract';
 import { FakeClock } from '@das/testing';
+import { StoreClient } from '@das/store-client';
 import { RunningUploads } from './input/running-uploads.js';
 import { JobCreator } from './job-creator.js';
 
@@ -37,7 +37,7 @@ describe('creating a job with one part', () => {
       assigned.push(request);
       return { outcome: 'accepted', highestTerm: request.leaderRef.term };
     });
-    creator = new JobCreator(node, bus, log, new JobStoreClient(clock, bus), new RunningUploads(node, bus));
+    creator = new JobCreator(node, bus, log, new StoreClient(bus, clock), new RunningUploads(node, bus));
   });
   afterAll(() => bus.close());
   beforeEach(() => void assigned.splice(0));

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { Inject, Injectable } from '@nestjs/common';
-import { JobStoreClient, apiLimits } from '@das/api';
+import { apiLimits } from '@das/api';
 import {
   type JobRecord,
   type JobSpec,
@@ -16,6 +16,7 @@ import { type NodeId, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { toFirstAssignment } from '@das/scheduler';
+import { StoreClient } from '@das/store-client';
 import { RunningUploads } from './input/running-uploads.js';
 import { type KeyedBody, createKeyInUseFault, createKeyReusedFault } from './submission-key.js';
 
@@ -54,7 +55,7 @@ export class JobCreator {
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) private readonly log: Logger,
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly running: RunningUploads,
   ) {}
 

@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
-import { JobStoreClient } from '@das/api';
 import { type JobRecord, parseValid, retryRequestSchema } from '@das/contracts';
+import { StoreClient } from '@das/store-client';
 import { type Changes, mergeChanges } from './retry-rules.js';
 import { StoredSubmissions } from './stored-submissions.js';
 import { type SubmitOptions, Submitter } from './submitter.js';
@@ -9,7 +9,7 @@ import { type SubmitOptions, Submitter } from './submitter.js';
 @Injectable()
 export class Retrier {
   constructor(
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly submitter: Submitter,
     private readonly stored: StoredSubmissions,
   ) {}

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { JobWithCounts } from '@das/api';
 import { Fault, type Functions, type JobSpec, type RetryRequest, type Submission, isJobEnded } from '@das/contracts';
+import type { JobWithCounts } from '@das/store-client';
 
 type Retry = NonNullable<JobSpec['retry']>;
 

@@ -1,13 +1,13 @@
 import { Injectable } from '@nestjs/common';
-import { JobStoreClient } from '@das/api';
 import { Fault, type JobSpec, type Submission, readBlob } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
 import { readCode } from '@das/store-client';
+import { StoreClient } from '@das/store-client';
 
 /** Reads what a user has submitted, so that it can be changed and submitted again. */
 @Injectable()
 export class StoredSubmissions {
-  constructor(private readonly store: JobStoreClient) {}
+  constructor(private readonly store: StoreClient) {}
 
   /** Returns the submission of a job. Uploaded items are omitted, because they can be large. @throws Fault JOB_NOT_FOUND; CODE_NOT_FOUND. */
   async find(id: string): Promise<Submission> {

@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { JobStoreClient, Metrics, Nodes } from '@das/api';
+import { Metrics, Nodes } from '@das/api';
 import {
   Fault,
   type Functions,
@@ -15,6 +15,7 @@ import type { JobId, NodeId, Clock } from '@das/kernel';
 import { ObjectClient, createObjectNotFoundFault } from '@das/objects';
 import { withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
 import { getTraceparent, type ServiceBus } from '@das/messaging';
+import { StoreClient } from '@das/store-client';
 import { type Block, BlockBuilder } from './input/block-builder.js';
 import { createItemTooLargeFault } from './input/blocks.js';
 import { createJobName, readsLines } from './command.js';
@@ -75,7 +76,7 @@ export class Submitter {
     @Inject(NEW_ID) private readonly createId: () => string,
     private readonly scripts: Scripts,
     private readonly bundles: CodeBundles,
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly creator: JobCreator,
     private readonly uploads: Uploads,
     private readonly nodes: Nodes,

@@ -10,8 +10,9 @@ import {
   partIdSchema,
 } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
+import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../shared/config.js';
-import { type BytesPage, JobStoreClient } from '../shared/job-store-client.js';
+import type { BytesPage } from '../shared/read-pages.js';
 import { type FailedPart, FailureGroups, countFailed, toGroupId } from './failure-groups.js';
 import { readItemTexts } from './item-texts.js';
 import { createRestartFault } from '../shared/restarts.js';
@@ -29,7 +30,7 @@ const isFailed = (part: PartView): part is FailedPart => part.failure !== undefi
 /** Reads which items of a job failed, and why. The job may still be running. */
 @Injectable()
 export class Failures {
-  constructor(private readonly store: JobStoreClient) {}
+  constructor(private readonly store: StoreClient) {}
 
   /** Returns the failures in groups. Reads at most `failuresMax` failures. */
   async readGroups(id: string): Promise<FailuresView> {

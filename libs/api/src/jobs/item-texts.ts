@@ -1,5 +1,6 @@
 import { type JobRecord, readItems } from '@das/contracts';
-import type { BytesPage, JobStoreClient } from '../shared/job-store-client.js';
+import type { StoreClient } from '@das/store-client';
+import type { BytesPage } from '../shared/read-pages.js';
 import { parseCursor } from './results/cursor.js';
 
 /** Two requested items are read together if their numbers differ by at most this value. The items between them are discarded. */
@@ -7,7 +8,7 @@ const gapMax = 16;
 
 /** Returns the JSON texts of some items of a job. The given item numbers must be in ascending order. Omits items that are not stored. */
 export async function readItemTexts(
-  store: JobStoreClient,
+  store: StoreClient,
   { spec, generation }: JobRecord,
   items: readonly number[],
 ): Promise<ReadonlyMap<number, string>> {
@@ -31,7 +32,7 @@ export async function readItemTexts(
  * @throws Fault REQUEST_INVALID if the cursor is not valid.
  */
 export async function readItemPage(
-  store: JobStoreClient,
+  store: StoreClient,
   { spec: { input, job }, generation }: JobRecord,
   { from: first, to }: { readonly from: number; readonly to: number },
   cursor: string | undefined,

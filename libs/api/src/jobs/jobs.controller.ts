@@ -1,8 +1,8 @@
 import { type RequestOf, api } from '@das/contracts';
 import { Controller } from '@nestjs/common';
+import { StoreClient } from '@das/store-client';
 import { Pages } from '../operations/pages.js';
 import { Serves } from '../operations/serves.js';
-import { JobStoreClient } from '../shared/job-store-client.js';
 import { Failures } from './failures.js';
 import { readItemPage } from './item-texts.js';
 import { Jobs } from './jobs.js';
@@ -11,7 +11,7 @@ import { Jobs } from './jobs.js';
 @Controller()
 export class JobsController {
   constructor(
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly jobs: Jobs,
     private readonly failures: Failures,
   ) {}

@@ -13,9 +13,9 @@ import {
 } from '@das/contracts';
 import type { JobId, PartId, Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
+import { StoreClient, type JobWithCounts, createUnknownJobFault } from '@das/store-client';
 import { Heartbeats } from '../shared/heartbeats.js';
 import { apiLimits } from '../shared/config.js';
-import { JobStoreClient, type JobWithCounts, createUnknownJobFault } from '../shared/job-store-client.js';
 import type { JobEndSignal } from './job-end-signals.js';
 import { listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
@@ -34,7 +34,7 @@ export interface JobsQuery {
 export class Jobs {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly reasons: WaitingReasons,
     private readonly heartbeats: Heartbeats,
   ) {}

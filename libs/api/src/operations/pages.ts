@@ -1,7 +1,8 @@
 import { type CallHandler, type ExecutionContext, Injectable, type NestInterceptor } from '@nestjs/common';
+import { StoreClient } from '@das/store-client';
 import type { Response } from 'express';
 import { type Observable, mergeMap } from 'rxjs';
-import { type BytesPage, JobStoreClient } from '../shared/job-store-client.js';
+import { type BytesPage, readPages } from '../shared/read-pages.js';
 import { endAtRestart } from '../shared/restarts.js';
 import { sendLines } from '../shared/streaming.js';
 
@@ -20,7 +21,7 @@ export class Pages {
 /** Sends the reply of a paged operation: all pages over REST, and one page over NATS. */
 @Injectable()
 export class PagesInterceptor implements NestInterceptor {
-  constructor(private readonly store: JobStoreClient) {}
+  constructor(private readonly store: StoreClient) {}
 
   intercept(context: ExecutionContext, next: CallHandler): Observable<unknown> {
     const send = (reply: unknown): Promise<unknown> =>
@@ -32,7 +33,7 @@ export class PagesInterceptor implements NestInterceptor {
 
   private async sendAll(reply: unknown, response: Response): Promise<void> {
     if (reply instanceof Pages)
-      await sendLines(response, endAtRestart(this.store.readPages(reply.read)), reply.options);
+      await sendLines(response, endAtRestart(readPages(this.store, reply.read)), reply.options);
     else response.json(reply);
   }
 }

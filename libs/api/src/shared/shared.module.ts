@@ -1,12 +1,24 @@
 import { Module } from '@nestjs/common';
-import { ApiSettings } from './config.js';
+import type { Clock } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK } from '@das/platform';
+import { StoreClient } from '@das/store-client';
+import { ApiSettings, apiLimits } from './config.js';
 import { Heartbeats } from './heartbeats.js';
-import { JobStoreClient } from './job-store-client.js';
 import { Metrics } from './metrics.js';
 
 /** The services that several features use. */
 @Module({
-  providers: [ApiSettings, JobStoreClient, Heartbeats, Metrics],
-  exports: [ApiSettings, JobStoreClient, Heartbeats, Metrics],
+  providers: [
+    ApiSettings,
+    Heartbeats,
+    Metrics,
+    {
+      provide: StoreClient,
+      useFactory: (bus: ServiceBus, clock: Clock) => new StoreClient(bus, clock, apiLimits.storeTimeoutMs),
+      inject: [BUS, CLOCK],
+    },
+  ],
+  exports: [ApiSettings, StoreClient, Heartbeats, Metrics],
 })
 export class SharedModule {}

@@ -1,10 +1,11 @@
-import { JobStoreClient, apiLimits } from '@das/api';
+import { apiLimits } from '@das/api';
 import { type JobRecord, Fault, type Submission, jobsUploading, limits, submissionSchema } from '@das/contracts';
 import { createJobSpec } from '@das/store/contract';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
 import { MemoryHub, TypedServiceBus } from '@das/messaging';
 import type { Logger } from '@das/platform';
 import { FakeClock } from '@das/testing';
+import { StoreClient } from '@das/store-client';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
@@ -56,7 +57,7 @@ describe('submissions with the same key', () => {
   async function startApi(node: NodeId): Promise<TestNode> {
     const bus = createBus(node, 'job-splitter');
     const log = { warn: () => undefined } as unknown as Logger;
-    const [front, running] = [new JobStoreClient(clock, bus), new RunningUploads(node, bus)];
+    const [front, running] = [new StoreClient(bus, clock, apiLimits.storeTimeoutMs), new RunningUploads(node, bus)];
     await bus.handle(jobsUploading, async ({ job }) => ({ uploading: running.has(job) }));
     return {
       uploads: new Uploads(clock, front, new JobCreator(node, bus, log, front, running), running),

@@ -1,7 +1,8 @@
-import { type JobStoreClient, apiLimits, createUploadIdleFault } from '@das/api';
+import { apiLimits, createUploadIdleFault } from '@das/api';
 import { Fault, type JobRecord, type Operation, appendBlock, getJob, limits, sealJob } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import type { TypedReply } from '@das/messaging';
+import type { StoreClient } from '@das/store-client';
 import type { Block } from './block-builder.js';
 import type { JobCreator, NewJob } from '../job-creator.js';
 import { sha256Hex } from '../scripts.js';
@@ -41,7 +42,7 @@ export class Upload {
   readonly #unschedule: Cancel;
 
   constructor(
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly clock: Clock,
     private readonly creation: JobCreator,
     private readonly job: NewJob,

@@ -1,4 +1,4 @@
-import { JobStoreClient, apiLimits } from '@das/api';
+import { apiLimits } from '@das/api';
 import { type ErrorCode, Fault, type JobRecord, type JobState, limits } from '@das/contracts';
 import { createJobSpec } from '@das/store/contract';
 import { parseNodeId } from '@das/kernel';
@@ -6,6 +6,7 @@ import { MemoryHub, TypedServiceBus } from '@das/messaging';
 import type { Logger } from '@das/platform';
 import type { MemoryJob } from '@das/store/memory';
 import { FakeClock } from '@das/testing';
+import { StoreClient } from '@das/store-client';
 import { FakeStore, readInput } from '../../testing/fake-store.js';
 import type { Block } from './block-builder.js';
 import { cutFile } from '../../testing/cut-file.js';
@@ -37,7 +38,7 @@ describe('storing new jobs', () => {
     const [bus, theirs] = [createBus('job-splitter'), createBus('results-store')];
     store = await new FakeStore(theirs).start();
     const log = { warn: () => undefined } as unknown as Logger;
-    const [front, running] = [new JobStoreClient(clock, bus), new RunningUploads(bus.node, bus)];
+    const [front, running] = [new StoreClient(bus, clock, apiLimits.storeTimeoutMs), new RunningUploads(bus.node, bus)];
     creator = new JobCreator(bus.node, bus, log, front, running);
     uploads = new Uploads(clock, front, creator, running);
     closeStore = () => theirs.close();

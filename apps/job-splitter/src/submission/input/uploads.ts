@@ -1,8 +1,8 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { JobStoreClient } from '@das/api';
 import type { JobRecord } from '@das/contracts';
 import { getErrorMessage, type Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
+import { StoreClient } from '@das/store-client';
 import type { Block } from './block-builder.js';
 import { JobCreator, type NewJob } from '../job-creator.js';
 import { RunningUploads } from './running-uploads.js';
@@ -19,7 +19,7 @@ export type InputBlocks = AsyncIterable<readonly Block[]> | Iterable<readonly Bl
 export class Uploads {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly creation: JobCreator,
     private readonly running: RunningUploads,
   ) {}

@@ -2,8 +2,8 @@ import { basename } from 'node:path';
 import { Controller, Req, Res } from '@nestjs/common';
 import { type RequestOf, api } from '@das/contracts';
 import { ObjectClient } from '@das/objects';
+import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 import { JobFiles } from './job-files.js';
 import { toTar } from './tar.js';
 import { sendObject } from '../../objects/send-object.js';
@@ -14,7 +14,7 @@ import { Serves } from '../../operations/serves.js';
 @Controller()
 export class FilesController {
   constructor(
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly files: JobFiles,
     private readonly objects: ObjectClient,
   ) {}

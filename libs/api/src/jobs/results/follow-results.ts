@@ -1,8 +1,8 @@
 import { Injectable } from '@nestjs/common';
 import { type JobRecord, getResultKind, isJobEnded } from '@das/contracts';
 import { type ReadPosition, takeContiguousRows } from '@das/store';
+import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 import { JobSignals } from '../job-end-signals.js';
 import { createRestartFault, formatFailure } from '../../shared/restarts.js';
 import { Results } from './results.js';
@@ -12,7 +12,7 @@ import { toFailure } from '../view.js';
 @Injectable()
 export class FollowResults {
   constructor(
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly signals: JobSignals,
     private readonly results: Results,
   ) {}

@@ -1,6 +1,6 @@
 import type { OutputFile, OutputRow, readOutput, RequestOf } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
-import type { JobStoreClient } from '../../shared/job-store-client.js';
+import type { StoreClient } from '@das/store-client';
 import { JobFiles } from './job-files.js';
 
 const job = parseJobId('j');
@@ -21,7 +21,7 @@ function openFiles(rows: ReadonlyArray<{ from: number; bucket?: number; files: R
     return { body: { rows: found.map(({ row }) => row), more: false }, raw };
   };
   const retry = (_: number, act: () => Promise<unknown>) => act();
-  return new JobFiles({ ask, retry } as unknown as JobStoreClient);
+  return new JobFiles({ ask, retry } as unknown as StoreClient);
 }
 
 describe('the files of a job', () => {

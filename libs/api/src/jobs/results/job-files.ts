@@ -9,8 +9,8 @@ import {
   readOutput,
 } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 
 /** The position of a file in the list: its row of output, and its line in that row. */
 interface FilePosition {
@@ -30,7 +30,7 @@ const start: FilePosition = { bucket: 0, from: -1, seq: 0, line: -1 };
 /** Lists the files that the parts of a job have written. Only files of committed parts are visible. */
 @Injectable()
 export class JobFiles {
-  constructor(private readonly store: JobStoreClient) {}
+  constructor(private readonly store: StoreClient) {}
 
   /**
    * Returns a page of the list, ordered by item and path. `after` is the value `next` of the previous page.

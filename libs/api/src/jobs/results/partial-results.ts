@@ -1,7 +1,8 @@
 import { Injectable } from '@nestjs/common';
 import { Fault, type JobRecord, readOutput } from '@das/contracts';
 import type { RowPosition } from '@das/store';
-import { type BytesPage, JobStoreClient } from '../../shared/job-store-client.js';
+import { StoreClient } from '@das/store-client';
+import type { BytesPage } from '../../shared/read-pages.js';
 import { type LinePosition, labelLines } from '../item-lines.js';
 import { createRestartFault } from '../../shared/restarts.js';
 import { parseCursor } from './cursor.js';
@@ -14,7 +15,7 @@ const beginning: LinePosition = { item: 0, isOpen: false };
 /** Reads the results of single items, as `{"item":16,"value":…}`. The job can be in any state. */
 @Injectable()
 export class PartialResults {
-  constructor(private readonly store: JobStoreClient) {}
+  constructor(private readonly store: StoreClient) {}
 
   /**
    * Returns one page of the results of single items.

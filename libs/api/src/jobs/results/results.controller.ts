@@ -1,9 +1,9 @@
 import { type JobRecord, type RequestOf, api, isJobEnded } from '@das/contracts';
 import { Controller, Res } from '@nestjs/common';
+import { StoreClient } from '@das/store-client';
 import type { Response } from 'express';
 import { Pages } from '../../operations/pages.js';
 import { Serves } from '../../operations/serves.js';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 import { Metrics } from '../../shared/metrics.js';
 import { sendLines } from '../../shared/streaming.js';
 import { JobSignals } from '../job-end-signals.js';
@@ -16,7 +16,7 @@ import { Results, withResult } from './results.js';
 @Controller()
 export class ResultsController {
   constructor(
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly signals: JobSignals,
     private readonly jobs: Jobs,
     private readonly results: Results,

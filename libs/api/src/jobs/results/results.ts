@@ -2,7 +2,8 @@ import { Injectable } from '@nestjs/common';
 import { Fault, type JobRecord, type ReplyOf, readOutput, getResultKind, isJobEnded } from '@das/contracts';
 import { type RowPosition } from '@das/store';
 import type { TypedReply } from '@das/messaging';
-import { type BytesPage, JobStoreClient } from '../../shared/job-store-client.js';
+import { StoreClient } from '@das/store-client';
+import { type BytesPage, readPages } from '../../shared/read-pages.js';
 import { NoResultFault } from '../problem.js';
 import { toFailure, getHookName } from '../view.js';
 import { parseCursor } from './cursor.js';
@@ -12,7 +13,7 @@ export type RowsPage = TypedReply<ReplyOf<typeof readOutput>>;
 /** Reads results from committed rows. REST, NATS and `?wait` return the same bytes on every node. */
 @Injectable()
 export class Results {
-  constructor(private readonly store: JobStoreClient) {}
+  constructor(private readonly store: StoreClient) {}
 
   /**
    * Returns one page of the result of an ended job: NDJSON, byte for byte as the workers wrote it. A cursor is the position of the last
@@ -29,7 +30,7 @@ export class Results {
 
   /** Yields the complete result of an ended job. Keeps one page in memory. After the first page, retries while the store is unavailable. */
   readAll(record: JobRecord): AsyncGenerator<Uint8Array, void> {
-    return this.store.readPages((cursor: string | undefined) => this.readPage(record, cursor));
+    return readPages(this.store, (cursor: string | undefined) => this.readPage(record, cursor));
   }
 
   /**

@@ -3,7 +3,7 @@ import { type JobId, parseNodeId } from '@das/kernel';
 import { MemoryResultStore } from '@das/store';
 import { Scenario } from '@das/store/contract';
 import { FakeClock } from '@das/testing';
-import type { JobStoreClient } from '../../shared/job-store-client.js';
+import type { StoreClient } from '@das/store-client';
 import { CommandOutput, type OutputQuery } from './command-output.js';
 import type { JobSignals } from '../job-end-signals.js';
 
@@ -34,7 +34,7 @@ describe('the output of a command', () => {
       await events.shift()?.();
     };
     const signals = { expectOutput: () => ({ wait, forget: () => undefined, close: () => undefined }) };
-    const output = new CommandOutput({ ask, retry } as unknown as JobStoreClient, signals as unknown as JobSignals);
+    const output = new CommandOutput({ ask, retry } as unknown as StoreClient, signals as unknown as JobSignals);
     const { job: record } = await store.getJob({ job });
     let text = '';
     for await (const frames of output.read(record!, { from: 0, ...query }, follow, () => false))

@@ -10,8 +10,8 @@ import {
   parseFrames,
   readCommandOutput,
 } from '@das/contracts';
+import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 import { JobSignals } from '../job-end-signals.js';
 
 /**
@@ -40,7 +40,7 @@ const lastOutputMs = 10_000;
 @Injectable()
 export class CommandOutput {
   constructor(
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly signals: JobSignals,
   ) {}
 

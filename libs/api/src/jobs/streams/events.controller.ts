@@ -3,9 +3,9 @@ import { Fault, type JobEvent, type RequestOf, api, isJobEnded } from '@das/cont
 import type { LoggedEvent } from '@das/messaging';
 import { CLOCK } from '@das/platform';
 import type { Clock } from '@das/kernel';
+import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
 import { apiLimits } from '../../shared/config.js';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 import { type FollowOutcome, JobStream } from './job-stream.js';
 import { collectLines } from './log-lines.js';
 import { createSink, sendPages } from '../../shared/streaming.js';
@@ -19,7 +19,7 @@ const logKinds = ['log'] as const;
 export class EventsController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly stream: JobStream,
   ) {}
 

@@ -2,7 +2,7 @@ import type { JobEvent } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { FakeClock } from '@das/testing';
-import type { JobStoreClient } from '../../shared/job-store-client.js';
+import type { StoreClient } from '@das/store-client';
 import type { JobSignals } from '../job-end-signals.js';
 import { JobStream } from './job-stream.js';
 
@@ -15,7 +15,7 @@ describe('JobStream', () => {
       listener({ seq: 1, event: note('after') });
       return () => undefined;
     };
-    const store = { readJob: async () => ({ record: { state: 'succeeded' } }) } as unknown as JobStoreClient;
+    const store = { readJob: async () => ({ record: { state: 'succeeded' } }) } as unknown as StoreClient;
     const signals = { expect: () => ({ close: () => undefined }) } as unknown as JobSignals;
     const stream = new JobStream(new FakeClock(), { follow } as EventLog, store, signals);
     const written: string[] = [];

@@ -3,8 +3,8 @@ import { Fault, type JobEvent, isJobEnded } from '@das/contracts';
 import type { JobId, Clock } from '@das/kernel';
 import type { LoggedEvent, EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG, sleep } from '@das/platform';
+import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 import type { TextSink } from '../../shared/streaming.js';
 import { JobSignals } from '../job-end-signals.js';
 
@@ -30,7 +30,7 @@ export class JobStream {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(EVENT_LOG) private readonly events: EventLog,
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly signals: JobSignals,
   ) {}
 

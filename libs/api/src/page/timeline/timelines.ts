@@ -4,8 +4,8 @@ import { type Cancel, type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { StoredTimeline } from '@das/store';
+import { StoreClient } from '@das/store-client';
 import { Heartbeats } from '../../shared/heartbeats.js';
-import { JobStoreClient } from '../../shared/job-store-client.js';
 import { listRunningItems } from '../../jobs/running-items.js';
 import type { ReportTimeline } from './report-notes.js';
 import { createReport } from './report.js';
@@ -61,7 +61,7 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
-    private readonly store: JobStoreClient,
+    private readonly store: StoreClient,
     private readonly heartbeats: Heartbeats,
   ) {}
 
