@@ -184,6 +184,7 @@ export const logLinesSchema = z.object({
   lines: z.array(logLineSchema),
   next: z.int().describe('`after` of the next request'),
   omitted: z.int().describe('number of older lines that are not returned'),
+  more: z.boolean().describe('whether more lines follow `next`; a page of long lines ends before `limit`'),
 });
 export type LogLines = z.infer<typeof logLinesSchema>;
 

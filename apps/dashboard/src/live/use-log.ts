@@ -56,13 +56,13 @@ export function useLog(job: JobView, isComplete: boolean) {
 const readPage = (id: string, after?: number): Promise<LogLines> =>
   client.call('GET /v1/jobs/{id}/logs?view=lines', { job: id, limit: pageLines, after });
 
-/** Reads the lines that follow those in `before`. The last page of the log is the first one that is not full. */
+/** Reads the lines that follow those in `before`. */
 async function readNewer(id: string, before: Log): Promise<Log> {
   let log = before;
   for (let pages = 0; pages < keptMax / pageLines; pages += 1) {
     const page = await readPage(id, log.next);
     log = append(log, page);
-    if (page.lines.length < pageLines) break;
+    if (!page.more) break;
   }
   return log;
 }

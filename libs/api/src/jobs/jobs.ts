@@ -7,12 +7,14 @@ import {
   type PartsPage,
   cancelJob,
   deleteJob,
+  limits,
   listJobs,
   listParts,
   isJobEnded,
 } from '@das/contracts';
 import type { JobId, PartId, Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
+import { takeFittingJson } from '@das/store';
 import { StoreClient, type JobWithCounts, createUnknownJobFault } from '@das/store-client';
 import { Heartbeats } from '../shared/heartbeats.js';
 import { apiLimits } from '../shared/config.js';
@@ -106,9 +108,11 @@ export class Jobs {
   async readParts(id: string, query: { limit: number; after?: PartId | undefined }): Promise<PartsPage> {
     const job = await this.store.resolve(id);
     const { body } = await this.store.ask(listParts, { job, ...query });
-    const last = body.parts.at(-1)?.part;
-    const parts = body.parts.map((part) => ({ ...part, ...this.reasons.findForPart(job, part.state) }));
-    return body.more && last !== undefined ? { parts, next: last } : { parts };
+    const all = body.parts.map((part) => ({ ...part, ...this.reasons.findForPart(job, part.state) }));
+    // The store limits the size of its page, but the reasons make it larger.
+    const parts = takeFittingJson(all, limits.pageBytesMax);
+    const last = parts.at(-1)?.part;
+    return (body.more || parts.length < all.length) && last !== undefined ? { parts, next: last } : { parts };
   }
 
   /**

@@ -1,3 +1,4 @@
+import { limits } from '@das/contracts';
 import type { LoggedEvent } from '@das/messaging';
 import { type JobId, type PartId, parseNodeId } from '@das/kernel';
 import { collectLines } from './log-lines.js';
@@ -10,9 +11,12 @@ const about = {
   part: 'map:0-1' as PartId,
   attempt: 1,
 } as const;
-async function* events(count: number, after = 0): AsyncGenerator<LoggedEvent> {
+async function* events(count: number, after = 0, padding = ''): AsyncGenerator<LoggedEvent> {
   for (let seq = after + 1; seq <= count; seq++)
-    yield { seq, event: { ...about, stream: seq % 2 === 0 ? 'stderr' : 'stdout', lines: [`${seq}a`, `${seq}b`] } };
+    yield {
+      seq,
+      event: { ...about, stream: seq % 2 === 0 ? 'stderr' : 'stdout', lines: [`${seq}a`, `${seq}b${padding}`] },
+    };
 }
 const texts = ({ lines }: { lines: { text: string }[] }): string[] => lines.map(({ text }) => text);
 
@@ -31,6 +35,39 @@ describe('collectLines', () => {
       after = page.next;
     }
     expect(all).toEqual([1, 2, 3, 4, 5].flatMap((seq) => [`${seq}a`, `${seq}b`]));
-    expect(await collectLines(events(5, 5), { after: 5, limit: 3 })).toEqual({ lines: [], next: 5, omitted: 0 });
+    expect(await collectLines(events(5, 5), { after: 5, limit: 3 })).toEqual({
+      lines: [],
+      next: 5,
+      omitted: 0,
+      more: false,
+    });
+  });
+
+  describe('with long lines', () => {
+    // JSON needs six bytes for each of these characters.
+    const padding = '\u0001'.repeat(8_000);
+    const countBytes = (page: object): number => Buffer.byteLength(JSON.stringify(page));
+
+    it('returns as many of the newest lines as fit into a message', async () => {
+      const page = await collectLines(events(100, 0, padding), { after: undefined, limit: 1_000 });
+      expect(countBytes(page)).toBeLessThan(limits.payloadBytesMax);
+      expect([texts(page).at(-2), page.lines.length + page.omitted]).toEqual(['100a', 200]);
+    });
+
+    it('returns every line once, in pages that fit into a message', async () => {
+      const all: number[] = [];
+      for (let after = 0, more = true; more;) {
+        const page = await collectLines(events(100, after, padding), { after, limit: 1_000 });
+        expect(countBytes(page)).toBeLessThan(limits.payloadBytesMax);
+        all.push(...texts(page).map((text) => Number.parseInt(text)));
+        ({ next: after, more } = page);
+      }
+      expect(all).toEqual(Array.from({ length: 200 }, (_, i) => Math.floor(i / 2) + 1));
+    });
+
+    it('returns an event that is larger than a page', async () => {
+      const page = await collectLines(events(2, 0, 'x'.repeat(limits.pageBytesMax)), { after: 0, limit: 1_000 });
+      expect([page.lines.length, page.next, page.more]).toEqual([2, 1, true]);
+    });
   });
 });

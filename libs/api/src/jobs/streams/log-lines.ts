@@ -1,5 +1,6 @@
-import type { LogLine, LogLines } from '@das/contracts';
+import { type JobEvent, type LogLine, type LogLines, limits } from '@das/contracts';
 import type { LoggedEvent } from '@das/messaging';
+import { takeFittingJson } from '@das/store';
 
 interface Range {
   /** Position of the last event that the client has, or undefined for the newest lines. */
@@ -9,25 +10,49 @@ interface Range {
 
 /**
  * Converts log events to lines. If `after` is undefined, returns the newest lines and the number of older ones. Otherwise returns the lines
- * after this position. The lines of one event are then never separated, even if they exceed `limit`. So a client that continues at `next`
- * gets every line once.
+ * after this position. The reply always fits into one message, so it can have fewer lines than `limit`.
  */
-export async function collectLines(events: AsyncIterable<LoggedEvent>, { after, limit }: Range): Promise<LogLines> {
+export function collectLines(events: AsyncIterable<LoggedEvent>, { after, limit }: Range): Promise<LogLines> {
+  return after === undefined ? collectNewest(events, limit) : collectAfter(events, after, limit);
+}
+
+async function collectNewest(events: AsyncIterable<LoggedEvent>, limit: number): Promise<LogLines> {
   let lines: LogLine[] = [];
-  let next = after ?? 0;
-  let omitted = 0;
+  let next = 0;
+  let count = 0;
   for await (const { seq, event } of events) {
+    const added = toLines(event);
+    lines.push(...added);
+    count += added.length;
     next = seq;
-    if (event.event !== 'log') continue;
-    const { at, node, part, attempt, stream } = event;
-    lines.push(...event.lines.map((text) => ({ at, node, part, attempt, err: stream === 'stderr', text })));
-    if (after !== undefined && lines.length >= limit) break;
     // Remove the older lines only when there are many, because each removal copies all remaining lines.
-    if (after === undefined && lines.length > 2 * limit) {
-      omitted += lines.length - limit;
-      lines = lines.slice(-limit);
-    }
+    if (lines.length > 2 * limit) lines = lines.slice(-limit);
   }
-  if (after !== undefined) return { lines, next, omitted };
-  return { lines: lines.slice(-limit), next, omitted: omitted + Math.max(0, lines.length - limit) };
+  const newest = takeFittingJson(lines.slice(-limit).reverse(), limits.pageBytesMax).reverse();
+  return { lines: newest, next, omitted: count - newest.length, more: false };
+}
+
+/**
+ * Never separates the lines of one event, even if they exceed `limit` or a page. So a client that continues at `next` gets every line once.
+ * Executors keep each event small enough for one message.
+ */
+async function collectAfter(events: AsyncIterable<LoggedEvent>, after: number, limit: number): Promise<LogLines> {
+  const lines: LogLine[] = [];
+  let next = after;
+  let bytes = 0;
+  for await (const { seq, event } of events) {
+    const added = toLines(event);
+    bytes += Buffer.byteLength(JSON.stringify(added));
+    const isFull = lines.length >= limit || (lines.length > 0 && bytes > limits.pageBytesMax);
+    if (isFull) return { lines, next, omitted: 0, more: true };
+    lines.push(...added);
+    next = seq;
+  }
+  return { lines, next, omitted: 0, more: false };
+}
+
+function toLines(event: JobEvent): LogLine[] {
+  if (event.event !== 'log') return [];
+  const { at, node, part, attempt, stream } = event;
+  return event.lines.map((text) => ({ at, node, part, attempt, err: stream === 'stderr', text }));
 }

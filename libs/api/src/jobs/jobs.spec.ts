@@ -1,0 +1,24 @@
+import { limits } from '@das/contracts';
+import type { StoreClient } from '@das/store-client';
+import { FakeClock } from '@das/testing';
+import type { Heartbeats } from '../shared/heartbeats.js';
+import { Jobs } from './jobs.js';
+import type { WaitingReasons } from './waiting-reasons.js';
+
+describe('the parts of a job', () => {
+  it('fit into a message, also with the reasons why they wait', async () => {
+    const attempts = [{ reason: 'x'.repeat(900) }];
+    const parts = Array.from({ length: 1_000 }, (_, i) => ({ part: `map:${i}-${i + 1}`, state: 'pending', attempts }));
+    const store = { resolve: async () => 'j', ask: async () => ({ body: { parts, more: false } }) };
+    const reasons = { findForPart: () => ({ waiting: { text: '\u0001'.repeat(300) } }) };
+    const jobs = new Jobs(
+      new FakeClock(),
+      store as unknown as StoreClient,
+      reasons as unknown as WaitingReasons,
+      {} as Heartbeats,
+    );
+    const page = await jobs.readParts('j', { limit: 1_000 });
+    expect(Buffer.byteLength(JSON.stringify(page))).toBeLessThan(limits.payloadBytesMax);
+    expect(page.next).toBe(parts[page.parts.length - 1]?.part);
+  });
+});
