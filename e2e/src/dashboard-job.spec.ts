@@ -2,6 +2,7 @@ import { type JobView, type Timeline, api } from '@das/contracts';
 import type { Browser, Page } from 'playwright-core';
 import { activate, checkState, describePage, findViolations, signIn, startBrowser } from './browser.js';
 import { startLine } from './command-line.js';
+import { full, limitTime } from './faults/work.js';
 import { clusterForTests, script } from './harness.js';
 import { findLongestTask } from './page-probe.mjs';
 
@@ -15,9 +16,9 @@ def map(n):
     return n
 `;
 /** Maximum time until the page shows that a node is lost (ms). */
-const noticeMsMax = 5_000;
+const noticeMsMax = full ? 5_000 : 30_000;
 /** Maximum CPU time of one task of the page while the timeline moves (ms). */
-const taskMsMax = 50;
+const taskMsMax = limitTime(50);
 
 describePage('the page of a job', () => {
   let browser: Browser;

@@ -185,7 +185,6 @@ describePage('the web page below a path of a proxy', () => {
           .map((line) => line.replace(/^\[.*?\] /, ''));
         return lines.length > 500 && lines.join('\n') === (await readLog(page)).join('\n') ? true : undefined;
       },
-      20_000,
     );
   });
 

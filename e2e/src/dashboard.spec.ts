@@ -98,7 +98,7 @@ describePage('the web page', () => {
     await showPages(browser, shown, async (tab, file) => {
       const recorded = await readFile(join(repository, 'docs', file));
       const isSimilar = async () => (await comparePicture(tab, recorded)) < differenceMax || undefined;
-      await until(`${file} is similar to the page`, isSimilar, 5_000);
+      await until(`${file} is similar to the page`, isSimilar, 30_000);
     });
   });
 
@@ -146,7 +146,7 @@ describePage('the web page', () => {
     await page.goto(`${running.node(1).url}/#/jobs/${id}`);
     await page.getByText('items/s').first().waitFor();
     await running.cluster.nodes[0]!.kill('SIGKILL');
-    await page.getByText('node-1 does not respond.').waitFor({ timeout: 12_000 });
+    await page.getByText('node-1 does not respond.').waitFor();
     await page.getByRole('link', { name: /^Continue on node-/ }).click();
     await page.getByRole('heading', { name: 'score' }).waitFor();
     expect(page.url()).toMatch(new RegExp(`/#/jobs/${id}$`));

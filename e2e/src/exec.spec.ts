@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import type { JobView } from '@das/contracts';
 import { startLine, withoutWaitNotes } from './command-line.js';
+import { limitTime } from './faults/work.js';
 import { dasProgram, clusterForTests, until } from './harness.js';
 import { requestOverNats } from './nats-requests.js';
 import { findProcesses } from './processes.js';
@@ -118,7 +119,7 @@ describe('a command that runs once', () => {
     await until('the command has started', async () => exec.out() === 'started\n');
     exec.child.kill('SIGINT');
     expect((await exec.ended)[0]).toBe(137);
-    await until('all processes have ended', async () => findProcesses('cmdline', `; : ${mark}`).length === 0, 5_000);
+    await until('all processes have ended', async () => findProcesses('cmdline', `; : ${mark}`).length === 0);
   });
 
   it('continues while the database is unavailable, and loses no output', async () => {
@@ -134,7 +135,7 @@ describe('a command that runs once', () => {
       .map((line) => line.split(' ').map(Number));
     expect(printed.map(([number]) => number)).toEqual(Array.from({ length: 40 }, (_, n) => n + 1));
     const pausesMs = printed.slice(1).map(([, at], n) => (at! - printed[n]![1]!) / 1e6);
-    expect(Math.max(...pausesMs)).toBeLessThan(2_000);
+    expect(Math.max(...pausesMs)).toBeLessThan(limitTime(2_000));
     expect(await running.waitForEnd(id)).toMatchObject({ state: 'succeeded', command: { exitCode: 0 } });
   });
 

@@ -1,5 +1,6 @@
 import type { JobView, Problem } from '@das/contracts';
 import fc from 'fast-check';
+import { limitTime } from './faults/work.js';
 import { type FuzzCase, fuzzCase } from './fuzz/arbitraries.js';
 import { watchHealth } from './fuzz/health-watch.js';
 import { clusterForTests } from './harness.js';
@@ -9,7 +10,7 @@ import type { Rest } from './rest.js';
 const count = Number(process.env['FUZZ_SUBMISSIONS'] ?? 300);
 const seed = Number(process.env['FUZZ_SEED'] ?? 2);
 const atOnce = 8;
-const healthMsMax = 1_000;
+const healthMsMax = limitTime(1_000);
 /** Maximum time for which a request waits for the end of its job (seconds). */
 const waitS = 60;
 

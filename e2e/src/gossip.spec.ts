@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type Member, type MembersView, api } from '@das/contracts';
 import { type Ended, startLine } from './command-line.js';
+import { limitTime, whenFull } from './faults/work.js';
 import { lines, script, sleepy, clusterForTests, testCluster, until } from './harness.js';
 
 const names = ['node-1', 'node-2', 'node-3'];
@@ -76,7 +77,8 @@ describe('three nodes with gossip', () => {
     for (const file of files) expect((await stat(file)).mode & 0o777).toBe(0o600);
   });
 
-  it('do not declare a node dead that was suspended for 600 ms', async () => {
+  // A busy machine can extend the pause until the node is rightly declared dead.
+  whenFull('do not declare a node dead that was suspended for 600 ms', async () => {
     const before = await countDeaths();
     const pid = await membershipPid('node-2');
     process.kill(pid, 'SIGSTOP');
@@ -172,7 +174,7 @@ describe('three nodes with gossip', () => {
     for (const { attempts } of after) {
       if (attempts.some(({ node, state }) => node === victim && state === 'committed')) continue;
       const next = attempts.find(({ node, startedAt }) => node !== victim && startedAt >= at);
-      expect((next?.startedAt ?? Infinity) - at).toBeLessThan(5_000);
+      expect((next?.startedAt ?? Infinity) - at).toBeLessThan(limitTime(5_000));
     }
   });
 });

@@ -40,7 +40,6 @@ const readTrace = (
       const hasWorkerRuns = spans.filter(({ name }) => name === 'worker-run').length >= workerRuns;
       return hasParents && hasWorkerRuns && spans.some(({ name }) => name === 'job') ? spans : undefined;
     },
-    20_000,
   );
 const only = (spans: readonly Span[], name: string): Span => {
   const [found, ...others] = spans.filter((span) => span.name === name);

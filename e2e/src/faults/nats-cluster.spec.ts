@@ -1,10 +1,9 @@
 import { api } from '@das/contracts';
 import { clusterForTests, until } from '../harness.js';
 import { NatsTrio } from './nats-trio.js';
-import { expectCompleteResult, full, waitForMidway, work } from './work.js';
+import { expectCompleteResult, waitForMidway, whenFull, work } from './work.js';
 
 const shape = work(400, 0.08);
-const whenFull = full ? it : it.skip;
 
 describe('a NATS cluster with three servers', () => {
   let trio: NatsTrio;

@@ -1,10 +1,9 @@
 import { until } from '../harness.js';
 import { DistantCluster, bus, database, servers } from './network/distant-cluster.js';
 import { canHaveNetwork, type Network } from './network/network.js';
-import { expectCompleteResult, full, waitForMidway, work } from './work.js';
+import { expectCompleteResult, full, waitForMidway, whenFull, work } from './work.js';
 
 const whenPossible = canHaveNetwork ? describe : describe.skip;
-const whenFull = full ? it : it.skip;
 /** Without `--full`, only the first case of a table runs. */
 const pickCases = <T>(cases: T[]): T[] => (full ? cases : cases.slice(0, 1));
 const shape = work(full ? 240 : 160, 0.08);

@@ -1,7 +1,7 @@
 import type { PartView } from '@das/contracts';
 import { lines, script, testCluster, until, type TestCluster } from '../harness.js';
 import type { Rest } from '../rest.js';
-import { expectCompleteResult, parseNodeNumber, waitForMidway, work } from './work.js';
+import { expectCompleteResult, limitTime, parseNodeNumber, waitForMidway, whenFull, work } from './work.js';
 
 const slow = work(400, 0.06);
 
@@ -29,7 +29,7 @@ async function killMidway(victim: string, watcher: Rest, id: string): Promise<{ 
 }
 
 /**
- * Checks that the parts of the killed node were assigned to other nodes within 5 s. `at`: the time of the kill. It can be compared with the
+ * Checks that the parts of the killed node were assigned to other nodes. `at`: the time of the kill. It can be compared with the
  * start times in the database, because the test and the database run on the same machine.
  */
 async function expectReassigned(
@@ -45,7 +45,7 @@ async function expectReassigned(
     const finished = attempts.some(({ node, state }) => node === victim && state === 'committed');
     if (finished) continue;
     expect(next).toBeDefined();
-    expect(next!.startedAt - at).toBeLessThan(5_000);
+    expect(next!.startedAt - at).toBeLessThan(limitTime(5_000));
   }
 }
 

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { until } from '../../harness.js';
 import { Network, canHaveNetwork } from './network.js';
 import { firstWord, stopProgram, onHost } from './programs.js';
 
@@ -6,16 +7,17 @@ const whenPossible = canHaveNetwork ? describe : describe.skip;
 
 /**
  * A program that sends ten datagrams to an echo server on the other host. It prints the number of replies and the shortest round-trip time
- * (ms).
+ * (ms). It ends after ten replies, or after `waitMs`.
  */
 const echo = `
 const { createSocket } = require('node:dgram');
-const [address] = process.argv.slice(1);
+const [address, waitMs] = process.argv.slice(1);
 const socket = createSocket('udp4');
 const took = [];
-socket.on('message', (text) => took.push(Number(process.hrtime.bigint() - BigInt(String(text))) / 1e6));
+const report = () => { console.log(JSON.stringify([took.length, Math.min(...took)])); process.exit(); };
+socket.on('message', (text) => took.push(Number(process.hrtime.bigint() - BigInt(String(text))) / 1e6) === 10 && report());
 for (let n = 0; n < 10; n += 1) socket.send(String(process.hrtime.bigint()), 7, address);
-setTimeout(() => { console.log(JSON.stringify([took.length, Math.min(...took)])); process.exit(); }, 400);
+setTimeout(report, Number(waitMs));
 `;
 const listener = `
 const { createSocket } = require('node:dgram');
@@ -28,8 +30,8 @@ whenPossible('a test network', () => {
   it('can delay, lose and block packets, separately for each direction', async () => {
     const network = await Network.of(['a', 'b']);
     const far = onHost(network, 'b', [process.execPath, '-e', listener], process.env);
-    const measureRoundTrips = (): [number, number] => {
-      const [file = '', ...args] = network.on('a', [process.execPath, '-e', echo, network.address('b')]);
+    const measureRoundTrips = (waitMs = 30_000): [number, number] => {
+      const [file = '', ...args] = network.on('a', [process.execPath, '-e', echo, network.address('b'), String(waitMs)]);
       return JSON.parse(execFileSync(file, args, { encoding: 'utf8' })) as [number, number];
     };
     try {
@@ -41,10 +43,12 @@ whenPossible('a test network', () => {
       expect(quickest).toBeGreaterThanOrEqual(50);
       await network.heal();
       await network.oneWay(['b'], ['a'], { lossPercent: 100 });
-      expect(measureRoundTrips()[0]).toBe(0);
+      expect(measureRoundTrips(400)[0]).toBe(0);
+      await until('all replies are lost', async () => (await network.counts()).lost === 10);
       await network.heal();
       await network.oneWay(['b'], ['a'], 'cut');
-      expect(measureRoundTrips()[0]).toBe(0);
+      expect(measureRoundTrips(400)[0]).toBe(0);
+      await until('all replies are blocked', async () => (await network.counts()).cut === 10);
       // Only replies were lost or blocked. All requests have arrived, and the server has replied to them.
       expect(await network.counts()).toEqual({ carried: 60, lost: 10, cut: 10 });
     } finally {
