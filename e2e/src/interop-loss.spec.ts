@@ -1,4 +1,3 @@
-import { full } from './faults/work.js';
 import { compileMs, original, ours, withOriginalAndNetwork } from './interop/gate.js';
 import { OwnNetwork } from './interop/own-network.mjs';
 import { Peer, loopbackNetwork } from './interop/peer.mjs';
@@ -12,9 +11,7 @@ const lossPercent = 10;
  */
 const lostMin = 100;
 
-const inSlowTier = full ? withOriginalAndNetwork : describe.skip;
-
-inSlowTier('three members with libs/memberlist and three with HashiCorp memberlist, with 10 % packet loss', () => {
+withOriginalAndNetwork('three members with libs/memberlist and three with HashiCorp memberlist, with 10 % packet loss', () => {
   let network: OwnNetwork;
   const peers: Peer[] = [];
 

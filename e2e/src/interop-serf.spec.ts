@@ -1,5 +1,5 @@
 import { SerfAgent } from './interop/serf.js';
-import { modes, ours, withOriginal } from './interop/gate.js';
+import { modes, ours, withOriginal, withOriginalInCi } from './interop/gate.js';
 import { Peer, loopbackNetwork } from './interop/peer.mjs';
 import { decodeTags, encodeLeaveIntent, encodeTags, serfDelegateVersion } from './interop/serf-wire.js';
 
@@ -7,7 +7,9 @@ import { decodeTags, encodeLeaveIntent, encodeTags, serfDelegateVersion } from '
 const serfTime = 1_000;
 
 for (const { mode, key } of modes) {
-  withOriginal(`members with libs/memberlist and Serf agents in one cluster, ${mode}`, () => {
+  // Clusters encrypt their gossip, so CI tests this mode.
+  const describeMode = key === undefined ? withOriginal : withOriginalInCi;
+  describeMode(`members with libs/memberlist and Serf agents in one cluster, ${mode}`, () => {
     const address = loopbackNetwork();
     const our = new Map<string, Peer>();
     const serf = new Map<string, SerfAgent>();

@@ -1,19 +1,10 @@
-import { spawnSync } from 'node:child_process';
+import { full } from '../faults/work.js';
 import { repository } from '../harness.js';
 import { missingNetwork, missingOriginal, originalPeer } from './original.mjs';
 import { ourPeer } from './peer.mjs';
 
 /** Whether the tests fail if HashiCorp's programs are missing. By default, the tests are skipped. */
 const required = process.env['DAS_REQUIRE_INTEROP'] === '1';
-
-/** The files that the tests depend on. */
-const sources = ['libs/memberlist', 'e2e/interop-go', 'e2e/src/interop*'];
-/** A new clone does not know which commit was tested last. So a change counts for more commits than one push contains. */
-const recentCommits = 100;
-/** The tests are slow, so `--ci` runs them only after a change. If git cannot tell, as in a shallow clone, they run. */
-const isUnchanged =
-  process.env['DAS_TEST_TIER'] === 'ci' &&
-  spawnSync('git', ['diff', '--quiet', `HEAD~${recentCommits}`, '--', ...sources], { cwd: repository }).status === 0;
 
 type Describe = (name: string, tests: () => void) => void;
 
@@ -40,19 +31,23 @@ function failing(reason: string): Describe {
  * prints a message. With `DAS_REQUIRE_INTEROP=1`, it makes the tests fail instead.
  */
 function unless(missing: string | undefined): Describe {
-  if (isUnchanged) return skipTests(`their sources have not changed in ${recentCommits} commits; --full runs them`);
   if (missing === undefined) return describe;
   return required ? failing(missing) : skipTests(missing);
 }
 
-/** Like `describe`, for tests that need Serf, and Go with HashiCorp's memberlist. */
-export const withOriginal = unless(missingOriginal());
+/** Like `describe`, for the few tests with HashiCorp's programs that `npm test -- --ci` runs. */
+export const withOriginalInCi = unless(missingOriginal());
+
+/** Like `describe`, for tests that need Serf, and Go with HashiCorp's memberlist. They are slow, so only the full tests include them. */
+export const withOriginal = full ? withOriginalInCi : describe.skip;
+
+function requireNetwork(): Describe {
+  if (process.getuid?.() !== 0) return skipTests('a separate network requires root');
+  return unless(missingOriginal() ?? missingNetwork());
+}
 
 /** Like {@link withOriginal}, for tests that also need a separate network. Only root can create such a network. */
-export const withOriginalAndNetwork =
-  process.getuid?.() === 0
-    ? unless(missingOriginal() ?? missingNetwork())
-    : skipTests('a separate network requires root');
+export const withOriginalAndNetwork = full ? requireNetwork() : describe.skip;
 
 /** The command line of a gossip member with `libs/memberlist`. */
 export const ours = ourPeer(repository);
