@@ -1,6 +1,7 @@
 import axe from 'axe-core';
 import { type Browser, type Locator, type Page, chromium } from 'playwright-core';
 import { findProgram } from '@das/platform/basics';
+import { full } from './faults/work.js';
 
 const program = findProgram('chromium');
 const isRequired = process.env['DAS_REQUIRE_INTEROP'] === '1';
@@ -45,10 +46,10 @@ const rules = ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', 'best-practice'];
 /** The path of a page, and a text that appears when the page is complete. */
 export type Shown = readonly [path: string, text: string | RegExp];
 
+/** Each theme and each layout occurs once. The full tests add the other two combinations. */
 const views = [
   { colorScheme: 'light', width: 1_440 },
-  { colorScheme: 'dark', width: 1_440 },
-  { colorScheme: 'light', width: 390 },
+  ...(full ? ([{ colorScheme: 'dark', width: 1_440 }, { colorScheme: 'light', width: 390 }] as const) : []),
   { colorScheme: 'dark', width: 360 },
 ] as const;
 

@@ -9,7 +9,7 @@ import { repository } from './harness.js';
  * node, and with one process for each service.
  */
 const tiers = {
-  test: { runs: 2, nodes: 3, seconds: 12, pace: shortPace, faultsMax: 4 },
+  test: { runs: 1, nodes: 3, seconds: 12, pace: shortPace, faultsMax: 4 },
   full: { runs: 5, nodes: 3, seconds: 20, pace: shortPace, faultsMax: 8 },
   nightly: { runs: 15, nodes: 5, seconds: 60, pace: usualPace, faultsMax: 20 },
 } as const;

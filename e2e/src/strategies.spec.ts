@@ -46,6 +46,8 @@ describe.each([
     await using running = await testCluster({ env: { DAS_ELECTION: strategy, ...more } });
     const first = (await waitForLeader(running.node(1))).leader;
     await testLeaderFailure(running);
+    // A lease stores nothing on the node, so its second round differs little from the first.
+    if (strategy === 'lease' && !full) return;
     await running.cluster.getNode(first).restart();
     // Kill the next leader, too. The restarted node takes part in this election. With `raft`, it must respect the votes that it stored
     // before its restart.

@@ -6,10 +6,6 @@ import { expectCompleteResult, limitTime, parseNodeNumber, waitForMidway, whenFu
 const slow = work(400, 0.06);
 
 let running: TestCluster;
-beforeEach(async () => {
-  running = await testCluster();
-});
-afterEach(() => running.stop());
 
 /**
  * Kills a node while it runs an attempt, when 20 to 80 % of the items are committed. Returns the parts that the node was running, and the
@@ -52,7 +48,11 @@ async function expectReassigned(
 const others = (...names: string[]): string => ['node-1', 'node-2', 'node-3'].find((name) => !names.includes(name))!;
 
 describe('a job whose node is killed', () => {
-  it('loses no result if the node is neither the contact node nor the leader', async () => {
+  beforeEach(async () => void (running = await testCluster()));
+  afterEach(() => running.stop());
+
+  // gossip.spec.ts also kills such a node.
+  whenFull('loses no result if the node is neither the contact node nor the leader', async () => {
     const leader = (await running.node(1).leader()).leader!;
     const contact = others(leader);
     const victim = others(leader, contact);
@@ -115,23 +115,26 @@ describe('a job whose node is killed', () => {
 });
 
 describe('a job whose servers are restarted', () => {
-  it.each<[string, () => Promise<unknown>]>([
-    ['a restart of Postgres', () => running.cluster.postgres!.restart()],
-    ['a restart of NATS', () => running.cluster.nats!.restart()],
-    [
-      'ten seconds without NATS',
-      async () => {
-        await running.cluster.nats!.kill();
-        await new Promise((done) => setTimeout(done, 10_000));
-        await running.cluster.nats!.restart();
-      },
-    ],
-  ])('survives %s', async (_what, cause) => {
+  beforeAll(async () => void (running = await testCluster()));
+  afterAll(() => running.stop());
+
+  async function runWithFault(cause: () => Promise<unknown>): Promise<void> {
     const rest = running.node(2);
     const job = await rest.submit(slow.submission);
     await waitForMidway(rest, job.id, slow);
     await cause();
     await running.waitForEnd(job.id, 2);
     await expectCompleteResult(rest, job.id, slow);
-  });
+  }
+
+  it('survives a restart of Postgres', () => runWithFault(() => running.cluster.postgres!.restart()));
+
+  whenFull('survives a restart of NATS', () => runWithFault(() => running.cluster.nats!.restart()));
+
+  it('survives ten seconds without NATS', () =>
+    runWithFault(async () => {
+      await running.cluster.nats!.kill();
+      await new Promise((done) => setTimeout(done, 10_000));
+      await running.cluster.nats!.restart();
+    }));
 });
