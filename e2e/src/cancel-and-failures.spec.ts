@@ -1,11 +1,12 @@
 import { api } from '@das/contracts';
+import { full } from './faults/work.js';
 import { script, sleepy, clusterForTests, until, parseLines } from './harness.js';
 import { findProcesses } from './processes.js';
 
 const running = clusterForTests({ nodes: 2 });
 
 describe('a cancellation', () => {
-  it('stops all processes within two seconds, can be repeated, and is rejected after the job has ended', async () => {
+  it('stops all processes, can be repeated, and is rejected after the job has ended', async () => {
     const marker = `das-cancel-${process.pid}-${Date.now()}`;
     const text = `import os, subprocess, time\ndef map(x):\n    subprocess.Popen(["sleep", "300"], env={"MARK": "${marker}"})\n    time.sleep(300)\n`;
     const job = await running
@@ -14,7 +15,7 @@ describe('a cancellation', () => {
     await until('the child processes run', async () => findProcesses('environ', marker).length >= 4);
     const view = await running.node(2).cancel(job.id);
     expect(view.state).toBe('cancelled');
-    await until('the child processes have exited', async () => findProcesses('environ', marker).length === 0, 20_000);
+    await until('the child processes have exited', async () => findProcesses('environ', marker).length === 0, full ? 2_000 : undefined);
     expect((await running.node(1).cancel(job.id)).state).toBe('cancelled');
     const done = await running.runJob({ code: script('def map(x):\n    return x\n'), input: { items: [1] } });
     await expect(running.node(2).cancel(done.id)).rejects.toMatchObject({

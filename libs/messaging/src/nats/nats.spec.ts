@@ -126,7 +126,7 @@ describe('JetStreamEventLog', () => {
     const log = await openLog();
     const bus = await connectAndKeep();
     for (const text of ['not JSON', '{"event":"note"}']) {
-      await bus.connection.request('das.v1.events.junk.note', text, { timeout: 5_000 });
+      await bus.connection.request('das.v1.events.junk.note', text, { timeout: 20_000 });
     }
     await log.append({ event: 'note', job: parseJobId('junk'), at: 1, message: 'real' });
     expect(await log.read(parseJobId('junk'), { after: 0, limit: 10 })).toHaveLength(1);

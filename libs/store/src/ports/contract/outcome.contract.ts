@@ -146,13 +146,14 @@ export function outcomeRules(given: NewScenario): void {
     it('run one at a time: the next one starts only when the worker of the previous one must have stopped', async () => {
       const job = await allCommitted(s);
       await s.advance(job, 'succeeded');
+      const began = Date.now();
       await s.save(job, { attempts: [[hook, 1]] });
       expect(await s.save(job, { attempts: [[hook, 2]] })).toMatchObject({ stale: [job] });
       await s.save(job, { ended: [[hook, 1]] });
       expect(await s.save(job, { attempts: [[hook, 2]] })).toMatchObject({ stale: [job] });
       const { parts } = await s.store.loadParts({ job, generation: 1 });
       expect(parts).toMatchObject([{ part: hook, state: 'pending', lastAttempt: 1, live: [] }]);
-      expect(parts[0]?.cooldownMs).toBeGreaterThan(limits.hookLeaseMs - 1_000);
+      expect(parts[0]?.cooldownMs).toBeGreaterThan(limits.hookLeaseMs - (Date.now() - began));
       expect(parts[0]?.cooldownMs).toBeLessThanOrEqual(limits.hookCooldownMs);
       expect((await s.commit(job, hook)).outcome).toBe('staleAttempt');
     });
