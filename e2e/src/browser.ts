@@ -49,7 +49,12 @@ export type Shown = readonly [path: string, text: string | RegExp];
 /** Each theme and each layout occurs once. The full tests add the other two combinations. */
 const views = [
   { colorScheme: 'light', width: 1_440 },
-  ...(full ? ([{ colorScheme: 'dark', width: 1_440 }, { colorScheme: 'light', width: 390 }] as const) : []),
+  ...(full
+    ? ([
+        { colorScheme: 'dark', width: 1_440 },
+        { colorScheme: 'light', width: 390 },
+      ] as const)
+    : []),
   { colorScheme: 'dark', width: 360 },
 ] as const;
 

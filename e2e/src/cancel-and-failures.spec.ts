@@ -15,7 +15,11 @@ describe('a cancellation', () => {
     await until('the child processes run', async () => findProcesses('environ', marker).length >= 4);
     const view = await running.node(2).cancel(job.id);
     expect(view.state).toBe('cancelled');
-    await until('the child processes have exited', async () => findProcesses('environ', marker).length === 0, full ? 2_000 : undefined);
+    await until(
+      'the child processes have exited',
+      async () => findProcesses('environ', marker).length === 0,
+      full ? 2_000 : undefined,
+    );
     expect((await running.node(1).cancel(job.id)).state).toBe('cancelled');
     const done = await running.runJob({ code: script('def map(x):\n    return x\n'), input: { items: [1] } });
     await expect(running.node(2).cancel(done.id)).rejects.toMatchObject({

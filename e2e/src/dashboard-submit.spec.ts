@@ -175,17 +175,14 @@ describePage('the web page below a path of a proxy', () => {
     await page.getByRole('log').waitFor();
     for (let i = 0; i < 3; i += 1) await interrupt(page, proxy);
     await running.node(1).cancel(id);
-    await until(
-      'the page shows all lines',
-      async () => {
-        const log = await running.node(1).text(api.getLogs, { job: id });
-        const lines = log
-          .trim()
-          .split('\n')
-          .map((line) => line.replace(/^\[.*?\] /, ''));
-        return lines.length > 500 && lines.join('\n') === (await readLog(page)).join('\n') ? true : undefined;
-      },
-    );
+    await until('the page shows all lines', async () => {
+      const log = await running.node(1).text(api.getLogs, { job: id });
+      const lines = log
+        .trim()
+        .split('\n')
+        .map((line) => line.replace(/^\[.*?\] /, ''));
+      return lines.length > 500 && lines.join('\n') === (await readLog(page)).join('\n') ? true : undefined;
+    });
   });
 
   it('loads a ninth tab while one visible and seven hidden tabs are open', async () => {

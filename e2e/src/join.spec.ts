@@ -1,6 +1,7 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseLines, until } from './harness.js';
+import { readRecipe } from './recipe.js';
 import { TwoMachines, canLayCables } from './two-machines.js';
 
 const machines = new TwoMachines('j', 7);
@@ -24,23 +25,12 @@ whenRoot('das join adds a second machine, which then runs parts of jobs', async 
   ]);
   await joined.printed(/ready/);
 
-  await writeFile(
-    join(machines.folder, 'where.py'),
-    'import das, time\ndef map(n):\n    time.sleep(0.05)\n    return das.node\n',
-  );
-  const run = machines.on(second, [
-    'run',
-    'where.py',
-    '--range',
-    '0:60',
-    '--items-per-part',
-    '2',
-    '--output',
-    'out.txt',
-  ]);
+  // The last command of the recipe counts the items of each node.
+  const { command } = (await readRecipe('Use several machines', machines.folder)).at(-1)!;
+  const run = machines.on(second, [...command.split(' ').slice(1), '--output', 'out.txt']);
   expect(await run.ended).toBe(0);
-  const nodes = new Set(parseLines(await readFile(join(machines.folder, 'out.txt'), 'utf8')));
-  expect([...nodes].sort()).toEqual(['far', 'node-1']);
+  const counts = parseLines<{ key: string }>(await readFile(join(machines.folder, 'out.txt'), 'utf8'));
+  expect(counts.map(({ key }) => key)).toEqual(['far', 'node-1']);
 
   // The cluster uses the same ports after its restart. So the machine that had joined must find the cluster again.
   expect(await machines.on(first, ['down']).ended).toBe(0);

@@ -1,9 +1,8 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { chmodSync, mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { openShell } from './command-line.js';
-import { full } from './faults/work.js';
 import { clusterForTests, repository } from './harness.js';
 import { readRecipe, recipeTitles } from './recipe.js';
 
@@ -16,25 +15,34 @@ const hasPandas = succeeds(python, '-c', 'import pandas');
 const excluded = [
   // exec.spec.ts follows it, and also checks the exit codes.
   'Run a command on one node or on every node',
-  // It downloads a package.
-  'Use packages from PyPI',
-  // Their output depends on timing.
-  'Close the terminal while the job runs',
+  // join.spec.ts runs its job on two machines.
   'Use several machines',
 ];
 const canRun: Readonly<Record<string, boolean>> = {
   'Make small pictures of photos': hasPillow,
   'Summarize tables with pandas': hasPandas,
-  'Run the examples': full,
+  'Use packages from PyPI': succeeds(python, '-c', 'import numpy'),
 };
 
 /** Returns the line after `error:`, without the numbers, because any of several items can fail first. */
 const findReason = (text: string): string | undefined => /^error: .*\n(.*)/m.exec(text)?.[1]?.replaceAll(/\d+/g, 'N');
 
+const jobId = /\bj-[a-z\d]{10}\b/;
+
+/** Removes what differs between runs: the ID of a job, and everything that `das jobs` prints except for its fixed columns. */
+const normalize = (output: string): string =>
+  output.replace(jobId, 'ID').replace(/^(JOB .* TOOK)[^]+/, (_, header: string) => header.replaceAll(/ +/g, ' '));
+
 /** Follows docs/recipes.md from top to bottom in one folder, as a reader does, and compares the output with the document. */
 describe('the recipes', () => {
   const folder = createTestFolder();
-  const running = clusterForTests({ nodes: 2, env: { DAS_PYTHON: python } });
+  const venv = join(folder, 'venv');
+  beforeAll(() => {
+    chmodSync(folder, 0o755);
+    // Tests download nothing, so the virtual environment uses the packages of the system.
+    execFileSync(python, ['-m', 'venv', '--without-pip', '--system-site-packages', venv]);
+  });
+  const running = clusterForTests({ nodes: 2, env: { DAS_PYTHON: python, DAS_SCRIPT_READ_PATHS: venv } });
   const shell = openShell(running, folder);
 
   beforeAll(() => {
@@ -49,10 +57,14 @@ describe('the recipes', () => {
     const variables = `export URL=${running.node(1).url} TOKEN=${running.cluster.token}`;
     const steps = (await readRecipe(title, folder)).filter(({ command }) => !/^(URL|TOKEN)=/.test(command));
     expect(steps).not.toEqual([]);
+    // A command that names a job gets the ID that an earlier command has printed.
+    let job: string | undefined;
     for (const { command, output } of steps) {
-      const { stdout, stderr } = await shell(`${variables}; ${command}`);
+      const { stdout, stderr } = await shell(`${variables}; ${command.replace(jobId, (shown) => job ?? shown)}`);
+      job ??= jobId.exec(stdout)?.[0];
       const reason = findReason(output);
-      if (reason === undefined) expect([command, stdout, stderr]).toEqual([command, output, expect.anything()]);
+      if (reason === undefined)
+        expect([command, normalize(stdout), stderr]).toEqual([command, normalize(output), expect.anything()]);
       else expect([command, findReason(stderr)]).toEqual([command, reason]);
     }
   }

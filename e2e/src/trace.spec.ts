@@ -31,16 +31,13 @@ const readTrace = (
   select = (spans: readonly Span[]) => spans,
   workerRuns = 0,
 ): Promise<readonly Span[]> =>
-  until(
-    'all expected spans have arrived',
-    async () => {
-      const spans = select(receiver.spans.filter((span) => span.traceId === traceId));
-      const ids = new Set(spans.map(({ spanId }) => spanId));
-      const hasParents = spans.every(({ parentSpanId = '' }) => parentSpanId === client || ids.has(parentSpanId));
-      const hasWorkerRuns = spans.filter(({ name }) => name === 'worker-run').length >= workerRuns;
-      return hasParents && hasWorkerRuns && spans.some(({ name }) => name === 'job') ? spans : undefined;
-    },
-  );
+  until('all expected spans have arrived', async () => {
+    const spans = select(receiver.spans.filter((span) => span.traceId === traceId));
+    const ids = new Set(spans.map(({ spanId }) => spanId));
+    const hasParents = spans.every(({ parentSpanId = '' }) => parentSpanId === client || ids.has(parentSpanId));
+    const hasWorkerRuns = spans.filter(({ name }) => name === 'worker-run').length >= workerRuns;
+    return hasParents && hasWorkerRuns && spans.some(({ name }) => name === 'job') ? spans : undefined;
+  });
 const only = (spans: readonly Span[], name: string): Span => {
   const [found, ...others] = spans.filter((span) => span.name === name);
   if (found === undefined || others.length > 0) throw new Error(`${others.length + 1} spans with the name ${name}`);

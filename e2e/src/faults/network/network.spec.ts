@@ -31,7 +31,13 @@ whenPossible('a test network', () => {
     const network = await Network.of(['a', 'b']);
     const far = onHost(network, 'b', [process.execPath, '-e', listener], process.env);
     const measureRoundTrips = (waitMs = 30_000): [number, number] => {
-      const [file = '', ...args] = network.on('a', [process.execPath, '-e', echo, network.address('b'), String(waitMs)]);
+      const [file = '', ...args] = network.on('a', [
+        process.execPath,
+        '-e',
+        echo,
+        network.address('b'),
+        String(waitMs),
+      ]);
       return JSON.parse(execFileSync(file, args, { encoding: 'utf8' })) as [number, number];
     };
     try {
