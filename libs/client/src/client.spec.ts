@@ -1,3 +1,4 @@
+import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { api } from '@das/contracts';
 import { startTestServer } from '@das/testing/http';
@@ -33,6 +34,10 @@ describe('a call of an operation', () => {
     expect(sent).toEqual(['POST', '/v1/jobs?wait=1s', type, body]);
   });
 
+  it.each(['', '.', '..', 'summary'])('rejects the job %j, which would select another route', async (job) => {
+    await expect(client.call(api.getJob, { job })).rejects.toMatchObject({ problem: { status: 400, field: 'job' } });
+  });
+
   it('compiles only if it matches the table', async () => {
     // @ts-expect-error The field `job` is missing.
     await client.call(api.getJob, {});
@@ -42,5 +47,25 @@ describe('a call of an operation', () => {
     await client.call(api.drainNode, { node: 'a' }, { upload: new Blob([]) });
     // @ts-expect-error The reply has no such field.
     expect((await client.call(api.listNodes, {})).jobs).toBeUndefined();
+  });
+});
+
+describe('a server that is not a node', () => {
+  const call = async (listener: RequestListener) =>
+    new NodeClient(await startTestServer(listener)).call(api.signIn, { token: 'secret' });
+
+  it('cannot redirect a request with its secrets', async () => {
+    const location = await startTestServer((_, response) => void response.end('{}'));
+    await expect(call((_, response) => response.writeHead(307, { location }).end())).rejects.toThrow('status 307');
+  });
+
+  it('is reported if its reply is not JSON', async () => {
+    await expect(call((_, response) => response.end('<html>'))).rejects.toThrow('status 200: <html>');
+  });
+
+  it('cannot send an error that never ends', async () => {
+    await expect(call((_, response) => response.writeHead(500).write('x'.repeat(2 ** 21)))).rejects.toThrow(
+      'status 500',
+    );
   });
 });

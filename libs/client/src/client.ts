@@ -1,4 +1,5 @@
-import { type InputOf, type OperationAt, type RestOperation, toHttpRequest } from '@das/contracts';
+import { type InputOf, type OperationAt, type RestOperation, parseRoute, toHttpRequest } from '@das/contracts';
+import { readErrorText } from './body.js';
 import { ProblemError, parseProblem } from './errors.js';
 
 /** The method and path of an operation, such as `GET /v1/jobs/{id}`. */
@@ -35,17 +36,31 @@ export const getRoute = <R extends Route>(operation: Operation<R>): R =>
 
 /** Calls the operations of the REST API. A subclass decides which node gets a request. */
 export abstract class Client {
-  /** Returns the JSON reply of an operation. The client trusts the node and does not validate it. @throws the errors of `send`. */
+  /**
+   * Returns the JSON reply of an operation. The client trusts the node and does not validate the fields.
+   * @throws the errors of `open`; ProblemError if the reply is not JSON.
+   */
   async call<R extends Route>(
     operation: Operation<R>,
     request: RequestAt<R>,
     options?: OptionsAt<R>,
   ): Promise<ReplyOf<OperationAt<R>>> {
-    return (await (await this.open(operation, request, options)).json()) as ReplyOf<OperationAt<R>>;
+    const response = await this.open(operation, request, options);
+    const text = await response.text();
+    try {
+      return JSON.parse(text) as ReplyOf<OperationAt<R>>;
+    } catch {
+      throw new ProblemError(parseProblem(response.status, text));
+    }
   }
 
-  /** Returns the successful response of an operation, whose body is not read yet. @throws the errors of `send`. */
-  open<R extends Route>(operation: Operation<R>, request: RequestAt<R>, options: OptionsAt<R> = {}): Promise<Response> {
+  /** Returns the successful response of an operation, whose body is not read yet. @throws ProblemError; the errors of `send`. */
+  async open<R extends Route>(
+    operation: Operation<R>,
+    request: RequestAt<R>,
+    options: OptionsAt<R> = {},
+  ): Promise<Response> {
+    checkPath(getRoute(operation), request);
     const { upload, headers, signal } = options;
     const { method, target, body: fields } = toHttpRequest(getRoute(operation), request, upload !== undefined);
     const { type, body } = encodeBody(upload ?? fields);
@@ -54,6 +69,26 @@ export abstract class Client {
 
   /** Sends a request to `target`, a path with its query. Rejects unless the response is successful. */
   protected abstract send(target: string, init: HttpInit): Promise<Response>;
+}
+
+/**
+ * Rejects values that would select another route. URLs cannot contain the segments `.` and `..`, not even encoded, and `/v1/jobs/summary`
+ * is not a job.
+ */
+function checkPath(route: Route, request: object): void {
+  for (const { field } of parseRoute(route).parameters) {
+    const value = String(Reflect.get(request, field));
+    if (!(field === 'job' ? /^(\.{0,2}|summary)$/i : /^\.{0,2}$/).test(value)) continue;
+    const [code, detail] = ['REQUEST_INVALID', `${JSON.stringify(value)} is not a valid ${field}`];
+    throw new ProblemError({
+      type: `urn:das-node:error:${code}`,
+      title: 'Invalid request',
+      status: 400,
+      code,
+      detail,
+      field,
+    });
+  }
 }
 
 /** A form gets no type here, because `fetch` adds one with the boundary. */
@@ -78,9 +113,11 @@ export class NodeClient extends Client {
   protected async send(target: string, init: HttpInit): Promise<Response> {
     const response = await this.fetchUrl(`${this.url}${target}`, {
       ...init,
+      // A node never redirects. A redirect would pass the body and the secret of a session to another server.
+      redirect: 'manual',
       headers: { ...this.headers, ...init.headers },
     });
-    if (!response.ok) throw new ProblemError(parseProblem(response.status, await response.text()));
+    if (!response.ok) throw new ProblemError(parseProblem(response.status, await readErrorText(response)));
     return response;
   }
 }

@@ -1,5 +1,6 @@
 import { api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+import { readErrorText } from './body.js';
 import { type HttpInit, Client } from './client.js';
 import { NoClusterError, ProblemError, describeError, parseProblem } from './errors.js';
 import { responseTimeoutMs, watchNode } from './node-watch.js';
@@ -139,11 +140,12 @@ export class ClusterClient extends Client {
       const headers = { ...this.headers, ...init.headers };
       const response = await fetch(url, {
         ...init,
+        redirect: 'manual',
         headers,
         signal: AbortSignal.any([late.signal, ...(init.signal ? [init.signal] : [])]),
       });
       this.#hasResponded = true;
-      if (!response.ok) throw this.createError(response.status, await response.text());
+      if (!response.ok) throw this.createError(response.status, await readErrorText(response));
       return response;
     } finally {
       cancel();

@@ -1,4 +1,5 @@
 import { type JobEvent, type JobView, api, isJobEnded, jobEventSchema, toHttpRequest } from '@das/contracts';
+import { readBody } from './body.js';
 import { type Operation, type RequestAt, type RequestOptions, type Route, getRoute } from './client.js';
 import type { ClusterClient } from './cluster-client.js';
 import { NoClusterError, ProblemError } from './errors.js';
@@ -82,18 +83,6 @@ export async function readPastEvents(
 function reportEvent({ data }: ServerEvent, onEvent: (event: JobEvent) => void): void {
   const parsed = jobEventSchema.safeParse(JSON.parse(data));
   if (parsed.success) onEvent(parsed.data);
-}
-
-/** Yields the data of a response. Closes the connection if the caller stops early. */
-export async function* readBody(response: Response): AsyncGenerator<Uint8Array, void> {
-  // Safari cannot iterate over a stream.
-  const reader = (response.body as ReadableStream<Uint8Array> | null)?.getReader();
-  if (reader === undefined) return;
-  try {
-    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
-  } finally {
-    await reader.cancel();
-  }
 }
 
 /**

@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream';
 import fc from 'fast-check';
 import { splitLines, readServerEvents } from './sse.js';
 
@@ -32,4 +33,9 @@ it('a stream contains the same events however it is divided into chunks', () =>
 
 it('a stream may contain lines that end in CRLF, and a last line without a line end', async () => {
   expect(await all(splitLines(chunks('a\r\nb\n\nc', [])))).toEqual(['a', 'b', '', 'c']);
+});
+
+it('an event cannot grow without a limit, even if its lines are short', async () => {
+  const line = new TextEncoder().encode(`data: ${'x'.repeat(2 ** 20)}\n`);
+  await expect(all(readServerEvents(Readable.from(Array(65).fill(line))))).rejects.toThrow('too long');
 });

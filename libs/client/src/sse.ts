@@ -6,7 +6,7 @@ export interface ServerEvent {
   readonly data: string;
 }
 
-/** Maximum length of a line (characters). It limits the memory that a stream can use. */
+/** Maximum length of a line and of an event (characters). It limits the memory that a stream can use. */
 const eventCharsMax = 64 * 1024 * 1024;
 
 /** Splits a stream into lines without line ends. @throws Error if a line is longer than {@link eventCharsMax}. */
@@ -23,15 +23,17 @@ export async function* splitLines(body: AsyncIterable<Uint8Array>): AsyncGenerat
   if (rest !== '') yield rest;
 }
 
-/** Yields the events of a stream, without comments (keep-alives). */
+/** Yields the events of a stream, without comments (keep-alives). @throws Error if an event is too long. */
 export async function* readServerEvents(body: AsyncIterable<Uint8Array>): AsyncGenerator<ServerEvent, void> {
-  let [id, event, data] = [undefined as string | undefined, 'message', [] as string[]];
+  let id: string | undefined;
+  let [event, data] = ['message', ''];
   for await (const line of splitLines(body)) {
     if (line === '') {
-      if (data.length > 0) yield { id, event, data: data.join('\n') };
-      [event, data] = ['message', []];
-    } else if (line.startsWith('data:')) data.push(line.slice(5).replace(/^ /, ''));
+      if (data !== '') yield { id, event, data: data.slice(0, -1) };
+      [event, data] = ['message', ''];
+    } else if (line.startsWith('data:')) data += `${line.slice(5).replace(/^ /, '')}\n`;
     else if (line.startsWith('event:')) event = line.slice(6).trim();
     else if (line.startsWith('id:')) id = line.slice(3).trim();
+    if (data.length > eventCharsMax) throw new Error('the node sent an event that is too long');
   }
 }
