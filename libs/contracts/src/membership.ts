@@ -190,7 +190,10 @@ export const keyChangeSchema = z
       .optional()
       .describe('the keys of foreign members were already changed with other tools, so do not wait for them'),
   })
-  .describe('step of a key rotation, for all present members');
+  .meta({
+    description: 'step of a key rotation, for all present members',
+    example: { action: 'install', key: '<base64>' },
+  });
 export type KeyChange = z.infer<typeof keyChangeSchema>;
 
 export const keysViewSchema = z.object({

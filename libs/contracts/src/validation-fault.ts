@@ -3,11 +3,22 @@ import { Fault } from './errors.js';
 
 type Issue = z.core.$ZodIssue;
 
-/** Returns the value with the defaults of the schema. @throws Fault REQUEST_INVALID, see {@link createValidationFault}. */
+/** Maximum length of an unknown field's name in a fault (characters). The sender chooses the name, so it can have any length. */
+const fieldCharsMax = 200;
+
+/**
+ * Returns the value with the defaults of the schema. Without `hint`, a fault shows the `example` in the metadata of the schema.
+ * @throws Fault REQUEST_INVALID, see {@link createValidationFault}.
+ */
 export function parseValid<T>(schema: z.ZodType<T>, value: unknown, what: string, hint?: string): T {
   const read = schema.safeParse(value);
   if (read.success) return read.data;
-  throw createValidationFault(read.error, what, hint);
+  const example = schema.meta()?.['example'];
+  throw createValidationFault(
+    read.error,
+    what,
+    hint ?? (example === undefined ? undefined : `send a value like ${JSON.stringify(example)}`),
+  );
 }
 
 /**
@@ -35,7 +46,7 @@ function shortenMessage({ message }: Issue): string {
 }
 
 function createUnknownFieldFault(issue: Issue & { code: 'unrecognized_keys' }, what: string): Fault {
-  const field = [...issue.path, issue.keys[0]].map(String).join('.');
+  const field = [...issue.path, issue.keys[0]].map(String).join('.').slice(0, fieldCharsMax);
   return new Fault('REQUEST_INVALID', `${what}: there is no field ${field}`, {
     field,
     expected: 'only fields of the schema',

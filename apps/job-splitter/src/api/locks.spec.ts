@@ -36,6 +36,20 @@ describe('locks by REST and NATS', () => {
   const remove = (name: string, token: string) => api.rest.delete(`/v1/locks/${name}`).query({ token });
   const ask = <T>(verb: string, body: object): Promise<T> => api.ask(`das.v1.locks.${verb}`, body);
 
+  it('reject a field in the query, because it belongs in the body', async () => {
+    expect((await put('stock?ttl=5', {})).body).toMatchObject({ status: 400, field: 'ttl' });
+  });
+
+  it('reject a body that is too large, without a hint about items', async () => {
+    const { body } = await put('stock', { ttl: 'x'.repeat(2_000) });
+    expect(body).toMatchObject({ code: 'PAYLOAD_TOO_LARGE' });
+    expect(body).not.toHaveProperty('hint');
+  });
+
+  it('repeat only the beginning of a long unknown field', async () => {
+    expect((await ask<Problem>('acquire', { name: 'a', ['k'.repeat(10_000)]: 1 })).field).toHaveLength(200);
+  });
+
   it('are acquired, denied to other clients with a readable message, released, and acquired again with a higher fence', async () => {
     const first = await put('stock', { ttl: 30 });
     expect([first.status, first.body]).toEqual([

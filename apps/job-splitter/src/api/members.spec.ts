@@ -119,6 +119,12 @@ describe('members and gossip keys by REST', () => {
     expect(nodes.flatMap(({ asked }) => asked)).toEqual([]);
   });
 
+  it('shows an example if a change is malformed, over REST and NATS', async () => {
+    const hint = 'send a value like {"action":"install","key":"<base64>"}';
+    expect((await post({ action: 'use' })).body).toMatchObject({ hint });
+    expect(await api.ask('das.v1.gossip-keys.change', { action: 'use' })).toMatchObject({ hint });
+  });
+
   it('rejects invalid JSON, and a body that is too large', async () => {
     const send = (text: string) => api.rest.post('/v1/gossip/keys').type('application/json').send(text);
     expect((await send('{')).body).toMatchObject({ status: 400, code: 'REQUEST_INVALID' });

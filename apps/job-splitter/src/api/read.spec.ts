@@ -1,3 +1,4 @@
+import { connect } from 'node:net';
 import { apiLimits } from '@das/api';
 import { type JobEvent, type PartsPage, Fault, jobsWaiting } from '@das/contracts';
 import { parseJobId, parseNodeId } from '@das/kernel';
@@ -253,6 +254,10 @@ describe('reading a job', () => {
     expect(parts.map((one) => one.waiting)).toEqual([undefined, waiting]);
   });
 
+  it.each(['', '0x10', '1&from=2'])('rejects the number %j in a query', async (text) => {
+    expect((await api.rest.get(`/v1/jobs/last/items?from=${text}`)).body).toMatchObject({ status: 400, field: 'from' });
+  });
+
   describe('events and logs', () => {
     const at = 1;
     const state = (job: MemoryJob, to: 'running' | 'succeeded'): JobEvent => ({
@@ -293,6 +298,21 @@ describe('reading a job', () => {
       expect(resumed.body).toBe(rest);
       expect((await get(`/v1/jobs/${getJobId(job)}/events`).set('Last-Event-ID', 'x')).status).toBe(400);
     });
+
+    it.each(['jobs/last/events', 'jobs/last/logs?follow', 'jobs/last/results?follow', 'live?watch=jobs'])(
+      'do not block the connection after HEAD /v1/%s',
+      async (path) => {
+        await submitJob();
+        const socket = connect(Number(new URL(api.url).port), '127.0.0.1');
+        const headers = `HTTP/1.1\r\nHost: node\r\nAuthorization: Bearer ${restToken}\r\n`;
+        socket.write(`HEAD /v1/${path} ${headers}\r\nGET /health/live ${headers}Connection: close\r\n\r\n`);
+        expect(
+          Buffer.concat(await socket.toArray())
+            .toString()
+            .match(/HTTP\/1.1 200/g),
+        ).toHaveLength(2);
+      },
+    );
 
     it('have the origin of each line, and are followed until the job has ended', async () => {
       const job = await submitJob();
@@ -336,6 +356,13 @@ describe('reading a job', () => {
         cursor = page.next;
       }
       expect(all).toBe(await text(`/v1/jobs/${getJobId(job)}/results`));
+    });
+
+    it('rejects a cursor that the database cannot represent', async () => {
+      api.store.end(await submitJob(), 'succeeded');
+      expect((await ask('das.v1.jobs.results', { job: 'last', cursor: '0.9999999999' })).text).toContain(
+        'REQUEST_INVALID',
+      );
     });
 
     it('reports errors with the same codes', async () => {

@@ -9,6 +9,7 @@ import {
   parseJson,
   parseWait,
   prefersText,
+  manyItemsHint,
   readJson,
   readMultipart,
   sendLines,
@@ -159,7 +160,7 @@ export class SubmitController {
         release();
       }
     }
-    const body = await readJson(request, this.clock, jsonBodyBytesMax);
+    const body = await readJson(request, this.clock, jsonBodyBytesMax, manyItemsHint);
     return submit(body, { job, traceparent, key });
   }
 

@@ -4,6 +4,9 @@ import { type Clock, getErrorMessage, isNestedDeeper } from '@das/kernel';
 import type { Request } from 'express';
 import { apiLimits } from '../shared/config.js';
 
+/** The hint for a submission that is too large. */
+export const manyItemsHint = 'send the items as the part `input` of a multipart request, which can have any size';
+
 /**
  * Reads a small body completely.
  * @throws Fault PAYLOAD_TOO_LARGE if it exceeds `bytesMax`. The rest of the body is not read.
@@ -13,7 +16,7 @@ export async function collect(chunks: AsyncIterable<Uint8Array>, bytesMax: numbe
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;
-    if (bytes > bytesMax) throw createBodyTooLargeFault(what, bytesMax);
+    if (bytes > bytesMax) throw createBodyTooLargeFault(what, bytesMax, manyItemsHint);
     kept.push(chunk);
   }
   return Buffer.concat(kept);
@@ -24,7 +27,12 @@ export async function collect(chunks: AsyncIterable<Uint8Array>, bytesMax: numbe
  * @throws Fault PAYLOAD_TOO_LARGE if it exceeds `bytesMax`; REQUEST_INVALID if it is not JSON or is interrupted; BODY_TIMEOUT if it is not
  * complete after `apiLimits.bodyMs`.
  */
-export async function readJson(request: Request, clock: Clock, bytesMax: number): Promise<unknown> {
+export async function readJson(
+  request: Request,
+  clock: Clock,
+  bytesMax: number,
+  tooLargeHint?: string,
+): Promise<unknown> {
   const kept: Uint8Array[] = [];
   let bytes = 0;
   const text = await new Promise<string>((resolve, reject) => {
@@ -33,7 +41,7 @@ export async function readJson(request: Request, clock: Clock, bytesMax: number)
     const take = (chunk: Uint8Array): void => {
       bytes += chunk.length;
       kept.push(chunk);
-      if (bytes > bytesMax) end(() => reject(createBodyTooLargeFault('the body', bytesMax)));
+      if (bytes > bytesMax) end(() => reject(createBodyTooLargeFault('the body', bytesMax, tooLargeHint)));
     };
     const onEnd = () => end(() => resolve(Buffer.concat(kept).toString('utf8')));
     const end = (settle: () => void): void => {
@@ -59,11 +67,12 @@ function createBodyTooSlowFault(): Fault {
 const createBodyInterruptedFault = (): Fault =>
   new Fault('REQUEST_INVALID', 'the connection was closed before the body was complete');
 
-export function createBodyTooLargeFault(what: string, bytesMax: number): Fault {
+/** Returns the fault PAYLOAD_TOO_LARGE for a body or one of its parts. */
+export function createBodyTooLargeFault(what: string, bytesMax: number, hint?: string): Fault {
   return new Fault('PAYLOAD_TOO_LARGE', `${what} is larger than ${bytesMax} bytes`, {
     field: what,
     expected: `at most ${bytesMax} bytes`,
-    hint: 'send the items as the part `input` of a multipart request, which can have any size',
+    hint,
   });
 }
 

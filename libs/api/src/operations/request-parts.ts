@@ -15,7 +15,8 @@ export function splitRequest(http: HttpRoute, { request, upload }: ApiOperation)
   const route = parseRoute(http);
   if (!(request instanceof z.ZodObject)) return { ...route, inPath: z.object({}), others: request, place: 'body' };
   const mask: object = Object.fromEntries(route.parameters.map(({ field }) => [field, true]));
-  const others = request.omit(mask);
+  // `omit` drops the metadata of a schema, such as its example.
+  const others = route.parameters.length === 0 ? request : request.omit(mask);
   const isInBody = route.hasBody && upload === undefined && Object.keys(others.shape).length > 0;
   return { ...route, inPath: request.pick(mask), others, place: isInBody ? 'body' : 'query' };
 }
@@ -43,5 +44,6 @@ function convertText(schema: unknown, text: unknown): unknown {
   if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault) return convertText(schema.unwrap(), text);
   if (schema instanceof z.ZodBoolean) return flags.get(text) ?? text;
   const isNumber = schema instanceof z.ZodNumber || (schema instanceof z.ZodLiteral && schema.values.has(Number(text)));
-  return isNumber ? Number(text) : text;
+  // `Number` alone would also accept an empty text and `0x10`.
+  return isNumber && /^-?\d+(\.\d+)?$/.test(String(text)) ? Number(text) : text;
 }

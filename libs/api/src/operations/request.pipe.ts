@@ -3,7 +3,7 @@ import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { type ExecutionContext, Inject, Injectable, type PipeTransform } from '@nestjs/common';
 import type { Request } from 'express';
-import type { z } from 'zod';
+import { z } from 'zod';
 import { readJson } from '../body/body.js';
 import { type RequestParts, convertTexts, splitRequest } from './request-parts.js';
 
@@ -15,6 +15,7 @@ export interface RawRequest {
 
 /** Maximum size of a JSON body in bytes, unless the operation permits more. Most requests have a few short fields. */
 const bodyBytesDefault = 1_024;
+const noFields = z.strictObject({});
 
 /** Reads and validates the request of an operation. Nest runs pipes after guards, so no body is read before the authentication. */
 @Injectable()
@@ -33,11 +34,10 @@ export class RequestPipe implements PipeTransform<RawRequest> {
     this.#parts.set(http, parts);
     const request = context.switchToHttp().getRequest<Request>();
     const path = parseTexts(parts.inPath, readPath(parts, request), 'the path');
-    const others =
-      parts.place === 'body'
-        ? parseValid(parts.others, await readJson(request, this.clock, bodyBytesMax), 'the body')
-        : parseTexts(parts.others, readQuery(parts, request), 'the query');
-    return Object.assign({}, others, path);
+    const query = parseTexts(parts.place === 'query' ? parts.others : noFields, readQuery(parts, request), 'the query');
+    if (parts.place === 'query') return Object.assign({}, query, path);
+    const body = parseValid(parts.others, await readJson(request, this.clock, bodyBytesMax), 'the body');
+    return Object.assign({}, body, path);
   }
 }
 

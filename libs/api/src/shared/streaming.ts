@@ -10,6 +10,18 @@ export interface TextSink {
   write(text: string): void;
 }
 
+/**
+ * Sends the headers of a stream at once. Returns false for a HEAD request, whose response is then complete. If it stayed open, it would
+ * block the next request on its connection.
+ */
+export function startStream(response: Response): boolean {
+  if (isHead(response)) response.end();
+  else response.flushHeaders();
+  return !response.writableEnded;
+}
+
+const isHead = ({ req }: Response): boolean => req.method === 'HEAD';
+
 /** Sends pages as fast as the client reads them. Returns the number of bytes sent. Errors of `pages` are passed to the caller. */
 export async function sendPages(
   response: Response,
@@ -18,6 +30,7 @@ export async function sendPages(
   let bytes = 0;
   for await (const page of pages) {
     if (response.destroyed) return bytes;
+    if (isHead(response)) break;
     bytes += page.length;
     if (!response.write(page)) await waitForDrain(response);
   }
@@ -29,14 +42,14 @@ export async function sendPages(
  * Sends NDJSON, and returns the number of bytes sent. With `hasText`, a client that prefers plain text gets it. The headers are sent with
  * the first page, so that an error before that page can still set another status. With `isLive`, they are sent at once.
  */
-export function sendLines(
+export async function sendLines(
   response: Response,
   pages: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   { hasText = false, isLive = false },
 ): Promise<number> {
   const isText = hasText && prefersText(response.req);
   response.status(200).type(isText ? 'text/plain' : 'application/x-ndjson');
-  if (isLive) response.flushHeaders();
+  if (isLive && !startStream(response)) return 0;
   return sendPages(response, isText ? toTextPages(pages) : pages);
 }
 

@@ -160,7 +160,7 @@ export const readOutput = defineOperation(
     job: jobIdSchema,
     kind: outputKindSchema,
     bucket: count('bucket of a shuffle').default(0),
-    after: z.object({ from: z.int(), seq: z.int() }).optional().describe('last row that the caller has'),
+    after: z.object({ from: z.int(), seq: z.int32() }).optional().describe('last row that the caller has'),
     contiguousFrom: count('first item that the caller does not have').optional(),
     skipFailed: z.boolean().default(false),
   }),

@@ -1,4 +1,4 @@
-import type { OutputFile, OutputRow, readOutput, RequestOf } from '@das/contracts';
+import { type OutputFile, type OutputRow, type readOutput, type RequestOf, limits } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import { JobFiles } from './job-files.js';
@@ -44,6 +44,13 @@ describe('the files of a job', () => {
   it('are not found for an item that did not write them', async () => {
     for (const item of [252, 299, 301])
       await expect(files.find(job, 'a', item)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  });
+
+  it('are listed in pages that fit into a NATS message, even if their paths are long', async () => {
+    const long = openFiles([{ from: 0, files: Array.from({ length: 1_000 }, () => ({ path: 'é'.repeat(1_500) })) }]);
+    const page = await long.readPage(job, 1_000, undefined);
+    expect(Buffer.byteLength(JSON.stringify(page))).toBeLessThan(limits.payloadBytesMax);
+    expect(page.next).toBeDefined();
   });
 
   it('are listed in pages', async () => {

@@ -5,6 +5,7 @@ import {
   type OutputFile,
   fileBuckets,
   findFileRowStart,
+  limits,
   outputFileSchema,
   readOutput,
 } from '@das/contracts';
@@ -33,14 +34,18 @@ export class JobFiles {
   constructor(private readonly store: StoreClient) {}
 
   /**
-   * Returns a page of the list, ordered by item and path. `after` is the value `next` of the previous page.
+   * Returns a page of the list, ordered by item and path. `after` is the value `next` of the previous page. A page with long paths has
+   * fewer than `limit` files, so that it fits into a NATS message.
    * @throws Fault REQUEST_INVALID.
    */
   async readPage(job: JobId, limit: number, after: string | undefined): Promise<FileList> {
     const files: OutputFile[] = [];
     let last: FilePosition | undefined;
+    let bytes = 0;
     for await (const { file, position } of this.list(job, after === undefined ? start : parsePosition(after))) {
-      if (last !== undefined && files.length >= limit) return { files, next: formatPosition(last) };
+      bytes += Buffer.byteLength(JSON.stringify(file));
+      if (last !== undefined && (files.length >= limit || bytes > limits.pageBytesMax))
+        return { files, next: formatPosition(last) };
       files.push(file);
       last = position;
     }

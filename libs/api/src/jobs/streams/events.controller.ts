@@ -8,7 +8,7 @@ import type { Request, Response } from 'express';
 import { apiLimits } from '../../shared/config.js';
 import { type FollowOutcome, JobStream } from './job-stream.js';
 import { collectLines } from './log-lines.js';
-import { createSink, sendPages } from '../../shared/streaming.js';
+import { createSink, sendPages, startStream } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
 
 const eventKinds = ['state', 'progress', 'note'] as const;
@@ -40,7 +40,7 @@ export class EventsController {
       await sendPages(response, toPages(this.stream.readStoredEvents(job, eventKinds, after), formatEvent));
       return;
     }
-    response.flushHeaders();
+    if (!startStream(response)) return;
     const stopKeepAlive = this.clock.callEvery(apiLimits.keepAliveMs, () => response.write(': still here\n\n'));
     const isLast = (event: JobEvent): boolean => event.event === 'state' && isJobEnded(event.state);
     const options = { after, kinds: eventKinds, isLast, graceMs: 2 * apiLimits.eventsPollMs };
@@ -65,7 +65,7 @@ export class EventsController {
       await sendPages(response, toPages(this.stream.readStoredEvents(job, logKinds), formatLog));
       return;
     }
-    response.flushHeaders();
+    if (!startStream(response)) return;
     const options = { after: 0, kinds: logKinds, isLast: () => false, graceMs: apiLimits.logsGraceMs };
     close(response, await this.stream.follow(job, options, createSink(response), formatLog));
   }

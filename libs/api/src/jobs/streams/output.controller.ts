@@ -2,7 +2,7 @@ import { Controller, Req, Res } from '@nestjs/common';
 import { type OutputFrame, type RequestOf, api, formatFrameHeader, outputFramesType } from '@das/contracts';
 import type { Request, Response } from 'express';
 import { CommandOutput } from './command-output.js';
-import { sendPages } from '../../shared/streaming.js';
+import { sendPages, startStream } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
 
 /** The output of commands that run once, over REST and NATS. */
@@ -24,7 +24,7 @@ export class OutputController {
     const isFramed = (request.get('accept') ?? '').includes(outputFramesType);
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' });
     response.type(isFramed ? outputFramesType : 'application/octet-stream');
-    response.flushHeaders();
+    if (!startStream(response)) return;
     const pages = this.output.read(record, wanted, follow, () => response.destroyed);
     await sendPages(response, toBytes(pages, isFramed));
   }

@@ -9,7 +9,7 @@ import { LiveState } from './live-state.js';
 import { LiveStream, parseSubjects } from './live-stream.js';
 import { LiveUpdates } from './live-updates.js';
 import { Timelines } from '../timeline/timelines.js';
-import { createSink } from '../../shared/streaming.js';
+import { createSink, startStream } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
 
 /**
@@ -38,7 +38,7 @@ export class LiveController {
   async watch({ watch }: RequestOf<typeof api.watch>, @Res() response: Response): Promise<void> {
     const subjects = parseSubjects(watch);
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
-    response.flushHeaders();
+    if (!startStream(response)) return;
     const sink = createSink(response);
     const stream = new LiveStream(this.state, subjects, sink, this.timelines, this.clock);
     // Without the message bus, the node gets no new data. The event `here` tells this to the page, so that the page can show a message.
