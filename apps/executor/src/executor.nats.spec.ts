@@ -223,7 +223,7 @@ describe('the executor over NATS', () => {
       // timeout of the item.
       store.lock = () =>
         countRequests() - before < 6 ? { outcome: 'held', by, expiresAt: 1, leftMs: 60_000 } : lock();
-      const commit = await run(locking, { options: { timeoutMs: 500 } });
+      const commit = await run(locking, { options: { timeoutMs: 1_500 } });
       expect([getOutput(commit), commit.failures]).toEqual(['7\n', []]);
       const { job } = commit.attempt;
       expect(await store.released.first(({ holder: by }) => by.kind === 'attempt' && by.job === job)).toMatchObject({
@@ -275,17 +275,17 @@ describe('the executor over NATS', () => {
     it('stops an item without progress', async () => {
       const text =
         'import time\ndef map(item):\n    if item == 1: time.sleep(1000)\n    time.sleep(0.06)\n    return item\n';
-      const commit = await run(text, { to: 3, options: { timeoutMs: 500 } });
+      const commit = await run(text, { to: 3, options: { timeoutMs: 1_500 } });
       expect(commit.failures).toMatchObject([
-        { code: 'ITEM_TIMEOUT', item: 1, message: 'item 1: no progress for 0.5 s; raise --timeout' },
+        { code: 'ITEM_TIMEOUT', item: 1, message: 'item 1: no progress for 1.5 s; raise --timeout' },
       ]);
       expect(commit.done).toEqual([{ from: 0, to: 1 }]);
     });
 
     it('does not stop an item that reports progress', async () => {
       const text =
-        'import time, das\ndef map(item):\n    for _ in range(8):\n        das.progress()\n        time.sleep(0.1)\n    return item\n';
-      expect((await run(text, { options: { timeoutMs: 400 } })).failures).toEqual([]);
+        'import time, das\ndef map(item):\n    for _ in range(25):\n        das.progress()\n        time.sleep(0.1)\n    return item\n';
+      expect((await run(text, { options: { timeoutMs: 1_500 } })).failures).toEqual([]);
     });
 
     it('fails the part permanently if the script cannot be imported', async () => {

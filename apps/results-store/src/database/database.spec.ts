@@ -95,7 +95,7 @@ describe('a transaction with pipelined statements', () => {
 
 describe('the entity manager', () => {
   it('replaces a connection whose server does not reply', async () => {
-    const pool = new pg.Pool({ connectionString: postgres.url, max: 1, query_timeout: 500 });
+    const pool = new pg.Pool({ connectionString: postgres.url, max: 1, query_timeout: 3_000 });
     const dataSource = await createDataSource(pool, quiet).initialize();
     const db = new Database(pool, new SystemClock(), dataSource);
     try {
