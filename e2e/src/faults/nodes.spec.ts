@@ -78,7 +78,8 @@ describe('a job whose node is killed', () => {
     await expectReassigned(rest, job.id, leader!, killed);
   });
 
-  it('returns its results from another node if the contact node is killed', async () => {
+  // The test after this one also reads the results of a killed contact node.
+  whenFull('returns its results from another node if the contact node is killed', async () => {
     const leader = (await running.node(1).leader()).leader!;
     const contact = others(leader);
     const watcher = running.node(parseNodeNumber(others(contact)));

@@ -76,12 +76,9 @@ async function testFault(fault: string, service: ServiceName, onLeader: boolean)
 
 type Case = readonly [string, ServiceName, 'leader' | 'other node'];
 
-/**
- * The cases that run in the fast test tiers. Each service of the leader is killed once. The other faults affect only the most important
- * services.
- */
+/** The cases that run in CI: each kind of fault, for the services that every part of a job depends on. */
 const representative: readonly Case[] = [
-  ...services.map((service): Case => ['SIGKILL', service, 'leader']),
+  ...(['job-splitter', 'executor', 'results-store'] as const).map((service): Case => ['SIGKILL', service, 'leader']),
   ['SIGSTOP for 5 s', 'job-splitter', 'leader'],
   ['SIGTERM', 'executor', 'other node'],
 ];
