@@ -41,6 +41,10 @@ describe('the table of operations', () => {
 });
 
 describe('the OpenAPI document', () => {
+  it('marks no field as read-only, because clients would not send it', () => {
+    expect(JSON.stringify(document).match(/"readOnly"/g)).toBeNull();
+  });
+
   it('is valid', async () => {
     const result = await validate(JSON.parse(JSON.stringify(document)));
     expect(result.valid || compileErrors(result)).toBe(true);

@@ -71,6 +71,8 @@ function toSchema(schema: z.ZodType, ownName?: string): JsonSchema {
     override: ({ zodSchema, jsonSchema }) => {
       // zod adds this keyword to base64 strings, but OpenAPI 3.0 does not permit it.
       delete jsonSchema.contentEncoding;
+      // In zod, `readonly` means immutable. In OpenAPI, it means that a request must not contain the field.
+      delete jsonSchema.readOnly;
       const name = components.get(zodSchema);
       if (name === undefined || name === ownName) return;
       for (const keyword of Object.keys(jsonSchema)) Reflect.deleteProperty(jsonSchema, keyword);
