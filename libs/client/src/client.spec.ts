@@ -1,8 +1,10 @@
 import type { RequestListener } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { api } from '@das/contracts';
+import { SystemClock } from '@das/platform/basics';
 import { startTestServer } from '@das/testing/http';
 import { NodeClient } from './client.js';
+import { ClusterClient } from './cluster-client.js';
 
 describe('a call of an operation', () => {
   let client: NodeClient;
@@ -36,6 +38,21 @@ describe('a call of an operation', () => {
 
   it.each(['', '.', '..', 'summary'])('rejects the job %j, which would select another route', async (job) => {
     await expect(client.call(api.getJob, { job })).rejects.toMatchObject({ problem: { status: 400, field: 'job' } });
+  });
+
+  it('ignores a slash at the end of the URL', async () => {
+    const url = `${client.url}/`;
+    for (const one of [new NodeClient(url), new ClusterClient({ urls: [url], token: 't' }, new SystemClock())])
+      expect(await one.call(api.listNodes, {})).toContain('/v1/nodes');
+  });
+
+  it.each(['1\n', '1\n2\n'])('refers to `open` if the reply consists of lines: %j', async (lines) => {
+    const type = { 'content-type': 'application/x-ndjson; charset=utf-8' };
+    const node = new NodeClient(await startTestServer((_, response) => void response.writeHead(200, type).end(lines)));
+    // @ts-expect-error The operation has no JSON reply.
+    await expect(node.call(api.getResults, { job: 'j-1' })).rejects.toThrow('use `open`');
+    // @ts-expect-error The reply is the result, not the job.
+    await expect(node.call(api.submitJob, { wait: '1s', results: true })).rejects.toThrow('use `open`');
   });
 
   it('compiles only if it matches the table', async () => {

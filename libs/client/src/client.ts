@@ -9,6 +9,11 @@ export type Operation<R extends Route> = R | { readonly http: R };
 /** The fields of the path, together with those of the query or of the JSON body. */
 export type RequestAt<R extends Route> = InputOf<OperationAt<R>>;
 
+/** The routes that have a JSON reply. */
+type JsonRoute = Extract<RestOperation, { readonly reply: object }>['http'];
+/** With `results`, the reply to a submission is not the job. */
+type JsonRequestAt<R extends Route> = RequestAt<R> &
+  ('results' extends keyof RequestAt<R> ? { readonly results?: false } : unknown);
 type ReplyOf<O> = O extends { reply: { _zod: { output: infer Reply } } } ? Reply : never;
 type JsonUploadOf<O> = O extends { upload: { 'application/json': { _zod: { input: infer Json } } } } ? Json : never;
 type UploadOf<O> = O extends { upload: object } ? JsonUploadOf<O> | FormData | Blob : never;
@@ -34,18 +39,28 @@ export interface HttpInit extends RequestOptions {
 export const getRoute = <R extends Route>(operation: Operation<R>): R =>
   typeof operation === 'string' ? operation : operation.http;
 
+/** Appends a path to the URL of a node, which may end with a slash. */
+export const joinUrl = (url: string, target: string): string => `${url.replace(/\/$/, '')}${target}`;
+
 /** Calls the operations of the REST API. A subclass decides which node gets a request. */
 export abstract class Client {
   /**
    * Returns the JSON reply of an operation. The client trusts the node and does not validate the fields.
-   * @throws the errors of `open`; ProblemError if the reply is not JSON.
+   * @throws the errors of `open`; TypeError if the request selects NDJSON; ProblemError if another reply is not JSON.
    */
-  async call<R extends Route>(
+  async call<R extends JsonRoute>(
     operation: Operation<R>,
-    request: RequestAt<R>,
+    request: JsonRequestAt<R>,
     options?: OptionsAt<R>,
   ): Promise<ReplyOf<OperationAt<R>>> {
-    const response = await this.open(operation, request, options);
+    const response = await this.open<R>(operation, request, options);
+    // A single line would be valid JSON, but not of the declared type.
+    if (response.headers.get('content-type')?.startsWith('application/x-ndjson')) {
+      await response.body?.cancel();
+      throw new TypeError(
+        `${getRoute(operation)} succeeded, but its reply is NDJSON; use \`open\` instead of \`call\``,
+      );
+    }
     const text = await response.text();
     try {
       return JSON.parse(text) as ReplyOf<OperationAt<R>>;
@@ -111,7 +126,7 @@ export class NodeClient extends Client {
 
   /** @throws ProblemError; the error of `fetch` if the node does not respond. */
   protected async send(target: string, init: HttpInit): Promise<Response> {
-    const response = await this.fetchUrl(`${this.url}${target}`, {
+    const response = await this.fetchUrl(joinUrl(this.url, target), {
       ...init,
       // A node never redirects. A redirect would pass the body and the secret of a session to another server.
       redirect: 'manual',

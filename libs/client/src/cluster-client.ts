@@ -1,7 +1,7 @@
 import { api } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { readErrorText } from './body.js';
-import { type HttpInit, Client } from './client.js';
+import { type HttpInit, Client, joinUrl } from './client.js';
 import { NoClusterError, ProblemError, describeError, parseProblem } from './errors.js';
 import { responseTimeoutMs, watchNode } from './node-watch.js';
 
@@ -51,7 +51,7 @@ export class ClusterClient extends Client {
       const url = this.current;
       const allTried = tries % this.#urls.length === 0;
       try {
-        const response = await this.#sendOnce(`${url}${target}`, init, allTried ? undefined : url);
+        const response = await this.#sendOnce(joinUrl(url, target), init, allTried ? undefined : url);
         this.#reportNode(first);
         return response;
       } catch (thrown) {

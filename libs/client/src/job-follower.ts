@@ -1,6 +1,6 @@
 import { type JobEvent, type JobView, api, isJobEnded, jobEventSchema, toHttpRequest } from '@das/contracts';
 import { readBody } from './body.js';
-import { type Operation, type RequestAt, type RequestOptions, type Route, getRoute } from './client.js';
+import { type Operation, type RequestAt, type RequestOptions, type Route, getRoute, joinUrl } from './client.js';
 import type { ClusterClient } from './cluster-client.js';
 import { NoClusterError, ProblemError } from './errors.js';
 import { responseTimeoutMs, watchNode, withWatch } from './node-watch.js';
@@ -97,7 +97,7 @@ async function openWatched<R extends Route>(
 ) {
   const lost = new AbortController();
   const response = await client.open(operation, request, { headers, signal: withSignal(lost, signal) });
-  const node = client.urls.find((url) => response.url.startsWith(`${url}/`)) ?? client.current;
+  const node = client.urls.find((url) => response.url.startsWith(joinUrl(url, '/'))) ?? client.current;
   const leave = (): void => {
     client.switchNode('does not respond', node);
     lost.abort();
