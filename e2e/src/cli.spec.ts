@@ -223,17 +223,26 @@ describe('das join', () => {
 });
 
 describe('docs/nats.md', () => {
-  it('contains a program that works without changes', async () => {
+  async function runExample(change = (program: string) => program): Promise<string> {
     const [, program = ''] = /```js\n([^]*?)```/.exec(await readFile(join(repository, 'docs/nats.md'), 'utf8')) ?? [];
     const { natsUrl, token } = running.cluster;
-    const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
+    const child = spawn(process.execPath, ['--input-type=module', '-e', change(program)], {
       cwd: repository,
       env: { ...process.env, NATS_URL: natsUrl, TOKEN: token },
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     let printed = '';
-    child.stdout.on('data', (chunk) => (printed += String(chunk)));
+    child.stdout.setEncoding('utf8').on('data', (chunk: string) => (printed += chunk));
     await new Promise((done) => child.once('close', done));
-    expect(printed).toBe(Array.from({ length: 100_000 }, (_, n) => `${n * n}\n`).join(''));
+    return printed;
+  }
+
+  it('contains a program that works without changes', async () => {
+    expect(await runExample()).toBe(Array.from({ length: 100_000 }, (_, n) => `${n * n}\n`).join(''));
+  });
+
+  it('contains a program that keeps a character at the end of a page intact', async () => {
+    const printed = await runExample((program) => program.replace('n * n', '"é" * 3_000_000').replace('100_000', '1'));
+    expect([printed.length, printed.replaceAll('é', '')]).toEqual([3_000_003, '""\n']);
   });
 });
