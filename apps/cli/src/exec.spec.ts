@@ -4,7 +4,7 @@ describe('das exec', () => {
   const stub = StubCluster.forTests();
 
   const endWith = async (state: string, command: object, failure?: object, options: string[] = []) => {
-    const job = view(state, { command, ...(failure && { failure }) });
+    const job = view(state, { command, failure });
     stub.routes['GET /v1/jobs/j-1/output?follow=1'] = (_, response) => void response.end();
     stub.routes['GET /v1/jobs/j-1'] = (_, response) => void response.end(JSON.stringify(job));
     const { code, err } = await stub.das(['exec', ...options, '--', 'x']);

@@ -194,10 +194,10 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       attempts: this.shell.listAttempts(),
       rssBytes: process.memoryUsage.rss(),
       workers: context.pools.size,
-      ...(pendingOutput === undefined ? {} : { pendingOutput }),
-      ...(workerFault === undefined ? {} : { workerFault }),
+      pendingOutput,
+      workerFault,
       sandbox: context.sandbox,
-      ...(sandboxWarning === undefined ? {} : { sandboxWarning }),
+      sandboxWarning,
       ...(cgroupLimits === undefined ? {} : { cgroupLimits: [...cgroupLimits] }),
       machine: this.#machine.measure(),
     });

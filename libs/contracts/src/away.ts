@@ -17,7 +17,7 @@ export function findAwayPeriods(
   const latest = new Map<NodeId, Timeline['away'][number]>();
   const periods: Timeline['away'] = [];
   const add = (node: NodeId, from: number, to = findNextStart(node, from)): void => {
-    const period = { node, from, ...(to === undefined ? {} : { to }) };
+    const period = { node, from, to };
     periods.push(period);
     latest.set(node, period);
   };

@@ -26,7 +26,7 @@ export function decodeJson(bytes: Uint8Array): unknown {
 
 /** Encodes a body and an optional block of raw bytes. The block is not copied. */
 export function encodeBody(body: unknown, raw: Uint8Array | undefined): Pick<Reply, 'payload' | 'raw'> {
-  return { payload: encodeJson(body), ...(raw && { raw }) };
+  return { payload: encodeJson(body), raw };
 }
 
 /** Appends the raw bytes of a message to its payload, because a NATS message has only one block of bytes. */

@@ -57,7 +57,7 @@ export function readHeaders(
     else if (header === 'das-body') bodyBytes = Number(value);
     else (headers ??= {})[header] = value;
   }
-  return { envelope, ...(bodyBytes === undefined ? {} : { bodyBytes }), ...(headers === undefined ? {} : { headers }) };
+  return { envelope, bodyBytes, headers };
 }
 
 /** Returns the size that NATS compares with `max_payload`: the headers, the payload and the raw bytes. */

@@ -112,7 +112,7 @@ async function handleLocally(running: RunningHandlers, message: BusMessage, hand
  * send the request again through the server.
  */
 function toReceived(subject: string, headers: HeaderList, { payload, raw }: Data): BusMessage {
-  const data = { payload, ...(raw && { raw }) };
+  const data = { payload, raw };
   refuseTooLarge(subject, headers, data);
   return { subject, ...data, ...readHeaders(headers) };
 }

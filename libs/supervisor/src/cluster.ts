@@ -216,7 +216,7 @@ class LocalCluster implements Cluster {
     const dir = await this.#createFolder('nats');
     const host = this.options.bind ?? '127.0.0.1';
     const port = await chooseNatsPort(this.options, record);
-    const options = { dir, token: this.token, host, jetstream: true, ...(port !== undefined && { port }) };
+    const options = { dir, token: this.token, host, jetstream: true, port };
     this.nats = new WatchedServer('NATS', await startNatsServer(options), this.#watchOptions);
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
     // supervisor is killed while it starts another one.

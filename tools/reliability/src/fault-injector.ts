@@ -59,7 +59,7 @@ export class Injector {
       healedAt: Date.now(),
       nodes: [...new Set(hits.flatMap(({ nodes }) => nodes))],
       server: hits.some(({ server }) => server),
-      ...(newLeaderMs === undefined ? {} : { newLeaderMs }),
+      newLeaderMs,
     };
   }
 

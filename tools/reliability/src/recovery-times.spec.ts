@@ -3,7 +3,7 @@ import { type PerformedFault, computeLostWorkMs, quantile, measureRecoveries } f
 
 type Attempt = PartView['attempts'][number];
 const attempt = (node: string, state: Attempt['state'], startedAt: number, endedAt?: number): Attempt =>
-  ({ attempt: startedAt, node, term: 1, state, startedAt, ...(endedAt === undefined ? {} : { endedAt }) }) as Attempt;
+  ({ attempt: startedAt, node, term: 1, state, startedAt, endedAt }) as Attempt;
 const part = (...attempts: Attempt[]): PartView =>
   ({ part: 'map:0-1', kind: 'map', from: 0, to: 1, tries: 0, state: 'committed', attempts }) as PartView;
 const fault = (more: Partial<PerformedFault>): PerformedFault => ({

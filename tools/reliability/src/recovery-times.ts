@@ -59,8 +59,8 @@ function measureRecovery(fault: PerformedFault, parts: readonly PartView[], unti
     name,
     reassignedMs: measureReassignment(fault, parts),
     stallMs: measureLongestStall(fault.at, Math.min(fault.healedAt + settleMs, until), parts),
-    ...(newLeaderMs === undefined ? {} : { newLeaderMs }),
-    ...(goesOnMs === undefined ? {} : { goesOnMs }),
+    newLeaderMs,
+    goesOnMs,
   };
 }
 

@@ -60,8 +60,8 @@ export function summarizeRuns(runs: readonly SeededRun[]): Summary {
     faults: runs.reduce((total, { faults }) => total + faults.length, 0),
     violations: runs.reduce((total, { violations }) => total + violations.length, 0),
     rows: names.map((name) => createRow(name, recoveries)),
-    ...(newLeaderMs && { newLeaderMs }),
-    ...(reassignedMs && { reassignedMs }),
+    newLeaderMs,
+    reassignedMs,
     ...(compared.length > 0 && { extra: summarizeExtra(compared), wall: summarizeWall(compared) }),
   };
 }
@@ -75,10 +75,10 @@ function createRow(name: string, all: readonly Recovery[]): FaultRow {
   return {
     name,
     times: mine.length,
-    ...(newLeaderMs && { newLeaderMs }),
-    ...(reassignedMs && { reassignedMs }),
-    ...(goesOnMs && { goesOnMs }),
-    ...(stallMs && { stallMs }),
+    newLeaderMs,
+    reassignedMs,
+    goesOnMs,
+    stallMs,
   };
 }
 

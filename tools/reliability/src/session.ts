@@ -50,7 +50,7 @@ export async function performRuns(options: SessionOptions): Promise<SeededRun[]>
     if (options.baseline && !baselines.has(shape)) baselines.set(shape, await measureBaseline(options, shape, contact));
     const baselineMs = baselines.get(shape);
     const run = await performSeed(options, seed, shape, contact);
-    runs.push({ seed, ...run, ...(baselineMs === undefined ? {} : { baselineMs }) });
+    runs.push({ seed, ...run, baselineMs });
   }
   return runs;
 }

@@ -18,8 +18,7 @@ export const createValueError = (
   field: string,
   expected: string,
   hint?: string,
-): UsageError =>
-  new UsageError(`${JSON.stringify(value)} is not ${what}`, { field, expected, ...(hint !== undefined && { hint }) });
+): UsageError => new UsageError(`${JSON.stringify(value)} is not ${what}`, { field, expected, hint });
 
 /** Parses a range `A:B`, which contains the integers A to B-1. @throws UsageError. */
 export function parseRange(text: string): [number, number] {

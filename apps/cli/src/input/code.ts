@@ -55,7 +55,7 @@ export async function openBundle(given: string, options: CodeOptions, { cwd }: P
   });
   for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
-  return { filename: basename(path), bundle, remarks, ...(entry !== undefined && { entry }) };
+  return { filename: basename(path), bundle, remarks, entry };
 }
 
 /** Adds the files of `--include` to a command or a program. All files must be below `folder`. @throws UsageError. */
@@ -126,7 +126,7 @@ async function withUsageError<T>(shown: string, action: () => Promise<T>, field 
   } catch (thrown) {
     if (!(thrown instanceof InvalidBundleError)) throw thrown;
     const { message, expected } = thrown;
-    throw new UsageError(`${shown}: ${message}`, { field, ...(expected !== undefined && { expected }) });
+    throw new UsageError(`${shown}: ${message}`, { field, expected });
   }
 }
 

@@ -59,7 +59,7 @@ function toRow(job: JobView): JobRow {
     slots: 0,
     summary: '',
     ...(items.final ? { items: items.total } : {}),
-    ...(wallMs === undefined ? {} : { wallMs }),
+    wallMs,
     createdAt: Date.parse(createdAt),
   };
 }

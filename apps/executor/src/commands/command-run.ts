@@ -146,7 +146,7 @@ export class CommandRun {
 
   async #append({ from, stdoutBytes, raw }: OutputPage, run?: RunState): Promise<void> {
     const { job } = this.assignment;
-    const request = { job, from, stdoutBytes, ...(run && { run }) };
+    const request = { job, from, stdoutBytes, run };
     const { body } = await this.context.store.askUntilReply(appendCommandOutput, request, this.#stopped.signal, raw);
     if (body.outcome === 'jobDeleted') throw new RefusedError('jobEnded');
     this.#onAccepted();

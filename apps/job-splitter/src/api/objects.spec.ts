@@ -27,7 +27,7 @@ describe('the API of objects', () => {
     fetch(`${api.url}/v1/objects${path}`, {
       method,
       headers: { authorization: `Bearer ${restToken}`, ...headers },
-      ...(body !== undefined && { body }),
+      body,
     });
 
   it('stores bytes, and returns them completely or in part', async () => {

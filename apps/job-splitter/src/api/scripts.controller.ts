@@ -22,8 +22,7 @@ export class ScriptsController {
   @Serves(api.inspectScript)
   async inspect({ language, filename, text }: RequestOf<typeof api.inspectScript>): Promise<ScriptInspection> {
     const { functions, params, notes, fault } = await this.scripts.parse({ language, filename, codeText: text });
-    if (params === undefined)
-      return { ...(functions && { functions }), ...(notes && { notes }), ...(fault && { fault }) };
+    if (params === undefined) return { functions, notes, fault };
     try {
       return { functions, params: { ...toParamsSchema(filename, params) } };
     } catch (thrown) {

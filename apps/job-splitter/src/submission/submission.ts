@@ -244,7 +244,7 @@ function toInputKind({ input, sample = Infinity }: Submission, functions: Functi
     return { kind: 'range', from, to: Math.min(to, from + sample) };
   }
   const files = 'files' in input || ('format' in input && input.format === 'files');
-  return { kind: 'blocks', ...(files && { files }) };
+  return { kind: 'blocks', files };
 }
 
 function createInputFault(reason: string): Fault {

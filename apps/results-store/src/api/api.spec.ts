@@ -71,7 +71,7 @@ describe('the notification of a new job', () => {
     ] as const) {
       const { published, create } = setup({ job: record('running'), existed: false });
       await create(raw);
-      expect(published).toEqual([{ job, created: record('running'), ...(lines !== undefined && { lines }) }]);
+      expect(published).toEqual([{ job, created: record('running'), lines }]);
     }
   });
 });

@@ -128,7 +128,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
       const notified = this.#book.getNotified(id);
       const event = { event: 'alert', job: clusterEvents, at: this.clock.now(), alert } as const;
       try {
-        await this.events.append({ ...event, ...(notified === undefined ? {} : { notified }) });
+        await this.events.append({ ...event, notified });
         if (this.#unpublished.get(id) === alert) this.#unpublished.delete(id);
       } catch {
         break;

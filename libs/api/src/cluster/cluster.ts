@@ -120,7 +120,7 @@ export class Cluster {
       ),
     ]);
     const sorted = [...members].sort((one, other) => (one.node < other.node ? -1 : 1));
-    return { reportedBy: by, members: sorted, ...(gossip === undefined ? {} : { gossip }) };
+    return { reportedBy: by, members: sorted, gossip };
   }
 
   async readMembers(): Promise<readonly Member[]> {
@@ -158,7 +158,7 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
     name: member.node,
     state: member.state,
     leader: member.node === leader,
-    ...(member.restUrl === undefined ? {} : { restUrl: member.restUrl }),
+    restUrl: member.restUrl,
     ...(load?.id === undefined ? {} : { id: load.id }),
     labels: load?.labels ?? member.labels,
     ...(load?.limits === undefined ? {} : { limits: load.limits }),
@@ -170,10 +170,10 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
     ...(load?.sandbox === undefined ? {} : { sandbox: load.sandbox }),
     ...(load?.sandboxWarning === undefined ? {} : { sandboxWarning: load.sandboxWarning }),
     ...(load?.cgroupLimits === undefined ? {} : { cgroupLimits: load.cgroupLimits }),
-    ...(warning === undefined ? {} : { warning }),
+    warning,
     version: member.version ?? '',
     ...toMachineView(current),
-    ...(member.startedAt === undefined ? {} : { startedAt: member.startedAt }),
+    startedAt: member.startedAt,
     ...(member.rttMs === undefined ? {} : { rttMs: Math.round(member.rttMs * 10) / 10 }),
   };
 }
@@ -183,8 +183,8 @@ function toMachineView(load: NodeStatus | undefined): Partial<NodeView> {
   if (load === undefined) return {};
   const { machine, partsPerSecond, slotJobs } = load;
   return {
-    ...(partsPerSecond === undefined ? {} : { partsPerSecond }),
-    ...(slotJobs === undefined ? {} : { slotJobs }),
+    partsPerSecond,
+    slotJobs,
     ...(machine === undefined
       ? {}
       : {

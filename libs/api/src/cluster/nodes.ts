@@ -38,7 +38,7 @@ export class Nodes {
     if (node === undefined) throw createUnknownNodeFault(word, nodes);
     await this.bus.request(drainNode, { drained }, { node: node.name, timeoutMs: drainMs });
     const { name, id, labels } = node;
-    return { name, ...(id === undefined ? {} : { id }), ...(labels === undefined ? {} : { labels }), drained };
+    return { name, id, labels, drained };
   }
 
   /**

@@ -42,7 +42,7 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
     // If the reply of the store contains no failure, another run of the same attempt has committed first. The result of that run counts, so
     // the failure of this run is not reported.
     ...(fatal !== undefined && reply.failed.length > 0 ? { fatal } : {}),
-    ...(sealed === undefined ? {} : { sealed }),
+    sealed,
     ...(reply.ended === true ? { ended: true } : {}),
   };
 }

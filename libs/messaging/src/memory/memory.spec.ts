@@ -43,7 +43,7 @@ describe('InProcessBus', () => {
   it('does not copy the raw bytes of requests and replies', async () => {
     const clock = new SystemClock();
     const bus = new InProcessBus(new MemoryHub(clock).connect(), new LocalHandlers(), clock);
-    await bus.subscribe('a', {}, async ({ raw }) => ({ payload: new Uint8Array(), ...(raw && { raw }) }));
+    await bus.subscribe('a', {}, async ({ raw }) => ({ payload: new Uint8Array(), raw }));
     const raw = Buffer.from('page');
     const reply = await bus.request(
       { subject: 'a', envelope: {}, payload: new Uint8Array(), raw },

@@ -56,7 +56,7 @@ export class ObjectClient {
     const found: StoredObject[] = [];
     for (let at = 0; at < names.length; at += limits.objectsPerRequestMax) {
       const objects = names.slice(at, at + limits.objectsPerRequestMax);
-      found.push(...(await this.ask(findObjects, { objects, ...(job && { job }) })).body.objects);
+      found.push(...(await this.ask(findObjects, { objects, job })).body.objects);
     }
     return found;
   }
@@ -100,7 +100,7 @@ export class ObjectClient {
       });
     }
     const sha256 = bundle?.digest ?? digest;
-    const request = { key, sha256, bytes: size, ...(bundle && { files: bundle.files }), ...(job && { job }) };
+    const request = { key, sha256, bytes: size, ...(bundle && { files: bundle.files }), job };
     const { outcome } = (await this.ask(sealObject, request)).body;
     if (outcome === 'sealed') return { sha256, bytes: size };
     throw new Fault('STORE_UNAVAILABLE', 'the upload of an object was deleted before it was complete; send it again');

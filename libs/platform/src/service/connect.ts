@@ -27,7 +27,7 @@ export function readNatsOptions(config: CommonConfig): Pick<NatsOptions, 'url' |
   if (caFile !== undefined) checkReadable(caFile);
   return {
     url: [config.DAS_NATS_URL, config.DAS_NATS_FALLBACK_URL].filter(Boolean).join(','),
-    ...(token === undefined ? {} : { token }),
+    token,
     ...(caFile === undefined ? {} : { tls: { caFile } }),
   };
 }

@@ -45,7 +45,7 @@ function toFields(rest: readonly unknown[]): Record<string, unknown> {
   const context = texts.at(-1);
   return {
     ...(context === undefined || context === stack ? {} : { context }),
-    ...(stack === undefined ? {} : { stack }),
+    stack,
   };
 }
 

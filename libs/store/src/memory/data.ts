@@ -153,7 +153,7 @@ export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'cloc
     decision,
     hookFailure,
     sandboxes,
-    ...(job.command && { command: job.command }),
+    command: job.command,
     createdAt,
     ...getAge(spec, createdAt, clock.now()),
     finishedAt,

@@ -58,7 +58,7 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
   const started = startJob(context, job, request);
   claimKey(context, request);
   publishState(context, job);
-  return { job: toJobRecord(job, context), existed: false, ...(started && { started }) };
+  return { job: toJobRecord(job, context), existed: false, started };
 };
 
 /** Assigns the only part of the job to the node that the request names. Returns undefined if the leader must assign the parts. */

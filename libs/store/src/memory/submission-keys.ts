@@ -23,7 +23,7 @@ export function compareStoredKey(context: MemoryContext, request: Create): Pick<
   const verdict = compareWithStored(context, request);
   if (!request.key || verdict === 'free' || verdict === 'own') return {};
   const digest = context.data.keys.get(toRowKey(request.key))?.digest;
-  return { key: { verdict, ...(digest !== undefined && { digest }) } };
+  return { key: { verdict, digest } };
 }
 
 export function claimKey({ data, clock }: MemoryContext, { spec, key }: Create): void {

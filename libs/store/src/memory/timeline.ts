@@ -17,7 +17,7 @@ export const readTimeline: MemoryOperation<'readTimeline'> = (context, request) 
   const times = {
     now: context.clock.now(),
     startedAt: job.createdAt,
-    ...(job.finishedAt !== undefined && { endedAt: job.finishedAt }),
+    endedAt: job.finishedAt,
   };
   const attempts = [...job.parts.values()]
     .flatMap((part) => listSlotAttempts(part, job))

@@ -98,7 +98,7 @@ export class Client {
       bucket: 0,
       skipFailed: false,
       contiguousFrom: reach,
-      ...(after && { after }),
+      after,
     };
     this.#request('readOutput', request, ({ reply, raw }) => {
       if (this.state !== undefined) return;

@@ -135,18 +135,12 @@ export class SchedulerRunner {
     }
     const { generation, spec } = record;
     const after = before.at(-1)?.part;
-    this.cluster.store.ask(
-      this.process,
-      'loadParts',
-      { job: spec.job, generation, ...(after === undefined ? {} : { after }) },
-      callOptions,
-      (outcome) => {
-        if (outcome === undefined || outcome instanceof Fault) return this.#readFailed(scheduler, read, outcome);
-        const parts = [...before, ...outcome.reply.parts];
-        if (outcome.reply.more && outcome.reply.parts.length > 0) return this.#readParts(scheduler, effect, parts);
-        this.#onPartsRead(scheduler, read, parts);
-      },
-    );
+    this.cluster.store.ask(this.process, 'loadParts', { job: spec.job, generation, after }, callOptions, (outcome) => {
+      if (outcome === undefined || outcome instanceof Fault) return this.#readFailed(scheduler, read, outcome);
+      const parts = [...before, ...outcome.reply.parts];
+      if (outcome.reply.more && outcome.reply.parts.length > 0) return this.#readParts(scheduler, effect, parts);
+      this.#onPartsRead(scheduler, read, parts);
+    });
   }
 
   #readFailed(

@@ -89,11 +89,7 @@ class StoreHarness {
   }
   append(attempt: StoreRequest<'appendBlock'>['attempt'], text: '"a"\n' | '"b"\n'): Reply<'appendBlock'> {
     const block = { no: 0, from: 0, to: 1, digest: digests[text] };
-    return this.ask(
-      'appendBlock',
-      { job: this.job, generation: 1, block, ...(attempt && { attempt }) },
-      encodeText(text),
-    );
+    return this.ask('appendBlock', { job: this.job, generation: 1, block, attempt }, encodeText(text));
   }
 }
 

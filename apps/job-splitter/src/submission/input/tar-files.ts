@@ -136,5 +136,5 @@ export const createArchiveFault = (message: string, hint?: string): Fault =>
   new Fault('INPUT_FORMAT', message, {
     field: 'input',
     expected: 'a tar archive of files and folders, not compressed',
-    ...(hint !== undefined && { hint }),
+    hint,
   });

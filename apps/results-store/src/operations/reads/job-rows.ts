@@ -170,7 +170,7 @@ function toRow(row: Row): StoredRow {
 
 function toShortFailure(text: string): NonNullable<StoredRow['failure']> {
   const { code, message, item } = JSON.parse(text) as NonNullable<StoredRow['failure']>;
-  return { code, message: message.slice(0, rowLimits.summaryChars), ...(item !== undefined && { item }) };
+  return { code, message: message.slice(0, rowLimits.summaryChars), item };
 }
 
 interface Counts {

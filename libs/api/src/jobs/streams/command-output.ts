@@ -92,7 +92,7 @@ export class CommandOutput {
   }
 
   async #read({ spec }: JobRecord, { stream, from }: OutputQuery): Promise<OutputPage> {
-    const request = { job: spec.job, from, ...(stream && { stream }) };
+    const request = { job: spec.job, from, stream };
     const { body, raw } = await this.store.ask(readCommandOutput, request);
     const { frames, next } = selectFrames(parseFrames(raw).frames, body, { stream, from });
     const graceMs = (spec.command?.graceMs ?? graceMsDefault) + lastOutputMs;

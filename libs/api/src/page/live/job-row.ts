@@ -38,7 +38,7 @@ export function toRow(job: StoredRow, context: RowContext): JobRow {
     createdAt,
     wallMs,
     ...(job.sealed ? { items } : {}),
-    ...(context.waiting === undefined ? {} : { waiting: context.waiting }),
+    waiting: context.waiting,
     ...(state === 'running' && done > 0 ? { rate: Math.round(rate * 10) / 10 } : {}),
     ...(leftMs === undefined ? {} : { leftMs: Math.round(leftMs) }),
   };

@@ -15,7 +15,7 @@ export function broadcast(context: StepContext, name: string, message: MapMessag
   const { node } = context;
   const finished = token === undefined ? undefined : (): void => void node.doneTokens.push(token);
   const bytes = node.hooks.encode?.(message) ?? encodeMessage(message);
-  node.queue.add({ name, message: bytes, ...(finished && { onFinished: finished }) });
+  node.queue.add({ name, message: bytes, onFinished: finished });
   resumeGossip(context);
 }
 

@@ -32,7 +32,7 @@ function toProgressEvent(job: TrackedJob, slots: number, at: EpochMs, waiting?: 
     items: record.items,
     sealed: record.sealed,
     running: job.liveAttempts,
-    ...(waiting === undefined ? {} : { waiting }),
+    waiting,
     ...(canEstimate ? { etaMs: Math.round((Math.max(0, remaining) * (job.msPerItem ?? 0)) / slots) } : {}),
   };
 }

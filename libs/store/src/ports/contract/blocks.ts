@@ -16,7 +16,7 @@ export const append = (
   { head, lines }: ReturnType<typeof createBlock>,
   attempt?: Append['attempt'],
   generation = 1,
-) => s.store.appendBlock({ job, generation, block: head, ...(attempt && { attempt }) }, encodeText(lines));
+) => s.store.appendBlock({ job, generation, block: head, attempt }, encodeText(lines));
 
 export const toAttemptRef = (job: JobId, part: PartId, attempt = 1, generation = 1) => ({
   job,

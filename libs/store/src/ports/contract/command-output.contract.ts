@@ -16,7 +16,7 @@ export function commandOutputRules(setup: () => Promise<Scenario>): void {
       const append = (from: number, stdoutBytes: number, raw: Uint8Array, more = {}) =>
         store.appendCommandOutput({ job, from, stdoutBytes, ...more }, raw);
       const read = async (from: number, stream?: OutputStream) => {
-        const { body, raw } = await other.readCommandOutput({ job, from, ...(stream && { stream }) });
+        const { body, raw } = await other.readCommandOutput({ job, from, stream });
         const text = parseFrames(raw).frames.map(({ stream: name, data }) => `${name} ${Buffer.from(data).toString()}`);
         return { ...body, text };
       };

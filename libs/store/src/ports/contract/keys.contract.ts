@@ -9,7 +9,7 @@ const upload = () => createJobSpec({ input: { kind: 'blocks' } });
 
 /** Creates a job with a key, as the API does. */
 const submit = (s: Scenario, spec: JobSpec, digest?: string, key = 'k', owner = 'cluster', store = s.store) =>
-  store.createJob({ spec, codeText, key: { owner, key, ...(digest !== undefined && { digest }) } }, none);
+  store.createJob({ spec, codeText, key: { owner, key, digest } }, none);
 
 export function keyRules(given: NewScenario): void {
   describe('submission keys', () => {

@@ -72,7 +72,7 @@ export function objectRules(given: NewScenario): void {
         if (at !== 1) await store.sealObject({ key: `o-${at}`, sha256: object, bytes: 1 });
       }
       const create = (spec: typeof first, objects?: string[]) =>
-        store.createJob({ spec, codeText: code, items: 10, ...(objects && { objects }) }, none);
+        store.createJob({ spec, codeText: code, items: 10, objects }, none);
       await create(first, names.slice(0, 1));
       await create(other, names.slice(3));
       await store.sealObject({ key: 'o-1', sha256: names[1] ?? '', bytes: 1, job: first.job });

@@ -43,7 +43,7 @@ export function viewRules(given: NewScenario): void {
           kind: 'map',
           bucket: 0,
           skipFailed: false,
-          ...(after && { after }),
+          after,
         });
         if (body.rows.length > 0) pages.push(body.rows.map(({ bytes }) => bytes));
         expect(raw.length).toBe(body.rows.reduce((sum, { bytes }) => sum + bytes, 0));
@@ -90,7 +90,7 @@ export function viewRules(given: NewScenario): void {
       for (let i = 0; i < 5; i++) jobs.push(await s.create());
       await s.store.cancelJob({ job: jobs[2]!, reason: 'enough' });
       const first = await s.store.listJobs({ limit: 3 });
-      const second = await s.store.listJobs({ limit: 3, ...(first.next && { cursor: first.next }) });
+      const second = await s.store.listJobs({ limit: 3, cursor: first.next });
       const ids = [...first.jobs, ...second.jobs].map(({ spec }) => spec.job);
       expect(new Set(ids)).toEqual(new Set(jobs));
       expect([ids.length, second.next]).toEqual([5, undefined]);

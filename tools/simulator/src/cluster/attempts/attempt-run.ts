@@ -131,7 +131,7 @@ export class AttemptRun {
       failures: [...outcome.failures],
       unfinished: [...outcome.unfinished],
       busyMs: this.#measureBusyMs(),
-      ...(sealed === undefined ? {} : { sealed }),
+      sealed,
       ...(this.assignment.mayEndJob === true ? { mayEndJob: true } : {}),
     };
     const items = countDoneItems(outcome);

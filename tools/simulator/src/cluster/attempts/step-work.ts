@@ -37,7 +37,7 @@ export class StepWork implements Work {
   /** Reads the committed output page by page. */
   #read(kind: OutputKind, bucket: number, after: { from: number; seq: number } | undefined): void {
     const { job, generation } = this.run.assignment;
-    const request = { job, kind, bucket, skipFailed: true, ...(after === undefined ? {} : { after }) };
+    const request = { job, kind, bucket, skipFailed: true, after };
     this.run.ask('readOutput', request, ({ reply, raw }) => {
       if (reply.generation !== generation)
         return this.run.failPart({ code: 'NOT_FOUND', message: `generation ${generation} of the job has ended` });
