@@ -22,7 +22,7 @@ const slow = [
   'output/output-spool.nats',
   'code/bundles.nats',
   'scale',
-  'sim/(simulation|contract)',
+  'election/(simulation|contract)',
   'nodejs/nodejs-runtime',
   'executor.nats',
   'postgres/postgres',

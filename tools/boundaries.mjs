@@ -133,7 +133,7 @@ export const folders = {
     nodejs: ['core', 'ports'],
     fuzz: ['core'],
   },
-  'libs/election': { core: [], ports: ['core'], adapters: ['core', 'ports'], sim: ['core', 'ports'] },
+  'libs/election': { core: [], ports: ['core'], adapters: ['core', 'ports'] },
   'libs/execution': { core: [], spool: ['core'] },
   'libs/sandbox': {
     core: [],
@@ -188,7 +188,7 @@ export const folders = {
     output: ['core', 'client'],
     commands: ['core', 'client', 'input', 'output'],
   },
-  'tools/simulator': { cluster: [], runs: ['cluster'], mutants: ['cluster', 'runs'] },
+  'tools/simulator': { election: [], cluster: ['election'], runs: ['cluster'], mutants: ['cluster', 'runs'] },
 };
 
 /** The composition root of a node. No other file may load apps. */

@@ -94,7 +94,7 @@ export interface ElectorState {
   readonly demotions: readonly Mono[];
   readonly yieldsUntil: Mono;
   /** The bus connection is lost. So the silence of other nodes does not mean that they failed. */
-  readonly deaf: boolean;
+  readonly isDisconnected: boolean;
   /**
    * This node has already postponed its campaign once because the election timer was late. It does not postpone the campaign again, even if
    * the next timer is late too.

@@ -1,5 +1,6 @@
-import type { Links, VirtualTime } from '@das/election/sim';
 import type { Rng } from '@das/kernel';
+import type { Links } from '../election/links.js';
+import type { VirtualTime } from '../election/virtual-time.js';
 import type { Machine, Process } from './machine.js';
 
 export interface CallOptions {

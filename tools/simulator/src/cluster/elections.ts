@@ -9,9 +9,9 @@ import {
   renewOptions,
   toCoordinatorBody,
 } from '@das/election';
-import type { SimDisk } from '@das/election/sim';
 import { Fault } from '@das/contracts';
 import { type NodeId, assertNever } from '@das/kernel';
+import type { SimDisk } from '../election/sim-disk.js';
 import type { Environment } from './environment.js';
 import type { Process } from './machine.js';
 

@@ -1,6 +1,5 @@
 import type { Assignment, AttemptFinished, ExecutorHeartbeat, BodyOf, coordinator } from '@das/contracts';
 import { type ElectionEvent, type ElectionStrategy, strategies, toCoordinatorMessage } from '@das/election';
-import { Links, SimKv, VirtualTime } from '@das/election/sim';
 import { step as executorStep } from '@das/execution';
 import {
   type SchedulerEffect,
@@ -10,6 +9,9 @@ import {
   toNodeLostEvent,
 } from '@das/scheduler';
 import { type JobId, type NodeId, type Rng, createRng, parseNodeId } from '@das/kernel';
+import { Links } from '../election/links.js';
+import { SimKv } from '../election/sim-kv.js';
+import { VirtualTime } from '../election/virtual-time.js';
 import { Bus, store as storePlace } from './bus.js';
 import { InvariantChecker } from './invariant-checker.js';
 import type { Machine, Process } from './machine.js';

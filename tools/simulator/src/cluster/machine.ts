@@ -1,5 +1,6 @@
-import type { SimClock, VirtualTime } from '@das/election/sim';
 import type { NodeId, Rng } from '@das/kernel';
+import type { SimClock } from '../election/sim-clock.js';
+import type { VirtualTime } from '../election/virtual-time.js';
 
 interface Waiting {
   readonly process: Process;

@@ -1,7 +1,8 @@
-import { SimClock, SimDisk } from '@das/election/sim';
 import type { NodeId, Rng } from '@das/kernel';
 import { drainMs } from '@das/execution';
 import { membersPollMs } from '@das/election';
+import { SimClock } from '../election/sim-clock.js';
+import { SimDisk } from '../election/sim-disk.js';
 import type { Environment } from './environment.js';
 import { Election } from './elections.js';
 import { Executor } from './executor.js';

@@ -38,7 +38,7 @@ export class SimStore {
   readonly data = memory.createEmptyData();
   away = false;
   /** Share of requests that the store performs without sending a reply. */
-  deafness = 0;
+  replyLoss = 0;
   readonly #context: memory.MemoryContext;
   readonly #operations: Operations;
 
@@ -82,7 +82,7 @@ export class SimStore {
   ): void {
     if (this.away) return;
     const reply = this.perform(from, op, request, raw);
-    if (this.deafness > 0 && this.chance() < this.deafness) return;
+    if (this.replyLoss > 0 && this.chance() < this.replyLoss) return;
     answer(reply);
   }
 

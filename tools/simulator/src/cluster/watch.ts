@@ -1,7 +1,7 @@
 import type { Assignment } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
 import type { MemoryData } from '@das/store/memory';
-import type { VirtualTime } from '@das/election/sim';
+import type { VirtualTime } from '../election/virtual-time.js';
 import type { Machine, Process } from './machine.js';
 import type { InvariantChecker } from './invariant-checker.js';
 

@@ -75,9 +75,9 @@ it('a new leader sends the assignments that its predecessor saved but did not se
 it('a commit whose reply was lost counts as done, and no part runs again', () => {
   const cluster = startCluster();
   submit(cluster, 600);
-  cluster.store.deafness = 1;
+  cluster.store.replyLoss = 1;
   cluster.runUntil(cluster.time.now + 700);
-  cluster.store.deafness = 0;
+  cluster.store.replyLoss = 0;
   settle(cluster);
   expect(hasLogged(cluster, 'commitPart', 'alreadyCommitted')).toBe(true);
   expect(

@@ -77,8 +77,8 @@ const faults: Readonly<Record<string, Fault>> = {
     runLater(cluster, 4_000, () => (cluster.store.away = false));
   },
   'lost replies': (cluster) => {
-    cluster.store.deafness = 0.5;
-    runLater(cluster, 2_500, () => (cluster.store.deafness = 0));
+    cluster.store.replyLoss = 0.5;
+    runLater(cluster, 2_500, () => (cluster.store.replyLoss = 0));
   },
   'bus outage': (cluster) => {
     cluster.say(() => 'the bus is unavailable');
@@ -135,7 +135,7 @@ export function stopFaults(cluster: Cluster): void {
   }
   const wasBusDown = cluster.bus.away;
   cluster.store.away = cluster.bus.away = cluster.kv.away = false;
-  cluster.store.deafness = 0;
+  cluster.store.replyLoss = 0;
   for (const node of cluster.nodes) {
     node.machine.slowMs = 0;
     node.resume();

@@ -153,11 +153,11 @@ describe('calling an election', () => {
   it('does not start while its job-splitter is silent, or while the bus connection is lost', () => {
     const silent = new TestNode().at(2_000);
     expect(kinds(silent.timer('election'))).toEqual(['setTimer']);
-    const deaf = new TestNode();
-    deaf.feed({ kind: 'disconnected' });
-    deaf.at(1_000).heartbeat();
-    expect(kinds(deaf.timer('election'))).toEqual(['setTimer']);
-    expect(deaf.state.phase).toBe('following');
+    const disconnected = new TestNode();
+    disconnected.feed({ kind: 'disconnected' });
+    disconnected.at(1_000).heartbeat();
+    expect(kinds(disconnected.timer('election'))).toEqual(['setTimer']);
+    expect(disconnected.state.phase).toBe('following');
   });
 
   it('claims a term when no node objects in time', () => {
@@ -436,9 +436,9 @@ describe('leading', () => {
     expect(node.at(3_200).timer('splitter')[0]).toEqual({ kind: 'steppedDown', term: 1, reason: 'splitterSilent' });
   });
   it('keeps leading without heartbeats of its job-splitter after a disconnection or suspension, but at most for the time of a lease', () => {
-    const deaf = new TestNode().leads();
-    deaf.feed({ kind: 'disconnected' });
-    expect(waits(deaf.at(2_700).timer('splitter'))).toEqual({ splitter: 500 });
+    const disconnected = new TestNode().leads();
+    disconnected.feed({ kind: 'disconnected' });
+    expect(waits(disconnected.at(2_700).timer('splitter'))).toEqual({ splitter: 500 });
     const paused = new TestNode().leads();
     expect(waits(paused.at(3_100).timer('splitter'))).toEqual({ splitter: 500 });
     paused.at(3_500).timer('renew');
@@ -554,10 +554,10 @@ describe('following', () => {
     expect(node.at(400).feed({ kind: 'memberDead', node: id('c') })).toEqual([]);
     node.at(500);
     expect(node.feed({ kind: 'memberDead', node: id('c') })).toContainEqual({ kind: 'claimTerm', above: 1 });
-    const deaf = new TestNode();
-    deaf.coordinator('c', 1);
-    deaf.feed({ kind: 'disconnected' });
-    expect(deaf.at(600).feed({ kind: 'memberDead', node: id('c') })).toEqual([]);
+    const disconnected = new TestNode();
+    disconnected.coordinator('c', 1);
+    disconnected.feed({ kind: 'disconnected' });
+    expect(disconnected.at(600).feed({ kind: 'memberDead', node: id('c') })).toEqual([]);
   });
   it('remembers a limited number of nodes', () => {
     const node = new TestNode();

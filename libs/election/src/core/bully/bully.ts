@@ -34,9 +34,9 @@ function onTimer(context: StepContext<BullyState>, timer: TimerKind): void {
  */
 function onMemberLost(context: StepContext<BullyState>, node: NodeId): void {
   dropObjector(context, node);
-  const { heard, phase, deaf } = context.state;
+  const { heard, phase, isDisconnected } = context.state;
   const silent = heard?.node === node && context.now - heard.at >= context.t.heartbeatMs * 2;
-  if (silent && phase === 'following' && !deaf) callElection(context);
+  if (silent && phase === 'following' && !isDisconnected) callElection(context);
 }
 
 function endElection(context: StepContext<BullyState>): void {

@@ -1,4 +1,4 @@
-import { Probe, toNodeId } from '../../sim/probe.js';
+import { Probe, toNodeId } from '../../testing/probe.js';
 import type { ElectionEffect } from '../types.js';
 import { changesMax } from '../types.js';
 import { bully } from './bully.js';

@@ -55,7 +55,7 @@ function createElectorState(config: ElectionConfig): ElectorState {
     health: { score: 0, slowHeartbeats: 0 },
     demotions: [],
     yieldsUntil: 0,
-    deaf: false,
+    isDisconnected: false,
     graced: false,
     deadlines: {},
   };
@@ -144,7 +144,7 @@ function onElectorEvent(context: StepContext, event: ElectorEvent): void {
     case 'splitterHeartbeat':
       return onSplitterHeartbeat(context, event.epoch);
     case 'disconnected':
-      return context.change({ deaf: true });
+      return context.change({ isDisconnected: true });
     case 'connected':
       return onConnected(context);
     case 'health':
@@ -221,7 +221,7 @@ function onElectionTimer(context: StepContext, late: number): void {
  */
 function onConnected(context: StepContext): void {
   const { splitter, phase } = context.state;
-  context.change({ deaf: false, quietSince: context.now });
+  context.change({ isDisconnected: false, quietSince: context.now });
   if (splitter !== undefined) context.change({ splitter: { ...splitter, at: context.now } });
   if (phase === 'following' || phase === 'calling' || phase === 'awaiting') withdraw(context);
 }

@@ -9,7 +9,7 @@ export function onSplitterTimer(context: StepContext, late: number): void {
   // Missing heartbeats do not always mean that the job-splitter failed. If the connection is lost or this process was suspended, the
   // heartbeats may wait in a queue. On a slow network, they may arrive late. In these cases, this node keeps waiting until the job-splitter
   // has been silent for the duration of a lease.
-  const mayBeDelayed = context.state.deaf || late > context.t.lateMs || isRenewalSlow(context);
+  const mayBeDelayed = context.state.isDisconnected || late > context.t.lateMs || isRenewalSlow(context);
   const grace = mayBeDelayed && silentFor < context.t.leaseMs;
   if (grace) return context.setTimer('splitter', context.t.splitterHeartbeatMs);
   if (!isSplitterAlive(context.state, context.now)) return handOver(context, 'splitterSilent');

@@ -1,4 +1,4 @@
-import { Probe, toNodeId } from '../../sim/probe.js';
+import { Probe, toNodeId } from '../../testing/probe.js';
 import type { ElectionEffect, ElectionEvent } from '../types.js';
 import { lease } from './lease.js';
 import type { KvRequest, KvResult, LeaseRecord, LeaseState } from './types.js';
@@ -151,9 +151,9 @@ describe('taking over the record', () => {
     expect(findRequests(probe.advanceTo(500).fireTimer('poll'))).toEqual([{ op: 'readRecord' }]);
   });
   it('does not take over the record while it cannot lead, and waits longer while it is unhealthy', () => {
-    const deaf = new LeaseProbe();
-    deaf.feed({ kind: 'disconnected' });
-    expect(findRequests(deaf.answer({ kind: 'record', entry: undefined }))).toEqual([]);
+    const disconnected = new LeaseProbe();
+    disconnected.feed({ kind: 'disconnected' });
+    expect(findRequests(disconnected.answer({ kind: 'record', entry: undefined }))).toEqual([]);
     const isUnhealthy = new LeaseProbe();
     isUnhealthy.feed({ kind: 'health', score: 5 });
     isUnhealthy.reads(record('a'));

@@ -1,5 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import { RaftProbe, toNodeId, voters } from '../../sim/probe.js';
+import { RaftProbe, toNodeId, voters } from '../../testing/probe.js';
 import type { ElectionEffect } from '../types.js';
 import { raft } from './raft.js';
 

@@ -1,6 +1,4 @@
-import type { StrategyName } from '../core/state.js';
-import type { Timings } from '../core/timings.js';
-import type { ElectionStrategy } from '../core/election-strategy.js';
+import type { StrategyName, Timings, ElectionStrategy } from '@das/election';
 
 /** One simulated cluster. The seed decides everything that is random. */
 export interface ClusterOptions {

@@ -1,10 +1,13 @@
 import type { NodeId } from '@das/kernel';
-import type { LeaseState } from '../core/lease/types.js';
-import type { RaftMessage, RaftState } from '../core/raft/types.js';
-import { hashVoters } from '../core/raft/voters.js';
-import { defaultTimings } from '../core/timings.js';
-import type { ElectionEvent, StepFunction } from '../core/types.js';
-import type { Mono, ElectorState, StrategyName } from '../core/state.js';
+import {
+  type RaftMessage,
+  hashVoters,
+  defaultTimings,
+  type ElectionEvent,
+  type ElectorState,
+  type StrategyName,
+} from '@das/election';
+import type { LeaseState, RaftState, StepFunction, Mono } from '@das/election/internal';
 import * as directed from './directed.js';
 import type { DirectedScenario } from './directed.js';
 import type { Mutation } from './cluster-options.js';

@@ -1,6 +1,5 @@
 import { type NodeId, createRng } from '@das/kernel';
-import type { ElectionEvent } from '../core/types.js';
-import type { ElectorState } from '../core/state.js';
+import type { ElectionEvent, ElectorState } from '@das/election';
 import { InvariantChecker } from './invariant-checker.js';
 import { Links } from './links.js';
 import { Machines } from './machines.js';

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { StrategyName } from '../core/state.js';
+import type { StrategyName } from '@das/election';
 import { SimCluster } from './sim-cluster.js';
 
 const three = ['a', 'b', 'c'];

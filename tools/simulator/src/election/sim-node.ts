@@ -1,6 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import type { ElectionEvent } from '../core/types.js';
-import type { ElectorState } from '../core/state.js';
+import type { ElectionEvent, ElectorState } from '@das/election';
 import type { SimClock } from './sim-clock.js';
 import type { SimDisk } from './sim-disk.js';
 

@@ -1,6 +1,5 @@
 import type { NodeId, Rng } from '@das/kernel';
-import type { Vote } from '../core/raft/types.js';
-import type { ElectionEffect, ElectionMessage, ElectionEvent } from '../core/types.js';
+import type { Vote, ElectionEffect, ElectionMessage, ElectionEvent } from '@das/election';
 import type { SimNode } from './sim-node.js';
 import { formatEffect } from './format-effect.js';
 import type { Mutation } from './cluster-options.js';

@@ -1,7 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import { defaultTimings } from '../core/timings.js';
-import { strategies } from '../core/strategies.js';
-import type { ElectionStrategy } from '../core/election-strategy.js';
+import { defaultTimings, strategies, type ElectionStrategy } from '@das/election';
 import { SimClock } from './sim-clock.js';
 import { SimDisk } from './sim-disk.js';
 import type { SimNode } from './sim-node.js';

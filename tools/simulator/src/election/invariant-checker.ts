@@ -1,5 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import type { ElectorState } from '../core/state.js';
+import type { ElectorState } from '@das/election';
 import { Ballots } from './ballots.js';
 import type { SimNode } from './sim-node.js';
 import type { VirtualTime } from './virtual-time.js';

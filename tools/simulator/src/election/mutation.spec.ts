@@ -1,6 +1,6 @@
 import { type Mutant, mutants } from './mutants.js';
 import { hasAgreed, runFaults } from './run-faults.js';
-import type { StrategyName } from '../core/state.js';
+import type { StrategyName } from '@das/election';
 
 /**
  * `MUTATION_SEEDS=200` runs 200 seeds for each defect, and prints how many of them detect the defect. By default, the test stops at the

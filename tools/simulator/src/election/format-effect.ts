@@ -1,4 +1,4 @@
-import type { AddressedMessage } from '../core/types.js';
+import type { AddressedMessage } from '@das/election';
 
 /** Kinds of messages that are too frequent for a readable transcript. */
 const frequentKinds = ['heartbeat', 'heartbeatReply'];

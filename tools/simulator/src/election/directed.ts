@@ -1,12 +1,5 @@
-import { createLeaseTimings } from '../core/timings.js';
-import { lease } from '../core/lease/lease.js';
-import type { LeaseState } from '../core/lease/types.js';
-import { raft } from '../core/raft/raft.js';
-import type { RaftState } from '../core/raft/types.js';
-import type { ElectionEffect } from '../core/types.js';
-import type { ElectorState } from '../core/state.js';
-import type { ElectionStrategy } from '../core/election-strategy.js';
-import { Probe, RaftProbe } from './probe.js';
+import { createLeaseTimings, type ElectionEffect, type ElectorState, type ElectionStrategy } from '@das/election';
+import { lease, type LeaseState, raft, type RaftState, Probe, RaftProbe } from '@das/election/internal';
 import type { Mutation } from './cluster-options.js';
 import { SimCluster } from './sim-cluster.js';
 

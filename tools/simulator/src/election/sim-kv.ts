@@ -1,5 +1,5 @@
-import type { KvRequest, KvResult, LeaseRecord } from '../core/lease/types.js';
-import type { ElectionEvent } from '../core/types.js';
+import type { KvRequest, KvResult, ElectionEvent } from '@das/election';
+import type { LeaseRecord } from '@das/election/internal';
 import type { Links } from './links.js';
 import type { Asker } from './sim-store.js';
 import type { VirtualTime } from './virtual-time.js';

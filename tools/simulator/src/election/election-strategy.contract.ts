@@ -1,6 +1,6 @@
-import type { StrategyName } from '../core/state.js';
-import { SimCluster } from '../sim/sim-cluster.js';
-import type { ClusterOptions } from '../sim/cluster-options.js';
+import type { StrategyName } from '@das/election';
+import { SimCluster } from './sim-cluster.js';
+import type { ClusterOptions } from './cluster-options.js';
 
 /** Properties that differ between strategies: the time that they need, and whether a part of the cluster without a majority may lead. */
 export interface ContractTimes {

@@ -1,4 +1,4 @@
-import type { StrategyName } from '../core/state.js';
+import type { StrategyName } from '@das/election';
 import { planFaults } from './faults.js';
 import { SimCluster } from './sim-cluster.js';
 import type { ClusterOptions } from './cluster-options.js';

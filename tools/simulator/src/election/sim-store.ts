@@ -1,5 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import type { ElectionEvent } from '../core/types.js';
+import type { ElectionEvent } from '@das/election';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Links } from './links.js';
 import type { VirtualTime } from './virtual-time.js';

@@ -1,8 +1,6 @@
 import type { NodeId } from '@das/kernel';
-import type { BullyState } from '../core/bully/types.js';
-import type { LeaseState } from '../core/lease/types.js';
-import type { RaftMessage, RaftState } from '../core/raft/types.js';
-import type { ElectorState } from '../core/state.js';
+import type { RaftMessage, ElectorState } from '@das/election';
+import type { BullyState, LeaseState, RaftState } from '@das/election/internal';
 import type { SimNode } from './sim-node.js';
 
 type AnyState = Partial<BullyState & RaftState & LeaseState> & ElectorState;
