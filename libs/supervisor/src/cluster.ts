@@ -1,21 +1,13 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { type Cancel, type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
+import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
 import { SystemClock, unlessAborted } from '@das/platform/basics';
 import { type ClusterOptions, createNodeEnvironment, nodeProgram } from './cluster-options.js';
-import {
-  type ClusterState,
-  claimHome,
-  identifySelf,
-  removeState,
-  restoreState,
-  getTokenFile,
-  writeState,
-} from './cluster-state.js';
+import { type ClusterState, identifySelf, getTokenFile } from './cluster-state.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
-import { type HomeRecord, readHomeRecord, updateHomeRecord } from './home/home-record.js';
+import { type HomeRecord, readHomeRecord } from './home/home-record.js';
 import { HomeWatch } from './home-watch.js';
-import { chooseNatsPort, chooseRestPorts } from './kept-ports.js';
+import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
 import { hasJetStream } from './nats/probe.js';
 import { ServerReaper } from './server-reaper.js';
@@ -25,6 +17,7 @@ import { startPostgres } from './postgres/postgres.js';
 import { identify } from './process-identity.js';
 import { type Server, type WatchOptions, WatchedServer } from './server-watch.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
+import { StateFile } from './state-file.js';
 import { ensureToken } from './token.js';
 import { removeUnusedFolders } from './home/unused-folders.js';
 
@@ -73,12 +66,6 @@ export class StartAbortedError extends Error {
   }
 }
 
-/**
- * Interval between checks that the state file still exists (ms). If the file was deleted, the command line cannot find the cluster until
- * the next check restores the file.
- */
-const stateCheckMs = 2_000;
-
 class LocalCluster implements Cluster {
   readonly home: string;
   token = '';
@@ -88,18 +75,16 @@ class LocalCluster implements Cluster {
   #phase: ClusterState['state'] = 'starting';
   #serverReaper: ServerReaper | undefined;
   #servers: Promise<unknown> = Promise.resolve();
-  #saving: Promise<void> = Promise.resolve();
   #watch: HomeWatch | undefined;
   #announced: AnnouncedServers | undefined;
-  #isSaved = true;
   #stopped: Promise<void> | undefined;
-  #cancelStateCheck: Cancel = () => undefined;
-  #releaseHome: Cancel = () => undefined;
+  readonly #stateFile: StateFile;
   readonly #clock: Clock;
 
   constructor(private readonly options: ClusterOptions) {
     this.home = resolve(options.home);
     this.#clock = options.clock ?? new SystemClock();
+    this.#stateFile = new StateFile(this.home, this.#clock, () => this.#collectState());
   }
 
   readonly #note = (message: string): void => this.options.note?.(message);
@@ -124,13 +109,8 @@ class LocalCluster implements Cluster {
     return found;
   }
 
-  async claim(): Promise<void> {
-    this.#releaseHome = await claimHome(this.home, await this.#collectState(), this.#clock);
-    this.#cancelStateCheck = this.#clock.callEvery(stateCheckMs, () => {
-      this.#saving = this.#saving
-        .then(() => restoreState(this.home, () => this.#collectState()))
-        .catch(() => undefined);
-    });
+  claim(): Promise<void> {
+    return this.#stateFile.claim();
   }
 
   async start(): Promise<void> {
@@ -148,23 +128,11 @@ class LocalCluster implements Cluster {
     const ports = await chooseRestPorts(this.options, record);
     this.nodes = this.options.nodes.map((name, index) => this.#createNode(parseNodeId(name), index, ports[name]));
     await Promise.all(this.nodes.map((node) => node.start()));
-    await this.#keepPorts();
-    this.#phase = 'ready';
-    await this.#save();
-  }
-
-  /** Stores the ports for the next start. With the same ports, clients and joined machines find the cluster again. */
-  async #keepPorts(): Promise<void> {
-    const rest = this.nodes.flatMap(({ name, rest }) =>
-      rest === undefined ? [] : [[name, Number(new URL(rest).port)]],
-    );
-    const changes = {
-      restPorts: Object.fromEntries(rest) as Record<string, number>,
-      ...(this.nats && { natsPort: this.nats.port }),
-    };
-    await updateHomeRecord(this.home, changes).catch((thrown: unknown) =>
+    await keepPorts(this.home, this.nodes, this.nats?.port).catch((thrown: unknown) =>
       this.#note(`the ports cannot be saved, so the next start may use others: ${getErrorMessage(thrown)}`),
     );
+    this.#phase = 'ready';
+    await this.#save();
   }
 
   #startWatch(): void {
@@ -174,7 +142,7 @@ class LocalCluster implements Cluster {
       clock: this.#clock,
       note: this.#note,
       nats: this.options.revive === false ? undefined : nats,
-      saveState: () => (this.#isSaved ? Promise.resolve() : this.#save()),
+      saveState: () => (this.#stateFile.isSaved ? Promise.resolve() : this.#save()),
       probeJetStream: () => hasJetStream(this.natsUrl, this.token, this.#clock),
     });
     this.#watch.start();
@@ -188,7 +156,7 @@ class LocalCluster implements Cluster {
   async #stop(): Promise<void> {
     this.#phase = 'stopping';
     this.#watch?.stop();
-    this.#cancelStateCheck();
+    this.#stateFile.stopRestoring();
     // A server that is still starting cannot be stopped yet. So first wait until it has started.
     await this.#servers.catch(() => undefined);
     this.#announced?.stop();
@@ -197,9 +165,8 @@ class LocalCluster implements Cluster {
     await this.postgres?.stop();
     if (this.options.databaseUrl === undefined) await removeSocketFolder(join(this.home, 'postgres'));
     await this.#serverReaper?.dismiss();
-    await this.#saving;
     await rm(join(this.home, 'pids'), { recursive: true, force: true });
-    await removeState(this.home).finally(this.#releaseHome);
+    await this.#stateFile.release();
   }
 
   async #startServers(record: HomeRecord): Promise<void> {
@@ -262,22 +229,14 @@ class LocalCluster implements Cluster {
     return folder;
   }
 
-  /** Saves the current state, and informs the reaper about the servers. Waits for earlier writes, so that the newest state remains. */
+  /** Saves the current state, and informs the reaper about the servers. */
   #save(): Promise<void> {
     this.#serverReaper?.watch([
       ...(this.nats ? [{ pid: this.nats.pid ?? 0, signal: 'TERM' as const }] : []),
       // SIGINT requests a fast shutdown of Postgres. After SIGTERM, Postgres would wait until its clients disconnect.
       ...(this.postgres ? [{ pid: this.postgres.pid ?? 0, signal: 'INT' as const }] : []),
     ]);
-    this.#saving = this.#saving
-      .then(async () => writeState(this.home, await this.#collectState()))
-      .then(
-        () => (this.#isSaved = true),
-        // The disk may be full. {@link HomeWatch} saves the state again later.
-        () => (this.#isSaved = false),
-      )
-      .then(() => undefined);
-    return this.#saving;
+    return this.#stateFile.save();
   }
 
   async #collectState(): Promise<ClusterState> {

@@ -1,6 +1,6 @@
 import { StartError } from '@das/platform/basics';
 import type { ClusterOptions } from './cluster-options.js';
-import type { HomeRecord } from './home/home-record.js';
+import { type HomeRecord, updateHomeRecord } from './home/home-record.js';
 import { isPortFree } from './nats/probe.js';
 
 type Options = Pick<ClusterOptions, 'bind' | 'natsPort' | 'port' | 'nodes' | 'note'>;
@@ -40,4 +40,16 @@ export async function chooseRestPorts(options: Options, { restPorts }: HomeRecor
       );
   }
   return chosen;
+}
+
+/** Stores the ports for the next start. With the same ports, clients and joined machines find the cluster again. */
+export async function keepPorts(
+  home: string,
+  nodes: readonly { readonly name: string; readonly rest: string | undefined }[],
+  natsPort: number | undefined,
+): Promise<void> {
+  const ports = nodes.flatMap(({ name, rest }) =>
+    rest === undefined ? [] : [[name, Number(new URL(rest).port)] as const],
+  );
+  await updateHomeRecord(home, { restPorts: Object.fromEntries(ports), ...(natsPort !== undefined && { natsPort }) });
 }

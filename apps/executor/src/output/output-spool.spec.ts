@@ -8,7 +8,7 @@ import { createTestFolder } from '@das/testing/folder';
 import type { PendingCommit } from './pending-commit.js';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { OutputSpool } from './output-spool.js';
-import { readTriesMax } from './spool-reader.js';
+import { readTriesMax } from './stored-outputs.js';
 
 const assignment = createAssignment();
 const key = toAttemptKey(assignment);

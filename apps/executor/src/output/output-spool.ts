@@ -3,18 +3,15 @@ import type { Assignment } from '@das/contracts';
 import {
   type AttemptKey,
   type FolderSpool,
-  type FoundFile,
   type SpoolBounds,
   type SpoolEffect,
   type SpoolEvent,
   type SpoolState,
   type SpoolTarget,
   type AttemptReport,
-  toAttemptKey,
   isSpooled,
   isWritePending,
   createSpool,
-  toSpoolName,
   stepSpool,
   findSpoolTrouble,
   countSpooledBytes,
@@ -24,16 +21,11 @@ import {
 } from '@das/execution';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, withSpan } from '@das/platform';
-import {
-  type PendingCommit,
-  type PendingCommitHeader,
-  encodePendingCommit,
-  parsePendingCommitHeader,
-} from './pending-commit.js';
+import { type PendingCommit, encodePendingCommit } from './pending-commit.js';
 import { sendPendingCommit } from './pending-commit-sender.js';
 import { isJobEndedFault } from '../store/store-faults.js';
-import { SpoolReader } from './spool-reader.js';
 import type { SpooledFiles } from './spooled-files.js';
+import { StoredOutputs } from './stored-outputs.js';
 
 /** The dependencies of the spool. */
 export interface SpoolContext {
@@ -51,8 +43,6 @@ export interface SpoolListener {
   onEnded(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', told: AttemptReport): void;
 }
 
-type StoredOutput = Omit<PendingCommitHeader, 'rows'>;
-
 /**
  * Saves output on disk if the store does not reply to the commit in time, so that the output is not lost after a restart. The spool then
  * reads the output from disk and sends it to the store. The state machine in `libs/execution` decides when output is written, sent and
@@ -60,24 +50,21 @@ type StoredOutput = Omit<PendingCommitHeader, 'rows'>;
  */
 export class OutputSpool {
   #state: SpoolState;
-  readonly #reader: SpoolReader;
+  readonly #stored: StoredOutputs;
   #found: SpoolEvent[] = [];
   #listener: SpoolListener | undefined;
-  #torn = 0;
   #cancelTimer: Cancel = () => undefined;
   #closed = false;
   #writing: Promise<void> = Promise.resolve();
   /** Outputs that are only in memory. Each function returns the commit with the output. */
   readonly #offers = new Map<AttemptKey, () => PendingCommit>();
-  /** Outputs on disk, without their rows. The rows are read from disk when an output is sent. */
-  readonly #stored = new Map<AttemptKey, StoredOutput>();
 
   constructor(
     private readonly context: SpoolContext,
     bounds: SpoolBounds,
   ) {
     this.#state = createSpool(bounds);
-    this.#reader = new SpoolReader(context.files, context.log);
+    this.#stored = new StoredOutputs(context.files, context.log);
   }
 
   /**
@@ -86,10 +73,7 @@ export class OutputSpool {
    */
   async open(): Promise<Assignment[]> {
     try {
-      const { found, torn } = await this.context.files.open();
-      for (const { name, reason } of torn) this.#reportTorn(name, reason);
-      const sizes = new Map<AttemptKey, number>();
-      for (const file of found) await this.#restore(file, sizes);
+      const sizes = await this.#stored.open();
       if (sizes.size > 0)
         this.context.log.info({ outputs: sizes.size }, 'outputs of a previous run are on disk and will be committed');
       await this.context.outputFiles.open(sizes.keys());
@@ -98,7 +82,7 @@ export class OutputSpool {
       this.#stored.clear();
       this.context.log.warn({ err: error }, `the outputs of a previous run cannot be read: ${getErrorMessage(error)}`);
     }
-    return [...this.#stored.values()].map(({ assignment }) => assignment);
+    return this.#stored.assignments;
   }
 
   /** Starts to send the outputs to the store. */
@@ -112,7 +96,7 @@ export class OutputSpool {
    * written to disk, because the store may have confirmed more rows by then.
    */
   offer(key: AttemptKey, pending: () => PendingCommit): void {
-    if (this.#closed || this.#stored.has(key) || this.#offers.has(key)) return;
+    if (this.#closed || this.#stored.find(key) || this.#offers.has(key)) return;
     this.#offers.set(key, pending);
     const { head, raw } = encodePendingCommit(pending());
     const bytes = raw.reduce((sum, { length }) => sum + length, Buffer.byteLength(head));
@@ -148,7 +132,7 @@ export class OutputSpool {
       bytes: countSpooledBytes(state) + this.context.outputFiles.bytes,
       files: countSpooledFiles(state),
       bytesMax,
-      torn: this.#torn,
+      torn: this.#stored.torn,
       trouble: findSpoolTrouble(state),
     };
   }
@@ -182,8 +166,7 @@ export class OutputSpool {
         if (!this.#closed) void this.#send(key);
         return;
       case 'remove':
-        this.#stored.delete(key);
-        return void this.#remove(key);
+        return this.#stored.remove(key);
     }
   }
 
@@ -191,49 +174,32 @@ export class OutputSpool {
     const pending = this.#offers.get(key)?.();
     try {
       if (pending === undefined || this.#closed) throw new Error('the output is no longer needed');
-      await this.context.files.write(toSpoolName(key), encodePendingCommit(pending));
-      const { rows: _rows, raw: _raw, ...kept } = pending;
-      this.#stored.set(key, kept);
+      await this.#stored.write(key, pending);
       this.#handle({ kind: 'written', key });
     } catch (error) {
       this.#handle({ kind: 'notWritten', key, reason: getErrorMessage(error) });
     }
   }
 
-  async #remove(key: AttemptKey): Promise<void> {
-    try {
-      await this.context.files.remove(toSpoolName(key));
-    } catch (error) {
-      // The file that remains causes no harm. After a restart, the spool sends its output again, and the store replies that the attempt has
-      // ended.
-      this.context.log.warn(
-        { err: error },
-        `an output that is no longer needed stays on disk: ${getErrorMessage(error)}`,
-      );
-    }
-  }
-
   async #send(key: AttemptKey): Promise<void> {
-    const kept = this.#stored.get(key);
-    if (kept === undefined) return;
+    const assignment = this.#stored.find(key);
+    if (assignment === undefined) return;
     try {
-      await this.context.outputFiles.send(kept.assignment);
+      await this.context.outputFiles.send(assignment);
       // The attempt may have been stopped while its files were being sent.
-      if (!this.#stored.has(key)) return;
-      const read = await this.#reader.read(key, kept);
+      if (!this.#stored.find(key)) return;
+      const read = await this.#stored.read(key);
       if (read === undefined) return this.#onNoReply(key);
-      if ('reason' in read) return this.#onDamaged(key, kept.assignment, read.reason);
-      const head = parsePendingCommitHeader(read.head);
-      if (head === undefined) return this.#onDamaged(key, kept.assignment, 'another version of the service wrote it');
+      const { head, raw } = read;
       const { job, part, attempt } = head.assignment;
       const attributes = { 'das.job': job, 'das.part': part, 'das.attempt': attempt };
       const about = { traceparent: head.traceparent, attributes };
-      const result = await withSpan('commit', about, () => sendPendingCommit(this.context.store, head, read.raw));
+      const result = await withSpan('commit', about, () => sendPendingCommit(this.context.store, head, raw));
       if (result === undefined) return this.#onNoReply(key);
-      this.#end(key, kept.assignment, 'committed', toAttemptReport(result));
+      this.#end(key, assignment, 'committed', toAttemptReport(result));
     } catch (error) {
       if (isTransient(error)) return this.#onNoReply(key);
-      this.#onRejected(key, kept.assignment, error);
+      this.#onRejected(key, assignment, error);
     }
   }
 
@@ -257,15 +223,7 @@ export class OutputSpool {
 
   #onRejected(key: AttemptKey, assignment: Assignment, error: unknown): void {
     if (isJobEndedFault(error)) return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: 'jobEnded' });
-    this.#returnAttempt(key, assignment, getErrorMessage(error));
-  }
-
-  #onDamaged(key: AttemptKey, assignment: Assignment, reason: string): void {
-    this.#reportTorn(toSpoolName(key), reason);
-    this.#returnAttempt(key, assignment, `its output on disk is lost: ${reason}`);
-  }
-
-  #returnAttempt(key: AttemptKey, assignment: Assignment, reason: string): void {
+    const reason = getErrorMessage(error);
     const { job, part, attempt } = assignment;
     this.context.log.warn({ job, part, attempt }, `the attempt was returned to the leader: ${reason}`);
     this.#end(key, assignment, 'returned', { ...emptyReport, outcome: 'abandoned', reason });
@@ -276,26 +234,9 @@ export class OutputSpool {
    * sent.
    */
   #end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void {
-    if (this.#closed || !this.#stored.has(key)) return;
+    if (this.#closed || !this.#stored.find(key)) return;
     this.#handle({ kind: 'committed', key });
     this.#removeFiles(key);
     this.#listener?.onEnded(key, assignment, kind, report);
-  }
-
-  async #restore({ name, head: text, bytes }: FoundFile, sizes: Map<AttemptKey, number>): Promise<void> {
-    const head = parsePendingCommitHeader(text);
-    const key = head === undefined ? '' : toAttemptKey(head.assignment);
-    if (head === undefined || toSpoolName(key) !== name) {
-      await this.context.files.setAside(name);
-      return this.#reportTorn(name, 'its header is invalid');
-    }
-    const { rows: _rows, ...kept } = head;
-    this.#stored.set(key, kept);
-    sizes.set(key, bytes);
-  }
-
-  #reportTorn(name: string, reason: string): void {
-    this.#torn += 1;
-    this.context.log.warn({ file: name }, `an output on disk is unusable and was set aside: ${reason}`);
   }
 }

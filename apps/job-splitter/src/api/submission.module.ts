@@ -1,6 +1,7 @@
 import { Module } from '@nestjs/common';
 import { ApiModule } from '@das/api';
 import { CodeBundles } from '../submission/code-bundles.js';
+import { CodeInspector } from '../submission/code-inspector.js';
 import { RunningUploads } from '../submission/input/running-uploads.js';
 import { Uploads } from '../submission/input/uploads.js';
 import { JobCreator } from '../submission/job-creator.js';
@@ -15,6 +16,16 @@ import { ScriptsController } from './scripts.controller.js';
 @Module({
   imports: [ApiModule],
   controllers: [ScriptsController, SubmitController],
-  providers: [Scripts, CodeBundles, RunningUploads, JobCreator, Uploads, Submitter, StoredSubmissions, Retrier],
+  providers: [
+    Scripts,
+    CodeBundles,
+    CodeInspector,
+    RunningUploads,
+    JobCreator,
+    Uploads,
+    Submitter,
+    StoredSubmissions,
+    Retrier,
+  ],
 })
 export class SubmissionModule {}

@@ -1,0 +1,71 @@
+import { Injectable } from '@nestjs/common';
+import type { Functions, JobSpec } from '@das/contracts';
+import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
+import { CodeBundles, type StoredBundle } from './code-bundles.js';
+import type { ParamsSchema } from './params.js';
+import { Scripts, sha256Hex } from './scripts.js';
+
+/** The code of a job, as stored in its specification. */
+export type JobCode = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'commandText'>;
+
+/** A submission whose code is checked. */
+interface InspectedCode {
+  /** The submission as the client sent it, with the digest of its bundle. */
+  readonly submission: CheckedSubmission;
+  /** The submission with the detected language and entry. */
+  readonly known: CheckedSubmission;
+  readonly defined: Functions;
+  readonly code: JobCode;
+  /** The parameters that the script describes. */
+  readonly schema: ParamsSchema | undefined;
+  readonly notes: readonly string[];
+}
+
+/** Checks the code of submissions, whether it is a text, an archive or a stored bundle. */
+@Injectable()
+export class CodeInspector {
+  constructor(
+    private readonly scripts: Scripts,
+    private readonly bundles: CodeBundles,
+  ) {}
+
+  /** Returns the functions that the code of a submission defines. If the code is an archive, stores it first. */
+  async inspect(given: CheckedSubmission, archive: Uint8Array | undefined): Promise<InspectedCode> {
+    const bundle = await this.resolveBundle(given.code, archive);
+    // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
+    const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
+    const { functions: defined, entry, language, params: schema, notes = [] } = await this.scripts.inspect(submission);
+    const known = { ...submission, code: { ...submission.code, language, filename: entry } };
+    const code: JobCode = bundle
+      ? {
+          language,
+          filename: entry,
+          code: bundle.digest,
+          bundle: { files: bundle.files, bytes: bundle.bytes },
+          commandText: submission.command && submission.code.text,
+        }
+      : { language, filename: entry, code: sha256Hex(submission.code.text) };
+    // The notes are about placeholders, and a command that runs once has none.
+    return { submission, known, defined, code, schema, notes: submission.command?.once === true ? [] : notes };
+  }
+
+  private async resolveBundle(
+    { bundle }: CheckedCode,
+    archive: Uint8Array | undefined,
+  ): Promise<StoredBundle | undefined> {
+    if (archive !== undefined) return this.bundles.accept(archive);
+    return bundle === undefined ? undefined : this.bundles.find(bundle);
+  }
+}
+
+/**
+ * Replaces the submitted code with the digest of its bundle. The fields have a fixed order, because the digest of the submission depends on
+ * the order.
+ */
+const toBundledCode = ({ language, filename, text, entry }: CheckedCode, bundle: string): CheckedCode => ({
+  language,
+  filename,
+  text,
+  bundle,
+  ...(entry !== undefined && { entry }),
+});

@@ -1,0 +1,58 @@
+import { Fault, limits } from '@das/contracts';
+import { ExactText, type InputFile, InputSummary, formatExactJson } from '@das/input';
+import type { Clock } from '@das/kernel';
+import type { ObjectClient } from '@das/objects';
+import type { CheckedSubmission } from './checked-submission.js';
+import { readsLines } from './command.js';
+import { type Block, BlockBuilder } from './input/block-builder.js';
+import { createItemTooLargeFault } from './input/blocks.js';
+import { cutInput } from './input/cut-input.js';
+import { cutFiles, readFileItems } from './input/file-blocks.js';
+import type { InputBlocks } from './input/uploads.js';
+
+/** The input that arrives next to a submission. */
+export interface UploadedInput {
+  /** The files of the input, if the submission has `input: {format}`. */
+  readonly upload?: AsyncIterable<InputFile> | undefined;
+  /** Description of the input files. It is filled while they are read. */
+  readonly summary?: InputSummary | undefined;
+}
+
+/** Cuts the inline or uploaded items of a submission into blocks. @throws Fault INPUT_UNEXPECTED, INPUT_MISSING. */
+export function cutBlocks(
+  submission: CheckedSubmission,
+  { upload, summary = new InputSummary() }: UploadedInput,
+  objects: ObjectClient,
+  clock: Clock,
+): InputBlocks {
+  const { input } = submission;
+  if (input !== undefined && ('items' in input || 'files' in input)) {
+    if (upload !== undefined)
+      throw new Fault('INPUT_UNEXPECTED', 'the items were sent twice: in the submission and as the part `input`', {
+        field: 'input',
+      });
+    return 'files' in input ? cutFiles([input.files], objects) : inlineBlocks(input.items);
+  }
+  if (upload === undefined || input === undefined || !('format' in input)) {
+    throw new Fault('INPUT_MISSING', 'the part `input` is missing', {
+      field: 'input',
+      expected: 'a multipart request with the parts spec, code and input',
+      hint: 'to send a few items inline, use {"input":{"items":[…]}}',
+    });
+  }
+  if (input.format === 'files')
+    return cutFiles(readFileItems(upload, summary, objects, clock), objects, submission.sample);
+  return cutInput(upload, { ...input, format: input.format, readsLines: readsLines(submission), summary, clock });
+}
+
+function* inlineBlocks(items: readonly unknown[]): Iterable<readonly Block[]> {
+  const builder = new BlockBuilder();
+  const encoder = new TextEncoder();
+  for (const [number, item] of items.entries()) {
+    const bytes = encoder.encode(item instanceof ExactText ? item.text : formatExactJson(item));
+    if (bytes.length > limits.itemBytesMax) throw createItemTooLargeFault(`item ${number} of the input`);
+    const complete = builder.add(bytes);
+    if (complete.length > 0) yield complete;
+  }
+  yield builder.flush();
+}
