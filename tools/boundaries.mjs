@@ -75,7 +75,7 @@ export const projects = {
 };
 
 /**
- * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `contracts` and
+ * The web page. It runs in the browser, so it has its own build and none of the rules for services. From `kernel`, `contracts` and
  * `client`, it imports only types, pure functions and the client of one node, so that it contains no schemas.
  */
 export const page = {

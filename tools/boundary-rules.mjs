@@ -163,7 +163,7 @@ function createCoreBlock([project, { das }]) {
 
 /** Matches the values that the web page may import from `contracts` and `client`. Their files must not create schemas. */
 const pageValues =
-  '^(updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|NodeClient|ProblemError)$';
+  '^(formatBytes|formatDuration|updateAwayPeriods|optionGroups|buildOptions|formatOptions|parseOption|describeOptionText|toOptionArguments|toHttpRequest|NodeClient|ProblemError)$';
 
 /** Returns the rules of the web page. */
 function createPageBlock({ project, npm }) {
@@ -171,9 +171,9 @@ function createPageBlock({ project, npm }) {
     regex: '^@das/',
     allowTypeImports: true,
     allowImportNamePattern: pageValues,
-    message: 'The page may import only types and a few pure functions from contracts, not schemas.',
+    message: 'The page may import only types and a few pure functions, not schemas.',
   };
-  const allowed = { das: ['contracts', 'client'], npm, node: false };
+  const allowed = { das: ['kernel', 'contracts', 'client'], npm, node: false };
   return {
     files: [`${project}/src/**/*.{ts,tsx}`],
     ignores: tests.map((name) => `**/${name}`),

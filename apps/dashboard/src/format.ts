@@ -1,18 +1,11 @@
+import { formatDuration } from '@das/kernel';
+
 /** Formats a number with separators: `12,345`. */
 export const formatNumber = (value: number): string => Math.round(value).toLocaleString('en');
 
 /** Formats a number of things: `1 item`, `2,000 items`. */
 export const formatCount = (value: number, what: string): string =>
   `${formatNumber(value)} ${what}${value === 1 ? '' : 's'}`;
-
-/** Formats a measured time: `0.8 s`, `42 s`, `3 min 5 s`, `2 h 7 min`. */
-export function formatDuration(ms: number): string {
-  if (ms < 9_950) return `${(ms / 1_000).toFixed(1)} s`;
-  const seconds = Math.round(ms / 1_000);
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3_600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
-  return `${Math.floor(seconds / 3_600)} h ${Math.floor((seconds % 3_600) / 60)} min`;
-}
 
 /** Formats a measured time of a part. Times of less than a second are in milliseconds. */
 export const formatShortTime = (ms: number): string => (ms < 1_000 ? `${Math.round(ms)} ms` : formatDuration(ms));
@@ -35,14 +28,6 @@ export const formatPercent = (share: number): string => `${Math.floor(100 * shar
 const hourFormat = new Intl.DateTimeFormat('en-GB', { weekday: 'short', hour: '2-digit', minute: '2-digit' });
 /** Formats the start of an hour in the time zone of the browser: `Wed 11:00`. */
 export const formatHour = (at: number): string => hourFormat.format(at).replace(',', '');
-
-/** Formats a size: `512 MB`, `1.6 GB`. */
-export function formatBytes(bytes: number): string {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB'];
-  const power = Math.min(units.length - 1, Math.floor(Math.log10(Math.max(1, bytes)) / 3));
-  const value = bytes / 1_000 ** power;
-  return `${power > 0 && value < 10 ? value.toFixed(1) : Math.round(value)} ${units[power] ?? ''}`;
-}
 
 /** Begins a text with a capital letter, and adds a full stop if it is missing. Messages of scripts and hints often have neither. */
 export const endSentence = (text: string): string => {

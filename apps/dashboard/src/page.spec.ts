@@ -1,7 +1,7 @@
 import type { ClusterEvent, JobRow } from '@das/contracts';
 import { describeJobs, describeReturn, describeCluster } from './cluster/headline.js';
 import { findRuns, omitStart, placeLabel, stackJobs } from './cluster/stack.js';
-import { formatAge, formatBytes, formatDuration, formatEstimate, formatHour, formatPercent } from './format.js';
+import { formatAge, formatEstimate, formatHour, formatPercent } from './format.js';
 import { describeFailures } from './jobs/describe-failures.js';
 import { mergeRows } from './jobs/merge-rows.js';
 import { addChange, groupChanges, mergeCluster } from './live/merge.js';
@@ -132,9 +132,8 @@ describe('the failures of the last week', () => {
 describe('texts', () => {
   it('rounds ages and estimates, but not measured times', () => {
     expect([59_400, 90_000, 7_200_000, 259_200_000].map(formatAge)).toEqual(['59 s', '2 min', '2 h', '3 d']);
-    expect([900, 12_345, 185_000, 7_620_000].map(formatDuration)).toEqual(['0.9 s', '12 s', '3 min 5 s', '2 h 7 min']);
     expect([11_000, 54_000, 58_000, 100_000].map(formatEstimate)).toEqual(['15 s', '55 s', '1 min', '2 min']);
-    expect([formatPercent(0.999), formatBytes(900), formatBytes(1_640_000_000)]).toEqual(['99 %', '900 B', '1.6 GB']);
+    expect(formatPercent(0.999)).toBe('99 %');
   });
 
   it('parses the address of a page, also if it is not encoded correctly', () => {

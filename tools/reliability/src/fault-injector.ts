@@ -1,12 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sleep } from '@das/platform/basics';
 import type { Cluster, NodeHandle, Server } from '@das/supervisor';
 import type { ClusterObserver, ObservedLeader } from './cluster-observer.js';
 import type { Action, Helper, Place, ServerName, Target } from './faults.js';
 import type { PerformedFault } from './recovery-times.js';
 import type { PlannedFault, PlannedHit } from './fault-plan.js';
 import { listDescendants, freeze, listHelpers, signal } from './processes.js';
-import { waitFor, pause } from './waiting.js';
+import { clock, waitFor } from './waiting.js';
 
 /** Maximum time until another node leads after a fault (ms). It is four times the largest value in `bounds.newLeaderMs`. */
 const leaderWithinMs = 36_000;
@@ -114,7 +115,7 @@ export class Injector {
     if (action === 'restart') return () => target.restart();
     const killed = target.kill('SIGKILL');
     return async () => {
-      await Promise.all([killed, pause(downMs)]);
+      await Promise.all([killed, sleep(clock, downMs)]);
       if (!this.isOver()) await target.restart();
     };
   }
@@ -188,6 +189,6 @@ export class Injector {
 
 function freezeFor(pid: number, afterMs: number): () => Promise<void> {
   const release = freeze(pid);
-  const ended = pause(afterMs).then(release);
+  const ended = sleep(clock, afterMs).then(release);
   return () => ended;
 }

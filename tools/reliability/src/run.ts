@@ -1,6 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JobView } from '@das/contracts';
+import { withTimeout } from '@das/kernel';
+import { sleep } from '@das/platform/basics';
 import { checkParts, checkResult } from './checks.js';
 import { ClusterObserver, type ObservedLeader } from './cluster-observer.js';
 import { type PerformedFault, type Recovery, computeLostWorkMs, measureRecoveries } from './recovery-times.js';
@@ -10,7 +12,7 @@ import { type ExpectedJob, type Shape, createExpectedJob } from './expected-job.
 import { readLogsAround } from './logs.js';
 import { type PlannedFault, describeFault } from './fault-plan.js';
 import type { Leftovers, ReliabilityCluster, StageOptions } from './reliability-cluster.js';
-import { waitFor, pause, waitAtMost } from './waiting.js';
+import { clock, waitFor } from './waiting.js';
 
 /** A job is considered stuck if it takes longer than its planned duration multiplied by this factor, plus {@link stuckMs}. */
 const stuckFactor = 3;
@@ -108,7 +110,7 @@ class Run {
       await this.#performFaults(new Injector(cluster, this.#observer, contact, () => this.testCluster.isRemoved));
       if (!(await ended)) return;
       await this.#checkResults();
-      const followed = await waitAtMost(follower.ended, afterwardsMs);
+      const followed = await withTimeout(clock, afterwardsMs, follower.ended, () => undefined);
       if (followed === undefined) this.violations.push('`das results --follow` did not end');
       else if (followed.code !== 0)
         this.violations.push(`\`das results --follow\` exited with ${followed.code}: ${followed.said}`);
@@ -143,7 +145,7 @@ class Run {
   async #performFaults(injector: Injector): Promise<void> {
     const itemsMax = this.#expectedJob.items * lastFaultAt;
     for (const planned of this.options.plan) {
-      await pause(planned.afterMs);
+      await sleep(clock, planned.afterMs);
       if (this.testCluster.isRemoved) return;
       const { finishedAt, items, state } = this.#job!;
       if (finishedAt !== undefined || items.committed >= itemsMax || state === 'gathering') return;

@@ -1,6 +1,7 @@
 import type { NodeView } from '@das/contracts';
 import { Fragment, useState } from 'react';
-import { formatAge, formatBytes, formatCount, formatNumber } from '../format.js';
+import { formatBytes } from '@das/kernel';
+import { formatAge, formatCount, formatNumber } from '../format.js';
 import { useLive, useNodeTime } from '../live/connection.js';
 import { type Fact, Facts } from '../ui/facts.js';
 import { Loading, Panel } from '../ui/panel.js';

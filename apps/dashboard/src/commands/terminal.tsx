@@ -1,7 +1,7 @@
 import type { JobView } from '@das/contracts';
 import { useEffect, useMemo, useRef } from 'react';
+import { formatBytes } from '@das/kernel';
 import { toSessionUrl } from '../api.js';
-import { formatBytes } from '../format.js';
 import { Failed } from '../ui/panel.js';
 import { JobStateMark } from '../ui/state.js';
 import ui from '../ui/ui.module.css';

@@ -1,7 +1,8 @@
 import type { JobView, Submission } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
+import { formatBytes } from '@das/kernel';
 import { client, useSupport } from '../api.js';
-import { formatBytes, formatCount } from '../format.js';
+import { formatCount } from '../format.js';
 import { type Fact, Facts } from '../ui/facts.js';
 import { toCommandLine } from '../submit/command-line.js';
 import { createDraft, toInputKind } from '../submit/draft.js';

@@ -1,5 +1,6 @@
 import type { JobRow, JobView, Report } from '@das/contracts';
-import { endSentence, formatAge, formatDuration } from '../format.js';
+import { formatDuration } from '@das/kernel';
+import { endSentence, formatAge } from '../format.js';
 
 /** Maximum number of sentences below the name of a job. The report panel shows the notes that do not fit. */
 const sentencesMax = 2;

@@ -1,5 +1,6 @@
 import type { JobRow, JobView } from '@das/contracts';
-import { formatDuration, formatEstimate, formatNumber } from '../format.js';
+import { formatDuration } from '@das/kernel';
+import { formatEstimate, formatNumber } from '../format.js';
 import { useLive } from '../live/connection.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';

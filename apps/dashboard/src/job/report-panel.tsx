@@ -1,7 +1,8 @@
 import type { JobView, Report } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
+import { formatDuration } from '@das/kernel';
 import { client, useSupport } from '../api.js';
-import { formatCount, formatDuration, formatNumber, formatShortTime } from '../format.js';
+import { formatCount, formatNumber, formatShortTime } from '../format.js';
 import { Failed, Loading, Panel } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './report.module.css';

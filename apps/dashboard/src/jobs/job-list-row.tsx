@@ -1,5 +1,6 @@
 import type { JobGroup, JobRow } from '@das/contracts';
-import { formatAge, formatDuration, formatNumber } from '../format.js';
+import { formatDuration } from '@das/kernel';
+import { formatAge, formatNumber } from '../format.js';
 import { JobStateMark } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import styles from './jobs.module.css';

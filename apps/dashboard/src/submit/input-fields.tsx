@@ -1,4 +1,5 @@
-import { formatBytes, formatCount } from '../format.js';
+import { formatBytes } from '@das/kernel';
+import { formatCount } from '../format.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import type { Draft, InputKind } from './draft.js';

@@ -1,7 +1,8 @@
 import type { JobView } from '@das/contracts';
 import { useQuery } from '@tanstack/react-query';
+import { formatDuration } from '@das/kernel';
 import { client } from '../api.js';
-import { formatCount, formatDuration } from '../format.js';
+import { formatCount } from '../format.js';
 import { readLines } from '../live/read-lines.js';
 import { hasEnded } from '../live/use-job.js';
 import { useLog } from '../live/use-log.js';

@@ -1,5 +1,6 @@
 import type { AttemptOutcome, JobRow, Timeline } from '@das/contracts';
-import { formatCount, formatDuration, formatNumber, formatShortTime } from '../format.js';
+import { formatDuration } from '@das/kernel';
+import { formatCount, formatNumber, formatShortTime } from '../format.js';
 import type { AttemptDetails } from './selection.js';
 
 /** The entries of the legend. */

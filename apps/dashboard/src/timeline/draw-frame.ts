@@ -1,4 +1,5 @@
-import { formatAge, formatDuration } from '../format.js';
+import { formatDuration } from '@das/kernel';
+import { formatAge } from '../format.js';
 import { findTicks, toX } from './axis.js';
 import { groupByNode } from './rows.js';
 import { type Scene, fitText, space } from './scene.js';
