@@ -138,7 +138,7 @@ export const createImportFailure = (failure: ScriptFailure): Failure => withCode
 const withCode = (otherwise: string, { code, message, traceback, hint, itemText }: ScriptFailure): Failure => ({
   code: code ?? otherwise,
   message,
-  traceback,
-  hint,
-  itemText,
+  ...(traceback === undefined ? {} : { traceback }),
+  ...(hint === undefined ? {} : { hint }),
+  ...(itemText === undefined ? {} : { itemText }),
 });
