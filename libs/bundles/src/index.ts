@@ -12,6 +12,7 @@ export { chooseEntry } from './core/entry.js';
 export { parseRequirements, requirementsFile } from './core/requirements.js';
 export { findCaseConflicts } from './core/paths.js';
 export { readUploadedArchive } from './archive/uploaded-archive.js';
+export { escapeTarNames } from './archive/tar-names.js';
 export { archiveHeadBytes, findArchiveKind, readArchive } from './archive/read-archive.js';
 export { type FoundFile, listFolder, readFiles } from './folder/read-folder.js';
 export { defaultRules, ignoreFile } from './folder/rules.js';

@@ -1,4 +1,5 @@
-import type { z } from 'zod';
+import { isSimilar } from '@das/kernel';
+import { z } from 'zod';
 import { Fault } from './errors.js';
 
 type Issue = z.core.$ZodIssue;
@@ -18,17 +19,18 @@ export function parseValid<T>(schema: z.ZodType<T>, value: unknown, what: string
     read.error,
     what,
     hint ?? (example === undefined ? undefined : `send a value like ${JSON.stringify(example)}`),
+    schema,
   );
 }
 
 /**
  * Returns a fault for the first problem of an invalid value. The fault names the field and the expected value. REST and NATS use the same
- * text.
+ * text. With `schema`, the fault for an unknown field suggests a similar field.
  */
-export function createValidationFault(error: z.core.$ZodError, what: string, hint?: string): Fault {
+export function createValidationFault(error: z.core.$ZodError, what: string, hint?: string, schema?: z.ZodType): Fault {
   const issue = findInnermost(error.issues[0]);
   if (issue === undefined) return new Fault('REQUEST_INVALID', `${what} is not valid`);
-  if (issue.code === 'unrecognized_keys') return createUnknownFieldFault(issue, what);
+  if (issue.code === 'unrecognized_keys') return createUnknownFieldFault(issue, what, listFields(schema, issue.path));
   const field = issue.path.map(String).join('.');
   const named = field === '' ? what : `${what}: ${field}`;
   return new Fault('REQUEST_INVALID', `${named}: ${shortenMessage(issue)}`, {
@@ -45,13 +47,27 @@ function shortenMessage({ message }: Issue): string {
     .replace(/, received (\w+)$/, (_, got: string) => `, got ${got === 'undefined' ? 'nothing' : got}`);
 }
 
-function createUnknownFieldFault(issue: Issue & { code: 'unrecognized_keys' }, what: string): Fault {
+function createUnknownFieldFault(
+  issue: Issue & { code: 'unrecognized_keys' },
+  what: string,
+  known: readonly string[],
+): Fault {
+  const [name = ''] = issue.keys;
+  const similar = known.find((other) => isSimilar(name, other) || name === other.replace(/(Ms|Bytes)$/, ''));
+  const suggestion = similar === undefined ? '' : `; did you mean ${similar}?`;
   const field = [...issue.path, issue.keys[0]].map(String).join('.').slice(0, fieldCharsMax);
-  return new Fault('REQUEST_INVALID', `${what}: there is no field ${field}`, {
+  return new Fault('REQUEST_INVALID', `${what}: there is no field ${field}${suggestion}`, {
     field,
     expected: 'only fields of the schema',
     hint: 'GET /openapi.json lists the fields',
   });
+}
+
+/** Returns the names of the fields of the object at `path`. Returns none inside a union, because its branches have different fields. */
+function listFields(schema: unknown, path: readonly PropertyKey[]): string[] {
+  if (schema instanceof z.ZodOptional || schema instanceof z.ZodDefault) return listFields(schema.unwrap(), path);
+  if (!(schema instanceof z.ZodObject)) return [];
+  return path.length === 0 ? Object.keys(schema.shape) : listFields(schema.shape[String(path[0])], path.slice(1));
 }
 
 /**

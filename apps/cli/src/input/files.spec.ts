@@ -7,6 +7,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { UsageError } from '../core/parse.js';
 import { findFiles } from './find-files.js';
 import { type Upload, openFiles, openInput } from './input.js';
+import { listFiles } from './list-files.js';
 
 describe('input from files', () => {
   let cwd: string;
@@ -165,6 +166,16 @@ describe('input from files', () => {
     const [all, both] = await Promise.all(given);
     expect([all, both?.sort()]).toEqual([expect.arrayContaining(['%E8', '%E9']), ['%E8', '%E9']]);
   });
+
+  it.each([[['n']], [['n/*']], [['n/\ufffd', 'n/\ufffd']]])(
+    'skips no file that is not named in UTF-8: %j',
+    async (given) => {
+      mkdirSync(join(cwd, 'n'));
+      for (const name of ['\xe8', '\xe9', '\xef\xbf\xbd']) writeFileSync(Buffer.from(`${cwd}/n/${name}`, 'latin1'), '');
+      const { files, skipped } = await listFiles(given, cwd, '--files');
+      expect([files.length, skipped]).toEqual([3, []]);
+    },
+  );
 
   it('cannot be a pattern with a reversed range, and the error suggests the correct range', async () => {
     await expect(open('data/[z-a]*')).rejects.toMatchObject({ details: { hint: expect.stringContaining('a-z') } });

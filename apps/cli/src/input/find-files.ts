@@ -55,7 +55,8 @@ export function formatSkipped(skipped: readonly string[]): string {
 }
 
 async function toFiles({ paths, skipped }: Matches, base: string): Promise<Pick<FoundFiles, 'files' | 'skipped'>> {
-  const files = await Promise.all(paths.map((path) => toItems(path, relative(base, path))));
+  // Names that are not UTF-8 can have the same text, and `toItems` returns all files with that text.
+  const files = await Promise.all([...new Set(paths)].map((path) => toItems(path, relative(base, path))));
   return { files: files.flat().sort((a, b) => (a.name < b.name ? -1 : 1)), skipped: skipped.toSorted() };
 }
 

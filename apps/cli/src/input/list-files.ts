@@ -29,13 +29,15 @@ export async function listFiles(
   for (const argument of given) {
     const found = await findFiles(argument, cwd, option);
     const prefix = isSingle && found.kind !== 'file' ? '.' : found.base;
+    // The arguments for files whose names are not UTF-8 can have the same text. Each of them then matches all these files.
+    const isAmbiguous = found.kind === 'file' && found.files.length > 1;
     hasFolder ||= found.kind === 'folder';
     for (const note of found.skipped) skipped.push(isSingle ? note : `${posix.join(prefix, '/')}${note}`);
     for (const { path, name } of found.files) {
       const file = { path, name: nameFile(path, toName(posix.join(prefix, name))) };
       const key = Buffer.from(path).toString('latin1');
-      if (files.has(key)) skipped.push(`${file.name} (named twice)`);
-      else files.set(key, file);
+      if (!files.has(key)) files.set(key, file);
+      else if (!isAmbiguous) skipped.push(`${file.name} (named twice)`);
     }
     if (files.size > filesMax) throw new UsageError(`the input has more than ${filesMax} files`, { field: option });
   }

@@ -1,4 +1,4 @@
-import { readdir, stat } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { decodeFileName } from '@das/bundles';
 
@@ -7,10 +7,10 @@ const replacement = '\ufffd';
 
 /**
  * Returns the paths that Node.js displays as `path` because their names are not UTF-8. Linux allows any bytes in names, and Node.js can
- * open such a file only by its bytes. Returns an empty list if `path` can be opened directly.
+ * open such a file only by its bytes. Returns an empty list if `path` has no replaced bytes.
  */
 export async function findRawPaths(path: string): Promise<Buffer[]> {
-  if (!path.includes(replacement) || (await stat(path).catch(() => undefined))) return [];
+  if (!path.includes(replacement)) return [];
   const folder = dirname(path);
   const folders = folder.includes(replacement) ? await findRawPaths(folder) : [Buffer.from(folder)];
   const found = await Promise.all(folders.map((parent) => findEntries(parent, basename(path))));

@@ -69,6 +69,11 @@ describe('reading a job', () => {
     it('are refused without follow while the job is unfinished', async () => {
       const { status, body } = await get(`/v1/jobs/${getJobId(await submitJob())}/results`);
       expect([status, body.code]).toEqual([409, 'JOB_UNFINISHED']);
+      expect(body.hint).toContain('waitMs');
+    });
+
+    it('are refused with the value of a parameter that is not a number', async () => {
+      expect((await get('/v1/jobs/last/results?waitMs=x')).body.detail).toContain('expected number, got "x"');
     });
 
     it('are refused with the reason if the job was cancelled or failed', async () => {
@@ -76,6 +81,7 @@ describe('reading a job', () => {
       api.store.end(job, 'cancelled');
       const { status, body } = await get(`/v1/jobs/${getJobId(job)}/results`);
       expect([status, body.code, body.failure.code]).toEqual([409, 'JOB_ENDED', 'JOB_CANCELLED']);
+      expect(body.hint).toMatch(/partial.*failures/);
       expect((await get(`/v1/jobs/${getJobId(job)}/results?follow`)).status).toBe(409);
     });
 

@@ -162,6 +162,16 @@ describe('submitting a job in parts', () => {
         post().attach('code', Buffer.from(text), 'j.py').attach('input', Buffer.from('1\n'), 'i').field('spec', '{}'),
       'spec',
     ],
+    [
+      'the input as the first part',
+      () => post().attach('input', Buffer.from(manyLines), 'i').field('spec', '{}'),
+      'before the part `input`',
+    ],
+    [
+      'a misnamed option',
+      () => post().field('spec', JSON.stringify({ code: { text }, timeout: 1 })),
+      'did you mean timeoutMs?',
+    ],
     ['a part twice', () => post().field('spec', '{}').field('spec', '{}'), 'twice'],
     ['a spec that is not JSON', () => post().field('spec', '{'), 'spec is not JSON'],
     [
@@ -176,6 +186,13 @@ describe('submitting a job in parts', () => {
     const { status, body } = await send();
     expect([status, body.code]).toEqual([400, 'REQUEST_INVALID']);
     expect(body.detail).toContain(expected);
+  });
+
+  it('suggests a tar archive if the format is files and the input is other text', async () => {
+    const { body } = await post()
+      .field('spec', JSON.stringify({ code: { text }, input: { format: 'files' } }))
+      .attach('input', Buffer.from('hello\n'), 'a.txt');
+    expect(body.hint).toContain('tar archive');
   });
 
   it('rejects an incomplete body, and a missing input', async () => {

@@ -34,7 +34,12 @@ export const paramsBytesMax = 64 * 1024;
 export function parseSubmission(value: unknown, archive = false): CheckedSubmission {
   const parsed = submissionSchema.safeParse(value);
   if (!parsed.success)
-    throw createValidationFault(parsed.error, 'the submission', findHint(parsed.error.issues[0]?.path));
+    throw createValidationFault(
+      parsed.error,
+      'the submission',
+      findHint(parsed.error.issues[0]?.path),
+      submissionSchema,
+    );
   const submission = withCommand(withCode(parsed.data, archive));
   if (submission.command !== undefined || (!archive && submission.code.bundle === undefined))
     checkText(submission.code);
@@ -45,7 +50,8 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
 }
 
 function findHint(path: readonly PropertyKey[] | undefined): string | undefined {
-  if (path?.[0] === 'code') return 'send the script as code.text, or as the part `code` of a multipart request';
+  if (path?.[0] === 'code')
+    return 'send the script as code.text, or as the part `code` of a multipart request, before the part `input`';
   if (path?.[1] === 'delimiter') return 'name one character, such as ; or |, or the word tab';
   if (path?.[0] === 'input')
     return '{"items":[…]}, {"range":[from,to]} or {"format":"auto"|"ndjson"|"json"|"csv"|"lines"} with the part `input`';

@@ -28,6 +28,7 @@ const partsMax = 1_000_002;
 const waitingFilesMax = 64;
 /** Maximum length of a file name in messages. The end of a longer name is kept, because the extension can determine the format. */
 const nameCharsMax = 200;
+const partsOrder = 'the parts in the order spec, code, input';
 
 /**
  * Reads `spec` and `code`. Resolves when `input` starts, or at the end of the body if there is no input. Items are not buffered.
@@ -143,6 +144,8 @@ class MultipartReader {
   async readSubmission(hasInput: boolean): Promise<unknown> {
     const spec = await this.#small.get('spec');
     const code = await this.#small.get('code');
+    if (hasInput && spec === undefined && code === undefined)
+      throw createInvalidFault('neither `spec` nor `code` was sent before the part `input`', partsOrder);
     const given = spec?.text === undefined ? {} : parseJson(spec.text, 'spec');
     if (typeof given !== 'object' || given === null || Array.isArray(given)) return given;
     const withInput = hasInput && !('input' in given) ? { ...given, input: { format: 'auto' } } : given;
@@ -182,10 +185,7 @@ class MultipartReader {
   #findFault(name: string): Fault | undefined {
     const shown = JSON.stringify(String(name).slice(0, 60));
     if (this.#hasInput && name !== 'input')
-      return createInvalidFault(
-        `the part ${shown} was sent after \`input\``,
-        'the parts in the order spec, code, input',
-      );
+      return createInvalidFault(`the part ${shown} was sent after \`input\``, partsOrder);
     if (name !== 'spec' && name !== 'code' && name !== 'input')
       return createInvalidFault(`the part ${shown} is unknown`, 'the parts spec, code and input');
     return this.#small.has(name) ? createInvalidFault(`the part ${shown} was sent twice`, 'each part once') : undefined;

@@ -1,6 +1,9 @@
 import { type Failure, Fault, type Problem } from '@das/contracts';
 import { toProblem as busProblemOf } from '@das/messaging';
 
+const partialHint =
+  'request the results with `partial` to get the items that are done; `failures` lists the items that failed';
+
 /** The fault if a client requests the result of a job that ended without a result. */
 export class NoResultFault extends Fault {
   constructor(
@@ -9,7 +12,7 @@ export class NoResultFault extends Fault {
     state: string,
   ) {
     super('JOB_ENDED', `job ${job} ${state === 'cancelled' ? 'was cancelled' : `failed: ${failure.message}`}`, {
-      hint: failure.hint ?? `run das job ${job} for details`,
+      hint: [failure.hint ?? `run das job ${job} for details`, partialHint].join('; '),
     });
   }
 }

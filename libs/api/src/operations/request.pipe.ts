@@ -1,4 +1,4 @@
-import { type ApiOperation, type HttpRoute, parseValid } from '@das/contracts';
+import { type ApiOperation, type HttpRoute, createValidationFault, parseValid } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { type ExecutionContext, Inject, Injectable, type PipeTransform } from '@nestjs/common';
@@ -41,8 +41,17 @@ export class RequestPipe implements PipeTransform<RawRequest> {
   }
 }
 
-const parseTexts = (schema: z.ZodType, texts: object, what: string): unknown =>
-  parseValid(schema, convertTexts(schema, texts), what, 'GET /openapi.json lists the parameters of each route');
+function parseTexts(schema: z.ZodType, texts: object, what: string): unknown {
+  const read = schema.safeParse(convertTexts(schema, texts), { error: describeText });
+  if (read.success) return read.data;
+  throw createValidationFault(read.error, what, 'GET /openapi.json lists the parameters of each route', schema);
+}
+
+/** Every value in a URL is text, so the message shows the value instead of its type. */
+const describeText: z.core.$ZodErrorMap = (issue) =>
+  issue.code === 'invalid_type' && typeof issue.input === 'string'
+    ? `expected ${issue.expected}, got ${JSON.stringify(issue.input.slice(0, 60))}`
+    : undefined;
 
 /** Express returns a parameter that contains slashes as a list. */
 const readPath = ({ parameters }: RequestParts, { params }: Request): object =>

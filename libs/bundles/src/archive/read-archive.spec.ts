@@ -154,3 +154,20 @@ describe('an archive', () => {
     expect(findArchiveKind(zipSync({ x: bytes('') }))).toBe('zip');
   });
 });
+
+describe('names that are not UTF-8', () => {
+  const readNames = async (archive: Uint8Array) => (await readArchive(archive)).files.map(({ path }) => path).sort();
+
+  it.each(['-c', '-cz'])('stay different in an archive of tar %s, also as the target of a link', async (flags) => {
+    const folder = createTestFolder();
+    for (const name of ['\xe8', '\xe9']) await writeFile(Buffer.from(`${folder}/${name}`, 'latin1'), '');
+    await symlink(Buffer.of(0xe9), join(folder, 'link'));
+    expect(await readNames(execFileSync('tar', ['-C', folder, flags, '.']))).toEqual(['%E8', '%E9', 'link']);
+  });
+
+  it('stay different in a zip archive', async () => {
+    const zip = Buffer.from(zipSync({ latin1: bytes(''), latin2: bytes('') })).toString('latin1');
+    const changed = zip.replaceAll('latin1', 'latin\xe8').replaceAll('latin2', 'latin\xe9');
+    expect(await readNames(Buffer.from(changed, 'latin1'))).toEqual(['latin%E8', 'latin%E9']);
+  });
+});

@@ -1,8 +1,11 @@
+import { Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
 import { getErrorMessage } from '@das/kernel';
 import { Parser, type ReadEntry } from 'tar';
 import type { InputFile } from '../bundle.js';
 import { InvalidBundleError, quotePath } from '../core/manifest.js';
 import { Entries } from './entries.js';
+import { escapeTarNames } from './tar-names.js';
 
 const plain: ReadonlySet<string> = new Set(['File', 'OldFile', 'ContiguousFile']);
 /** Maximum size of the metadata of an archive entry (bytes). This is enough for every valid path. */
@@ -12,6 +15,8 @@ const metaBytesMax = 64 * 1024;
  * a small archive that unpacks to a huge size is rejected early.
  */
 const feedBytes = 64 * 1024;
+/** Maximum size of the data after the end of an archive (bytes). `tar` fills its last record with zeros. */
+const paddingBytesMax = 16 * 1024 * 1024;
 
 /** Reads the files of a tar archive, with or without gzip compression. @throws InvalidBundleError. */
 export function readTar(archive: Uint8Array): Promise<InputFile[]> {
@@ -44,10 +49,26 @@ export function readTar(archive: Uint8Array): Promise<InputFile[]> {
         fail(error);
       }
     });
-    for (let at = 0; at < bytes.length && failure === undefined; at += feedBytes)
-      parser.write(bytes.subarray(at, at + feedBytes));
-    if (failure === undefined) parser.end();
+    feed(bytes, parser, () => failure !== undefined).catch(fail);
   });
+}
+
+async function feed(bytes: Buffer, parser: Parser, hasFailed: () => boolean): Promise<void> {
+  const archive = { ended: false, paddingBytes: 0 };
+  parser.on('eof', () => (archive.ended = true));
+  const isGzip = bytes[0] === 0x1f && bytes[1] === 0x8b;
+  const pieces = isGzip ? createGunzip({ chunkSize: feedBytes }).end(bytes) : Readable.from(cut(bytes));
+  for await (const piece of escapeTarNames(pieces)) {
+    if (archive.ended) archive.paddingBytes += piece.length;
+    else parser.write(piece);
+    if (hasFailed()) return;
+    if (archive.paddingBytes > paddingBytesMax) throw new Error('too much data follows its end');
+  }
+  parser.end();
+}
+
+function* cut(bytes: Buffer): Generator<Buffer, void> {
+  for (let at = 0; at < bytes.length; at += feedBytes) yield bytes.subarray(at, at + feedBytes);
 }
 
 function addEntry(entry: ReadEntry, entries: Entries): void {

@@ -2,6 +2,7 @@ import { crc32, inflateRawSync } from 'node:zlib';
 import { limits } from '@das/contracts';
 import type { InputFile } from '../bundle.js';
 import { InvalidBundleError, quotePath } from '../core/manifest.js';
+import { decodeFileName } from '../file-name.js';
 import { Entries } from './entries.js';
 
 /*
@@ -60,7 +61,7 @@ function* readDirectory(bytes: Buffer): Generator<Entry, void> {
     const nameBytes = bytes.readUInt16LE(at + 28);
     const madeOnUnix = bytes.readUInt8(at + 5) === 3;
     yield {
-      path: bytes.toString('utf8', at + 46, at + 46 + nameBytes),
+      path: decodeFileName(bytes.subarray(at + 46, at + 46 + nameBytes)),
       flags: bytes.readUInt16LE(at + 8),
       method: bytes.readUInt16LE(at + 10),
       crc: bytes.readUInt32LE(at + 16),
@@ -81,7 +82,7 @@ function addEntry(bytes: Buffer, entry: Entry, entries: Entries): void {
     throw new InvalidBundleError(`${quotePath(path)} is not a regular file`, 'files, folders, and links to files');
   entries.reserve(entry.bytes);
   const data = readContent(bytes, entry, path);
-  if (kind === link) entries.link(path, Buffer.from(data).toString('utf8'));
+  if (kind === link) entries.link(path, decodeFileName(Buffer.from(data)));
   else entries.addFile(path, (entry.mode & 0o100) !== 0, data);
 }
 

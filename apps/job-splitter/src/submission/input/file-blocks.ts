@@ -102,7 +102,10 @@ function parseLine(text: string, line: number): unknown {
         'the input is neither text nor a tar archive',
         'create the archive with tar c, not with tar cz',
       );
-    throw new Fault('INPUT_NOT_JSON', `line ${line} of the input is not JSON: ${text.slice(0, 200)}`, { line });
+    throw new Fault('INPUT_NOT_JSON', `line ${line} of the input is not JSON: ${text.slice(0, 200)}`, {
+      line,
+      hint: 'with the format `files`, send a tar archive of the files (tar c), or one JSON object per file and line',
+    });
   }
 }
 

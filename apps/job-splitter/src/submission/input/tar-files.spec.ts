@@ -58,6 +58,15 @@ describe('a tar archive as input', () => {
     expect(stored.size).toBe(1);
   });
 
+  it.each(['gnu', 'posix', 'ustar'])('keeps names apart that are not UTF-8: %s', async (format) => {
+    const deep = `raw/${'d'.repeat(98)}`;
+    mkdirSync(join(folder, deep), { recursive: true });
+    for (const path of ['raw/\xe8', 'raw/\xe9', `${deep}/\xe9`])
+      writeFileSync(Buffer.from(join(folder, path), 'latin1'), 'x');
+    const found = await read(pack(`--format=${format}`, 'a.bin', 'raw'), undefined, 333);
+    expect(Object.keys(found).sort()).toEqual(['a.bin', 'raw/%E8', 'raw/%E9', `${deep}/%E9`]);
+  });
+
   it('keeps the time of a file, and whether it is executable', async () => {
     chmodSync(join(folder, 'a.bin'), 0o744);
     utimesSync(join(folder, 'a.bin'), 1_000, 1_000);

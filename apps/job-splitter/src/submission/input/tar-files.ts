@@ -1,6 +1,7 @@
 import { on, once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { escapeTarNames } from '@das/bundles';
 import { Fault, type FileItem, fileItemSchema, limits, parseValid } from '@das/contracts';
 import { toFileAttributes, toFileContent } from '@das/input';
 import type { Clock } from '@das/kernel';
@@ -42,7 +43,7 @@ export async function* readTarItems(
     content.destroy(error);
   });
   const entries = on(parser, 'entry', { close: ['end'] }) as AsyncIterable<[ReadEntry]>;
-  feed(bytes, parser, stop.signal).catch((error: unknown) => parser.emit('error', error));
+  feed(escapeTarNames(bytes), parser, stop.signal).catch((error: unknown) => parser.emit('error', error));
   try {
     for await (const [entry] of entries) {
       // If the parser has already failed, the data of this entry would never end. So throw the error of the parser.

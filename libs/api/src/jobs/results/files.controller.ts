@@ -26,9 +26,10 @@ export class FilesController {
 
   @Serves(api.getFilesAsTar)
   async getArchive({ job: id }: RequestOf<typeof api.getFilesAsTar>, @Res() response: Response): Promise<void> {
-    const { job } = (await this.store.readJob(id)).record.spec;
+    const { spec, finishedAt, createdAt } = (await this.store.readJob(id)).record;
+    const { job } = spec;
     response.type('application/x-tar').attachment(`${job}.tar`);
-    await sendPages(response, toTar(this.files.list(job), this.objects));
+    await sendPages(response, toTar(this.files.list(job), this.objects, new Date(finishedAt ?? createdAt)));
   }
 
   @Serves(api.getFile)

@@ -52,7 +52,7 @@ export function withResult(record: JobRecord): JobRecord {
   if (!isJobEnded(record.state)) {
     const hook = record.decision === undefined ? '' : `: ${getHookName(record.decision.outcome)} runs`;
     throw new Fault('JOB_UNFINISHED', `job ${job} is ${record.state}${hook}`, {
-      hint: 'add ?follow to read the results while the job runs, or follow /events to wait for its end',
+      hint: 'set waitMs to wait for the end of the job, or partial to read what is done; over REST, ?follow streams the results',
     });
   }
   if (record.state !== 'succeeded') throw new NoResultFault(job, toFailure(record), record.state);
