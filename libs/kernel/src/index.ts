@@ -7,6 +7,7 @@ export {
   type Rng,
   toDurationMs,
   toEpochMs,
+  toDate,
   toIsoString,
 } from './time.js';
 export { formatAddress, toLocalHost } from './address.js';

@@ -8,9 +8,12 @@ export type DurationMs = Brand<number, 'DurationMs'>;
 export const toEpochMs = (ms: number): EpochMs => ms as EpochMs;
 export const toDurationMs = (ms: number): DurationMs => ms as DurationMs;
 
-/** Formats a time (ms since 1970) as UTC in ISO 8601 with milliseconds. */
+/** Converts a time (ms since 1970) to a `Date`. */
 // eslint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
-export const toIsoString = (ms: number): string => new Date(ms).toISOString();
+export const toDate = (ms: number): Date => new Date(ms);
+
+/** Formats a time (ms since 1970) as UTC in ISO 8601 with milliseconds. */
+export const toIsoString = (ms: number): string => toDate(ms).toISOString();
 
 /** Cancels a timer. Has no effect if the timer has already fired or was cancelled before. */
 export type Cancel = () => void;

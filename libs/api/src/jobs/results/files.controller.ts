@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { Controller, Req, Res } from '@nestjs/common';
 import { type RequestOf, api } from '@das/contracts';
+import { toDate } from '@das/kernel';
 import { ObjectClient } from '@das/objects';
 import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
@@ -29,7 +30,7 @@ export class FilesController {
     const { spec, finishedAt, createdAt } = (await this.store.readJob(id)).record;
     const { job } = spec;
     response.type('application/x-tar').attachment(`${job}.tar`);
-    await sendPages(response, toTar(this.files.list(job), this.objects, new Date(finishedAt ?? createdAt)));
+    await sendPages(response, toTar(this.files.list(job), this.objects, toDate(finishedAt ?? createdAt)));
   }
 
   @Serves(api.getFile)
