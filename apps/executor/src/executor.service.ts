@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import process from 'node:process';
 import { type ReplyOf, type RequestOf, executorHeartbeat, type inspectScript, detectLanguage } from '@das/contracts';
 import { type ScriptText } from '@das/workers';
@@ -191,6 +192,9 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       ...this.record.identity,
       labels: this.settings.DAS_LABELS,
       limits: context.limits,
+      cores: availableParallelism(),
+      workerMemoryBytes: context.limits.total.memoryBytes,
+      gpus: context.pools.gpus,
       attempts: this.shell.listAttempts(),
       rssBytes: process.memoryUsage.rss(),
       workers: context.pools.size,

@@ -17,6 +17,8 @@ export interface Binding {
   readonly generation: number;
   /** The worker may use the network. @default false */
   readonly network?: boolean;
+  /** Number of GPUs that only this worker may use, until it exits. @default 0 */
+  readonly gpus?: number | undefined;
 }
 
 /** Pause after the failed start of a worker (ms). */

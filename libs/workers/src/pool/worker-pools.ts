@@ -30,6 +30,8 @@ const laterMs = 3_000;
  * little later.
  */
 export class WorkerPools {
+  /** Number of GPUs that workers can get. */
+  readonly gpus: number = 0;
   readonly #owners = new WeakMap<PooledWorker, Pick<WorkerPool, 'release'>>();
   readonly #opening: Array<Promise<void>> = [];
   #cancel: Cancel = () => undefined;
