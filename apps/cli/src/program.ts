@@ -60,13 +60,14 @@ const formatHelpHint = (command: string): string => `(run \`${command} --help\` 
 
 type Bind = <Options extends GlobalOptions>(action: Action<Options>) => (this: Command) => Promise<void>;
 
+const gpusHelp = 'GPUs for jobs, such as 0,1 or none (default: CUDA_VISIBLE_DEVICES, or all that nvidia-smi lists)';
 const resetHelp = 'forget the options and the DAS_… and OTEL_… settings of the last start (default: use them again)';
 
 function addClusterCommands(program: Command, bound: Bind): void {
   program
     .command('up')
     .description('run a cluster on this machine until Ctrl-C')
-    .option('--nodes <n>', 'number of nodes, 1 to 64; they divide the cores of this machine (default: 1)')
+    .option('--nodes <n>', 'number of nodes, 1 to 64; they divide the cores and GPUs of this machine (default: 1)')
     .option('--detach', 'run in the background, until `das down`')
     .option(
       '--bind <addr>',
@@ -77,6 +78,7 @@ function addClusterCommands(program: Command, bound: Bind): void {
       'REST port of the first node; the other nodes use the next ports (default: the previous ports, or free ports)',
     )
     .option('--nats-port <port>', 'port of NATS (default: the previous port, or a free port)')
+    .option('--gpus <list>', gpusHelp)
     .option('--split', 'run each service in its own process')
     .option('--reset', resetHelp)
     .addOption(new Option('--supervised').hideHelp())
@@ -95,6 +97,7 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
     .option('--bind <addr>', 'address for REST (default: 127.0.0.1)')
     .option('--port <port>', 'REST port (default: the previous port, or a free port)')
+    .option('--gpus <list>', gpusHelp)
     .option('--split', 'run each service in its own process')
     .option('--reset', resetHelp)
     .action(bound(joinCluster));

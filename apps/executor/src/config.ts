@@ -23,6 +23,9 @@ export const executorConfig = z.object({
     { min: 1, max: 1024, default: availableParallelism() },
     'Number of attempts that run at the same time on this node. Default: the number of CPU cores; the nodes of one `das up` divide them.',
   ),
+  DAS_GPUS: textSetting(
+    'GPUs for jobs: numbers or UUIDs as `nvidia-smi` shows them, separated by commas, or none. The nodes of one `das up` divide them. Default: CUDA_VISIBLE_DEVICES, or all GPUs.',
+  ),
   DAS_LABELS: labelsSetting,
   DAS_PYTHON: textSetting(
     'Python interpreter for scripts (3.9 or newer). Default: the first of python3 on PATH, /usr/bin/python3 and /usr/local/bin/python3 that the script user can run.',

@@ -10,6 +10,7 @@ import {
   getProbeUid,
 } from '@das/sandbox';
 import {
+  type GpuAllocator,
   NodeRuntime,
   PythonRuntime,
   type StartOptions,
@@ -27,6 +28,7 @@ import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
+import { openGpus } from './gpus.js';
 import { readNodeLimits } from './node-limits.js';
 import { checkSharedFolders } from './shared-folders.js';
 
@@ -53,6 +55,7 @@ export class ScriptWorkers {
     const python = await findPython({ chosen, path: env.PATH, uid, clock });
     checkSharedFolders(config, env, context.node, python.prefixes);
     const node = await findNode({ uid, clock });
+    const gpus = await openGpus(context);
     const scratch = new Scratch(folder, (err) => log.warn({ err }, err.message));
     await scratch.open();
     const onUnbounded = (reason: readonly string[]): void =>
@@ -63,7 +66,7 @@ export class ScriptWorkers {
     let sandbox: Sandbox | undefined;
     let pools: WorkerPools | undefined;
     try {
-      const start = { clock, createId, reaper, scratch, onFault, limits: readNodeLimits(config, folder) };
+      const start = { clock, createId, reaper, scratch, onFault, gpus, limits: readNodeLimits(config, folder) };
       const forPython = { ...start, runtime: new PythonRuntime(python.path) };
       sandbox = await openSandboxFor(context, config, folder, python, forPython);
       logSandbox(context, sandbox, { python: python.path, version: python.version, slots, ...node });
@@ -74,7 +77,7 @@ export class ScriptWorkers {
         { languages: ['python', 'command'], pool },
         { languages: ['javascript', 'wasm'], pool: new WorkerPool(forNode), missing: node.missing },
       ] as const;
-      pools = new WorkerPools(families, clock, onFault, createVenvPools(start, sandbox, slots));
+      pools = new WorkerPools(families, clock, onFault, createVenvPools(start, sandbox, slots), gpus.all.length);
       await pools.open();
       return new ScriptWorkers(pools, sandbox, python, reaper);
     } catch (error) {
@@ -103,14 +106,14 @@ export class ScriptWorkers {
  * environments that they can read in the sandbox.
  */
 function createVenvPools(
-  start: Omit<StartOptions, 'runtime' | 'launcher'>,
+  start: Omit<StartOptions, 'runtime' | 'launcher'> & { readonly gpus: GpuAllocator },
   { launcher, readable }: Sandbox,
   slots: number,
 ): VenvPools {
   const toStartOptions = (venv: Venv): StartOptions => ({ ...start, launcher, runtime: new VenvRuntime(venv) });
   return new VenvPools({
     find: (folder) => findVenv(folder, readable),
-    createPool: (venv) => new WorkerPool({ ...toStartOptions(venv), slots, atRest: 0 }),
+    createPool: (venv) => new WorkerPool({ ...toStartOptions(venv), gpus: start.gpus, slots, atRest: 0 }),
     probe: (venv, signal) => probeWorker(toStartOptions(venv), signal),
     clock: start.clock,
   });

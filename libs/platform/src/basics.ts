@@ -8,6 +8,7 @@ export { createId, createUuid, createRandomKey } from './ids.js';
 export { ConfigError, type InvalidSetting, type Env, loadConfig } from './config.js';
 export { readEnvironment } from './environment.js';
 export { findProgram } from './find-program.js';
+export { type Gpu, findGpus } from './gpus.js';
 export { replaceFile } from './replace-file.js';
 export { sleep } from './sleep.js';
 export { StartError } from './start-error.js';

@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '@das/kernel';
+import type { Gpu } from '@das/platform/basics';
 
 export interface ClusterOptions {
   /** Folder for all files of the cluster: data, logs, token and state. It is created if it is missing. */
@@ -68,6 +69,13 @@ function createGossipEnvironment({ env, gossipBind }: ClusterOptions, index: num
 export const divideCores = (cores: number, nodes: number, index: number): number =>
   Math.max(1, Math.floor(cores / nodes) + (index < cores % nodes ? 1 : 0));
 
+/** Returns the value of DAS_GPUS for one of several nodes that share the GPUs of a machine. Neighboring GPUs stay together. */
+export function divideGpus(gpus: readonly Pick<Gpu, 'id'>[], nodes: number, index: number): string {
+  const getStart = (node: number): number => Math.ceil((node * gpus.length) / nodes);
+  const own = gpus.slice(getStart(index), getStart(index + 1));
+  return own.map(({ id }) => id).join(',') || 'none';
+}
+
 /** Returns the environment variables of a node. */
 export function createNodeEnvironment(
   options: ClusterOptions,
@@ -76,6 +84,8 @@ export function createNodeEnvironment(
     readonly index: number;
     readonly home: string;
     readonly tokenFile: string;
+    /** The GPUs of all nodes of the cluster on this machine. */
+    readonly gpus: readonly Gpu[];
     /** REST port. If it is omitted, the node chooses a free port. */
     readonly port?: number | undefined;
   },
@@ -95,6 +105,7 @@ export function createNodeEnvironment(
     DAS_NODE: node.name,
     DAS_SLOTS:
       options.env['DAS_SLOTS'] || String(divideCores(availableParallelism(), options.nodes.length, node.index)),
+    DAS_GPUS: divideGpus(node.gpus, options.nodes.length, node.index),
     DAS_HOME: node.home,
     DAS_BIND: options.bind ?? '127.0.0.1',
     DAS_REST_PORT: String(node.port ?? 0),

@@ -7,7 +7,7 @@ import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { type Cluster, StartAbortedError, startCluster } from './cluster.js';
-import { type ClusterOptions, divideCores } from './cluster-options.js';
+import { type ClusterOptions, divideCores, divideGpus } from './cluster-options.js';
 import { HomeInUseError, readState, getStateFile } from './cluster-state.js';
 import { HomeAccessError } from './home/home-access.js';
 import { lockHome } from './home/home-lock.js';
@@ -191,6 +191,12 @@ describe('a local cluster', () => {
       [43, 43, 42],
       [1, 1, 1],
     ]);
+  });
+
+  it('divides the GPUs among its nodes', async () => {
+    const { urls } = await start({ env: { DAS_GPUS: '0,2,3' } });
+    expect(await Promise.all(urls.map(async (url) => (await readEnvironment(url))['DAS_GPUS']))).toEqual(['0,2', '3']);
+    expect([0, 1].map((index) => divideGpus([{ id: '5' }], 2, index))).toEqual(['5', 'none']);
   });
 
   it('restores its state file if another program deletes it', async () => {

@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
-import { SystemClock, unlessAborted } from '@das/platform/basics';
+import { type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
 import { type ClusterOptions, createNodeEnvironment, nodeProgram } from './cluster-options.js';
 import { type ClusterState, identifySelf, getTokenFile } from './cluster-state.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
@@ -73,6 +73,7 @@ class LocalCluster implements Cluster {
   nats: WatchedServer | undefined;
   postgres: WatchedServer | undefined;
   #phase: ClusterState['state'] = 'starting';
+  #gpus: readonly Gpu[] = [];
   #serverReaper: ServerReaper | undefined;
   #servers: Promise<unknown> = Promise.resolve();
   #watch: HomeWatch | undefined;
@@ -114,6 +115,8 @@ class LocalCluster implements Cluster {
   }
 
   async start(): Promise<void> {
+    this.#gpus = await findGpus(this.options.env, this.#note);
+    if (this.#stopped) return;
     this.token = await ensureToken(this.home, this.options.token);
     await removeUnusedFolders(this.home, this.options.nodes);
     const record = await readHomeRecord(this.home);
@@ -215,7 +218,7 @@ class LocalCluster implements Cluster {
   #createNode(name: NodeId, index: number, port: number | undefined): NodeProcess {
     const env = createNodeEnvironment(
       this.options,
-      { name, index, home: this.home, tokenFile: this.tokenFile, port },
+      { name, index, home: this.home, tokenFile: this.tokenFile, gpus: this.#gpus, port },
       { natsUrl: this.natsUrl, natsFallbackUrl: this.#announced?.fallbackUrl, databaseUrl: this.databaseUrl },
     );
     const logFile = join(this.home, 'log', `${name}.log`);

@@ -57,3 +57,4 @@ export { VenvPools, type VenvPoolsOptions } from './pool/venv-pools.js';
 export { type RuntimePool, type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
 export type { StartOptions } from './pool/start-worker.js';
 export { getWorkerModules } from './python/worker-files.js';
+export { GpuAllocator } from './pool/gpu-allocator.js';

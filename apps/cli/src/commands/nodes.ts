@@ -1,4 +1,5 @@
 import { type NodeView, api } from '@das/contracts';
+import { formatBytes } from '@das/kernel';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
 
@@ -19,6 +20,8 @@ export const setDrained =
     await context.print(changed, `${changed.name} ${text}`);
   };
 
+const columns = 'NODE STATE SLOTS RUNNING QUEUED CORES MEMORY GPUS SANDBOX REST LABELS VERSION'.split(' ');
+
 /** Formats the nodes as a table. */
 export function formatNodes(list: readonly NodeView[]): string {
   const rows = list.map((node) => [
@@ -27,6 +30,9 @@ export function formatNodes(list: readonly NodeView[]): string {
     node.slots,
     node.running,
     node.queued,
+    node.cores ?? '',
+    node.workerMemoryBytes === undefined ? '' : formatBytes(node.workerMemoryBytes),
+    node.gpus ?? '',
     node.sandbox ?? '',
     node.restUrl ?? '',
     Object.entries(node.labels ?? {})
@@ -34,5 +40,5 @@ export function formatNodes(list: readonly NodeView[]): string {
       .join(','),
     node.version,
   ]);
-  return formatTable(['NODE', 'STATE', 'SLOTS', 'RUNNING', 'QUEUED', 'SANDBOX', 'REST', 'LABELS', 'VERSION'], rows);
+  return formatTable(columns, rows);
 }

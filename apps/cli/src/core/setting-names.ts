@@ -49,6 +49,7 @@ export const settingNames: readonly string[] = [
   'DAS_GOSSIP_UDP_BUFFER_BYTES',
   'DAS_GOSSIP_VERIFY_INCOMING',
   'DAS_GOSSIP_VERIFY_OUTGOING',
+  'DAS_GPUS',
   'DAS_HEALTH_PORT',
   'DAS_HEARTBEAT_TIMEOUT_MS',
   'DAS_HOME',

@@ -54,6 +54,9 @@ function NodesTable({ nodes }: { readonly nodes: readonly NodeView[] }) {
         <tr>
           <th scope="col">Node</th>
           <th scope="col">Slots</th>
+          <th scope="col" className={styles.medium}>
+            Hardware
+          </th>
           <th scope="col" className={styles.wide}>
             CPU load
           </th>
@@ -114,6 +117,7 @@ function NodeRow({ node, isOpen, onToggle }: RowProps) {
       <td>
         <Slots node={node} />
       </td>
+      <td className={styles.medium}>{describeHardware(node)}</td>
       <td className={styles.wide}>{isHere && <Load node={node} />}</td>
       <td className={`${styles.number} ${styles.medium}`}>
         {memoryBytes !== undefined && memoryAllBytes !== undefined && (
@@ -133,6 +137,9 @@ function NodeRow({ node, isOpen, onToggle }: RowProps) {
     </tr>
   );
 }
+
+const describeHardware = ({ cores, gpus }: NodeView): string =>
+  [cores && formatCount(cores, 'core'), gpus && formatCount(gpus, 'GPU')].filter(Boolean).join(', ');
 
 function describeRole({ leader, state, drained }: NodeView): string {
   if (state === 'left') return 'stopped';
@@ -188,6 +195,8 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
   const { version, labels = {}, sandbox, restUrl, queued, committing = 0, state, warning } = node;
   const facts: readonly Fact[] = [
     ['Version', version],
+    ['Hardware', describeHardware(node) || 'unknown'],
+    ['Memory for jobs', node.workerMemoryBytes === undefined ? 'unknown' : formatBytes(node.workerMemoryBytes)],
     ['Gossip', state],
     ['Sandbox', sandbox ?? 'unknown'],
     [
@@ -202,7 +211,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
   ];
   return (
     <tr className={styles.details}>
-      <td colSpan={8}>
+      <td colSpan={9}>
         <Facts facts={facts} />
       </td>
     </tr>

@@ -1,3 +1,5 @@
+import { type WorkerGpu, listGpuAccess } from './gpu-access.js';
+
 /** A file or folder of the host that the sandbox shows read-only at the same path. */
 export interface BindMount {
   readonly path: string;
@@ -26,6 +28,7 @@ export interface BwrapPlan {
   /** The settings of the host, mostly in /etc. Those that do not exist are skipped. */
   readonly settings: readonly BindMount[];
   readonly shared: SharedFolders;
+  readonly gpus?: readonly WorkerGpu[] | undefined;
   /** The folder that contains the workers' folders. */
   readonly scratchRoot: string;
   /** The folder of the code cache, which contains the unpacked code and packages of jobs. */
@@ -75,6 +78,7 @@ export function createBwrapArgs(plan: BwrapPlan): string[] {
     ...plan.shared.readable.flatMap((path) => createBindArgs('--ro-bind', path)),
     ...plan.shared.writable.flatMap((path) => createBindArgs('--bind', path)),
     ...createDeviceArgs(),
+    ...createGpuArgs(plan.gpus),
     '--dir',
     workerHome,
     ...Object.values(workerMounts).flatMap((path) => ['--dir', path]),
@@ -98,7 +102,7 @@ export function createBwrapArgs(plan: BwrapPlan): string[] {
   ];
 }
 
-type BindOption = '--bind' | '--ro-bind' | '--ro-bind-try';
+type BindOption = '--bind' | '--ro-bind' | '--ro-bind-try' | '--dev-bind-try';
 
 function createShownArgs(bind: BindOption, { path, link }: BindMount): string[] {
   return link === undefined ? createBindArgs(bind, path) : [...createParentArgs(path), '--symlink', link, path];
@@ -123,3 +127,11 @@ const createDeviceArgs = (): string[] => [
   ...devices.flatMap((name) => ['--dev-bind', `/dev/${name}`, `/dev/${name}`]),
   ...deviceLinks.flatMap(([to, path]) => ['--symlink', to, path]),
 ];
+
+function createGpuArgs(gpus: BwrapPlan['gpus']): string[] {
+  const access = listGpuAccess(gpus);
+  return [
+    ...access.devices.flatMap((path) => createBindArgs('--dev-bind-try', path)),
+    ...access.readable.flatMap((path) => createBindArgs('--ro-bind-try', path)),
+  ];
+}

@@ -1,5 +1,6 @@
 import type { Readable, Duplex } from 'node:stream';
 import type { NodeLimits } from '../core/node-limits.js';
+import type { WorkerGpu } from '../core/gpu-access.js';
 import type { Exit } from '../core/exit.js';
 
 /** The program to start. */
@@ -27,6 +28,8 @@ export interface LaunchContext {
   readonly mark: string;
   /** The limits of the node. The limits of a job cannot be higher. */
   readonly limits: NodeLimits;
+  /** The GPUs that the worker may use. @default none */
+  readonly gpus?: readonly WorkerGpu[] | undefined;
   /** The worker may use the network. @default false */
   readonly network?: boolean;
 }

@@ -33,12 +33,16 @@ const oneThread = {
  * Returns the environment of a script. The interpreter's own folder comes first in PATH, so that a script finds the programs of its virtual
  * environment.
  */
-export const createScriptEnvironment = (interpreter: string, { folder, mark }: LaunchContext): Command['env'] => ({
+export const createScriptEnvironment = (
+  interpreter: string,
+  { folder, mark, gpus }: LaunchContext,
+): Command['env'] => ({
   PATH: `${dirname(interpreter)}:/usr/local/bin:/usr/bin:/bin`,
   LANG: 'C.UTF-8',
   ...createLibraryEnvironment(),
   ...pythonHashSeed,
   ...oneThread,
+  ...(gpus && { CUDA_VISIBLE_DEVICES: gpus.map(({ id }) => id).join(',') }),
   HOME: folder,
   TMPDIR: folder,
   DAS_WORKER: mark,

@@ -36,14 +36,18 @@ const sandboxesMax = 16;
 /** Starts workers in bubblewrap sandboxes. Each sandbox has one fork server, and each worker has its own namespaces. */
 export class BubblewrapSandbox implements Launcher {
   readonly #forkServers = new Map<string, ForkServerLauncher>();
+  /** The fork servers that have only one worker. */
+  readonly #single = new Set<ForkServerLauncher>();
 
   constructor(private readonly options: BubblewrapOptions) {}
 
   /** Starts a worker in a suitable sandbox. @throws NotStartedError. After an error, no process is left. */
   async launch(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
     await mkdir(this.options.codeRoot, { recursive: true });
-    const { network = false } = context;
-    const process = await this.#getForkServer(network, command.mounts ?? []).launch(command, context);
+    const { network = false, gpus } = context;
+    const process = await (gpus === undefined
+      ? this.#getForkServer(network, command.mounts ?? []).launch(command, context)
+      : this.#launchAlone(command, context));
     return Object.assign(process, {
       isOffline: !network,
       start: { ...process.start, within: { users: this.options.users } },
@@ -51,7 +55,17 @@ export class BubblewrapSandbox implements Launcher {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#forkServers.values()].map((forkServer) => forkServer.close()));
+    await Promise.all([...this.#forkServers.values(), ...this.#single].map((forkServer) => forkServer.close()));
+  }
+
+  /** Starts a worker in a sandbox that no other worker uses, and that ends with the worker. */
+  async #launchAlone(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
+    const forkServer = this.#createForkServer(context.network ?? false, command.mounts ?? [], context.gpus);
+    this.#single.add(forkServer);
+    const launching = forkServer.launch(command, context);
+    const end = (): Promise<boolean> => forkServer.close().then(() => this.#single.delete(forkServer));
+    void launching.then(({ exited }) => exited).then(end, end);
+    return launching;
   }
 
   #getForkServer(network: boolean, mounts: readonly string[]): ForkServerLauncher {
@@ -60,23 +74,22 @@ export class BubblewrapSandbox implements Launcher {
     if (known !== undefined) return known;
     if (this.#forkServers.size >= sandboxesMax)
       throw new NotStartedError(`more than ${sandboxesMax} kinds of sandboxes`);
-    const { interpreter, loadModules, root, clock } = this.options;
-    const forkServer = new ForkServerLauncher({
-      interpreter,
-      loadModules,
-      root,
-      clock,
-      sandbox: this.#createSandbox(network, mounts),
-    });
+    const forkServer = this.#createForkServer(network, mounts);
     this.#forkServers.set(name, forkServer);
     return forkServer;
   }
 
-  #createSandbox(network: boolean, mounts: readonly string[]): ForkServerSandbox {
+  #createForkServer(network: boolean, mounts: readonly string[], gpus?: LaunchContext['gpus']): ForkServerLauncher {
+    const { interpreter, loadModules, root, clock } = this.options;
+    const sandbox = this.#createSandbox(network, mounts, gpus);
+    return new ForkServerLauncher({ interpreter, loadModules, root, clock, sandbox });
+  }
+
+  #createSandbox(network: boolean, mounts: readonly string[], gpus: LaunchContext['gpus']): ForkServerSandbox {
     const { bwrap: file, users, proc, root: scratchRoot, codeRoot, prefixes, shared } = this.options;
     const shown = listSystemFolders([...prefixes, ...mounts]);
     const settings = listSystemSettings(network);
-    const args = createBwrapArgs({ network, users, proc, shown, settings, shared, scratchRoot, codeRoot });
+    const args = createBwrapArgs({ network, users, proc, shown, settings, shared, gpus, scratchRoot, codeRoot });
     return { file, args, codeRoot, network, users, proc, shared: [...shared.readable, ...shared.writable] };
   }
 }

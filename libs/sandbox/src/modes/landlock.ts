@@ -1,5 +1,6 @@
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { listGpuAccess } from '../core/gpu-access.js';
 import { removeMemoryLimit } from '../core/node-limits.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
 import type { Command, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
@@ -47,7 +48,8 @@ export class LandlockSandbox implements Launcher {
   async #launchConfined(command: Command, context: LaunchContext, view: WorkerView): Promise<LaunchedProcess> {
     const { launcher, interpreter, shared } = this.options;
     const readable = [...this.#listReadable(command, context), view.folder, ...shared.readable];
-    const confine = { readable, writable: shared.writable, network: context.network ?? false };
+    const writable = [...shared.writable, ...listGpuAccess(context.gpus).devices];
+    const confine = { readable, writable, network: context.network ?? false };
     if (command.forkable === true) {
       const process = await launcher.launch(command, context);
       return Object.assign(process, { isOffline: !confine.network, start: { ...process.start, confine } });
@@ -64,11 +66,13 @@ export class LandlockSandbox implements Launcher {
     return Object.assign(process, { isOffline: !confine.network });
   }
 
-  #listReadable({ mounts = [] }: Command, { network = false }: LaunchContext): string[] {
+  #listReadable({ mounts = [] }: Command, { network = false, gpus }: LaunchContext): string[] {
     const folders = listSystemFolders([...this.options.prefixes, ...mounts]).map(({ path }) => path);
     // A rule for a link would permit its target.
     const settings = listSystemSettings(network).flatMap(({ path, link }) => (link === undefined ? [path] : []));
-    return [...folders, ...settings];
+    // The driver's folder is the only part of /proc that a worker can read.
+    const driver = gpus === undefined ? [] : ['/proc/driver/nvidia', ...listGpuAccess(gpus).readable];
+    return [...folders, ...settings, ...driver];
   }
 }
 

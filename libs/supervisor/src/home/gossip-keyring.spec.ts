@@ -76,7 +76,7 @@ describe('the gossip settings of createNodeEnvironment', () => {
   const createEnvironment = (env: Record<string, string>, more: object, index = 0) =>
     createNodeEnvironment(
       { home: '/h', nodes: ['a'], env, ...more },
-      { name: 'a', index, home: '/h', tokenFile: '/h/token' },
+      { name: 'a', index, home: '/h', tokenFile: '/h/token', gpus: [] },
       { natsUrl: 'nats://x:1', databaseUrl: 'none' },
     );
 

@@ -1,11 +1,14 @@
-import { NotStartedError } from '@das/sandbox';
+import { NotStartedError, type WorkerGpu } from '@das/sandbox';
 import { countMissingWorkers, countStandbyWorkers, takenMs } from '../core/pool-plan.js';
+import type { GpuAllocator } from './gpu-allocator.js';
 import type { PooledWorker } from './pooled-worker.js';
 import { type StartOptions, startWorker } from './start-worker.js';
 import { withStartupError } from './startup-error.js';
 
 export interface PoolOptions extends StartOptions {
   readonly slots: number;
+  /** The GPUs of the node. @default none */
+  readonly gpus?: GpuAllocator;
   /** Number of fresh workers to keep while no further job is expected. @default slots */
   readonly atRest?: number;
   /** Time to wait before the pool replaces a fresh worker that a part has taken (ms). @default {@link takenMs} */
@@ -67,8 +70,8 @@ export class FreshWorkers {
   }
 
   /** @throws NotStartedError. */
-  launch(): Promise<PooledWorker> {
-    const launching = this.#launchOne();
+  launch(gpus?: readonly WorkerGpu[]): Promise<PooledWorker> {
+    const launching = this.#launchOne(gpus);
     this.#launching.add(launching);
     const settle = (error?: Error): void => {
       this.#launching.delete(launching);
@@ -80,10 +83,10 @@ export class FreshWorkers {
     return launching;
   }
 
-  async #launchOne(): Promise<PooledWorker> {
+  async #launchOne(gpus: readonly WorkerGpu[] | undefined): Promise<PooledWorker> {
     const { all, onExit } = this.running;
     if (this.running.closed) throw createClosedError();
-    const worker = await startWorker(this.options, this.network);
+    const worker = await startWorker(this.options, this.network, gpus);
     all.add(worker);
     if (this.running.closed) worker.kill();
     void worker.process.exited.then(() => onExit(worker));

@@ -36,20 +36,28 @@ interface Started {
  * @throws NotStartedError if the machine lacks a resource, for example disk space; DasError for other reasons. After an error, no process
  * or folder of the worker is left.
  */
-export async function startWorker(options: StartOptions, network = false): Promise<PooledWorker> {
+export async function startWorker(
+  options: StartOptions,
+  network = false,
+  gpus?: LaunchContext['gpus'],
+): Promise<PooledWorker> {
   const uid = await options.reaper.claim();
-  return watchWorker(options, uid, await startAs(options, uid, network));
+  return watchWorker(options, uid, await startAs(options, uid, { network, gpus }));
 }
 
 /** Starts the process of a worker. @throws DasError. After an error, no folder and no open file is left, and the user ID is released. */
-async function startAs(options: StartOptions, uid: number | null, network: boolean): Promise<Started> {
+async function startAs(
+  options: StartOptions,
+  uid: number | null,
+  access: Pick<Started['place'], 'network' | 'gpus'>,
+): Promise<Started> {
   const { runtime, launcher, reaper, scratch, createId, limits, onFault } = options;
   const mark = createId();
   const undo: Array<() => Promise<void>> = [];
   try {
     const folder = await scratch.createFolder(mark, uid);
     undo.unshift(() => scratch.remove(folder));
-    const place = { folder, mark, limits, network, account: uid === null ? undefined : { uid, gid: uid } };
+    const place = { folder, mark, limits, ...access, account: uid === null ? undefined : { uid, gid: uid } };
     const stateFile = await runtime.createStateFile(place);
     undo.unshift(() => stateFile.close());
     return { process: await launcher.launch(runtime.createCommand(place), place), place, stateFile };

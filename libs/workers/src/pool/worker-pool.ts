@@ -9,6 +9,7 @@ import {
   type StartFailures,
   createClosedError,
 } from './fresh-workers.js';
+import { obtainWithGpus } from './gpu-workers.js';
 import type { PooledWorker } from './pooled-worker.js';
 
 /** The job for which a worker is used. */
@@ -85,13 +86,15 @@ export class WorkerPool {
    * Returns a worker for the job. Prefers the most recently used worker of the same job, then a fresh worker, then one that is already
    * being started. Otherwise, starts a new one.
    * The caller must pass the worker to {@link release} or kill it.
-   * @throws NotStartedError after several failed starts.
+   * A worker with GPUs is never a fresh one. It starts when its GPUs are free.
+   * @throws NotStartedError after several failed starts; NodeIncompatibleError if the node has too few GPUs.
    */
   async acquire(binding: Binding): Promise<PooledWorker> {
-    const name = `${binding.job}/${binding.generation}`;
+    const { gpus = 0 } = binding;
+    const name = `${binding.job}/${binding.generation}${gpus === 0 ? '' : `/${gpus}`}`;
     const kind = this.#kinds[binding.network === true ? 1 : 0];
     kind.jobMs = this.options.clock.monotonic();
-    const worker = await this.#obtain(name, kind);
+    const worker = await this.#obtain(name, kind, gpus);
     worker.takenAtMs ??= kind.jobMs;
     worker.binding = name;
     worker.job = binding.job;
@@ -105,6 +108,7 @@ export class WorkerPool {
     if (!worker.alive || this.#running.closed) return worker.kill();
     this.#addIdle(worker);
     this.#sweep();
+    this.options.gpus?.wake();
   }
 
   /**
@@ -155,9 +159,10 @@ export class WorkerPool {
     await Promise.all([...this.#running.all].map(({ gone }) => gone));
   }
 
-  async #obtain(binding: string, kind: FreshWorkers): Promise<PooledWorker> {
+  async #obtain(binding: string, kind: FreshWorkers, gpus: number): Promise<PooledWorker> {
     for (let tries = 1; ; tries += 1) {
       try {
+        if (gpus > 0) return await obtainWithGpus(this.options.gpus, gpus, { binding, idle: this.#idle, kind });
         return this.#pick(binding, kind.network) ?? (await (takeFirst(kind.starting) ?? kind.launch()));
       } catch (error) {
         if (!(error instanceof NotStartedError) || tries === startTriesMax || this.#running.closed) throw error;

@@ -30,8 +30,6 @@ const laterMs = 3_000;
  * little later.
  */
 export class WorkerPools {
-  /** Number of GPUs that workers can get. */
-  readonly gpus: number = 0;
   readonly #owners = new WeakMap<PooledWorker, Pick<WorkerPool, 'release'>>();
   readonly #opening: Array<Promise<void>> = [];
   #cancel: Cancel = () => undefined;
@@ -45,6 +43,8 @@ export class WorkerPools {
      */
     private readonly onFault: (error: unknown) => void,
     private readonly venvs: VenvPools,
+    /** Number of GPUs that the pools share. */
+    readonly gpus = 0,
   ) {}
 
   /**

@@ -17,8 +17,10 @@ import {
   LandlockSandbox,
   BubblewrapSandbox,
   type Launcher,
+  type WorkerGpu,
 } from '@das/sandbox';
 import type { Runtime } from '../ports/runtime.js';
+import { GpuAllocator } from '../pool/gpu-allocator.js';
 import { WorkerPool } from '../pool/worker-pool.js';
 import { PythonRuntime } from '../python/python-runtime.js';
 import { getWorkerModules } from '../python/worker-files.js';
@@ -51,6 +53,7 @@ export interface BenchOptions {
   readonly limits?: Partial<NodeLimits>;
   readonly how?: LaunchMode;
   readonly runtime?: Runtime;
+  readonly gpus?: readonly WorkerGpu[];
   /** Additional folders that workers can read. */
   readonly reads?: readonly string[];
 }
@@ -72,6 +75,7 @@ export async function workerBench(more: BenchOptions = {}): Promise<WorkerBench>
     createId,
     reaper,
     slots: more.slots ?? 1,
+    gpus: new GpuAllocator(more.gpus ?? []),
     limits: { ...testNodeLimits, ...more.limits },
     runtime: more.runtime ?? new PythonRuntime(python.path),
     launcher,

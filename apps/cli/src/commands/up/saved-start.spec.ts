@@ -34,6 +34,11 @@ describe('the options and settings of a start', () => {
     expect(await start({})).toEqual([{ nodes: '5', split: true }, { DAS_SLOTS: '1' }]);
   });
 
+  it('contain --gpus as a setting', async () => {
+    await start({ reset: true, gpus: '0,1' }, { DAS_GPUS: '2' });
+    expect(await start({})).toEqual([{}, { DAS_GPUS: '0,1' }]);
+  });
+
   it('cause a warning and are not saved if their name is unknown', async () => {
     await start({ reset: true }, { DAS_SLOT: '1', DAS_COLOUR: 'red', DAS_NODE_PROGRAM: 'node.js', DAS_EMPTY: '' });
     expect(await start({})).toEqual([{}, {}]);

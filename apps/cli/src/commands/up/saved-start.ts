@@ -12,15 +12,23 @@ const withSettings = <Given extends Context>(context: Given, settings: SavedStar
   io: { ...context.io, env: { ...settings, ...context.io.env } },
 });
 
+/** Converts `--gpus` to its setting, so that it is saved and reaches the nodes like other settings. */
+function withGpus<Given extends Context<StartOptions>>(context: Given): Given {
+  const { options, io } = context;
+  if (options.gpus === undefined) return context;
+  return { ...context, io: { ...io, env: { ...io.env, DAS_GPUS: options.gpus || 'none' } } };
+}
+
 /**
  * Adds the options and settings of the last start in `home`, unless the user gives others, and prints a note about them.
  * Warns of unknown settings.
  */
 export async function recallStart<Options extends StartOptions>(
-  context: Context<Options>,
+  given: Context<Options>,
   command: Command,
   home: string,
 ): Promise<Context<Options>> {
+  const context = withGpus(given);
   const { options, io } = context;
   for (const warning of describeUnknownSettings(io.env)) io.err(`warning: ${warning}`);
   const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];

@@ -4,6 +4,7 @@ import type { GlobalOptions } from '../../client/endpoint.js';
 export interface StartOptions extends GlobalOptions {
   readonly bind?: string | undefined;
   readonly port?: string;
+  readonly gpus?: string;
   readonly split?: boolean | undefined;
   /** Ignores the options and settings of the last start. */
   readonly reset?: boolean;
