@@ -91,7 +91,7 @@ tools/generate-docs.mjs\` generates this page.
 The command line also reads these variables:
 
 - \`DAS_HOME\`: the folder of the local cluster. \`--home\` has priority. Default: \`.das\` in the current folder or in the nearest parent
-  folder that has one.
+  folder that has one, otherwise \`~/.local/state/das/HOST\`.
 - \`DAS_TOKEN\` or \`DAS_TOKEN_FILE\`: the token of the cluster. Default: the file \`token\` in \`DAS_HOME\`.
 
 \`das up\` and \`das join\` pass their environment to the nodes that they start. The home saves the variables \`DAS_…\` and \`OTEL_…\` for

@@ -23,7 +23,7 @@ export function createClusterUnknownError(home: Home | undefined): NoClusterErro
   if (home?.named === true)
     return new NoClusterError(`no cluster runs in ${home.path}; start it with \`${formatUpCommand(home)}\``);
   return new NoClusterError(
-    'no cluster found in this folder or its parent folders; start one with `das up`, or set DAS_HOME or DAS_URL to use another one',
+    'no cluster runs on this machine; start one with `das up` or `das run`, or set DAS_HOME or DAS_URL to use another one',
   );
 }
 

@@ -12,6 +12,8 @@ export interface Terminal {
 export interface ProcessIo {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
+  /** The script of the command line, with which a command starts a cluster in the background. */
+  readonly program?: string | undefined;
   readonly stdin: NodeJS.ReadableStream;
   /** True if standard input is a pipe or a file, so that it may contain items. */
   readonly piped: boolean;
@@ -117,6 +119,7 @@ export function createProcessIo(env: ProcessIo['env']): ProcessIo {
   return {
     env,
     cwd: process.cwd(),
+    program: process.argv[1],
     stdin: process.stdin,
     piped: isPiped(),
     terminal: process.stderr.isTTY,

@@ -16,6 +16,7 @@ import { retry } from './commands/retry.js';
 import { run } from './commands/run.js';
 import { sync } from './commands/sync.js';
 import { showTop } from './commands/top/top.js';
+import { runWithCluster } from './commands/up/implicit-cluster.js';
 import { joinCluster, runCluster } from './commands/up/up.js';
 import { type Context, createContext } from './context.js';
 import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
@@ -34,7 +35,7 @@ export function buildProgram(io: ProcessIo, version: string): Command {
     .version(version)
     .option(
       '--home <dir>',
-      'folder of the local cluster (default: DAS_HOME, or .das in the current folder or its nearest parent folder)',
+      'folder of the local cluster (default: DAS_HOME, or .das in the current folder or above, or ~/.local/state/das/HOST)',
     )
     .option('--url <urls>', 'URLs of nodes, separated by commas (default: DAS_URL, or the nodes of the local cluster)')
     .option('--json', 'print results, progress and errors as JSON')
@@ -46,7 +47,8 @@ export function buildProgram(io: ProcessIo, version: string): Command {
     .showHelpAfterError(formatHelpHint('das'));
   const bindAction = <Options extends GlobalOptions>(action: Action<Options>) =>
     async function (this: Command): Promise<void> {
-      await action(createContext(io, this.optsWithGlobals<Options>()), this.args[0] ?? '', this.args);
+      const given = createContext(io, this.optsWithGlobals<Options>());
+      await runWithCluster(given, this.name(), (context) => action(context, this.args[0] ?? '', this.args));
     };
   addClusterCommands(program, bindAction);
   addMembershipCommands(program, bindAction);
@@ -82,6 +84,7 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--split', 'run each service in its own process')
     .option('--reset', resetHelp)
     .addOption(new Option('--supervised').hideHelp())
+    .addOption(new Option('--stop-when-idle').hideHelp())
     .action(bound(runCluster));
   program
     .command('join <address>')

@@ -14,9 +14,7 @@ describe('the client of a command', () => {
     await expect(createClient(unreachable).call(api.listNodes, {})).rejects.toThrow(
       `no cluster at ${unreachable} (connection refused); start one with \`das up\`, or set DAS_URL`,
     );
-    await expect(createClient().call(api.listNodes, {})).rejects.toThrow(
-      /no cluster found in this folder or its parent folders; start one/,
-    );
+    await expect(createClient().call(api.listNodes, {})).rejects.toThrow(/no cluster runs on this machine; start one/);
   });
 
   it('names the source of a rejected token', async () => {

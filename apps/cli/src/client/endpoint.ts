@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { homedir, hostname } from 'node:os';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { redactUrls, trimTrailingSlashes } from '@das/kernel';
 import {
   HomeAccessError,
@@ -71,7 +72,7 @@ export function resolveOwnHome(options: GlobalOptions, io: Pick<ProcessIo, 'env'
 
 /**
  * Returns the path of `--home` or `DAS_HOME`. Without them, returns the folder `.das` in the current folder or in the nearest parent folder
- * that has one. If none exists, returns the path of a new `.das` in the current folder. Ignores homes of other users in parent folders,
+ * that has one. If none exists, returns the default home. Ignores homes of other users in parent folders,
  * because {@link resolveHome} would reject them.
  */
 function findHome(options: GlobalOptions, { env, cwd }: Pick<ProcessIo, 'env' | 'cwd'>): string {
@@ -83,7 +84,13 @@ function findHome(options: GlobalOptions, { env, cwd }: Pick<ProcessIo, 'env' | 
     const home = join(dirname(folder), '.das');
     if (isOwnHome(home)) return home;
   }
-  return here;
+  return getDefaultHome(env);
+}
+
+/** The folder follows the XDG Base Directory Specification. Each host has its own, because machines often share the folder of a user. */
+function getDefaultHome({ XDG_STATE_HOME: state = '', HOME: user }: ProcessIo['env']): string {
+  const base = isAbsolute(state) ? state : join(user || homedir(), '.local', 'state');
+  return join(base, 'das', encodeURIComponent(hostname()));
 }
 
 /** Parses a list of base URLs, separated by commas. @throws UsageError. */

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { HomeAccessError, getJoinHome, identify, identifyMachine } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
@@ -20,9 +21,11 @@ describe('the home of a command', () => {
     return path;
   };
 
-  it('is .das in the current folder if no folder has one', () => {
+  it('is the folder of this host in the state of the user if no folder has a .das', () => {
     const cwd = createFolder('empty');
-    expect(resolveHome({}, { env: {}, cwd })).toBe(join(cwd, '.das'));
+    const find = (XDG_STATE_HOME?: string) => resolveHome({}, { env: { HOME: root, XDG_STATE_HOME }, cwd });
+    expect([find(), find('relative')]).toEqual(Array(2).fill(join(root, '.local/state/das', hostname())));
+    expect(find(join(root, 'state'))).toBe(join(root, 'state/das', hostname()));
   });
 
   it('is .das in the nearest parent folder that has one', () => {
@@ -43,7 +46,7 @@ describe('the home of a command', () => {
     const cwd = createFolder('project');
     const { uid } = statSync(createFolder('.das'));
     jest.spyOn(process, 'getuid').mockReturnValue(uid + 1);
-    expect(resolveHome({}, { env: {}, cwd })).toBe(join(cwd, '.das'));
+    expect(resolveHome({}, { env: { HOME: cwd }, cwd })).toBe(join(cwd, '.local/state/das', hostname()));
     expect(() => resolveHome({}, { env: {}, cwd: root })).toThrow(HomeAccessError);
   });
 

@@ -24,7 +24,7 @@ export async function stopCluster(context: Context): Promise<void> {
 }
 
 /** Stops the supervisor of a home. Returns false if none runs, and then deletes the state that a killed one has left. */
-async function stopSupervisor({ clock }: Context, home: string): Promise<boolean> {
+export async function stopSupervisor({ clock }: Context, home: string): Promise<boolean> {
   const supervisor = await findSupervisor(home);
   if (supervisor === undefined) {
     await removeState(home);

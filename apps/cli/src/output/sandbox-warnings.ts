@@ -11,7 +11,7 @@ const heartbeatsWithinMs = 5_000;
 export async function warnOfWeakSandboxes(
   { io, clock }: Context,
   home: string,
-  started: readonly { readonly name: string; readonly rest: string | undefined }[],
+  started: readonly { readonly name: string; readonly rest?: string | undefined }[],
 ): Promise<void> {
   const client = new CliClient(
     { urls: started.flatMap(({ rest }) => rest ?? []), token: resolveToken(home, {}) },

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toIsoString } from '@das/kernel';
-import { createHome, openLog, readState } from '@das/supervisor';
+import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
 import { resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
@@ -11,15 +11,23 @@ import { detachedReadyMs, waitForStart } from './detached-start.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
 import type { UpOptions } from './up-options.js';
 
-/** Starts this command again as a background process with its own session. Resolves when the cluster is ready. */
+/** Starts this command again as a background process, and prints the cluster when it is ready. */
 export async function startDetached(context: Context<UpOptions>, home: string): Promise<void> {
-  const { io, options } = context;
+  await printDetachedCluster(context, home, await startSupervisor(context, home, createArguments(context.options)));
+}
+
+/**
+ * Starts `das up` with these flags as a background process with its own session. Resolves when the cluster is ready.
+ * @throws Error with the reason from the log; ExitError after an interrupt. No process is left then.
+ */
+export async function startSupervisor(context: Context, home: string, flags: readonly string[]): Promise<ClusterState> {
+  const { io } = context;
   const logFile = join(home, 'log', 'supervisor.log');
   createHome(home);
   const log = openLog(logFile);
   const logStart = fstatSync(log).size;
   // The standard output of the child process is ignored, because it contains the token, which must not appear in the log.
-  const child = spawn(process.execPath, createArguments(home, options), {
+  const child = spawn(process.execPath, [io.program ?? '', 'up', '--supervised', '--home', home, ...flags], {
     cwd: io.cwd,
     // This variable lists the signals that a process must ignore. It is removed for the child process, because `das down` stops that
     // process with a signal.
@@ -41,6 +49,16 @@ export async function startDetached(context: Context<UpOptions>, home: string): 
   const state = await readState(home);
   if (outcome === 'exited' || !state)
     throw new Error(`the cluster did not start: ${readStartError(logFile, logStart)}`);
+  return state;
+}
+
+/** Prints a cluster that runs in the background. */
+export async function printDetachedCluster(
+  context: Context<UpOptions>,
+  home: string,
+  state: ClusterState,
+): Promise<void> {
+  const { options } = context;
   const natsPort = state.nats?.process && new URL(state.nats.url).port;
   const line = formatJoinCommand(options.bind, natsPort, resolveToken(home, {}));
   const nodes = state.nodes.map(({ name, rest }) => ({ name, rest }));
@@ -51,7 +69,7 @@ export async function startDetached(context: Context<UpOptions>, home: string): 
   );
 }
 
-function createArguments(home: string, options: UpOptions): string[] {
+function createArguments(options: UpOptions): string[] {
   const given = Object.entries({
     '--nodes': options.nodes,
     '--bind': options.bind,
@@ -60,12 +78,6 @@ function createArguments(home: string, options: UpOptions): string[] {
   });
   const flags = given.flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
   return [
-    // The script that is running now.
-    process.argv[1] ?? '',
-    'up',
-    '--supervised',
-    '--home',
-    home,
     // This process has already added the options and settings of the last start.
     '--reset',
     ...flags,

@@ -15,6 +15,8 @@ export interface UpOptions extends StartOptions {
   readonly natsPort?: string;
   /** True in the background process that `--detach` starts. */
   readonly supervised?: boolean;
+  /** True if another command has started the cluster because none was running. */
+  readonly stopWhenIdle?: boolean;
 }
 export interface JoinOptions extends StartOptions {
   readonly token?: string;

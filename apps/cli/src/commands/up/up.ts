@@ -1,13 +1,17 @@
+import { once } from 'node:events';
 import { hostname } from 'node:os';
 import { createId } from '@das/platform/basics';
 import { type Cluster, StartAbortedError, checkHomeIsFree, removeState, startCluster } from '@das/supervisor';
+import { CliClient } from '../../client/cli-client.js';
 import { findLocalAddress } from '../../client/local-address.js';
 import { resolveHomes, resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
+import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { recallStart, saveStart } from './saved-start.js';
+import { takeOverCluster } from './take-over.js';
 import { checkStart, parsePort } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
 import type { UpOptions, JoinOptions } from './up-options.js';
@@ -17,6 +21,7 @@ const nodesMax = 64;
 /** `das up`: runs a cluster on this machine until Ctrl-C, or with `--detach` until `das down`. */
 export async function runCluster(given: Context<UpOptions>): Promise<void> {
   const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
+  if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
   const context = await recallStart(given, 'up', home);
   const { options } = context;
   const count = parseInteger(options.nodes ?? '1', '--nodes', 1);
@@ -112,18 +117,15 @@ async function serve(
 ): Promise<void> {
   const { io } = context;
   const abort = new AbortController();
-  let close = (): void => undefined;
-  const interrupted = new Promise<void>((resolve) => {
-    close = io.onInterrupt(() => {
-      abort.abort();
-      resolve();
-    });
-  });
+  const interrupted = once(abort.signal, 'abort');
+  const close = io.onInterrupt(() => abort.abort());
   try {
     io.err('starting …');
     const cluster = await start(abort.signal);
     const { home, tokenFile, nodes, nats, token } = cluster;
-    await saveStart(context, command, home);
+    // The settings of a command that has only needed a cluster are not meant for later starts.
+    if ('stopWhenIdle' in context.options) await stopWhenIdle(context, cluster, abort);
+    else await saveStart(context, command, home);
     const line = formatJoinCommand(context.options.bind, nats?.port, token);
     await printCluster(
       context,
@@ -139,6 +141,14 @@ async function serve(
   } finally {
     close();
   }
+}
+
+async function stopWhenIdle({ clock }: Context, cluster: Cluster, abort: AbortController): Promise<void> {
+  const { home, token } = cluster;
+  const count = () => countJobs(new CliClient({ urls: cluster.urls, token }, clock));
+  const endWatch = await watchIdleCluster({ home, clock, count, onIdle: () => abort.abort() });
+  if (abort.signal.aborted) endWatch();
+  else abort.signal.addEventListener('abort', endWatch);
 }
 
 function parseNatsUrl(address: string): string {

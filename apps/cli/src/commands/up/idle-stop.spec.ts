@@ -1,0 +1,60 @@
+import { FakeClock, flushPromises } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
+import {
+  cancelIdleStop,
+  idleCheckMs,
+  idleStopMs,
+  postponeIdleStop,
+  stopsWhenIdle,
+  watchIdleCluster,
+} from './idle-stop.js';
+
+// The checks of the watch then need no real time.
+jest.mock('node:fs/promises', () => {
+  const fs = jest.requireActual<typeof import('node:fs')>('node:fs');
+  return { ...fs.promises, stat: async (path: string) => fs.statSync(path) };
+});
+
+describe('a cluster that stops when it is idle', () => {
+  async function start() {
+    const [home, clock] = [createTestFolder(), new FakeClock()];
+    const cluster = { open: 0, ended: 0, replies: true, isIdle: false };
+    const count = async () => (cluster.replies ? cluster : Promise.reject(new Error('no reply')));
+    await watchIdleCluster({ home, clock, count, onIdle: () => (cluster.isIdle = true) });
+    const isIdleAfter = async (ms: number): Promise<boolean> => {
+      for (let passed = 0; passed < ms; passed += idleCheckMs) {
+        await clock.advance(idleCheckMs);
+        await flushPromises();
+      }
+      return cluster.isIdle;
+    };
+    expect(await isIdleAfter(idleStopMs)).toBe(false);
+    return { home, clock, cluster, isIdleAfter };
+  }
+  type Started = Awaited<ReturnType<typeof start>>;
+
+  it.each<[string, (started: Started) => unknown]>([
+    ['a command has used it', ({ home, clock }) => postponeIdleStop(home, clock)],
+    ['a job has ended', ({ cluster }) => (cluster.ended += 1)],
+  ])('stops ten minutes after %s', async (_, use) => {
+    const started = await start();
+    await use(started);
+    expect(await started.isIdleAfter(idleStopMs)).toBe(false);
+    expect(await started.isIdleAfter(idleCheckMs)).toBe(true);
+  });
+
+  it.each<[string, (started: Started) => unknown]>([
+    ['a job is open', ({ cluster }) => (cluster.open = 1)],
+    ['it does not reply', ({ cluster }) => (cluster.replies = false)],
+    ['das up has taken it over', ({ home }) => cancelIdleStop(home)],
+  ])('keeps running if %s', async (_, change) => {
+    const started = await start();
+    await change(started);
+    expect(await started.isIdleAfter(3 * idleStopMs)).toBe(false);
+  });
+
+  it('is not mistaken for a later cluster of the same home', async () => {
+    const { home } = await start();
+    expect([await stopsWhenIdle(home, process.pid), await stopsWhenIdle(home, process.pid + 1)]).toEqual([true, false]);
+  });
+});

@@ -1,0 +1,58 @@
+import { readFile, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ClusterClient } from '@das/client';
+import { api } from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
+
+/** A cluster that a command has started stops after this time without work (ms). */
+export const idleStopMs = 600_000;
+/** Interval at which the cluster looks for work, and at which a running command reports its use (ms). */
+export const idleCheckMs = 30_000;
+
+/**
+ * This file marks a cluster that stops when it is idle. It contains the process ID of the supervisor, so that the file of a killed cluster
+ * means nothing. Commands change its time while they use the cluster.
+ */
+const getMarker = (home: string): string => join(home, 'idle-stop');
+
+/** Returns whether the supervisor with this process ID stops its cluster when it is idle. */
+export const stopsWhenIdle = async (home: string, pid: number): Promise<boolean> =>
+  (await readFile(getMarker(home), 'utf8').catch(() => '')) === String(pid);
+
+/** Lets the cluster of the home run until `das down`. */
+export const cancelIdleStop = (home: string): Promise<void> => rm(getMarker(home), { force: true });
+
+/** Reports that a command uses the cluster. Has no effect on a cluster of `das up`, which has no marker. */
+export const postponeIdleStop = (home: string, clock: Clock): Promise<void> =>
+  utimes(getMarker(home), clock.now() / 1000, clock.now() / 1000).catch(() => undefined);
+
+/** Returns the numbers of open and of ended jobs. @throws the errors of the client. */
+export async function countJobs(client: ClusterClient): Promise<{ readonly open: number; readonly ended: number }> {
+  const { running, waiting, succeeded, failed, cancelled } = (await client.call(api.summarizeJobs, { hours: 1 }))
+    .counts;
+  return { open: running + waiting, ended: succeeded + failed + cancelled };
+}
+
+interface IdleWatch {
+  readonly home: string;
+  readonly clock: Clock;
+  readonly count: () => ReturnType<typeof countJobs>;
+  readonly onIdle: () => void;
+}
+
+/**
+ * Calls `onIdle` when no job has run and no command has used the cluster for {@link idleStopMs}. A cluster that does not reply counts as
+ * busy, because it may have open jobs. Returns the function that ends the watch.
+ */
+export async function watchIdleCluster({ home, clock, count, onIdle }: IdleWatch): Promise<Cancel> {
+  await writeFile(getMarker(home), String(process.pid), { mode: 0o600 });
+  let [lastUse, sinceMs] = ['', clock.monotonic()];
+  const check = async (): Promise<void> => {
+    const { open, ended } = await count();
+    const use = `${ended} ${(await stat(getMarker(home))).mtimeMs}`;
+    if (open > 0 || use !== lastUse) [lastUse, sinceMs] = [use, clock.monotonic()];
+    else if (clock.monotonic() - sinceMs >= idleStopMs) onIdle();
+  };
+  // After `cancelIdleStop`, every check fails, so the cluster is never idle.
+  return clock.callEvery(idleCheckMs, () => void check().catch(() => (lastUse = '')));
+}

@@ -1,0 +1,67 @@
+import { existsSync } from 'node:fs';
+import type { Cancel } from '@das/kernel';
+import { findSupervisor, getTokenFile, readHomeRecord, readState, waitUntil } from '@das/supervisor';
+import { type GlobalOptions, type Homes, resolveHomes } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { ExitError } from '../../errors.js';
+import { warnOfWeakSandboxes } from '../../output/sandbox-warnings.js';
+import { detachedReadyMs } from './detached-start.js';
+import { idleCheckMs, idleStopMs, postponeIdleStop } from './idle-stop.js';
+import { startSupervisor } from './up-detached.js';
+
+/** Commands that start a cluster if none runs. */
+const submitting = ['run', 'exec', 'sync', 'open'];
+/** Commands that start a cluster only if its home exists, because a new cluster has no jobs. */
+const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'events', 'cancel', 'delete'];
+
+/**
+ * Runs a command. If the command needs a client and no cluster runs in the home, starts one in the background first. That cluster stops
+ * when it is idle, but not while the command runs.
+ */
+export async function runWithCluster<Options extends GlobalOptions>(
+  context: Context<Options>,
+  command: string,
+  action: (context: Context<Options>) => Promise<void>,
+): Promise<void> {
+  const { options, io, clock } = context;
+  const isRemote = Boolean(options.url ?? io.env['DAS_URL']);
+  if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command)) return action(context);
+  let stopReports: Cancel | undefined;
+  const createClient: Context['createClient'] = async () => {
+    const homes = resolveHomes(options, io);
+    await postponeIdleStop(homes.up, clock);
+    stopReports ??= clock.callEvery(idleCheckMs, () => void postponeIdleStop(homes.up, clock));
+    if (await mayStart(context, homes, command)) await ensureCluster(context, homes.up);
+    return context.createClient();
+  };
+  return action({ ...context, createClient }).finally(() => stopReports?.());
+}
+
+/** A cluster that reaches other machines is started only by a person. */
+async function mayStart({ io }: Context, homes: Homes, command: string): Promise<boolean> {
+  if (reading.includes(command) && !existsSync(getTokenFile(homes.up))) return false;
+  const [{ up }, { join }] = await Promise.all([readHomeRecord(homes.up), readHomeRecord(homes.join)]);
+  const usesOtherNats = Boolean(io.env['DAS_NATS_URL'] ?? up?.settings['DAS_NATS_URL']);
+  return join === undefined && up?.options.bind === undefined && !usesOtherNats;
+}
+
+/** Starts a cluster unless one runs. Of two commands that start one at the same time, one fails to claim the home, and uses the other. */
+async function ensureCluster(context: Context, home: string): Promise<void> {
+  if (await waitForRunningCluster(context, home)) return;
+  try {
+    const { nodes } = await startSupervisor(context, home, ['--stop-when-idle']);
+    context.note(`started a cluster on this machine; it stops after ${idleStopMs / 60_000} minutes without work`);
+    await warnOfWeakSandboxes(context, home, nodes);
+  } catch (thrown) {
+    if (thrown instanceof ExitError || !(await waitForRunningCluster(context, home))) throw thrown;
+  }
+}
+
+/** Waits while the cluster of the home starts or stops. Returns whether it runs then. */
+async function waitForRunningCluster({ clock }: Context, home: string): Promise<boolean> {
+  const look = async (): Promise<'ready' | 'none' | undefined> => {
+    if ((await findSupervisor(home)) === undefined) return 'none';
+    return (await readState(home))?.state === 'ready' ? 'ready' : undefined;
+  };
+  return (await waitUntil(look, { clock, withinMs: detachedReadyMs })) !== 'none';
+}

@@ -1,0 +1,77 @@
+import { execFile } from 'node:child_process';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { findSupervisor, getJoinHome, updateHomeRecord } from '@das/supervisor';
+import { createTestFolder } from '@das/testing/folder';
+import type { Ended } from './command-line.js';
+import { dasProgram, writeFiles } from './harness.js';
+
+/** The tests continue each other, because each start of a cluster takes seconds. */
+describe('commands without a running cluster', () => {
+  const folder = createTestFolder();
+  const home = join(folder, '.local/state/das', hostname());
+  const { PATH, DAS_PG_BIN, DAS_NODE_PROGRAM } = process.env;
+  const options = { cwd: folder, env: { HOME: folder, PATH, DAS_PG_BIN, DAS_NODE_PROGRAM } };
+  const das = (line: string): Promise<Ended> =>
+    new Promise((resolve) => {
+      const child = execFile(process.execPath, [dasProgram, ...line.split(' ')], options, (_, stdout, stderr) =>
+        resolve({ code: child.exitCode, stdout, stderr }),
+      );
+      child.stdin?.end();
+    });
+  const started = 'note: started a cluster on this machine; it stops after 10 minutes without work';
+
+  beforeAll(() =>
+    writeFiles(folder, {
+      'square.py': 'def map(n):\n    return n * n\n',
+      'wait.py': 'import time\ndef map(n):\n    time.sleep(3600)\n',
+    }),
+  );
+  afterAll(() => das('down'), 90_000);
+
+  it('start none to read the jobs of a new home, to show the status, or with the address of another cluster', async () => {
+    for (const line of ['jobs', 'status', '--url http://127.0.0.1:1 run square.py --range 0:3'])
+      expect(await das(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('no cluster') });
+    expect(await findSupervisor(home)).toBeUndefined();
+  });
+
+  it('share one cluster in the default home if they begin at the same time', async () => {
+    const runs = await Promise.all([das('run square.py --range 0:3'), das('run square.py --range 3:5')]);
+    expect(runs).toMatchObject([{ stdout: '0\n1\n4\n' }, { stdout: '9\n16\n' }]);
+    expect(runs.filter(({ stderr }) => stderr.includes(started))).toHaveLength(1);
+    expect(await findSupervisor(home)).toBeDefined();
+  }, 180_000);
+
+  it('start it again to read jobs', async () => {
+    await das('down');
+    const { stdout, stderr } = await das('jobs');
+    expect([stdout.match(/succeeded/g)?.length, stderr]).toEqual([2, expect.stringContaining(started)]);
+  }, 180_000);
+
+  it('leave a busy cluster to das up, which does not restart it', async () => {
+    await das('run wait.py --range 0:1 --detach');
+    const before = await findSupervisor(home);
+    expect(await das('up --nodes 2')).toMatchObject({ code: 2, stderr: expect.stringContaining('require a restart') });
+    expect(await das('up')).toMatchObject({ code: 0, stderr: expect.stringContaining('no longer stops') });
+    expect(await findSupervisor(home)).toEqual(before);
+    expect((await das('up')).stderr).toContain('already runs');
+    await das('cancel last');
+    await das('down');
+  }, 180_000);
+
+  it('leave an idle cluster to das up, which restarts it', async () => {
+    await das('jobs');
+    const before = await findSupervisor(home);
+    expect(await das('up --detach --bind 127.0.0.1')).toMatchObject({ code: 0 });
+    expect([undefined, before]).not.toContainEqual(await findSupervisor(home));
+    await das('down');
+  }, 180_000);
+
+  it('start none in a home that was last used with --bind, or that has joined a cluster', async () => {
+    expect(await das('run square.py --range 0:3')).toMatchObject({ code: 1 });
+    await updateHomeRecord(home, { up: undefined });
+    await updateHomeRecord(getJoinHome(home), { join: { options: {}, settings: {} } });
+    expect(await das('run square.py --range 0:3')).toMatchObject({ code: 1 });
+    expect(await findSupervisor(home)).toBeUndefined();
+  });
+});
