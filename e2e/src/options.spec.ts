@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync } from 'node:fs';
+import { chmodSync, existsSync, utimesSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -133,7 +133,9 @@ const has = (expected: object) => (stored: Stored) => expect(stored).toMatchObje
 const hasItems = (items: unknown, ...words: string[]): Case => ({ words, check: has({ items }), isFixed: true });
 
 const cases: Record<string, Case> = {
-  ...Object.fromEntries(optionFields.map((field) => [field.flag, toCase(field)])),
+  ...Object.fromEntries(
+    optionFields.filter(({ flag }) => flag !== '--reuse').map((field) => [field.flag, toCase(field)]),
+  ),
   '--node': { words: ['--node', 'node-1'], check: has({ placement: { name: ['node-1'] } }) },
   '--param': { words: ['--param', 'k=7'], check: has({ params: { k: 7 } }) },
   '--param-json': { words: ['--param-json', 'params.json'], check: has({ params: { k: 7 } }) },
@@ -159,7 +161,7 @@ const cases: Record<string, Case> = {
   },
 };
 /** These flags have their own tests below. `--command` is a kind of job. */
-const others = ['--command', '--language', '--detach', '--output', '--overwrite'];
+const others = ['--reuse', '--command', '--language', '--detach', '--output', '--overwrite'];
 
 it('has a case for every option of das run', () => {
   const run = buildProgram({} as ProcessIo, '0').commands.find((command) => command.name() === 'run');
@@ -206,6 +208,12 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       const reason = { script: /line 1/, bundle: /\.js/, program: /line 1/, command: /--language cannot/ }[kind];
       expect([exitCode, err]).toEqual([2, expect.stringMatching(reason)]);
     });
+  });
+
+  it('keeps results with --reuse, unless it reduces them', async () => {
+    await run();
+    const expected = kind === 'bundle' ? /--reuse: reduce merges/ : /^1 of 1 items reused/;
+    expect((await run('--reuse', 'last')).err).toMatch(expected);
   });
 
   it('writes to --output and --output-dir, also as a retry, and replaces files only with --overwrite', async () => {
@@ -275,5 +283,86 @@ describe('a retry of the failed items', () => {
     const { out, err } = await das('retry', 'last', '--command', 'echo {}', '--json');
     expect([out, err]).toEqual(['0\n1\n', expect.stringContaining('1 item come from other code or other parameters')]);
     expect((await das('retry', 'last', '--all')).err).not.toContain('come from');
+  });
+});
+
+describe('--reuse', () => {
+  const script = [
+    'import os',
+    'def map(item):',
+    '    if item == "bad": raise ValueError(item)',
+    '    token = os.urandom(8).hex()',
+    '    open(f"{item}-{token}", "w").write(token)',
+    '    return [item, token, "é" * (900_000 if item == "large" else 0)]',
+  ];
+  beforeAll(() => writeFiles(folder, { 'random.py': script.join('\n') }));
+
+  /** Returns the random token of each result, which shows whether the item has run again. */
+  async function run(items: string, ...words: string[]) {
+    await writeFiles(folder, { 'reuse.txt': items.replaceAll(' ', '\n') });
+    const flags = ['--retries', '0', '--tolerate', '1', '--output', '-', ...words];
+    const { out, err } = await das('run', 'random.py', '--input', 'reuse.txt', ...flags);
+    const lines = out.split('\n').slice(0, -1);
+    return { err, lines, id: /^job (j-\w+)/m.exec(err)?.[1] ?? '' };
+  }
+
+  it('keeps the results and files of equal items at their new positions, and runs the others', async () => {
+    const old = await run('a large b bad a c', '--output-dir', 'old');
+    const { err, lines, id } = await run('new c a a a bad large b end', '--output-dir', 'new/{n}', '--reuse', 'last');
+    expect(err).toMatch(new RegExp(`^5 of 9 items reused from job ${old.id}\n`));
+    // Each result is used once, so the third `a` runs.
+    expect(lines.map((line) => (line.startsWith('[') ? old.lines.indexOf(line) : 'failed'))).toEqual([
+      -1,
+      5,
+      0,
+      4,
+      -1,
+      'failed',
+      1,
+      2,
+      -1,
+    ]);
+    expect((await das('delete', old.id)).code).toBe(0);
+    expect((await das('files', id, '--output-dir', 'later/{n}')).code).toBe(0);
+    for (const [n, line] of lines.entries()) {
+      const [item, token] = line.startsWith('[') ? (JSON.parse(line) as string[]) : [];
+      if (item !== undefined) expect(await readFile(join(folder, `later/${n}/${item}-${token}`), 'utf8')).toBe(token);
+    }
+    const retried = await das('retry', id, '--output', '-');
+    expect(retried.out.split('\n').slice(0, 5)).toEqual(lines.slice(0, 5));
+  });
+
+  it('is refused with the differences, and notes outside data', async () => {
+    const { id } = await run('a');
+    const refused = await run('a', '--reuse', id, '--param', 'k=1', '--strict-json');
+    expect(refused.err).toContain(`job ${id} differs in the parameters, and in --strict-json`);
+    expect((await run('a', '--reuse', 'j-0123456789')).err).toContain('does not exist');
+    expect((await das('retry', id, '--all', '--reuse', id)).err).toContain('das retry JOB keeps');
+    expect((await run('a', '--reuse', id, '--network')).err).toContain('outside of the job was not compared');
+  });
+
+  it('compares positions only if a command uses them, and ranges by their numbers', async () => {
+    const reuse = async (command: string): Promise<string[]> => {
+      expect((await das('run', '--command', command, '--range', '0:4', '--reuse', 'last')).err).toContain(
+        'no stored job',
+      );
+      await das('run', '--command', command, '--range', '0:4');
+      const { out, err } = await das('run', '--command', command, '--range', '2:5', '--reuse', 'last');
+      return [out, err.slice(0, 6)];
+    };
+    expect(await reuse('echo {} of')).toEqual(['2 of\n3 of\n4 of\n', '2 of 3']);
+    expect(await reuse('echo {} {n}')).toEqual(['2 0\n3 1\n4 2\n', '0 of 3']);
+  });
+
+  it('compares files by name and content, and not by their time', async () => {
+    const words = ['run', '--files', 'inputs', '--command', 'cat {}'];
+    await writeFiles(folder, { 'inputs/a': '1\n', 'inputs/b': '2\n' });
+    await das(...words);
+    await writeFiles(folder, { 'inputs/b': '3\n', 'inputs/c': '1\n' });
+    utimesSync(join(folder, 'inputs/a'), 1e9, 1e9);
+    expect(await das(...words, '--reuse', 'last')).toMatchObject({
+      out: '1\n3\n1\n',
+      err: expect.stringMatching(/^1 of 3/),
+    });
   });
 });

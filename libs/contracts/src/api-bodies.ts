@@ -106,6 +106,10 @@ export const jobViewSchema = z.object({
   id: jobIdSchema,
   name: z.string(),
   retryOf: jobIdSchema.optional().describe('ended job that this job continues'),
+  reused: z
+    .object({ of: z.string().describe('the earlier job'), items: z.int() })
+    .optional()
+    .describe('items whose results come from the job in the option `reuse`'),
   mixedResults: mixedResultsSchema.optional().describe('kept results that come from other code or other parameters'),
   notes: notesSchema.optional(),
   outputFiles: z.boolean().optional().describe('whether the files that the script writes are kept'),

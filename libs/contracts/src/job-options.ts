@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema } from './values/ids.js';
+import { digestSchema, jobIdSchema } from './values/ids.js';
 import { limits } from './values/limits.js';
 import { defineOption } from './values/option.js';
 import { originSchema } from './values/origin.js';
@@ -72,6 +72,15 @@ export const jobOptionsSchema = z.strictObject({
     help: 'reject results with NaN or infinite numbers',
     fallback: 'these numbers become null',
     needs: 'python',
+  }),
+  reuse: defineOption(z.union([jobIdSchema, z.literal('last')], 'expected the ID of a job, or last'), {
+    flag: '--reuse',
+    unit: 'text',
+    placeholder: 'id',
+    group: 'results',
+    help: 'keep the results of equal items from this earlier job; last is the newest job with the same code',
+    fallback: 'all items run',
+    needs: 'items',
   }),
   retries: defineOption(z.int().min(0).max(100), {
     flag: '--retries',

@@ -193,7 +193,7 @@ export const jobRecordSchema = z.object({
   sealed: z.boolean().describe('whether the number of items is final'),
   items: count('number of stored items; final if sealed'),
   cut: count('number of items, counted from 0, that already belong to parts'),
-  kept: count('number of items whose results come from the jobs that this job continues').optional(),
+  kept: count('number of items whose results come from earlier jobs').optional(),
   failure: failureSchema.optional(),
   decision: decisionSchema.optional().describe('outcome, if the job has a hook for it'),
   hookFailure: failureSchema.optional().describe('reason why the hook failed; the outcome of the job does not change'),

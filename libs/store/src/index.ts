@@ -27,7 +27,15 @@ export { decideAdvance, decideCancel, completesJob, hasEndedJob, isWholeResult }
 export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';
 export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
 export { findOnlyPart, startOnlyPart } from './core/first-part.js';
-export { isAttemptLive, decideAppend, decideRestart, decideSeal, getFirstState, getAge } from './core/input.js';
+export {
+  checkKeptResults,
+  isAttemptLive,
+  decideAppend,
+  decideRestart,
+  decideSeal,
+  getFirstState,
+  getAge,
+} from './core/input.js';
 export {
   type LockDecision,
   type StoredLock,

@@ -5,6 +5,7 @@ import { CodeInspector } from '../submission/code-inspector.js';
 import { RunningUploads } from '../submission/input/running-uploads.js';
 import { Uploads } from '../submission/input/uploads.js';
 import { JobCreator } from '../submission/job-creator.js';
+import { Reuser } from '../submission/reuse/reuser.js';
 import { Retrier } from '../submission/retrier.js';
 import { Scripts } from '../submission/scripts.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
@@ -26,6 +27,7 @@ import { ScriptsController } from './scripts.controller.js';
     Submitter,
     StoredSubmissions,
     Retrier,
+    Reuser,
   ],
 })
 export class SubmissionModule {}

@@ -28,6 +28,8 @@ export interface NewJob {
   readonly objects?: readonly string[];
   /** Set if the submission has an Idempotency-Key. */
   readonly keyed?: KeyedBody | undefined;
+  /** Runs when all items of an upload are stored, before the job starts. It gets their number. */
+  readonly prepare?: ((items: number) => Promise<void>) | undefined;
 }
 
 type Create = RequestOf<typeof createJob>;

@@ -15,6 +15,8 @@ export class StoredSubmissions {
     const { options, functions, command, input, params, exactParams } = spec;
     return {
       ...options,
+      // The job has its own copy of the reused results, and the earlier job may be deleted.
+      reuse: undefined,
       buckets: functions.reduce ? options.buckets : undefined,
       code: await this.#readCode(spec),
       command,

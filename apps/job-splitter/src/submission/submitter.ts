@@ -11,6 +11,7 @@ import { createJobName } from './command.js';
 import { CodeInspector, type JobCode } from './code-inspector.js';
 import { type UploadedInput, cutBlocks } from './cut-blocks.js';
 import { JobCreator } from './job-creator.js';
+import { Reuser } from './reuse/reuser.js';
 import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
 import { completeParams } from './params.js';
 import { KeyedBody, parseKey } from './submission-key.js';
@@ -45,6 +46,7 @@ export class Submitter {
     private readonly store: StoreClient,
     private readonly creator: JobCreator,
     private readonly uploads: Uploads,
+    private readonly reuser: Reuser,
     private readonly nodes: Nodes,
     private readonly objects: ObjectClient,
     private readonly metrics: Metrics,
@@ -95,13 +97,11 @@ export class Submitter {
     const buckets = old?.options.buckets ?? (defined.reduce ? await this.countBuckets() : 1);
     const plan = planJob(known, defined, buckets, old);
     const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission);
-    const own = {
-      ...this.toSpec({ ...submission, params }, code, plan, options),
-      notes: limitNotes([...notes, ...skipped]),
-    };
+    const own = { ...this.toSpec({ ...submission, params }, code, plan, options), notes: [...notes, ...skipped] };
     const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
     const codeText = code.bundle === undefined ? submission.code.text : '';
-    const job = { spec, codeText, objects: listObjects(submission), keyed };
+    const planned = await this.reuser.plan({ spec, codeText, objects: listObjects(submission), keyed });
+    const job = { ...planned, spec: { ...planned.spec, notes: limitNotes(planned.spec.notes ?? []) } };
     if (plan.input.kind === 'blocks' && earlier === undefined) {
       const blocks = cutBlocks(submission, options, this.objects, this.clock);
       const { sample } = submission;
@@ -111,6 +111,7 @@ export class Submitter {
       throw new Fault('INPUT_UNEXPECTED', 'the part `input` was sent, but the job does not take uploaded items', {
         field: 'input',
       });
+    if (job.prepare !== undefined) return this.uploads.upload(job, []);
     return this.creator.create(job, { items: earlier?.record.items ?? countItems(plan) });
   }
 

@@ -1,10 +1,10 @@
-import { type AttemptRef, Fault, type OutputRow } from '@das/contracts';
+import { type AttemptRef, Fault } from '@das/contracts';
 import { toStoreFault, decideCommit, hasEndedJob, toOpenPart, sliceRows } from '@das/store';
 import type { JobId, PartId } from '@das/kernel';
-import { encodeOutputKind } from '../tables/codes.js';
 import type { Database, WriteAtCommit, Query } from '../database/database.js';
-import { type Sql, sql, toTable } from '../database/sql.js';
-import { type Packed, pack } from '../tables/pack.js';
+import { sql } from '../database/sql.js';
+import { type NewOutput, createOutputInsert } from '../tables/output-rows.js';
+import { pack } from '../tables/pack.js';
 import { restart, seal } from './input.js';
 import { endJobs, recordSandboxes } from './commit-jobs.js';
 import { type FactsRow, lockJobs } from '../tables/job-rows.js';
@@ -30,13 +30,6 @@ import type { CommitRequest, CommitReply, CommitTask, CommitOutcome } from './co
  */
 export async function commitTask(request: CommitRequest, raw: Uint8Array): Promise<CommitTask> {
   return { request, data: await Promise.all(sliceRows(request.rows, raw).map(pack)) };
-}
-
-interface NewOutput {
-  readonly job: FactsRow;
-  readonly row: OutputRow;
-  readonly failed: boolean;
-  readonly data: Packed;
 }
 
 /**
@@ -170,23 +163,4 @@ function collectOutputs({ task, job, decision }: CommitOutcome): NewOutput[] {
     return { job, row, failed: true, data: { packed: false, data } };
   });
   return [...own, ...errors];
-}
-
-/**
- * Sends the bytes of all rows as one binary parameter. The statement divides it into rows. If the parameter were an array of `bytea`, the
- * driver would send it as hexadecimal text, which needs twice the size.
- */
-function createOutputInsert(outputs: readonly NewOutput[]): Sql {
-  let offset = 0;
-  const heads = outputs.map(({ job, row, failed, data }) => {
-    const place = { o: offset, l: data.data.length };
-    offset += data.data.length;
-    const key = { j: job.no, g: job.generation, k: encodeOutputKind(row.kind), b: row.bucket, f: row.from, t: row.to };
-    return { ...key, s: row.seq, n: row.bytes, p: data.packed, e: failed, ...place };
-  });
-  const bytes = Buffer.concat(outputs.map(({ data }) => data.data));
-  const columns =
-    'j int, g smallint, k smallint, b smallint, f bigint, t bigint, s int, n int, p boolean, e boolean, o int, l int';
-  return sql`insert into outputs (job_no, generation, kind, bucket, from_item, to_item, seq, bytes, packed, failed, data)
-    select j, g, k, b, f, t, s, n, p, e, substring(${bytes}::bytea from o + 1 for l) from ${toTable(heads, columns)}`;
 }

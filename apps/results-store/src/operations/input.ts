@@ -2,6 +2,9 @@ import { type BlockHead, limits } from '@das/contracts';
 import {
   type ItemBlock,
   checkBlock,
+  checkKeptResults,
+  createPart,
+  sliceRows,
   decideAppend,
   decideRestart,
   decideSeal,
@@ -13,6 +16,7 @@ import { MoreThan } from 'typeorm';
 import type { Database, Query } from '../database/database.js';
 import { BlockEntity } from '../database/entities.js';
 import { inline, nowMs, raw, sql } from '../database/sql.js';
+import { createOutputInsert } from '../tables/output-rows.js';
 import { pack, unpack } from '../tables/pack.js';
 import type { BlockCache } from '../tables/block-cache.js';
 import {
@@ -53,14 +57,36 @@ export const appendBlock: StoreOperation<'appendBlock'> = async (db, request, li
         insert into blocks (job_no, generation, no, from_item, to_item, bytes, packed, digest, data)
         values (${job.no}, ${job.generation}, ${block.no}, ${block.from}, ${block.to}, ${lines.length}, ${stored.packed},
           ${block.digest}, ${Buffer.from(stored.data)})`);
-    if (outcome === 'stored' && request.objects !== undefined)
-      await query(
-        sql`insert into job_objects (job_no, sha256) select ${job.no}, unnest(${request.objects}::text[]) on conflict do nothing`,
-      );
+    if (outcome === 'stored') await referToObjects(query, job, request.objects);
     // A repeated block shows that a slow upload is still active, so the upload must not be deleted as abandoned.
     if (outcome === 'same' && job.state === 'submitted')
       await query(sql`update jobs set touched_at = ${nowMs} where no = ${job.no}`);
     return { outcome };
+  });
+};
+
+async function referToObjects(query: Query, { no }: FactsRow, objects: readonly string[] | undefined): Promise<void> {
+  if (objects !== undefined)
+    await query(
+      sql`insert into job_objects (job_no, sha256) select ${no}, unnest(${objects}::text[]) on conflict do nothing`,
+    );
+}
+
+export const keepResults: StoreOperation<'keepResults'> = async (db, request, bytes) => {
+  const { rows = [], gaps = [], totals } = request;
+  const data = await Promise.all(sliceRows(rows, bytes).map(pack));
+  return db.runTransaction(async (query) => {
+    const job = await lockJob(query, request.job, 'no key update');
+    checkKeptResults(job);
+    const outputs = rows.flatMap((row, i) => (data[i] ? { job, row, failed: false, data: data[i] } : []));
+    if (outputs.length > 0) await query(sql`${createOutputInsert(outputs)} on conflict do nothing`);
+    const parts = gaps.map(({ from, to }) => createPart('map', from, to, 0));
+    const open = parts.map((part) => openJson(createPartKey(job.no, job.generation, part), part));
+    if (open.length > 0) await query(createOpenInsert(open));
+    await referToObjects(query, job, request.objects);
+    const { cut, kept } = totals ?? job;
+    await query(sql`update jobs set cut = ${cut}, kept = ${kept}, touched_at = ${nowMs} where no = ${job.no}`);
+    return {};
   });
 };
 

@@ -16,6 +16,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     id: spec.job,
     name: spec.name,
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
+    ...(spec.options.reuse && { reused: { of: spec.options.reuse, items: record.kept ?? 0 } }),
     ...(spec.retry?.mixed && { mixedResults: spec.retry.mixed }),
     ...(spec.options.outputFiles === true ? { outputFiles: true } : {}),
     ...(spec.notes && { notes: spec.notes }),

@@ -98,6 +98,24 @@ export const stageOutput = defineOperation(
   z.object({ outcome: z.enum(['staged', 'staleAttempt', 'jobEnded']) }),
 );
 
+/**
+ * Gives a job results of an earlier job, before it is sealed. The raw bytes of the request are the rows, in order. A submission sends
+ * several requests, and the last one has `totals`. Idempotent.
+ */
+export const keepResults = defineOperation(
+  'store.keep-results',
+  z.object({
+    job: jobIdSchema,
+    rows: z.array(outputRowSchema).max(1024).optional(),
+    objects: z.array(digestSchema).max(limits.objectsPerRequestMax).optional().describe('objects of the kept files'),
+    gaps: z.array(rangeSchema).max(1000).optional().describe('items without a result; each range becomes a part'),
+    totals: z
+      .object({ kept: count('items with a result'), cut: count('end of the last kept item (exclusive)') })
+      .optional(),
+  }),
+  z.object({}),
+);
+
 /** What a script requests for a failed item: no retry (`das.Fail`), or a pause before the retry (`das.Retry`). */
 export const retryWishSchema = z
   .union([z.literal([false, 'alone']), z.int().min(0).max(limits.retryAfterMsMax)])

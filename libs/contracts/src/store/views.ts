@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { count, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
+import { count, digestSchema, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from '../values/ids.js';
 import {
   failureSchema,
   jobCountsSchema,
@@ -25,6 +25,7 @@ export const listJobs = defineOperation(
   z.object({
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
+    code: digestSchema.optional().describe('only jobs with this script or bundle'),
     sample: z.boolean().optional().describe('only trials, which other lists omit'),
     limit: z.int().min(1).max(1000).default(50),
     cursor: jobCursorSchema.optional(),

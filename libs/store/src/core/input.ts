@@ -39,7 +39,11 @@ export const getAge = ({ options }: JobSpec, createdAt: number, now: number): Pi
 export function getFirstState({ spec, items, block }: CreateRequest): FirstState {
   const { input } = spec;
   if (input.kind === 'none') return { state: 'running', sealed: true, items: 0 };
-  if (input.kind === 'range') return { state: 'running', sealed: true, items: countRangeItems(input) };
+  if (input.kind === 'range') {
+    // The job must not start before it has the results that it reuses.
+    const sealed = spec.options.reuse === undefined;
+    return { state: sealed ? 'running' : 'submitted', sealed, items: countRangeItems(input) };
+  }
   if (input.kind === 'split') return { state: 'splitting', sealed: false, items: 0 };
   if (spec.retry !== undefined) return { state: 'running', sealed: true, items: items ?? 0 };
   if (items === undefined && block === undefined) return { state: 'submitted', sealed: false, items: 0 };
@@ -107,6 +111,11 @@ export function isAttemptLive(
 
 const isSameBlock = (a: BlockHead, b: BlockHead): boolean =>
   a.digest === b.digest && a.from === b.from && a.to === b.to;
+
+/** @throws InvalidRequestError unless the job can still get results of an earlier job. */
+export function checkKeptResults({ state }: Pick<JobFacts, 'state'>): void {
+  if (state !== 'submitted') throw createRequestError('job', 'a job that is still being submitted');
+}
 
 /**
  * Decides whether an upload is complete. The request can be repeated.

@@ -32,7 +32,7 @@ export interface MemoryJob {
   inputOf: MemoryJob | undefined;
   /** Earlier jobs whose results also belong to the result of this job. Only set for a retry. */
   resultsOf: readonly MemoryJob[];
-  /** Number of items whose results come from the jobs in `resultsOf`. */
+  /** Number of items whose results come from earlier jobs. */
   kept: number;
   spec: JobSpec;
   state: JobState;

@@ -90,6 +90,7 @@ export const listJobs: MemoryOperation<'listJobs'> = (context, request) => {
     .reverse()
     .filter(isAfter)
     .filter(({ state }) => request.state === undefined || state === request.state)
+    .filter(({ spec }) => request.code === undefined || request.code === spec.code)
     .filter(({ spec }) => request.once === undefined || request.once === (spec.command?.once === true))
     .filter(({ spec }) => (spec.options.sample !== undefined) === (request.sample ?? false));
   const views = rest

@@ -6,7 +6,8 @@ import { checkRows, isRowInside } from '../core/commit-check.js';
 import type { PartTally } from '../core/advance-decision.js';
 import { decideAdvance, decideCancel, hasEndedJob, completesJob, isWholeResult } from '../core/advance.js';
 import { decideSave } from '../core/save-plan.js';
-import { toOpenPart, isPartOpen, mayCommit } from '../core/parts.js';
+import { checkKeptResults } from '../core/input.js';
+import { createPart, toOpenPart, isPartOpen, mayCommit } from '../core/parts.js';
 import { cancelFailure, pages, createStagedRowsFault } from '../ports/reply-pages.js';
 import { sliceRows } from '../ports/request-checks.js';
 import {
@@ -95,6 +96,17 @@ function toMemoryRows(rows: readonly OutputRow[], raw: Uint8Array): MemoryRow[] 
   const data = sliceRows(rows, raw);
   return rows.map((row, i) => ({ ...row, failed: false, data: (data[i] ?? new Uint8Array()).slice() }));
 }
+
+export const keepResults: MemoryOperation<'keepResults'> = (context, request, raw) => {
+  const { rows = [], objects = [], gaps = [], totals } = request;
+  const job = requireJob(context, request.job);
+  checkKeptResults(job);
+  for (const row of toMemoryRows(rows, raw)) job.outputs.set(toOutputKey(row), row);
+  for (const sha256 of objects) job.objects.add(sha256);
+  for (const part of gaps.map(({ from, to }) => createPart('map', from, to, 0))) job.parts.set(part.part, part);
+  Object.assign(job, totals);
+  return {};
+};
 
 export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw) => {
   const job = requireJob(context, request.attempt.job);

@@ -24,6 +24,7 @@ export interface OutboxRow {
 export const storeOperations = {
   createJob: { operation: contracts.createJob, raw: 'request' },
   appendBlock: { operation: contracts.appendBlock, raw: 'request' },
+  keepResults: { operation: contracts.keepResults, raw: 'request' },
   sealJob: { operation: contracts.sealJob },
   abandonJob: { operation: contracts.abandonJob },
   restartSplit: { operation: contracts.restartSplit },

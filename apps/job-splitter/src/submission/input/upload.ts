@@ -47,6 +47,8 @@ export class Upload {
     private readonly creation: JobCreator,
     private readonly job: NewJob,
   ) {
+    const { input } = job.spec;
+    if (input.kind === 'range') this.#items = input.to - input.from;
     const reserve = (): void => void this.#create();
     this.#unschedule = job.keyed === undefined ? () => undefined : clock.callAfter(apiLimits.keyReserveMs, reserve);
   }
@@ -89,13 +91,13 @@ export class Upload {
 
   async finish(): Promise<JobRecord> {
     this.#unschedule();
-    if (this.#creating === undefined) return this.#createWhole();
-    await this.#creating;
+    if (this.#creating === undefined && this.job.prepare === undefined) return this.#createWhole();
+    await this.#create();
     await this.#sendFirst();
     await this.#sent;
-    return this.#earlier === undefined
-      ? this.store.retry(uploadTimeoutMs, () => this.#seal())
-      : this.#findSameJob(this.#earlier);
+    if (this.#earlier !== undefined) return this.#findSameJob(this.#earlier);
+    await this.job.prepare?.(this.#items);
+    return this.store.retry(uploadTimeoutMs, () => this.#seal());
   }
 
   /** Stops the timer. Call it when the upload ends. */

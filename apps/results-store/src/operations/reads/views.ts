@@ -68,9 +68,10 @@ export const listJobs: StoreOperation<'listJobs'> = async (db, request) => {
   };
 };
 
-function selectNewest(db: Database, { state, once, sample = false, cursor }: StoreRequest<'listJobs'>) {
+function selectNewest(db: Database, { state, code, once, sample = false, cursor }: StoreRequest<'listJobs'>) {
   const jobs = db.createQueryBuilder().select('*').from(JobEntity, 'job').where({ is_sample: sample });
   if (state !== undefined) jobs.andWhere({ state });
+  if (code !== undefined) jobs.andWhere({ code });
   if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
   if (cursor !== undefined) jobs.andWhere('(job.created_at, job.id) < (:createdAt, :job)', parseJobCursor(cursor));
   return jobs.orderBy({ created_at: 'DESC', id: 'DESC' });

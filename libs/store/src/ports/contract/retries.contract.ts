@@ -21,6 +21,24 @@ async function run(s: Scenario, job: JobId, part: string, outcome: Parameters<Sc
 
 /** Tests jobs that continue an ended job. */
 export function retryRules(given: NewScenario): void {
+  describe('a job that reuses results', () => {
+    it('starts with the kept rows and with parts for the gaps, also if its requests are repeated', async () => {
+      const s = await given();
+      const spec = createJobSpec({ input: { kind: 'range', from: 0, to: 6 }, options: { reuse: 'last' } });
+      const { job } = spec;
+      expect((await s.store.createJob({ spec, codeText: code }, none)).job.state).toBe('submitted');
+      const rows = [0, 3].map((from) => ({ kind: 'map' as const, bucket: 0, from, to: from + 1, seq: 0, bytes: 2 }));
+      const request = { job, rows, gaps: [{ from: 1, to: 3 }], totals: { kept: 2, cut: 4 } };
+      const keep = () => s.store.keepResults(request, Buffer.from('0\n3\n'));
+      await Promise.all([keep(), keep()]);
+      expect((await s.store.sealJob({ job, generation: 1, items: 6 })).job).toMatchObject({ cut: 4, kept: 2 });
+      expect(await s.readCounts(job)).toMatchObject({ committed: 2, failed: 0, open: 1 });
+      await run(s, job, 'map:1-3');
+      expect(await s.readOutput(job, { contiguousFrom: 0 })).toBe(createLines(0, 4));
+      await expect(keep()).rejects.toMatchObject({ code: 'REQUEST_INVALID' });
+    });
+  });
+
   describe('a retry', () => {
     let s: Scenario;
     beforeEach(async () => void (s = await given()));

@@ -1,0 +1,47 @@
+import { type OutputRow, keepResults, limits } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import type { StoreClient } from '@das/store-client';
+
+/** Maximum size of a row (bytes). A request is sent when it has this size, so it never exceeds a page. */
+const rowBytesMax = limits.pageBytesMax / 2;
+const rowsPerRequestMax = 1_000;
+
+/** Writes kept output to a job that has not started. The items may arrive in any order. */
+export class KeptRows {
+  #rows: OutputRow[] = [];
+  #chunks: Uint8Array[] = [];
+  #bytes = 0;
+
+  constructor(
+    private readonly store: Pick<StoreClient, 'ask'>,
+    private readonly job: JobId,
+    private readonly kind: 'map' | 'files',
+  ) {}
+
+  /** Adds the complete output of an item. Consecutive results share a row, and a large output gets several rows. */
+  async add(item: number, output: Uint8Array): Promise<void> {
+    const { kind } = this;
+    for (let seq = 0, at = 0; at < output.length; seq++) {
+      const piece = output.subarray(at, (at = this.#findRowEnd(output, at)));
+      const last = this.#rows.at(-1);
+      const fits = last?.to === item && last.seq === 0 && last.bytes + output.length <= rowBytesMax;
+      if (kind === 'map' && fits) Object.assign(last, { to: item + 1, bytes: last.bytes + piece.length });
+      else this.#rows.push({ kind, bucket: 0, from: item, to: item + 1, seq, bytes: piece.length });
+      this.#chunks.push(piece);
+      this.#bytes += piece.length;
+      if (this.#bytes >= rowBytesMax || this.#rows.length >= rowsPerRequestMax) await this.send();
+    }
+  }
+
+  /** A row of files must end with a complete line. */
+  #findRowEnd(output: Uint8Array, from: number): number {
+    const end = from + rowBytesMax;
+    return this.kind === 'files' && end < output.length ? output.lastIndexOf(10, end - 1) + 1 : end;
+  }
+
+  /** Stores the added rows. Even without rows, the request shows the store that the submission is still active. */
+  async send(): Promise<void> {
+    await this.store.ask(keepResults, { job: this.job, rows: this.#rows }, Buffer.concat(this.#chunks));
+    [this.#rows, this.#chunks, this.#bytes] = [[], [], 0];
+  }
+}

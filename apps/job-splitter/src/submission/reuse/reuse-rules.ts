@@ -1,0 +1,95 @@
+import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
+import { Fault, type JobRecord, type JobSpec, type Range, type StoredOptions, optionFields } from '@das/contracts';
+
+/** Maximum number of items of a job that reuses results. The node keeps about 100 bytes in memory for each item. */
+export const reuseItemsMax = 1_000_000;
+/** The items without a result become about this number of parts. Their cost is unknown, so the parts must be small enough for many slots. */
+const gapPartsWanted = 1_000;
+
+export const createReuseFault = (reason: string, hint = 'submit the job without --reuse to run all items'): Fault =>
+  new Fault('REQUEST_INVALID', `reuse: ${reason}`, { field: 'reuse', hint });
+
+/** Options that do not change the result of an item. Every other option must be equal, also one that is added later. */
+const ignoredOptions: readonly (keyof StoredOptions)[] = [
+  ...(['name', 'reuse', 'sample', 'origin', 'network', 'limits', 'timeoutMs', 'deadlineMs'] as const),
+  ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'placement', 'priority', 'concurrency', 'itemsPerPart'] as const),
+];
+
+const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [
+  [language, code, bundle && filename, commandText],
+  [command?.run, command?.words],
+];
+
+/** Returns whether two jobs run the same code with the same included files. */
+export const hasSameCode = (one: JobSpec, other: JobSpec): boolean => isDeepStrictEqual(pickCode(one), pickCode(other));
+
+const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks' && input.files === true;
+
+/** Returns the values that determine the result of an item, by the names that a user knows. */
+function listCauses(spec: JobSpec): Record<string, unknown> {
+  const { options, command, params, exactParams } = spec;
+  const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name as keyof StoredOptions));
+  const toFlag = (name: string): string => optionFields.find(({ path }) => path === name)?.flag ?? name;
+  return {
+    'the code or the included files': pickCode(spec),
+    'the parameters': exactParams ?? { ...params },
+    'the kind of items': hasFiles(spec),
+    'the formats of the command': [command?.items, command?.results, command?.perItem],
+    ...Object.fromEntries(relevant.map(([name, value]) => [toFlag(name), value === false ? undefined : value])),
+  };
+}
+
+/** @throws Fault REQUEST_INVALID if the results of single items cannot be kept for this kind of job. */
+export function checkReusingJob({ functions, input, retry }: JobSpec): void {
+  if (retry !== undefined)
+    throw createReuseFault('this job takes its items from another job', 'das retry JOB keeps the results of that job');
+  if (functions.reduce) throw createReuseFault('reduce merges the results of the items, so they are not stored alone');
+  if (input.kind === 'split')
+    throw createReuseFault('split returns the items only while the job runs', 'give the items with --input');
+}
+
+/** @throws Fault REQUEST_INVALID, which names the differences, if `spec` could give other results than the earlier job. */
+export function checkSameResults({ spec: old, sealed }: JobRecord, spec: JobSpec): void {
+  if (!sealed) throw createReuseFault(`not all items of job ${old.job} are known`);
+  if (old.retry?.mixed !== undefined)
+    throw createReuseFault(`job ${old.job} has kept results from other ${old.retry.mixed.causes.join(' and ')}`);
+  const [before, now] = [listCauses(old), listCauses(spec)];
+  const differences = Object.keys({ ...before, ...now }).filter((name) => !isDeepStrictEqual(before[name], now[name]));
+  if (differences.length > 0) throw createReuseFault(`job ${old.job} differs in ${differences.join(', and in ')}`);
+}
+
+/** Returns a note if the results can depend on data outside of the job. */
+export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
+  const readsOutside = specs.some(({ options }) => options.network === true);
+  return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
+}
+
+/**
+ * Returns a function that gives equal keys to the items that have equal results. The time of a file does not count. The position counts
+ * if a command can read it.
+ */
+export function createItemKey(spec: JobSpec, codeText: string): (text: string, item: number) => string {
+  const texts = spec.command === undefined ? [] : [codeText, spec.commandText ?? '', ...spec.command.words];
+  const usesPosition = texts.some((text) => /\{n[}/.]|DAS_ITEM_NUMBER/.test(text));
+  return (text, item) => {
+    const content = hasFiles(spec) ? text.replace(/,"modifiedMs":-?\d+/, '') : text;
+    const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${content}`);
+    return hash.digest().toString('latin1', 0, 16);
+  };
+}
+
+/** Returns the parts for the items without a result before the last kept item. The leader divides the later items as usual. */
+export function listGaps(isKept: Uint8Array, itemsPerPart: number | undefined): Range[] {
+  const cut = isKept.lastIndexOf(1) + 1;
+  const missing = isKept.length - isKept.reduce((sum, kept) => sum + kept, 0);
+  const size = itemsPerPart ?? Math.ceil(missing / gapPartsWanted);
+  const gaps: Range[] = [];
+  for (let from = isKept.indexOf(0); from >= 0 && from < cut;) {
+    let to = from + 1;
+    while (to - from < size && isKept[to] === 0) to += 1;
+    gaps.push({ from, to });
+    from = isKept.indexOf(0, to);
+  }
+  return gaps;
+}

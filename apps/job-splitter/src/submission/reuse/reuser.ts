@@ -1,0 +1,142 @@
+import { Injectable } from '@nestjs/common';
+import { apiLimits } from '@das/api';
+import { type JobRecord, type JobSpec, type OutputFile, keepResults, limits, listJobs } from '@das/contracts';
+import type { JobId } from '@das/kernel';
+import { StoreClient } from '@das/store-client';
+import type { NewJob } from '../job-creator.js';
+import { KeptRows } from './kept-rows.js';
+import {
+  checkReusingJob,
+  checkSameResults,
+  createItemKey,
+  createReuseFault,
+  hasSameCode,
+  listGaps,
+  listReuseNotes,
+  reuseItemsMax,
+} from './reuse-rules.js';
+import { readItemLines, readOutputLines } from './stored-lines.js';
+
+type ItemKey = ReturnType<typeof createItemKey>;
+/** The numbers that the items of the earlier job have in the new job. */
+type Moves = Map<number, number>;
+
+const gapsPerRequestMax = 1_000;
+
+/** Copies the results of equal items from an earlier job to a new one. The new job does not depend on the earlier one afterwards. */
+@Injectable()
+export class Reuser {
+  /** Repeats each request while the store is unavailable. */
+  readonly #patient: Pick<StoreClient, 'ask'> = {
+    ask: (operation, body, raw) =>
+      this.store.retry(apiLimits.storeAwayMaxMs, () => this.store.ask(operation, body, raw)),
+  };
+
+  constructor(private readonly store: StoreClient) {}
+
+  /**
+   * Returns a job that gets the results of the job in its option `reuse` before it starts. Returns a job without this option unchanged.
+   * @throws Fault JOB_NOT_FOUND; REQUEST_INVALID if the results cannot be reused.
+   */
+  async plan(job: NewJob): Promise<NewJob> {
+    const { spec } = job;
+    const { reuse } = spec.options;
+    if (reuse === undefined) return job;
+    checkReusingJob(spec);
+    const source = reuse === 'last' ? await this.#findLast(spec) : (await this.store.readJob(reuse)).record;
+    checkSameResults(source, spec);
+    const notes = [...listReuseNotes(spec, source.spec), ...(spec.notes ?? [])];
+    return {
+      ...job,
+      spec: { ...spec, notes, options: { ...spec.options, reuse: source.spec.job } },
+      prepare: (items) => this.#copyResults(source, job, items),
+    };
+  }
+
+  async #findLast(spec: JobSpec): Promise<JobRecord> {
+    let cursor: string | undefined;
+    do {
+      const { body } = await this.store.ask(listJobs, { code: spec.code, limit: 50, cursor });
+      const found = body.jobs.find((job) => job.sealed && hasSameCode(job.spec, spec));
+      if (found !== undefined) return found;
+      cursor = body.next;
+    } while (cursor !== undefined);
+    throw createReuseFault('no stored job has the same code and included files');
+  }
+
+  /** @throws Fault REQUEST_INVALID if the job has too many items; the store's faults. */
+  async #copyResults(source: JobRecord, { spec, codeText }: NewJob, items: number): Promise<void> {
+    if (items > reuseItemsMax)
+      throw createReuseFault(`the job has ${items} items, but the maximum is ${reuseItemsMax}`);
+    const { job, options } = spec;
+    const toKey = createItemKey(spec, codeText);
+    const moves = await this.#copyValues(source, job, await this.#indexItems(spec, items, toKey), toKey);
+    if (options.outputFiles === true) await this.#copyFiles(source, job, moves);
+    const isKept = new Uint8Array(items);
+    for (const item of moves.values()) isKept[item] = 1;
+    const gaps = listGaps(isKept, options.itemsPerPart);
+    for (let at = 0; at < gaps.length; at += gapsPerRequestMax)
+      await this.#patient.ask(keepResults, { job, gaps: gaps.slice(at, at + gapsPerRequestMax) });
+    await this.#patient.ask(keepResults, { job, totals: { kept: moves.size, cut: isKept.lastIndexOf(1) + 1 } });
+    // If the earlier job was deleted in the meantime, the objects of its files may be lost.
+    await this.store.readJob(source.spec.job);
+  }
+
+  /** Returns the numbers of the items of the new job by their keys, the last item first. */
+  async #indexItems(spec: JobSpec, items: number, toKey: ItemKey): Promise<Map<string, number[]>> {
+    const wanted = new Map<string, number[]>();
+    let item = 0;
+    for await (const text of readItemLines(this.#patient, { spec, generation: 1, items })) {
+      const key = toKey(text, item);
+      const equal = wanted.get(key);
+      if (equal === undefined) wanted.set(key, [item++]);
+      else equal.push(item++);
+    }
+    for (const equal of wanted.values()) equal.reverse();
+    return wanted;
+  }
+
+  async #copyValues(source: JobRecord, job: JobId, wanted: Map<string, number[]>, toKey: ItemKey): Promise<Moves> {
+    const [rows, texts] = [new KeptRows(this.#patient, job, 'map'), readItemLines(this.#patient, source)];
+    const moves: Moves = new Map();
+    let [next, text] = [0, ''];
+    for await (const page of readOutputLines(this.#patient, source, 'map')) {
+      for (const { item, bytes } of page) {
+        for (; next <= item; next++) text = (await texts.next()).value ?? '';
+        // Equal items can have different results, for example the repetitions of a random trial. So each result is used only once.
+        const target = wanted.get(toKey(text, item))?.pop();
+        if (target === undefined) continue;
+        moves.set(item, target);
+        await rows.add(target, bytes);
+      }
+      await rows.send();
+    }
+    return moves;
+  }
+
+  async #copyFiles(source: JobRecord, job: JobId, moves: Moves): Promise<void> {
+    const rows = new KeptRows(this.#patient, job, 'files');
+    let files: OutputFile[] = [];
+    const addItem = async (): Promise<void> => {
+      const item = moves.get(files[0]?.item ?? -1);
+      if (item !== undefined)
+        await rows.add(item, Buffer.from(files.map((file) => `${JSON.stringify({ ...file, item })}\n`).join('')));
+      files = [];
+    };
+    for await (const page of readOutputLines(this.#patient, source, 'files')) {
+      const kept = page
+        .map(({ bytes }) => JSON.parse(bytes.toString()) as OutputFile)
+        .filter(({ item = -1 }) => moves.has(item));
+      for (const file of kept) {
+        if (file.item !== files[0]?.item) await addItem();
+        files.push(file);
+      }
+      for (let at = 0; at < kept.length; at += limits.objectsPerRequestMax) {
+        const objects = kept.slice(at, at + limits.objectsPerRequestMax).map(({ sha256 }) => sha256);
+        await this.#patient.ask(keepResults, { job, objects });
+      }
+    }
+    await addItem();
+    await rows.send();
+  }
+}
