@@ -142,6 +142,7 @@ const cases: Record<string, Case> = {
   '--input': hasItems('"a|b"\n"x|y"\n', '--input', 'rows.txt'),
   '--files': hasItems(expect.stringContaining('"name":"ref.txt"'), '--files', 'ref.txt'),
   '--range': hasItems('4\n5\n', '--range', '4:6'),
+  '--grid': hasItems('{"a":"x","b":0}\n{"a":"x","b":1}\n', '--grid', 'a=x', '--grid', 'b=0:2'),
   '--format': hasItems('"1"\n', '--input', 'items.txt', '--format', 'lines'),
   '--delimiter': hasItems('{"a":"x","b":"y"}\n', '--input', 'rows.txt', '--delimiter', '|'),
   '--header': hasItems('{"1":"3","2":"4"}\n', '--input', 'numbers.csv', '--header'),
@@ -170,7 +171,7 @@ it('has a case for every option of das run', () => {
 
 describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) => {
   const run = (...words: readonly string[]) => {
-    const hasInput = words.some((word) => ['--input', '--files', '--range'].includes(word));
+    const hasInput = words.some((word) => ['--input', '--files', '--range', '--grid'].includes(word));
     return das('run', ...code, ...words, ...(hasInput ? [] : ['--input', 'items.txt']));
   };
 

@@ -23,6 +23,10 @@ export const inputFlags: Flags = {
     '--files <paths...>':
       'files of any size, folders or quoted patterns; each file is one item; - reads their names from standard input',
     '--range <a:b>': 'integers a to b-1 as input items, e.g. 0:1000',
+    '--grid <name=values>': [
+      'values of a field, as a,b,c or from:to; can be repeated; the items are objects with all combinations',
+      collect,
+    ],
   },
   input: {
     '--format <format>':

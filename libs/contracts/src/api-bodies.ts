@@ -50,6 +50,15 @@ const codeSchema = z.strictObject({
       'for a bundle: the file that defines the functions (default: main, job, __main__ or index, or the only script in the top directory)',
     ),
 });
+const gridSchema = z
+  .array(
+    z.union([
+      z.string().describe('`NAME=A,B,C`, or `NAME=FROM:TO` for the integers FROM..TO-1'),
+      z.strictObject({ name: z.string(), values: z.array(z.unknown()) }),
+    ]),
+  )
+  .describe('the items are objects with all combinations of the values; the last name changes fastest');
+
 export const submissionSchema = z
   .strictObject({
     code: codeSchema.optional(),
@@ -62,6 +71,7 @@ export const submissionSchema = z
           .strictObject({ items: z.array(z.unknown()).max(limits.blockItemsMax) })
           .describe('a few items in the request itself'),
         z.strictObject({ range: z.tuple([z.int(), z.int()]) }).describe('integers from..to-1'),
+        z.strictObject({ grid: gridSchema }),
         z
           .strictObject({ job: jobIdSchema, retry: retrySchema.shape.items })
           .describe('the stored items of an ended job. With `failed`, the new job keeps the existing results'),

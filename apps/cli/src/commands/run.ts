@@ -178,8 +178,9 @@ function listNextCommands(job: JobView): string[] {
 
 /** Returns the fields of the submission that the options specify. @throws UsageError. */
 export async function createSpec({ options, io }: Context<RunOptions>): Promise<Record<string, unknown>> {
-  const { input, files, range, venv } = options;
-  const sources = Object.entries({ '--input': input, '--files': files, '--range': range }).filter(([, value]) => value);
+  const { input, files, range, grid, venv } = options;
+  const flags = { '--input': input, '--files': files, '--range': range, '--grid': grid };
+  const sources = Object.entries(flags).filter(([, value]) => value);
   if (sources.length > 1) {
     const names = sources.map(([name]) => name);
     throw new UsageError(`${names.join(' and ')} cannot be combined`, { field: names.at(-1), expected: 'one of them' });
@@ -195,7 +196,7 @@ export async function createSpec({ options, io }: Context<RunOptions>): Promise<
   return {
     ...parseJobOptions(options),
     // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
-    input: range === undefined ? parseFormat(options) : { range: parseRange(range) },
+    input: range === undefined ? (grid ? { grid } : parseFormat(options)) : { range: parseRange(range) },
     params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, io.cwd)),
     venv: venv === undefined ? undefined : await resolveVenv(venv, io.cwd),
   };

@@ -18,6 +18,7 @@ export interface InputOptions extends GlobalOptions, FormatFlags {
   readonly input?: readonly string[];
   readonly files?: readonly string[];
   readonly range?: string;
+  readonly grid?: readonly string[];
 }
 
 interface Run {
@@ -30,7 +31,7 @@ interface Run {
 
 /** Checks that the options of the format have an input to which they apply. @throws UsageError. */
 export function checkFormatFlags(
-  { input, files, range, format, delimiter, header }: InputOptions,
+  { input, files, range, grid, format, delimiter, header }: InputOptions,
   isPiped: boolean,
 ): void {
   const flags = {
@@ -39,16 +40,17 @@ export function checkFormatFlags(
     [header === true ? '--header' : '--no-header']: header,
   };
   const flag = Object.entries(flags).find(([, value]) => value !== undefined)?.[0];
-  if (flag === undefined || input !== undefined || (isPiped && (files ?? range) === undefined)) return;
+  if (flag === undefined || input !== undefined || (isPiped && (files ?? range ?? grid) === undefined)) return;
   throw new UsageError(`${flag} requires --input`, { field: flag, expected: '--input FILE…, or - for standard input' });
 }
 
 /** Opens the input of `das run`: the files of `--input` or `--files`, or piped input for a command. @throws UsageError. */
 export async function openRunInput(context: Context<InputOptions>, program: Program): Promise<Upload | undefined> {
   const { options, io } = context;
-  const { input, files, range } = options;
+  const { input, files, range, grid } = options;
   const given = files ?? input;
-  if (given === undefined) return isCommand(program) && range === undefined ? openStandardInput(context) : undefined;
+  if (given === undefined)
+    return isCommand(program) && (range ?? grid) === undefined ? openStandardInput(context) : undefined;
   const format = parseFormat(options);
   const upload = await (files === undefined ? openInput(given, format, io) : openFiles(given, io));
   if (upload.skipped.length > 0) context.note(formatSkipped(upload.skipped));

@@ -16,6 +16,7 @@ const options: Readonly<Record<string, string>> = {
   'command.words': '--command',
   input: '--input',
   'input.delimiter': '--delimiter',
+  'input.grid': '--grid',
   'input.header': '--header or --no-header',
   'input.range': '--range',
   limit: '--limit',

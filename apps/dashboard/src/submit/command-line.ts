@@ -1,5 +1,5 @@
 import { type OptionField, toOptionArguments } from '@das/contracts';
-import { type Draft, type InputKind, selectFields, toCode } from './draft.js';
+import { type Draft, type InputKind, listGridLines, selectFields, toCode } from './draft.js';
 import { toFormatWords } from './input-format.js';
 
 /** Returns the command line that submits the same job. */
@@ -42,6 +42,7 @@ function toRetryWords(draft: Draft): string[] {
 function toInputWords(draft: Draft, input: InputKind, files: readonly string[]): string[] {
   const names = files.length === 0 ? ['FILE'] : files.length > 3 ? ['FILE…'] : files;
   if (input === 'numbers') return ['--range', `${draft.from}:${draft.to}`];
+  if (input === 'grid') return listGridLines(draft).flatMap((line) => ['--grid', line]);
   const format = toFormatWords(draft.format);
   if (input === 'lines') return ['--input', 'items.txt', ...format];
   if (input === 'files') return draft.isEachFile ? ['--files', ...names] : ['--input', ...names, ...format];

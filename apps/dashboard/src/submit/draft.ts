@@ -23,7 +23,7 @@ export const kinds: Readonly<Record<Kind, { readonly name: string; readonly file
 };
 
 /** Where the items come from. `split`: the script creates them. `none`: the script needs none. `job`: the items of an earlier job. */
-export type InputKind = 'split' | 'none' | 'numbers' | 'lines' | 'files' | 'job';
+export type InputKind = 'split' | 'none' | 'numbers' | 'grid' | 'lines' | 'files' | 'job';
 
 /**
  * The values that the user has entered in the form. Numbers are texts, because a field can be incomplete. Files are not part of the draft,
@@ -36,6 +36,8 @@ export interface Draft {
   readonly input: Exclude<InputKind, 'split' | 'none'>;
   readonly from: string;
   readonly to: string;
+  /** One `NAME=VALUES` on each line. */
+  readonly grid: string;
   readonly lines: string;
   /** Whether each file is one item. Otherwise the items are the lines or rows of the files. */
   readonly isEachFile: boolean;
@@ -69,6 +71,9 @@ export function toInputKind({ kind, input, source }: Draft, functions: Functions
   if (kind !== 'command' && functions?.split === true) return 'split';
   return kind !== 'command' && functions?.main === true && !functions.map ? 'none' : input;
 }
+
+/** Returns the lines of the grid that are not blank. */
+export const listGridLines = ({ grid }: Draft): string[] => grid.split('\n').flatMap((line) => line.trim() || []);
 
 /** Returns the options that the form shows for a draft. */
 export const selectFields = (fields: readonly OptionField[], { kind }: Draft): readonly OptionField[] =>
@@ -110,6 +115,7 @@ export const defaults = {
   input: 'numbers',
   from: '0',
   to: '1000',
+  grid: '',
   lines: '',
   isEachFile: false,
   format: detectedFormat,

@@ -17,6 +17,7 @@ export interface InputProps {
 const choices = [
   { kind: 'split', name: 'split()' },
   { kind: 'numbers', name: 'Numbers' },
+  { kind: 'grid', name: 'Grid' },
   { kind: 'lines', name: 'Lines' },
   { kind: 'files', name: 'Files' },
 ] as const;
@@ -72,6 +73,22 @@ function Fields({ draft, change, input, files, setFiles }: InputProps) {
           <NumberField label="End of the numbers" value={draft.to} onChange={(to) => change({ to })} />
           (excluded)
         </div>
+      );
+    case 'grid':
+      return (
+        <>
+          <textarea
+            className={ui.field}
+            aria-label="Grid"
+            placeholder={'alpha=0.1,1,10\nseed=0:3'}
+            rows={4}
+            value={draft.grid}
+            onChange={({ target }) => change({ grid: target.value })}
+            required
+            spellCheck={false}
+          />
+          <p>Each line has a name and its values. The items are all combinations.</p>
+        </>
       );
     case 'lines':
       return (

@@ -1,7 +1,7 @@
 import type { JobView, OptionField } from '@das/contracts';
 import { client } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
-import { type Draft, type InputKind, toSpec } from './draft.js';
+import { type Draft, type InputKind, listGridLines, toSpec } from './draft.js';
 import { toInputFormat } from './input-format.js';
 
 /** Number of items that a trial runs. */
@@ -75,6 +75,7 @@ async function submit({ spec, draft, input, files, header, wait }: Submission): 
   const withFormat = { ...spec, input: toInputFormat(draft.format) };
   if (input === 'lines') return sendFiles(withFormat, [new File([draft.lines], 'items.txt')], header, wait);
   if (input === 'files' && !draft.isEachFile) return sendFiles(withFormat, files, header, wait);
+  if (input === 'grid') return sendJob({ ...spec, input: { grid: listGridLines(draft) } }, header, wait);
   const given =
     input === 'numbers'
       ? { input: { range: [Number(draft.from), Number(draft.to)] } }

@@ -8,6 +8,7 @@ import { type Block, BlockBuilder } from './input/block-builder.js';
 import { createItemTooLargeFault } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
+import { describeGrid, formatGridItems, parseGrid } from './input/grid.js';
 import type { InputBlocks } from './input/uploads.js';
 
 /** The input that arrives next to a submission. */
@@ -26,12 +27,16 @@ export function cutBlocks(
   clock: Clock,
 ): InputBlocks {
   const { input } = submission;
-  if (input !== undefined && ('items' in input || 'files' in input)) {
+  if (input !== undefined && ('items' in input || 'files' in input || 'grid' in input)) {
     if (upload !== undefined)
       throw new Fault('INPUT_UNEXPECTED', 'the items were sent twice: in the submission and as the part `input`', {
         field: 'input',
       });
-    return 'files' in input ? cutFiles([input.files], objects) : inlineBlocks(input.items);
+    if ('files' in input) return cutFiles([input.files], objects);
+    if ('items' in input) return inlineBlocks(input.items.map(formatItem));
+    const axes = parseGrid(input.grid);
+    summary.addList(describeGrid(axes));
+    return inlineBlocks(formatGridItems(axes));
   }
   if (upload === undefined || input === undefined || !('format' in input)) {
     throw new Fault('INPUT_MISSING', 'the part `input` is missing', {
@@ -45,12 +50,14 @@ export function cutBlocks(
   return cutInput(upload, { ...input, format: input.format, readsLines: readsLines(submission), summary, clock });
 }
 
-function* inlineBlocks(items: readonly unknown[]): Iterable<readonly Block[]> {
+const formatItem = (item: unknown): string => (item instanceof ExactText ? item.text : formatExactJson(item));
+
+function* inlineBlocks(items: Iterable<string>): Iterable<readonly Block[]> {
   const builder = new BlockBuilder();
   const encoder = new TextEncoder();
-  for (const [number, item] of items.entries()) {
-    const bytes = encoder.encode(item instanceof ExactText ? item.text : formatExactJson(item));
-    if (bytes.length > limits.itemBytesMax) throw createItemTooLargeFault(`item ${number} of the input`);
+  for (const item of items) {
+    const bytes = encoder.encode(item);
+    if (bytes.length > limits.itemBytesMax) throw createItemTooLargeFault(`item ${builder.items} of the input`);
     const complete = builder.add(bytes);
     if (complete.length > 0) yield complete;
   }

@@ -54,7 +54,7 @@ function findHint(path: readonly PropertyKey[] | undefined): string | undefined 
     return 'send the script as code.text, or as the part `code` of a multipart request, before the part `input`';
   if (path?.[1] === 'delimiter') return 'name one character, such as ; or |, or the word tab';
   if (path?.[0] === 'input')
-    return '{"items":[…]}, {"range":[from,to]} or {"format":"auto"|"ndjson"|"json"|"csv"|"lines"} with the part `input`';
+    return '{"items":[…]}, {"range":[from,to]}, {"grid":["a=1,2"]} or {"format":"auto"|"ndjson"|"json"|"csv"|"lines"} with the part `input`';
   return undefined;
 }
 
