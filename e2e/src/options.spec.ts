@@ -162,7 +162,7 @@ const cases: Record<string, Case> = {
   },
 };
 /** These flags have their own tests below. `--command` is a kind of job. */
-const others = ['--reuse', '--command', '--language', '--detach', '--output', '--overwrite'];
+const others = ['--reuse', '--command', '--language', '--detach', '--output', '--overwrite', '--with-items', '--follow'];
 
 it('has a case for every option of das run', () => {
   const run = buildProgram({} as ProcessIo, '0').commands.find((command) => command.name() === 'run');
@@ -231,6 +231,53 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       '1\n',
       expect.stringMatching(/^new/),
     ]);
+  });
+});
+
+describe('results with their items', () => {
+  const grid = ['--grid', 'a=x,y', '--grid', 'b=0:2'];
+  const read = (name: string) => readFile(join(folder, name), 'utf8');
+  beforeAll(() =>
+    writeFiles(folder, { 'sweep.py': 'def map(p, params):\n    return {**p, "c": 4 // (p["b"] + params["k"])}\n' }),
+  );
+
+  it('are printed while the job runs, and written as a table', async () => {
+    const { code, out } = await das(
+      'run',
+      'sweep.py',
+      ...grid,
+      '--param',
+      'k=1',
+      '--follow',
+      '--with-items',
+      '--output',
+      't.csv',
+    );
+    expect([code, out.split('\n').slice(2)]).toEqual([0, ['{"a":"y","b":0,"c":4}', '{"a":"y","b":1,"c":2}', '']]);
+    expect(await read('t.csv')).toBe('a,b,c\nx,0,4\nx,1,2\ny,0,4\ny,1,2\n');
+    expect(await das('run', '--command', 'cat', '--range', '0:2', '--follow')).toMatchObject({
+      code: 0,
+      out: '0\n1\n',
+    });
+  });
+
+  it('skip the failed items of a failed job, and name tolerated failures', async () => {
+    const failed = await das(
+      'run',
+      'sweep.py',
+      ...grid,
+      '--param',
+      'k=0',
+      '--retries',
+      '0',
+      '--follow',
+      '--with-items',
+    );
+    expect(failed).toMatchObject({ code: 1, out: expect.not.stringContaining('$failed') });
+    await das('results', 'last', '--partial', '--output', 't.tsv');
+    expect(await read('t.tsv')).toBe('a\tb\tc\nx\t1\t4\ny\t1\t4\n');
+    await das('retry', 'last', '--tolerate', '2', '--output', 't.csv');
+    expect(await read('t.csv')).toMatch(/^a,b,c,\$error\nx,0,,.*ZeroDivisionError.*\nx,1,4,\ny,0,,.*\ny,1,4,\n$/);
   });
 });
 

@@ -37,6 +37,11 @@ export const inputFlags: Flags = {
   },
 };
 
+/** Descriptions of flags that `das results` also has. */
+export const outputHelp =
+  'file for the result, created when the result is complete; a .csv or .tsv file gets a table of items and results (default: -, which is standard output)';
+export const withItemsHelp = 'write each result as an object with the fields of its item, then those of the result';
+
 /** Flags for the code, the parameters and the result of a job. */
 export const scriptFlags: Flags = {
   common: {
@@ -44,10 +49,11 @@ export const scriptFlags: Flags = {
       'parameter of the script; the value is JSON if it is valid JSON, else text; can be repeated',
       collect,
     ],
-    '--output <file>':
-      'file for the result, created when the result is complete (default: -, which is standard output)',
+    '--output <file>': outputHelp,
   },
   results: {
+    '--with-items': withItemsHelp,
+    '--follow': 'print results in order as soon as they exist; they are provisional until the job succeeds',
     '--overwrite':
       'replace files in --output-dir that have other content (default: no file is downloaded if one would be replaced)',
   },

@@ -19,7 +19,7 @@ import { showTop } from './commands/top/top.js';
 import { runWithCluster } from './commands/up/implicit-cluster.js';
 import { joinCluster, runCluster } from './commands/up/up.js';
 import { type Context, createContext } from './context.js';
-import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
+import { addJobOptions, collect, inputFlags, outputHelp, scriptFlags, withItemsHelp } from './job-options.js';
 import type { ProcessIo } from './process-io.js';
 
 type Action<Options extends GlobalOptions> = (
@@ -270,10 +270,8 @@ function addJobCommands(program: Command, bound: Bind): void {
       '--follow',
       'print results as they arrive; they are provisional until the job succeeds (exit code 1 if it fails, 130 if it is cancelled)',
     )
-    .option(
-      '--output <file>',
-      'file for the result, created when the result is complete (default: -, which is standard output)',
-    )
+    .option('--output <file>', outputHelp)
+    .option('--with-items', withItemsHelp)
     .action(bound(printResults));
   program
     .command('files <id>')

@@ -1,5 +1,5 @@
-import { type ClusterClient, followJob, readWithFailover } from '@das/client';
-import { type JobView, api, isJobEnded } from '@das/contracts';
+import { type ClusterClient, ProblemError, followJob, readWithFailover } from '@das/client';
+import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -17,7 +17,10 @@ export interface ResultsOptions extends GlobalOptions {
   readonly follow?: boolean;
   readonly partial?: boolean;
   readonly output?: string;
+  readonly withItems?: boolean;
 }
+
+type Reader = Context<Pick<ResultsOptions, 'withItems' | keyof GlobalOptions>>;
 
 type Write = (bytes: Uint8Array) => Promise<void>;
 
@@ -32,9 +35,10 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
   await client.learn();
+  for (const note of listRowNotes(job, context.options)) context.note(note);
   if (partial === true) return withJobHint(job.id, copyPartial(context, client, job, output));
   const copying =
-    follow === true && !isJobEnded(job.state)
+    follow === true && !isJobEnded(job.state) && findTableFormat(output) === undefined
       ? copy(context, job, output, (write, signal) => copyFollowed(context, client, job, write, signal))
       : waitForEnd(context, client, job).then((ended) => copyResults(context, client, ended, output));
   await withJobHint(job.id, withWaitNotes({ client, job: job.id }, copying));
@@ -47,21 +51,45 @@ async function waitForEnd(context: Context, client: ClusterClient, job: JobView)
   return followJob(client, job.id, () => undefined);
 }
 
+const findTableFormat = (output = '') =>
+  (['csv', 'tsv'] as const).find((format) => output.toLowerCase().endsWith(`.${format}`));
+
+/** Returns a note if `--with-items` cannot add anything to the result of a job. */
+export const listRowNotes = ({ functions }: JobView, { withItems }: Reader['options']): string[] =>
+  withItems === true && getResultKind(functions) !== 'map'
+    ? ['--with-items adds no items, because the result comes from reduce, gather or main']
+    : [];
+
+/** Reads a result in the form that the options and the name of the output file request. */
+function readResults(
+  context: Reader,
+  client: ClusterClient,
+  job: JobView,
+  { output, signal, ...mode }: { output?: string | undefined; signal: AbortSignal; follow?: true; partial?: true },
+): AsyncIterable<Uint8Array> {
+  const format = findTableFormat(output) ?? (context.options.withItems === true ? 'ndjson' : undefined);
+  if (format !== undefined) return readWithFailover(client, api.getRows, { job: job.id, format, ...mode }, { signal });
+  if (mode.partial) return readWithFailover(client, api.getResults, { job: job.id, partial: true }, { signal });
+  const options = { headers: acceptText(context, job), signal };
+  return mode.follow
+    ? readWithFailover(client, api.followResults, { job: job.id }, options)
+    : readWithFailover(client, api.getResults, { job: job.id }, options);
+}
+
 /** Returns the header that requests the results of a command as text instead of JSON. */
 const acceptText = ({ options }: Context, { outputFormat }: JobView): Record<string, string> =>
   outputFormat === 'text' && options.json !== true ? { accept: 'text/plain' } : {};
 
 /** Copies the result of an ended job to standard output or a file. The file appears under its final name when the result is complete. */
 export function copyResults(
-  context: Context,
+  context: Reader,
   client: ClusterClient,
   job: JobView,
   output: string | undefined,
 ): Promise<void> {
   return copy(context, job, output, async (write, signal) => {
     const nulls = new NullResults();
-    const options = { headers: acceptText(context, job), signal };
-    for await (const bytes of readWithFailover(client, api.getResults, { job: job.id }, options)) {
+    for await (const bytes of readResults(context, client, job, { output, signal })) {
       nulls.take(bytes);
       await write(bytes);
     }
@@ -74,31 +102,64 @@ export function copyResults(
  * Copies the results of the items that are done. The results are always JSON, even for a command, because each line also contains the
  * number of the item.
  */
-function copyPartial(context: Context, client: ClusterClient, job: JobView, output: string | undefined): Promise<void> {
+function copyPartial(context: Reader, client: ClusterClient, job: JobView, output: string | undefined): Promise<void> {
   return copy(context, job, output, async (write, signal) => {
-    const request = { job: job.id, partial: true };
-    for await (const bytes of readWithFailover(client, api.getResults, request, { signal })) await write(bytes);
+    for await (const bytes of readResults(context, client, job, { output, signal, partial: true })) await write(bytes);
   });
 }
 
 /** Copies results while they arrive. If the job does not succeed, prints the reason and throws. @throws ExitError. */
 async function copyFollowed(
-  context: Context,
+  context: Reader,
   client: ClusterClient,
   job: JobView,
   write: Write,
   signal: AbortSignal,
 ): Promise<void> {
-  const followed = new FollowedResult(write);
-  const options = { headers: acceptText(context, job), signal };
-  const body = readWithFailover(client, api.followResults, { job: job.id }, options);
-  for await (const bytes of body) await followed.take(bytes);
+  const followed = await takeFollowed(context, client, job, write, signal);
   // If the job restarts during the copy, its results belong to a new generation. The copy can then contain lines of both generations. So
   // the copy is valid only if the job has succeeded and its generation has not changed.
   const now = await client.call(api.getJob, { job: job.id }, { signal });
   if (now.state === 'succeeded' && now.generation === job.generation) return followed.takeKept();
   printOutcome(context, now);
   throw new ExitError(now.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
+}
+
+async function takeFollowed(
+  context: Reader,
+  client: ClusterClient,
+  job: JobView,
+  write: Write,
+  signal: AbortSignal,
+): Promise<FollowedResult> {
+  const followed = new FollowedResult(write);
+  for await (const bytes of readResults(context, client, job, { signal, follow: true })) await followed.take(bytes);
+  return followed;
+}
+
+/**
+ * Prints the results of a new job while they arrive. Returns a function for the time after the job has succeeded. It prints the last line.
+ * That function throws ExitError if the printed lines are not valid, because the job has restarted.
+ */
+export async function printFollowed(
+  context: Reader,
+  client: ClusterClient,
+  job: JobView,
+  signal: AbortSignal,
+): Promise<(ended: JobView) => Promise<void>> {
+  const followed = await takeFollowed(context, client, job, (bytes) => context.io.out(bytes), signal).catch(
+    async (thrown: unknown) => {
+      // The cluster refuses the results of a job that has already failed. The caller reports this failure.
+      if (!(thrown instanceof ProblemError)) throw thrown;
+      const { state } = await client.call(api.getJob, { job: job.id }, { signal });
+      if (state !== 'failed' && state !== 'cancelled') throw thrown;
+    },
+  );
+  return async (ended) => {
+    if (ended.generation === job.generation) return followed?.takeKept();
+    printOutcome(context, ended);
+    throw new ExitError(exitCodes.failed);
+  };
 }
 
 function printOutcome({ io, options }: Context, job: JobView): void {

@@ -21,7 +21,7 @@ import { StallWatch } from '../output/stall-watch.js';
 import { checkOutput } from '../output/destination.js';
 import { checkOutputFolder } from '../output/output-folder.js';
 import { formatDownloadCommand, noteFiles, saveFiles } from './files.js';
-import { copyResults } from './results.js';
+import { copyResults, listRowNotes, printFollowed } from './results.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { type InputOptions, checkFormatFlags, openRunInput, submitRun } from './submit-run.js';
 
@@ -33,6 +33,8 @@ export interface RunOptions extends InputOptions, CommandOptions, PlacementOptio
   readonly output?: string;
   readonly outputDir?: string;
   readonly overwrite?: boolean;
+  readonly withItems?: boolean;
+  readonly follow?: boolean;
   /** Set by `das sync`, which cancels a job in order to start a newer one. */
   readonly repeats?: boolean;
 }
@@ -61,6 +63,9 @@ export async function runJob(
   const client = await context.createClient();
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
   const removeListener = io.onInterrupt(() => interrupt.press());
+  // Progress and results are read side by side. If one reader fails, the other one must not keep this process running.
+  const stop = new AbortController();
+  const signal = AbortSignal.any([interrupt.signal, stop.signal]);
   try {
     const job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
@@ -71,19 +76,33 @@ export async function runJob(
     if (options.json !== true) io.err(`job ${job.id}`);
     if (job.input !== undefined) io.err(formatInput(job, options.json === true));
     const downloads = listDownloads(job, options);
-    const ended = await withJobHint(job.id, watch(context, client, job, interrupt), downloads);
+    const following = options.follow === true ? printFollowed(context, client, job, signal) : undefined;
+    const watching = Promise.all([watch(context, client, job, interrupt, signal), following]);
+    const [ended, printRest] = await withJobHint(job.id, watching, downloads);
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
     removeListener();
+    if (ended.state === 'succeeded') await printRest?.(ended);
     await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), downloads);
   } finally {
     removeListener();
     interrupt.close();
+    stop.abort();
   }
 }
 
 /** Returns the commands that download the output of a job to the places that the options name. */
-const listDownloads = ({ id }: JobView, { output, outputDir }: RunOptions): string[] => [
-  ...(output === undefined ? [] : [formatShellWords(['das', 'results', id, '--output', output])]),
+const listDownloads = ({ id }: JobView, { output, outputDir, withItems }: RunOptions): string[] => [
+  ...(output === undefined && withItems !== true
+    ? []
+    : [
+        formatShellWords([
+          'das',
+          'results',
+          id,
+          ...(output === undefined ? [] : ['--output', output]),
+          ...(withItems === true ? ['--with-items'] : []),
+        ]),
+      ]),
   ...(outputDir === undefined ? [] : [formatShellWords(['das', 'files', id, '--output-dir', outputDir])]),
 ];
 
@@ -92,6 +111,7 @@ function listNotes(job: JobView, options: RunOptions): string[] {
   const mixed = formatMixedResults(job);
   return [
     ...(job.notes ?? []),
+    ...listRowNotes(job, options),
     ...(mixed === undefined ? [] : [`${mixed}; \`das retry ${job.id} --all\` runs all items again`]),
     ...(options.detach === true
       ? listDownloads(job, options).map(
@@ -106,15 +126,17 @@ async function watch(
   client: ClusterClient,
   job: JobView,
   interrupt: RunInterrupt,
+  signal: AbortSignal,
 ): Promise<JobView> {
   const { io, options, clock } = context;
   const view = createProgressView({
-    terminal: io.terminal,
+    // A progress bar would overwrite the results.
+    terminal: io.terminal && options.follow !== true,
     json: options.json === true,
     writeErr: io.err,
     clock,
   });
-  const readJob = (): Promise<JobView> => client.call(api.getJob, { job: job.id }, { signal: interrupt.signal });
+  const readJob = (): Promise<JobView> => client.call(api.getJob, { job: job.id }, { signal });
   const stalls = new StallWatch(clock, readJob, (note) => view.showEvent(note));
   const onEvent = (event: JobEvent): void => {
     stalls.handleEvent(event);
@@ -122,8 +144,8 @@ async function watch(
   };
   const note = (message: string): void => view.showEvent({ event: 'note', job: job.id, at: clock.now(), message });
   const follow = async (): Promise<JobView> => {
-    await client.learn(interrupt.signal);
-    return followJob(client, job.id, onEvent, interrupt.signal);
+    await client.learn(signal);
+    return followJob(client, job.id, onEvent, signal);
   };
   try {
     return await withWaitNotes({ client, job: job.id, note }, interrupt.waitFor(follow()));
@@ -147,7 +169,8 @@ async function finish(
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
     if (options.outputDir === undefined) noteFiles(context, job);
     else await saveFiles(context, job.id, options.outputDir);
-    if (options.outputDir !== undefined && options.output === undefined) return;
+    if (options.follow === true && (options.output ?? '-') === '-') return;
+    if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
     return copyResults(context, client, job, options.output);
   }
   if (options.json !== true && job.state === 'failed') io.err(`  more: ${listNextCommands(job).join(', ')}`);
@@ -192,6 +215,11 @@ export async function createSpec({ options, io }: Context<RunOptions>): Promise<
       hint,
     });
   }
+  if (options.detach === true && options.follow === true)
+    throw new UsageError('--follow cannot be used with --detach', {
+      field: '--follow',
+      hint: 'use `das results ID --follow`',
+    });
   checkFormatFlags(options, io.piped);
   return {
     ...parseJobOptions(options),

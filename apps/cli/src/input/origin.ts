@@ -16,6 +16,7 @@ type Source = Origin['sources'][number];
 interface Outputs {
   readonly output?: string;
   readonly outputDir?: string;
+  readonly withItems?: boolean;
 }
 
 interface LocalOptions extends Outputs {
@@ -49,6 +50,7 @@ export function createOrigin(
     client: getClient(),
     output: output === undefined || output === '-' ? undefined : resolve(cwd, output),
     outputDir: outputDir === undefined ? undefined : resolve(cwd, outputDir),
+    withItems: options.withItems,
     sources: sources.slice(0, limits.originSourcesMax),
   };
 }
@@ -76,7 +78,7 @@ export async function recallOutputs(
     recalled[key] = path;
     note(`the old job has ${flag} ${path}, and so does the retry`);
   }
-  return recalled;
+  return isOwn(origin) && origin.withItems === true ? { ...recalled, withItems: true } : recalled;
 }
 
 /** The path comes from the cluster. So it must not lead to a hidden file such as .bashrc, or replace a file outside the current folder. */

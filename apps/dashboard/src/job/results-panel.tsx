@@ -65,6 +65,7 @@ export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; 
           <a className={`${ui.button} ${ui.small}`} href={toSessionUrl(route, request)} download={`${job.name}.ndjson`}>
             Download
           </a>
+          {!isShort && <RowLinks job={job} />}
         </div>
       }
     >
@@ -80,6 +81,31 @@ export function ResultsPanel({ job, isShort = false }: { readonly job: JobView; 
       )}
     </Panel>
   );
+}
+
+const rowFormats = [
+  ['ndjson', 'With items'],
+  ['csv', 'CSV'],
+  ['tsv', 'TSV'],
+] as const;
+
+/** Downloads of the results together with their items. The columns of a table are known only when the job has ended. */
+function RowLinks({ job }: { readonly job: JobView }) {
+  const partial = job.state !== 'succeeded';
+  const { map, reduce, gather } = job.functions;
+  const hasItems = partial || (map && !reduce && !gather);
+  return rowFormats
+    .filter(([format]) => (format === 'ndjson' ? hasItems : hasEnded(job)))
+    .map(([format, name]) => (
+      <a
+        key={format}
+        className={`${ui.button} ${ui.small}`}
+        href={toSessionUrl('GET /v1/jobs/{id}/rows', { job: job.id, format, partial })}
+        download={`${job.name}.${format}`}
+      >
+        {name}
+      </a>
+    ));
 }
 
 function describeLines({ lines, isComplete, isCut }: Lines, hasSucceeded: boolean): string {

@@ -2,7 +2,6 @@ import { Injectable } from '@nestjs/common';
 import {
   Fault,
   type FailuresView,
-  type FileItem,
   type JobRecord,
   type PartView,
   limits,
@@ -14,7 +13,7 @@ import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../shared/config.js';
 import type { BytesPage } from '../shared/read-pages.js';
 import { type FailedPart, FailureGroups, countFailed, toGroupId } from './failure-groups.js';
-import { readItemTexts } from './item-texts.js';
+import { readItemTexts, toShownItem } from './item-texts.js';
 import { createRestartFault } from '../shared/restarts.js';
 
 /** The last part of a page, and the generation of the job when the page was read. */
@@ -63,7 +62,7 @@ export class Failures {
     const lines: Uint8Array[] = [];
     let bytes = 0;
     for (const part of parts) {
-      const line = Buffer.from(formatFailure(part, toShownInput(record, texts.get(part.from))));
+      const line = Buffer.from(formatFailure(part, toShownItem(record, texts.get(part.from))));
       if (lines.length > 0 && bytes + line.length > limits.pageBytesMax) break;
       bytes += line.length;
       lines.push(line);
@@ -90,13 +89,6 @@ function parseCursor(cursor: string): FailuresPosition {
     field: 'cursor',
     expected: '`next` of the previous page',
   });
-}
-
-/** Returns an item as the script sees it. A file has only its name and size, without its content. */
-function toShownInput({ spec: { input } }: JobRecord, text: string | undefined): string | undefined {
-  if (text === undefined || input.kind !== 'blocks' || input.files !== true) return text;
-  const { name, bytes } = JSON.parse(text) as FileItem;
-  return JSON.stringify({ name, bytes });
 }
 
 /** Formats a failure as one line. The input is inserted as text, so that its numbers keep all digits. */

@@ -1,4 +1,4 @@
-import { type JobRecord, readItems } from '@das/contracts';
+import { type FileItem, type JobRecord, readItems } from '@das/contracts';
 import type { StoreClient } from '@das/store-client';
 import type { BytesPage } from '../shared/read-pages.js';
 import { parseCursor } from './results/cursor.js';
@@ -45,6 +45,13 @@ export async function readItemPage(
   }
   const { body, raw } = await store.ask(readItems, { job, generation, from, to });
   return { bytes: raw, next: from < body.to && body.to < to ? String(body.to) : undefined };
+}
+
+/** Returns an item as the script sees it. A file has only its name and size, without its content. */
+export function toShownItem({ spec: { input } }: JobRecord, text: string | undefined): string | undefined {
+  if (text === undefined || input.kind !== 'blocks' || input.files !== true) return text;
+  const { name, bytes } = JSON.parse(text) as FileItem;
+  return JSON.stringify({ name, bytes });
 }
 
 /** Finds the range of items for the next request. The range starts with `items[start]`. Returns its exclusive end. */

@@ -16,13 +16,14 @@ import { OutputController } from './streams/output.controller.js';
 import { WaitingReasons } from './waiting-reasons.js';
 import { JobsController } from './jobs.controller.js';
 import { ResultsController } from './results/results.controller.js';
+import { RowsController } from './results/rows.controller.js';
 
 const services = [Jobs, JobSignals, WaitingReasons, Results];
 
 /** Existing jobs: their state, results, files, events and logs. */
 @Module({
   imports: [SharedModule, ObjectsModule],
-  controllers: [JobsController, ResultsController, FilesController, EventsController, OutputController],
+  controllers: [JobsController, ResultsController, RowsController, FilesController, EventsController, OutputController],
   providers: [...services, FollowResults, PartialResults, Failures, JobFiles, JobStream, CommandOutput],
   exports: services,
 })

@@ -35,6 +35,20 @@ export const followResults = defineRoute({
   download: { 'application/x-ndjson': text, ...getResults.download },
 });
 
+export const getRows = defineRoute({
+  summary:
+    'Get the result as rows: the fields of each item, then those of its result. If the result belongs to no single items, ' +
+    'the rows contain only its fields.',
+  http: 'GET /v1/jobs/{id}/rows',
+  scope: 'read',
+  request: ofJob.extend({
+    format: z.enum(['ndjson', 'csv', 'tsv']).default('ndjson'),
+    partial: flag('return a row for each item that is done; for csv and tsv, the job must have ended'),
+    follow: flag('stream the rows while the job runs, like its results; only for ndjson'),
+  }),
+  download: { 'application/x-ndjson': text, 'text/csv': text, 'text/tab-separated-values': text },
+});
+
 export const listFailures = defineApiOperation('jobs.failures', {
   summary: 'List why items failed: one group for each code, exception and raising line, or reason of a command.',
   http: 'GET /v1/jobs/{id}/failures',

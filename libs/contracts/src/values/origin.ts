@@ -9,6 +9,7 @@ export const originSchema = z
     client: z.string().max(400).describe('user and machine that have these files'),
     output: pathSchema.optional().describe('absolute path of --output'),
     outputDir: pathSchema.optional().describe('absolute path of --output-dir'),
+    withItems: z.boolean().optional().describe('whether --with-items was given'),
     sources: z
       .array(
         z.strictObject({

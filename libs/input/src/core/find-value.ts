@@ -1,25 +1,32 @@
 /** Returns the text of the value at a path of keys, or undefined if there is none. `json` must be valid JSON. */
 export function findValue(json: string, path: readonly string[]): string | undefined {
   let text: string | undefined = json;
-  for (const key of path) text = text && findMember(text, key);
+  for (const key of path) text = text && listMembers(text)?.get(key);
   return text;
 }
 
-/** Returns the text of a member of an object. If a key occurs several times, the last member counts, as for `JSON.parse`. */
-function findMember(json: string, key: string): string | undefined {
-  let found: string | undefined;
+/**
+ * Returns the JSON text of each member of an object, in order, or undefined for another value. If a key occurs several times, the last
+ * member counts, as for `JSON.parse`. `json` must be valid JSON.
+ */
+export function listMembers(json: string): Map<string, string> | undefined {
+  const found = new Map<string, string>();
   let at = skipSpace(json, 0);
   if (json[at] !== '{') return undefined;
   for (at = skipSpace(json, at + 1); json[at] !== '}'; at = skipSpace(json, at)) {
     const keyEnd = findStringEnd(json, at);
     const from = skipSpace(json, skipSpace(json, keyEnd) + 1);
     const to = findValueEnd(json, from);
-    if (JSON.parse(json.slice(at, keyEnd)) === key) found = json.slice(from, to);
+    found.set(JSON.parse(json.slice(at, keyEnd)) as string, json.slice(from, to));
     at = skipSpace(json, to);
     if (json[at] === ',') at += 1;
   }
   return found;
 }
+
+/** Returns the JSON text of an object from the texts of its members. */
+export const formatMembers = (members: Iterable<readonly [string, string]>): string =>
+  `{${Array.from(members, ([key, text]) => `${JSON.stringify(key)}:${text}`).join(',')}}`;
 
 function skipSpace(json: string, at: number): number {
   while (/\s/.test(json.charAt(at))) at += 1;
