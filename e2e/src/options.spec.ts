@@ -281,6 +281,18 @@ describe('results with their items', () => {
   });
 });
 
+describe('a command with fields', () => {
+  it('reads a table, and is refused with the list of fields if it names another one, also as a retry', async () => {
+    await writeFiles(folder, { 'people.csv': 'name,town\n"a; b",x/y.z\n' });
+    const run = (command: string) => das('run', '--input', 'people.csv', '--command', command);
+    expect(await run("echo {name} {town/.} | awk '{print}'")).toMatchObject({ code: 0, out: 'a; b y\n' });
+    const refusal = { code: 2, err: expect.stringContaining('{name}, {town}') };
+    expect(await run('echo {twon}')).toMatchObject(refusal);
+    expect(await das('retry', 'last', '--all', '--command', 'echo {twon}')).toMatchObject(refusal);
+    expect(await das('retry', 'last', '--all', '--command', 'echo {town}')).toMatchObject({ code: 0, out: 'x/y.z\n' });
+  });
+});
+
 function getId({ code, out, err }: Awaited<ReturnType<typeof das>>): string {
   expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('error') });
   return out.trim();

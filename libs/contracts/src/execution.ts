@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { fieldUseSchema } from './values/placeholders.js';
 import { pendingOutputSchema } from './values/pending-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import {
@@ -113,6 +114,7 @@ export const inspectScript = defineNodeOperation(
     functions: functionsSchema.optional(),
     params: inspectedParamsSchema.optional(),
     notes: notesSchema.optional(),
+    fieldUses: z.array(fieldUseSchema).readonly().optional().describe('for shell text: its names in braces'),
     fault: syntaxErrorSchema.optional(),
   }),
 );

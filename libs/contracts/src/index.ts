@@ -5,6 +5,7 @@ export * from './command.js';
 export * from './values/language.js';
 export * from './values/resources.js';
 export * from './values/node-limits.js';
+export * from './values/placeholders.js';
 export * from './values/placement.js';
 export * from './values/output-frames.js';
 export * from './values/waiting.js';

@@ -129,6 +129,7 @@ export const jobSpecSchema = z.object({
   code: digestSchema,
   command: commandSchema.optional().describe('how the command runs; only for the language `command`'),
   commandText: z.string().optional().describe('text of a command whose `code` is the bundle of its included files'),
+  fields: z.array(z.string()).optional().describe('fields of the items that the command uses as placeholders'),
   bundle: bundleSchema.optional(),
   functions: functionsSchema,
   input: inputKindSchema,

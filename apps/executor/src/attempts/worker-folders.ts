@@ -28,6 +28,7 @@ export async function bindScript(
     params,
     exactParams,
     command,
+    fields: spec.fields,
     strictJson: spec.options.strictJson,
     ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
     ...folders,

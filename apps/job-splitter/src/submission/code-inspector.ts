@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import type { Functions, JobSpec } from '@das/contracts';
+import type { FieldUse, Functions, JobSpec } from '@das/contracts';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
 import type { ParamsSchema } from './params.js';
@@ -19,6 +19,8 @@ interface InspectedCode {
   /** The parameters that the script describes. */
   readonly schema: ParamsSchema | undefined;
   readonly notes: readonly string[];
+  /** The names in braces in a command. */
+  readonly fieldUses: readonly FieldUse[];
 }
 
 /** Checks the code of submissions, whether it is a text, an archive or a stored bundle. */
@@ -34,7 +36,8 @@ export class CodeInspector {
     const bundle = await this.resolveBundle(given.code, archive);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
-    const { functions: defined, entry, language, params: schema, notes = [] } = await this.scripts.inspect(submission);
+    const inspected = await this.scripts.inspect(submission);
+    const { functions: defined, entry, language, params: schema } = inspected;
     const known = { ...submission, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle
       ? {
@@ -45,8 +48,9 @@ export class CodeInspector {
           commandText: submission.command && submission.code.text,
         }
       : { language, filename: entry, code: sha256Hex(submission.code.text) };
-    // The notes are about placeholders, and a command that runs once has none.
-    return { submission, known, defined, code, schema, notes: submission.command?.once === true ? [] : notes };
+    // Notes and fields concern placeholders, and a command that runs once has none.
+    const { notes = [], fieldUses = [] } = submission.command?.once === true ? {} : inspected;
+    return { submission, known, defined, code, schema, notes, fieldUses };
   }
 
   private async resolveBundle(

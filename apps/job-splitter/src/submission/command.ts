@@ -1,4 +1,4 @@
-import { type CommandSpec, Fault, type Functions, type Submission, commandSchema } from '@das/contracts';
+import { type CommandSpec, Fault, type FieldUse, type Functions, type Submission, commandSchema } from '@das/contracts';
 import type { CheckedSubmission, CheckedCode } from './checked-submission.js';
 
 /** Maximum length of one process argument in bytes (Linux: MAX_ARG_STRLEN without the final NUL). */
@@ -84,9 +84,9 @@ export const listCommandFunctions = ({ command }: Submission): Functions => ({
   main: command?.once === true,
 });
 
-/** Returns true if the command gets each line unchanged, which is the default. With `items: "json"` it gets JSON. */
-export const readsLines = ({ command }: Pick<Submission, 'command'>): boolean =>
-  command !== undefined && command.items !== 'json';
+/** Returns true if the command gets each line unchanged, which is the default. With `items: "json"` it gets JSON, and `{NAME}` needs fields. */
+export const readsLines = ({ command }: Pick<Submission, 'command'>, fieldUses: readonly FieldUse[] = []): boolean =>
+  command !== undefined && command.items !== 'json' && !fieldUses.some(({ kind }) => kind === 'required');
 
 /** Returns the name of a job that was submitted without a name. */
 export function createJobName({ language, filename, text }: CheckedCode): string {

@@ -1,4 +1,4 @@
-import { Fault, limits } from '@das/contracts';
+import { Fault, type FieldUse, limits } from '@das/contracts';
 import { ExactText, type InputFile, InputSummary, formatExactJson } from '@das/input';
 import type { Clock } from '@das/kernel';
 import type { ObjectClient } from '@das/objects';
@@ -22,7 +22,7 @@ export interface UploadedInput {
 /** Cuts the inline or uploaded items of a submission into blocks. @throws Fault INPUT_UNEXPECTED, INPUT_MISSING. */
 export function cutBlocks(
   submission: CheckedSubmission,
-  { upload, summary = new InputSummary() }: UploadedInput,
+  { upload, summary = new InputSummary(), fieldUses }: UploadedInput & { readonly fieldUses?: readonly FieldUse[] },
   objects: ObjectClient,
   clock: Clock,
 ): InputBlocks {
@@ -47,7 +47,13 @@ export function cutBlocks(
   }
   if (input.format === 'files')
     return cutFiles(readFileItems(upload, summary, objects, clock), objects, submission.sample);
-  return cutInput(upload, { ...input, format: input.format, readsLines: readsLines(submission), summary, clock });
+  return cutInput(upload, {
+    ...input,
+    format: input.format,
+    readsLines: readsLines(submission, fieldUses),
+    summary,
+    clock,
+  });
 }
 
 const formatItem = (item: unknown): string => (item instanceof ExactText ? item.text : formatExactJson(item));

@@ -3,10 +3,12 @@ import { Inject, Injectable } from '@nestjs/common';
 import { apiLimits } from '@das/api';
 import {
   Fault,
+  type FieldUse,
   type Functions,
   type Language,
   type ReplyOf,
   type RequestOf,
+  findWordFields,
   inspectScript,
   limits,
   listMembers,
@@ -28,6 +30,7 @@ interface Inspected {
   /** The parameters that the script describes. */
   readonly params?: ParamsSchema | undefined;
   readonly notes?: readonly string[] | undefined;
+  readonly fieldUses?: readonly FieldUse[] | undefined;
 }
 
 /**
@@ -55,7 +58,12 @@ export class Scripts {
     const bundle = command === undefined ? code.bundle : undefined;
     // Only the text of a shell command can be checked before it runs. Other programs cannot be checked.
     if (command !== undefined && command.run !== 'shell')
-      return { functions: listCommandFunctions(submission), entry: filename, language: 'command' };
+      return {
+        functions: listCommandFunctions(submission),
+        entry: filename,
+        language: 'command',
+        fieldUses: findWordFields(command.words),
+      };
     const about = bundle === undefined ? [filename, text] : [bundle, entry ?? ''];
     const digest = sha256Hex(
       [bundle === undefined ? 'text' : 'bundle', language ?? '', venv ?? '', ...about].join('\n'),
@@ -68,7 +76,7 @@ export class Scripts {
     if (reply.functions === undefined)
       throw new Fault('SERVICE_UNAVAILABLE', 'the executor could not parse the script');
     const params = reply.params && toParamsSchema(found.entry, reply.params);
-    const inspected = { ...found, functions: reply.functions, params, notes: reply.notes };
+    const inspected = { ...found, functions: reply.functions, params, notes: reply.notes, fieldUses: reply.fieldUses };
     this.remember(digest, inspected);
     return inspected;
   }

@@ -1,6 +1,16 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { Metrics, Nodes } from '@das/api';
-import { Fault, type JobRecord, type JobSpec, clusterStatus, jobIdSchema, noteLimits } from '@das/contracts';
+import {
+  Fault,
+  type FieldUse,
+  type JobRecord,
+  type JobSpec,
+  clusterStatus,
+  jobIdSchema,
+  limits,
+  noteLimits,
+  readItems,
+} from '@das/contracts';
 import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { JobId, NodeId, Clock } from '@das/kernel';
 import { ObjectClient, createObjectNotFoundFault } from '@das/objects';
@@ -17,8 +27,9 @@ import { completeParams } from './params.js';
 import { KeyedBody, parseKey } from './submission-key.js';
 import type { CheckedSubmission } from './checked-submission.js';
 import { type JobPlan, getDefaultBuckets, parseSubmission, planJob } from './submission.js';
+import { listFields, peekItems, resolveFields } from './input/fields.js';
 import { takeItems } from './input/take-items.js';
-import { Uploads } from './input/uploads.js';
+import { type InputBlocks, Uploads } from './input/uploads.js';
 
 export interface SubmitOptions extends UploadedInput {
   /** ID from {@link Submitter.createJobId}. The caller creates the ID first, so that it can subscribe to the job before the job exists. */
@@ -91,19 +102,27 @@ export class Submitter {
     skipped: readonly string[],
   ): Promise<JobRecord> {
     const earlier = await this.readEarlierJob(given);
-    const { submission, known, defined, code, schema, notes } = await this.inspector.inspect(given, options.archive);
+    const inspected = await this.inspector.inspect(given, options.archive);
+    const { submission, known, defined, code, schema, notes, fieldUses } = inspected;
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
     const buckets = old?.options.buckets ?? (defined.reduce ? await this.countBuckets() : 1);
     const plan = planJob(known, defined, buckets, old);
     const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission);
-    const own = { ...this.toSpec({ ...submission, params }, code, plan, options), notes: [...notes, ...skipped] };
+    const isNew = plan.input.kind === 'blocks' && earlier === undefined;
+    const cut = isNew ? cutBlocks(submission, { ...options, fieldUses }, this.objects, this.clock) : undefined;
+    const { blocks, fields } = await this.findFields(fieldUses, plan, cut, earlier);
+    const used = resolveFields(fieldUses, fields);
+    const own = {
+      ...this.toSpec({ ...submission, params }, code, plan, options),
+      fields: used.fields,
+      notes: [...notes, ...used.notes, ...skipped],
+    };
     const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
     const codeText = code.bundle === undefined ? submission.code.text : '';
     const planned = await this.reuser.plan({ spec, codeText, objects: listObjects(submission), keyed });
     const job = { ...planned, spec: { ...planned.spec, notes: limitNotes(planned.spec.notes ?? []) } };
-    if (plan.input.kind === 'blocks' && earlier === undefined) {
-      const blocks = cutBlocks(submission, options, this.objects, this.clock);
+    if (blocks !== undefined) {
       const { sample } = submission;
       return this.uploads.upload(job, sample === undefined ? blocks : takeItems(blocks, sample));
     }
@@ -113,6 +132,24 @@ export class Submitter {
       });
     if (job.prepare !== undefined) return this.uploads.upload(job, []);
     return this.creator.create(job, { items: earlier?.record.items ?? countItems(plan) });
+  }
+
+  /** Returns the fields of the first items if a command can use them, and the blocks that replace `blocks`. Files have no fields. */
+  private async findFields(
+    uses: readonly FieldUse[],
+    { input }: JobPlan,
+    blocks: InputBlocks | undefined,
+    earlier: EarlierJob | undefined,
+  ): Promise<{ blocks: InputBlocks | undefined; fields: string[] | undefined }> {
+    if (uses.length === 0 || input.kind !== 'blocks' || input.files === true) return { blocks, fields: [] };
+    if (earlier === undefined) {
+      const peeked = await peekItems(blocks ?? []);
+      return { blocks: peeked.blocks, fields: listFields(peeked.first) };
+    }
+    const { spec, generation, items } = earlier.record;
+    if (items === 0) return { blocks, fields: undefined };
+    const request = { job: spec.job, generation, from: 0, to: Math.min(items, limits.blockItemsMax) };
+    return { blocks, fields: listFields((await this.store.ask(readItems, request)).raw) };
   }
 
   /** Returns the ended job whose items the submission uses. @throws Fault JOB_NOT_FOUND; the faults of {@link checkEarlierJob}. */

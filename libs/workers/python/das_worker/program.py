@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import errno
+import json
 import os
 import re
 import signal
@@ -44,6 +45,7 @@ class Program:
         self.run = head['command']['run']
         self.text, self.variables, self.words = head['text'], head['variables'], head['words']
         self.has_placeholder = bool(self.variables) or any(len(word) > 1 for word in self.words)
+        self.has_fields = bool(head.get('fields'))
         self.per_item = head['command']['perItem'] or self.has_placeholder
         self.path = keep(self.text, head['filename']) if self.run == 'file' else None
         self.shell = find_shell()
@@ -51,12 +53,19 @@ class Program:
     def prepare(self, item: bytes = b'', number: int = 0, path: str | None = None) -> tuple[list[str], dict[str, str]]:
         """Returns the program with its arguments, and the environment variables for an item. `path`: the path of the
         file, if the item is the name of a file. Raises BadItem."""
-        values = values_of(item, number) if self.has_placeholder else {}
-        if path is not None:
-            values[''] = path
+        row = parse_row(item) if self.has_fields else None
 
         def fill(piece: str | JsonObject) -> str:
-            return piece if isinstance(piece, str) else format_value(values[piece['name']], piece, path is not None)
+            if isinstance(piece, str):
+                return piece
+            name, field = piece['name'], piece.get('field')
+            if field is not None:
+                value = to_argument(field_of(row, field), 'the field ' + field)
+                return format_value(modify(value, name[len(field) :]), piece, False)
+            if name == 'n':
+                return str(number)
+            value = path if path is not None and not name else modify(to_argument(item, 'the item'), name)
+            return format_value(value, piece, path is not None)
 
         if self.run == 'shell':
             return [self.shell, '-c', self.text, 'das'], {name: fill(piece) for name, piece in self.variables.items()}
@@ -95,22 +104,44 @@ def format_value(value: str, placeholder: JsonObject, is_file: bool) -> str:
     return './' + value if is_file and placeholder['use'] == 'argument' and value.startswith('-') else value
 
 
-def values_of(item: bytes, number: int) -> dict[str, str]:
-    """Returns the value of each placeholder for an item. Raises BadItem if an argument cannot contain the item."""
-    if b'\0' in item:
-        raise BadItem(
-            'the item contains a NUL character, which is not possible in an argument; let the command read the item from standard input'
-        )
-    if len(item) > ITEM_BYTES_MAX:
-        reason = 'the item has %d bytes, but an argument can have at most %d; without {} the command reads the item from standard input'
-        raise BadItem(reason % (len(item), ITEM_BYTES_MAX))
-    text = item.decode()
+def parse_row(item: bytes) -> object:
+    """Returns the value of an item, or None if the item is text."""
+    try:
+        return json.loads(item)
+    except ValueError:
+        return None
+
+
+def field_of(row: object, field: str) -> object:
+    """Returns a field of an item. Raises BadItem."""
+    if not isinstance(row, dict) or field not in row:
+        raise BadItem('the command uses {%s}, but the item has no such field' % field)
+    return row[field]
+
+
+def to_argument(value: object, what: str) -> str:
+    """Returns a text unchanged, and another value as JSON. Raises BadItem if an argument cannot contain it."""
+    try:
+        data = value if isinstance(value, bytes) else (value if isinstance(value, str) else encode(value)).encode()
+    except UnicodeEncodeError:
+        raise BadItem('%s contains a lone surrogate, which is not valid text' % what) from None
+    if b'\0' in data:
+        reason = '%s contains a NUL character, which is not possible in an argument; let the command read the item from standard input'
+        raise BadItem(reason % what)
+    if len(data) > ITEM_BYTES_MAX:
+        reason = '%s has %d bytes, but an argument can have at most %d; without {} the command reads the item from standard input'
+        raise BadItem(reason % (what, len(data), ITEM_BYTES_MAX))
+    return data.decode()
+
+
+def modify(text: str, modifier: str) -> str:
+    """Applies a modifier such as `/.` to the value of a placeholder."""
     folder, _, name = text.rpartition('/')
     stem, dot, _ = name.rpartition('.')
     base = stem if dot and stem else name
     bare = text[: len(text) - len(name)] + base
     folder = folder or ('/' if text.startswith('/') else '.')
-    return {'': text, 'n': str(number), '.': bare, '/': name, '//': folder, '/.': base}
+    return {'': text, '.': bare, '/': name, '//': folder, '/.': base}[modifier]
 
 
 def keep(text: str, filename: str) -> str:

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import fc from 'fast-check';
-import { compileShell } from './shell-template.js';
+import { compileShell, findShellFields } from './shell-template.js';
 
 type Shell = 'dash' | 'bash';
 /** Builds shell text from a word, or from a command that prints something. */
@@ -152,4 +152,19 @@ describe('shell text with placeholders', () => {
     ['deep arithmetic', `echo $(( ${'('.repeat(30_000)}{}${')'.repeat(30_000)} ))`],
     ['too many placeholders', '{}'.repeat(60_000)],
   ])('has a fault for %s', (_, source) => expect(compileShell(source).fault).toBeDefined());
+});
+
+describe('names in braces', () => {
+  it.each([
+    ['cp {a} "{b.c/.}" $(( {größe} + 1 ))', 'a required, b.c required, größe required'],
+    ["awk '{print}' ${HOME} # {a}", 'print quoted, HOME quoted'],
+    ['echo ${x:-{a}} {first name} {n}; exec {fd}>log', 'a optional, first name optional, n optional, fd optional'],
+    ['x=1; echo ${x} {a,b} {a..z} {1} \\{a} {}', ''],
+  ])('are found in %s', (source, expected) =>
+    expect(
+      findShellFields(source)
+        .map(({ name, kind }) => `${name} ${kind}`)
+        .join(', '),
+    ).toBe(expected),
+  );
 });

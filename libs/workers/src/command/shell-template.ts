@@ -1,6 +1,7 @@
 /** Replaces the placeholders in shell text by variables. An item never becomes shell text. The reasons are in ADR 29. */
+import { type FieldUse, isPlaceholder, mayBeOther, placeholderPattern } from '@das/contracts';
 import type { ScriptSyntaxError } from '../ports/runtime.js';
-import { type Placeholder, placeholderPattern } from './placeholders.js';
+import { type Placeholder, namePlaceholder } from './placeholders.js';
 import { findShellUses } from './shell-uses.js';
 
 export interface ShellTemplate {
@@ -15,42 +16,88 @@ export interface ShellTemplate {
 }
 
 /** Also matches `\{`, `${` and the pairs that cancel them (`\\`, `\$`, `$$`), because such a brace does not begin a placeholder. */
-const candidatePattern = new RegExp(String.raw`\\.|\$[{$]|${placeholderPattern.source}`, 'g');
+const candidatePattern = new RegExp(String.raw`\\.|\$[{$]|${placeholderPattern.source}`, 'gu');
 const markerPattern = /DAS_MARKER_\d+/g;
 /** Maximum number of placeholders. With this limit, the replaced text stays small enough to parse it at once. */
 const placeholdersMax = 2_000;
 
-/** Returns the template for shell text. The text need not be valid. */
-export function compileShell(source: string): ShellTemplate {
-  const candidates = [...source.matchAll(candidatePattern)].filter((match) => match[1] !== undefined);
+/** A text in braces, and its position. */
+interface Candidate {
+  readonly text: string;
+  readonly field: string;
+  readonly modifier: string;
+  readonly index: number;
+}
+
+const listCandidates = (source: string): Candidate[] =>
+  [...source.matchAll(candidatePattern)].flatMap(({ 0: text, 1: field, 2: modifier = '', index }) =>
+    field === undefined ? [] : [{ text, field, modifier, index }],
+  );
+
+/** Returns the names in braces in shell text, before it is known which of them are fields of the items. */
+export function findShellFields(source: string): FieldUse[] {
+  const named = listCandidates(source).filter(({ field }) => field !== '');
+  if (named.length > placeholdersMax) return named.map(({ field }) => ({ name: field, kind: 'required' }));
+  // In `{fd}>file`, bash assigns a file descriptor to a variable.
+  const isAmbiguous = ({ text, field, modifier, index }: Candidate): boolean =>
+    mayBeOther(field, modifier) || /[<>]/.test(source.charAt(index + text.length));
+  const { expanded, nested, literals } = findShellUses(mark(source, named));
+  const quoted = findMarkers(literals);
+  const uses = named.flatMap((candidate): FieldUse[] => {
+    const [name, marker] = [candidate.field, toMarker(candidate.index)];
+    if (quoted.has(marker)) return name === 'n' ? [] : [{ name, kind: 'quoted' }];
+    if (!expanded.has(marker) && !isAmbiguous(candidate)) return [];
+    return [{ name, kind: nested.has(marker) || isAmbiguous(candidate) ? 'optional' : 'required' }];
+  });
+  // Users of other tools write `${NAME}` for a field. This is a mistake unless the text assigns the variable.
+  const words = new Set(source.match(/(?<![\w${])\w+/g));
+  const variables = [...expanded.keys()].filter((name) => !words.has(name) && source.includes(`\${${name}}`));
+  return [...uses, ...variables.map((name) => ({ name, kind: 'quoted' as const }))];
+}
+
+/** Returns the template for shell text. The text need not be valid. Names in braces other than `fields` and `n` stay as they are. */
+export function compileShell(source: string, fields: readonly string[] = []): ShellTemplate {
+  const candidates = listCandidates(source).filter(({ field, modifier }) => isPlaceholder(field, modifier, fields));
   const unchanged = { text: source, variables: {}, notes: [] };
   if (candidates.length === 0) return unchanged;
   if (candidates.length > placeholdersMax)
     return { ...unchanged, fault: createFault(`the command has more than ${placeholdersMax} placeholders`) };
-  // Each placeholder becomes a variable of its own. The parser then shows where the shell would expand it, and how.
-  const { expanded, literals, evaluatesValues, error } = findShellUses(
-    replace(source, (_, at) => `\${${toMarker(at)}}`),
-  );
+  const { expanded, literals, evaluatesValues, error } = findShellUses(mark(source, candidates));
   const variables: Record<string, Placeholder> = {};
-  const text = replace(source, (name, at) => {
-    const use = expanded.get(toMarker(at));
-    if (use === undefined) return `{${name}}`;
-    const variable = addVariable(variables, { name, use, mayBeEvaluated: evaluatesValues });
+  const text = replace(source, candidates, ({ text, field, modifier, index }) => {
+    const use = expanded.get(toMarker(index));
+    if (use === undefined) return text;
+    const variable = addVariable(variables, {
+      ...namePlaceholder(field, modifier, fields),
+      use,
+      mayBeEvaluated: evaluatesValues,
+    });
     // This form is one unchanged word outside of quotes, in double quotes, in a pattern and in a here-document.
     return use === 'integer' ? `\${${variable}}` : `\${${variable}+"$${variable}"}`;
   });
-  const quoted = new Set(literals.flatMap((literal) => literal.match(markerPattern) ?? []));
-  const first = candidates.find(({ index }) => quoted.has(toMarker(index)));
-  const notes = first === undefined ? [] : [formatNote(first[0], source.slice(0, first.index).split('\n').length)];
+  const quoted = findMarkers(literals);
+  const first = candidates.find(({ field, index }) => !fields.includes(field) && quoted.has(toMarker(index)));
+  const notes = first === undefined ? [] : [formatNote(first.text, source.slice(0, first.index).split('\n').length)];
   return { text, variables, notes, ...(error !== undefined && { fault: createFault(error) }) };
 }
 
 const toMarker = (position: number): string => `DAS_MARKER_${position}`;
 
-const replace = (source: string, toText: (name: string, position: number) => string): string =>
-  source.replaceAll(candidatePattern, (match, name: string | undefined, position: number) =>
-    name === undefined ? match : toText(name, position),
-  );
+const findMarkers = (texts: readonly string[]): Set<string> =>
+  new Set(texts.flatMap((text) => text.match(markerPattern) ?? []));
+
+/** Replaces each candidate by a variable of its own. The parser then shows where the shell would expand it, and how. */
+const mark = (source: string, candidates: readonly Candidate[]): string =>
+  replace(source, candidates, ({ index }) => `\${${toMarker(index)}}`);
+
+function replace(source: string, candidates: readonly Candidate[], toText: (candidate: Candidate) => string): string {
+  let [text, end] = ['', 0];
+  for (const candidate of candidates) {
+    text += source.slice(end, candidate.index) + toText(candidate);
+    end = candidate.index + candidate.text.length;
+  }
+  return text + source.slice(end);
+}
 
 /** Returns the name of the variable for a placeholder. Equal placeholders share one, because the size of the environment is limited. */
 function addVariable(variables: Record<string, Placeholder>, placeholder: Placeholder): string {

@@ -5,6 +5,8 @@ import { type Placeholder, printsArguments } from './placeholders.js';
 export interface ShellUses {
   /** The variables that the shell expands in the form `${NAME}`, each with the use of its last expansion. */
   readonly expanded: ReadonlyMap<string, Placeholder['use']>;
+  /** Those of the expanded variables that are inside another `${…}`. */
+  readonly nested: ReadonlySet<string>;
   /** The texts that the shell takes literally, for example in single quotes. Comments are omitted. */
   readonly literals: readonly string[];
   /** True if the shell evaluates the value of a variable or the output of a command. Both can come from an item. */
@@ -22,19 +24,21 @@ const declarations: ReadonlySet<string> = new Set(['declare', 'local', 'typeset'
 /** Parses shell text without running it. */
 export function findShellUses(text: string): ShellUses {
   const expanded = new Map<string, Placeholder['use']>();
+  const nested = new Set<string>();
   const literals: string[] = [];
   const marked = new Map<SyntaxNode, Placeholder['use']>();
   let error: string | undefined;
   // The loop also visits the entries that it appends. Recursion would overflow the stack for a long expression.
-  const queue: Array<readonly [SyntaxNode, isEvaluated: boolean]> = [[parse(text), false]];
-  for (const [node, inherited] of queue) {
+  const queue: Array<readonly [SyntaxNode, isEvaluated: boolean, isNested: boolean]> = [[parse(text), false, false]];
+  for (const [node, inherited, isNested] of queue) {
     // A command inside arithmetic has ordinary words again: $(( $(wc -l < {}) + 1 )).
     const isEvaluated = node.type !== 'Script' && (inherited || marked.get(node) === 'integer');
     if (node.type === 'Script') error ??= node.errors?.[0]?.message;
     if (node.type === 'Command') for (const start of listArgumentStarts(node)) marked.set(start, 'argument');
     for (const evaluated of listEvaluated(node)) if (evaluated) marked.set(evaluated, 'integer');
     const { length } = queue;
-    forEachChild(node, (child) => queue.push([child, isEvaluated]));
+    forEachChild(node, (child) => queue.push([child, isEvaluated, isNested || node.type === 'ParameterExpansion']));
+    if (node.type === 'ParameterExpansion' && isNested) nested.add(node.parameter);
     if (node.type === 'ParameterExpansion')
       expanded.set(node.parameter, isEvaluated ? 'integer' : (marked.get(node) ?? 'text'));
     else if (queue.length === length && 'text' in node) literals.push(node.text);
@@ -42,7 +46,7 @@ export function findShellUses(text: string): ShellUses {
   const evaluatesValues = queue.some(
     ([node, inherited]) => (inherited || marked.get(node) === 'integer') && isVariable(node),
   );
-  return { expanded, literals, evaluatesValues, error };
+  return { expanded, nested, literals, evaluatesValues, error };
 }
 
 /** Returns whether a node is more than a fixed number or an operator. */

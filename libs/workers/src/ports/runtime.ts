@@ -1,4 +1,13 @@
-import type { BlockHead, CommandSpec, Functions, InspectedParams, Language, PartKind, Range } from '@das/contracts';
+import type {
+  BlockHead,
+  CommandSpec,
+  FieldUse,
+  Functions,
+  InspectedParams,
+  Language,
+  PartKind,
+  Range,
+} from '@das/contracts';
 import type { EffectiveLimits } from '../core/effective-limits.js';
 import type { Exit, Command, LaunchedProcess, LaunchContext } from '@das/sandbox';
 import type { ScriptFailure } from '../core/failures.js';
@@ -65,6 +74,8 @@ export interface ScriptJob extends ScriptText {
   readonly exactParams?: string | undefined;
   /** Describes how to run the text if the text is a command. */
   readonly command?: CommandSpec | undefined;
+  /** The fields of the items that the command uses as placeholders. */
+  readonly fields?: readonly string[] | undefined;
   /** The limits of the job. Omitted if only the limits of the node apply. */
   readonly limits?: EffectiveLimits | undefined;
 }
@@ -84,6 +95,8 @@ export interface Inspection {
   readonly params?: InspectedParams | undefined;
   /** Messages for the user about valid code that possibly does not do what the user expects. */
   readonly notes?: readonly string[] | undefined;
+  /** For shell text: its names in braces. */
+  readonly fieldUses?: readonly FieldUse[] | undefined;
 }
 
 /**

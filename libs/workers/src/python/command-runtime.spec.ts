@@ -31,6 +31,25 @@ describe('a command', () => {
     expect([odd.lines, messages(odd)]).toEqual([['1', '3'], [[1, expect.stringContaining('invalid JSON')]]]);
   });
 
+  it.each<Partial<CommandSpec>>([{}, { run: 'words', words: ['printf', '<%s>', '{a}', '{a/.}', '{n}', '{b}'] }])(
+    'gets each field as one word, and fails an item without the field: %j',
+    async (how) => {
+      const text = "printf '<%s>' {a} {a/.} {n} {b}";
+      const { worker } = await workers.load({
+        ...code,
+        text,
+        node: 'node-1',
+        command: { ...plain, ...how },
+        fields: ['a', 'n'],
+      });
+      const output = await runPart(worker, toJsonItems({ a: 'd/$(x) *.gz', n: [1] }, { n: 1 }));
+      expect([output.lines, messages(output)]).toEqual([
+        ['"<d/$(x) *.gz><$(x) *><[1]><{b}>"'],
+        [[1, expect.stringContaining('no such field')]],
+      ]);
+    },
+  );
+
   it('returns the items that were not sent', async () => {
     const { lines, failures, end } = await ran('echo {}', cutWork());
     expect([lines, failures, end.kind]).toEqual([['"1"', '"2"'], [], 'ended']);

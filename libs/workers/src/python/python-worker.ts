@@ -1,5 +1,5 @@
 import { type WordTemplate, parseWords } from '../command/placeholders.js';
-import { type ShellTemplate, compileShell } from '../command/shell-template.js';
+import { type ShellTemplate, compileShell, findShellFields } from '../command/shell-template.js';
 import type { ScriptFailure } from '../core/failures.js';
 import type { Inspection, ScriptJob, ScriptText } from '../ports/runtime.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
@@ -13,25 +13,30 @@ interface Template extends Pick<ShellTemplate, 'text' | 'variables' | 'fault'> {
 export class PythonWorker extends FramedWorker {
   override async inspect(code: ScriptText, folder?: string): Promise<Inspection> {
     if (code.language !== 'command') return super.inspect(code, folder);
-    const { text, notes, fault } = compileShell(code.text);
+    const fieldUses = findShellFields(code.text);
+    const fields = fieldUses.flatMap(({ name, kind }) => (kind === 'required' ? [name] : []));
+    const { text, notes, fault } = compileShell(code.text, fields);
     const inspection = await super.inspect({ ...code, text }, folder);
     // The message of the shell has priority, because it names the line.
-    if (inspection.fault === undefined) return fault === undefined ? { ...inspection, notes } : { fault };
+    if (inspection.fault === undefined) return fault === undefined ? { ...inspection, notes, fieldUses } : { fault };
     const line = code.text.split('\n')[inspection.fault.line - 1] ?? '';
     return { fault: { ...inspection.fault, text: line.slice(0, 300) } };
   }
 
   override async load(script: ScriptJob): Promise<ScriptFailure | undefined> {
     if (script.command === undefined) return super.load(script);
-    const { fault, ...template } = createTemplate(script.text, script.command);
+    const { fault, ...template } = createTemplate(script, script.command);
     if (fault !== undefined) return { message: `the command cannot be parsed: ${fault.message}` };
     return super.load({ ...script, ...template });
   }
 }
 
-function createTemplate(text: string, { run, words, once }: NonNullable<ScriptJob['command']>): Template {
+function createTemplate(
+  { text, fields = [] }: ScriptJob,
+  { run, words, once }: NonNullable<ScriptJob['command']>,
+): Template {
   // A command that runs once has no items, so {} has no special meaning in it.
   if (once === true) return { text, variables: {}, words: words.map((word) => [word]) };
-  if (run === 'shell') return { ...compileShell(text), words: [] };
-  return { text, variables: {}, words: parseWords(words, run === 'words' ? words[0] : undefined) };
+  if (run === 'shell') return { ...compileShell(text, fields), words: [] };
+  return { text, variables: {}, words: parseWords(words, run === 'words' ? words[0] : undefined, fields) };
 }
