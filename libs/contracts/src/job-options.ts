@@ -65,6 +65,14 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'they are discarded',
     needs: 'native',
   }),
+  fileColumns: defineOption(z.array(z.string().min(1).max(100)).min(1).max(64), {
+    flag: '--file-columns',
+    unit: 'columns',
+    group: 'input',
+    help: 'columns of the input that name files, relative to the table; the files are sent with their row',
+    fallback: 'none',
+    needs: 'rows',
+  }),
   strictJson: defineOption(z.boolean(), {
     flag: '--strict-json',
     unit: 'switch',

@@ -51,13 +51,16 @@ export class Files {
   #last;
   #small = join(process.cwd(), smallFolder);
 
-  constructor(folder) {
+  /** `columns`: if the items are rows, the columns that contain files. */
+  constructor(folder, columns) {
+    this.columns = columns;
     this.folder = folder;
     setInputFolders([folder, this.#small]);
   }
 
   /** Returns the file of an item. Deletes the file of the previous item if this worker has created that file. */
   open(number, item) {
+    if (this.columns !== undefined) return this.#openRow(join(this.folder, String(number)), item);
     if (this.#last !== undefined) removeFolder(dirname(this.#last));
     this.#last = undefined;
     const where = join(String(number), basename(item.name));
@@ -65,5 +68,12 @@ export class Files {
     this.#last = join(this.#small, where);
     const content = item.text === undefined ? Buffer.from(item.base64, 'base64') : Buffer.from(item.text);
     return createFile(item, this.#last, content);
+  }
+
+  #openRow(folder, row) {
+    const files = this.columns
+      .filter((name) => row[name])
+      .map((name) => [name, createFile(row[name], join(folder, row[name].name))]);
+    return { ...row, ...Object.fromEntries(files) };
   }
 }

@@ -1,24 +1,28 @@
 import type { Readable } from 'node:stream';
 import { type ClusterClient, ProblemError } from '@das/client';
-import type { JobView } from '@das/contracts';
+import type { JobOptions, JobView } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
 import { formatCount } from '../core/format.js';
+import { parseJobOptions } from '../core/options.js';
+import type { PlacementOptions } from '../core/placement.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
+import { openFileRows } from '../input/file-rows.js';
 import { formatSkipped } from '../input/find-files.js';
 import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { RunInterrupt } from './run-interrupt.js';
 
-export interface InputOptions extends GlobalOptions, FormatFlags {
+export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions {
   readonly input?: readonly string[];
   readonly files?: readonly string[];
   readonly range?: string;
   readonly grid?: readonly string[];
+  readonly fileColumns?: string;
 }
 
 interface Run {
@@ -46,11 +50,16 @@ export function checkFormatFlags(
 
 /** Opens the input of `das run`: the files of `--input` or `--files`, or piped input for a command. @throws UsageError. */
 export async function openRunInput(context: Context<InputOptions>, program: Program): Promise<Upload | undefined> {
+  const { fileColumns } = parseJobOptions(context.options) as Pick<JobOptions, 'fileColumns'>;
+  if (fileColumns === undefined) return openItems(context, isCommand(program));
+  return openFileRows(await openItems(context, true), fileColumns, context.io.cwd);
+}
+
+async function openItems(context: Context<InputOptions>, needsItems: boolean): Promise<Upload | undefined> {
   const { options, io } = context;
   const { input, files, range, grid } = options;
   const given = files ?? input;
-  if (given === undefined)
-    return isCommand(program) && (range ?? grid) === undefined ? openStandardInput(context) : undefined;
+  if (given === undefined) return needsItems && (range ?? grid) === undefined ? openStandardInput(context) : undefined;
   const format = parseFormat(options);
   const upload = await (files === undefined ? openInput(given, format, io) : openFiles(given, io));
   if (upload.skipped.length > 0) context.note(formatSkipped(upload.skipped));
@@ -92,7 +101,10 @@ async function submit({ context, client, interrupt, spec }: Run, program: Progra
   const sent = await interrupt.waitFor(createCodeParts(client, program.code));
   if (upload?.files !== undefined) {
     const { files, bytes } = await interrupt.waitFor(upload.files.send(client, interrupt.signal));
-    if (files > 0) context.note(`sent ${formatCount(files, 'large file')} (${formatBytes(bytes)})`);
+    if (files > 0)
+      context.note(
+        `sent ${formatCount(files, context.options.fileColumns === undefined ? 'large file' : 'file')} (${formatBytes(bytes)})`,
+      );
   }
   const input = upload && { input: upload.input };
   const parts = {

@@ -54,15 +54,18 @@ export class JobFiles {
 
   /** Yields one line for each file. The line refers to an object, or contains the content of a small file as text or base64. */
   async *readLines(): AsyncGenerator<Uint8Array, void> {
-    for (const file of this.files) {
-      const object = this.#objects.get(file);
-      const content =
-        object === undefined
-          ? toFileContent(await this.#read(file, () => readFile(file.path)))
-          : { bytes: object.bytes, object: object.sha256 };
-      const { mode, mtime } = await this.#read(file, () => stat(file.path));
-      yield Buffer.from(`${JSON.stringify({ name: file.name, ...toFileAttributes(mode, mtime), ...content })}\n`);
-    }
+    for (const file of this.files) yield Buffer.from(`${await this.describe(file)}\n`);
+  }
+
+  /** Returns the JSON text of one of the files. */
+  async describe(file: FileItem): Promise<string> {
+    const object = this.#objects.get(file);
+    const content =
+      object === undefined
+        ? toFileContent(await this.#read(file, () => readFile(file.path)))
+        : { bytes: object.bytes, object: object.sha256 };
+    const { mode, mtime } = await this.#read(file, () => stat(file.path));
+    return JSON.stringify({ name: file.name, ...toFileAttributes(mode, mtime), ...content });
   }
 
   async #sendFile(client: ClusterClient, { name }: FileItem, object: ObjectFile, signal: AbortSignal): Promise<void> {
@@ -80,7 +83,8 @@ export class JobFiles {
   /** Returns the digest and the size of a large file. Returns undefined for a small file, whose content is part of {@link readLines}. */
   async #hashLarge({ path, name }: FileItem, signal: AbortSignal): Promise<ObjectFile | undefined> {
     const { size } = await stat(path);
-    if (size <= limits.inlineFileBytes) return undefined;
+    // The files of a row must be in one folder, and a node keeps only objects there.
+    if (size <= limits.inlineFileBytes && this.option !== '--file-columns') return undefined;
     if (size > limits.objectBytesMax)
       throw new UsageError(`${name} is larger than 64 GiB`, {
         field: this.option,

@@ -105,12 +105,15 @@ export class AttemptRun {
   prepare(): void {
     this.context.code.ensure(this.spec).catch(() => undefined);
     this.#pages?.fetchFirst();
-    if (this.#hasFiles) this.#pages?.first?.then((page) => this.context.code.files?.fetch(page)).catch(() => undefined);
+    if (this.#hasFiles)
+      this.#pages?.first
+        ?.then((page) => this.context.code.files?.fetch(page, this.spec.options.fileColumns))
+        .catch(() => undefined);
   }
 
   get #hasFiles(): boolean {
-    const { input } = this.spec;
-    return input.kind === 'blocks' && input.files === true;
+    const { input, options } = this.spec;
+    return input.kind === 'blocks' && (input.files === true || options.fileColumns !== undefined);
   }
 
   get isStopped(): boolean {
@@ -254,7 +257,12 @@ export class AttemptRun {
   async #work(worker: PooledWorker): Promise<RunResult> {
     const pages = this.#pages?.next;
     if (this.#hasFiles && pages !== undefined)
-      this.#files = await this.context.code.files?.createPages(worker, pages, this.assignment.from);
+      this.#files = await this.context.code.files?.createPages(
+        worker,
+        pages,
+        this.assignment.from,
+        this.spec.options.fileColumns,
+      );
     const { stdin } = this.spec.command ?? {};
     const work = toWork(this.spec, this.assignment, {
       store: this.context.store,

@@ -29,6 +29,7 @@ export async function bindScript(
     exactParams,
     command,
     fields: spec.fields,
+    fileColumns: spec.options.fileColumns,
     strictJson: spec.options.strictJson,
     ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
     ...folders,

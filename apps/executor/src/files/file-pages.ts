@@ -1,4 +1,4 @@
-import { Fault, type FileItem, limits } from '@das/contracts';
+import { Fault, type FileItem, limits, listRowFiles } from '@das/contracts';
 import { NodeIncompatibleError, type Page, type Pages } from '@das/workers';
 import type { WorkerFiles } from './worker-files.js';
 
@@ -33,11 +33,12 @@ export class FilePages {
 
   readonly #first: number;
 
-  /** `next`: the number of the first item. */
+  /** `next`: the number of the first item. `columns`: if the items are rows, the columns that contain files. */
   constructor(
     private readonly pages: Pages,
     private readonly files: WorkerFiles,
     private next: number,
+    private readonly columns?: readonly string[],
   ) {
     this.#first = next;
   }
@@ -56,7 +57,7 @@ export class FilePages {
     let first = this.#waiting.shift();
     if (first === undefined) return undefined;
     this.#given.push(first);
-    const line = await waitForFile(first).catch((error: unknown) => this.#cutAt(first, error));
+    const line = await waitForFile(first, this.columns).catch((error: unknown) => this.#cutAt(first, error));
     if (line === undefined) return undefined;
     const lines = [line];
     // An item with a small file contains the content of the file, so it can be sent without a wait. Consecutive items of this kind are sent
@@ -99,17 +100,25 @@ export class FilePages {
     while (!this.#isCut && this.#waiting.length < aheadMax) {
       const line = await this.#readNextLine();
       if (line === undefined) return;
-      const file = JSON.parse(line.toString('utf8')) as FileItem;
-      const { name, object, bytes = 0 } = file;
+      const files = listFiles(parseItem(line), this.columns);
+      const bytes = sumBytes(files);
       this.#isCut = this.#bytes > 0 && this.#bytes + bytes > limits.inputFileBytesPerPartMax;
       if (this.#isCut) return;
       this.#bytes += bytes;
-      const ready = object === undefined ? undefined : this.files.add(this.next, name, object, file);
+      const ready = this.#fetch(files);
       ready?.catch(() => undefined);
       this.#waiting.push({ number: this.next, line, ready });
-      this.#names.push(name);
+      this.#names.push(files.map(({ name }) => name).join(', '));
       this.next += 1;
     }
+  }
+
+  #fetch(files: readonly FileItem[]): Waiting['ready'] {
+    const [file] = files;
+    if (file?.object === undefined) return undefined;
+    return this.columns === undefined
+      ? this.files.add(this.next, file.name, file.object, file)
+      : this.files.addAll(this.next, files);
   }
 
   async #readNextLine(): Promise<Buffer | undefined> {
@@ -118,15 +127,25 @@ export class FilePages {
   }
 }
 
+type Item = Record<string, unknown>;
+
+const parseItem = (line: Buffer): Item => JSON.parse(line.toString('utf8')) as Item;
+
+const listFiles = (item: Item, columns: readonly string[] | undefined): FileItem[] =>
+  columns === undefined ? [item as FileItem] : listRowFiles(item, columns);
+
+const sumBytes = (files: readonly FileItem[]): number => files.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+
 /** Returns the digests of the first files on a page, up to the maximum size of the files of one part. The part cannot use more files. */
-export function listFirstObjects({ raw }: Page): string[] {
+export function listFirstObjects({ raw }: Page, columns?: readonly string[]): string[] {
   const objects: string[] = [];
   let left = limits.inputFileBytesPerPartMax;
   for (const line of splitLines(raw)) {
-    const { object, bytes = 0 } = JSON.parse(line.toString('utf8')) as FileItem;
+    const files = listFiles(parseItem(line), columns);
+    const bytes = sumBytes(files);
     if (bytes > left && objects.length > 0) break;
     left -= bytes;
-    if (object !== undefined) objects.push(object);
+    objects.push(...files.flatMap(({ object }) => object ?? []));
   }
   return objects;
 }
@@ -135,7 +154,7 @@ export function listFirstObjects({ raw }: Page): string[] {
  * Resolves with the line of an item when the item's file is on this node. If the object is missing or damaged, only this item fails.
  * @throws NodeIncompatibleError if the file does not fit on the disk or the object storage is unavailable.
  */
-async function waitForFile({ line, ready }: Waiting): Promise<Buffer> {
+async function waitForFile({ line, ready }: Waiting, columns: readonly string[] | undefined): Promise<Buffer> {
   try {
     await ready;
     return line;
@@ -144,7 +163,9 @@ async function waitForFile({ line, ready }: Waiting): Promise<Buffer> {
     if (error.code === 'OBJECTS_FULL') throw new NodeIncompatibleError(error.code, error.message, error.hint ?? '');
     if (!error.code.startsWith('OBJECT_')) throw error;
     const unavailable = `${error.message} (${error.code}); ${error.hint ?? ''}`;
-    return Buffer.from(`${JSON.stringify({ ...(JSON.parse(line.toString('utf8')) as FileItem), unavailable })}\n`);
+    const item = parseItem(line);
+    for (const file of listFiles(item, columns)) Object.assign(file, { unavailable });
+    return Buffer.from(`${JSON.stringify(item)}\n`);
   }
 }
 

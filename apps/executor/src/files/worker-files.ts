@@ -1,6 +1,6 @@
 import { constants, statSync, utimesSync } from 'node:fs';
 import { chmod, copyFile, link, mkdir, utimes } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { FileItem, SandboxMode } from '@das/contracts';
 import type { ObjectCache } from '@das/objects';
 import { removeFolder } from '@das/sandbox';
@@ -55,6 +55,30 @@ export class WorkerFiles {
         await this.cache.space.use(bytes, () => copyFile(path, file, constants.COPYFILE_FICLONE));
         await chmod(file, executable ? 0o555 : 0o444);
         if (modifiedMs !== undefined) await utimes(file, toFileTime(modifiedMs), toFileTime(modifiedMs));
+      }
+      return remove;
+    } catch (error) {
+      await remove();
+      throw error;
+    }
+  }
+
+  /**
+   * Adds the files of a row as `item/<name>`, so that a file and its index stay next to each other. Returns a function that removes them.
+   * @throws the errors of {@link ObjectCache.lease}.
+   */
+  async addAll(item: number, files: readonly FileItem[]): Promise<() => Promise<void>> {
+    const removals: Array<() => Promise<void>> = [];
+    const remove = async (): Promise<void> => {
+      for (const removeFile of removals.splice(0)) await removeFile();
+      await removeFolder(join(this.folder, String(item)));
+    };
+    try {
+      for (const [name, file] of new Map(files.map((one) => [one.name, one]))) {
+        const folder = dirname(join(String(item), name));
+        removals.push(await this.add(folder, name, file.object ?? '', file));
+        for (let parent = dirname(folder); parent !== '.'; parent = dirname(parent))
+          await chmod(join(this.folder, parent), 0o755);
       }
       return remove;
     } catch (error) {

@@ -28,6 +28,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
   const isCommand = language === 'command' && functions.map;
   const has: Record<OptionNeed, boolean> = {
     items: functions.map,
+    rows: input.kind === 'blocks' && input.files !== true && language !== 'wasm',
     reduce: functions.reduce,
     python: language === 'python',
     command: isCommand,

@@ -85,8 +85,14 @@ export const listCommandFunctions = ({ command }: Submission): Functions => ({
 });
 
 /** Returns true if the command gets each line unchanged, which is the default. With `items: "json"` it gets JSON, and `{NAME}` needs fields. */
-export const readsLines = ({ command }: Pick<Submission, 'command'>, fieldUses: readonly FieldUse[] = []): boolean =>
-  command !== undefined && command.items !== 'json' && !fieldUses.some(({ kind }) => kind === 'required');
+export const readsLines = (
+  { command, fileColumns }: Pick<Submission, 'command' | 'fileColumns'>,
+  fieldUses: readonly FieldUse[] = [],
+): boolean =>
+  command !== undefined &&
+  command.items !== 'json' &&
+  fileColumns === undefined &&
+  !fieldUses.some(({ kind }) => kind === 'required');
 
 /** Returns the name of a job that was submitted without a name. */
 export function createJobName({ language, filename, text }: CheckedCode): string {

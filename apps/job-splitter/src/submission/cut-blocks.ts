@@ -8,6 +8,7 @@ import { type Block, BlockBuilder } from './input/block-builder.js';
 import { createItemTooLargeFault } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
+import { cutFileRows } from './input/file-rows.js';
 import { describeGrid, formatGridItems, parseGrid } from './input/grid.js';
 import type { InputBlocks } from './input/uploads.js';
 
@@ -19,10 +20,24 @@ export interface UploadedInput {
   readonly summary?: InputSummary | undefined;
 }
 
+type Source = UploadedInput & { readonly fieldUses?: readonly FieldUse[] };
+
 /** Cuts the inline or uploaded items of a submission into blocks. @throws Fault INPUT_UNEXPECTED, INPUT_MISSING. */
 export function cutBlocks(
   submission: CheckedSubmission,
-  { upload, summary = new InputSummary(), fieldUses }: UploadedInput & { readonly fieldUses?: readonly FieldUse[] },
+  source: Source,
+  objects: ObjectClient,
+  clock: Clock,
+): InputBlocks {
+  const { fileColumns } = submission;
+  if (fileColumns === undefined) return cutItems(submission, source, objects, clock);
+  source.summary?.addList(`rows with the files ${fileColumns.join(', ')}`);
+  return cutFileRows(cutItems(submission, { ...source, summary: undefined }, objects, clock), fileColumns, objects);
+}
+
+function cutItems(
+  submission: CheckedSubmission,
+  { upload, summary = new InputSummary(), fieldUses }: Source,
   objects: ObjectClient,
   clock: Clock,
 ): InputBlocks {

@@ -81,6 +81,15 @@ export function toRetry({ record: { spec: old }, counts, items }: EarlierJob, sp
       field: 'sample',
       hint: `send some of the items of GET /v1/jobs/${old.job}/items`,
     });
+  if (!isDeepStrictEqual(spec.options.fileColumns, old.options.fileColumns))
+    throw new Fault(
+      'REQUEST_INVALID',
+      `fileColumns: the items of job ${old.job} are stored, so their files cannot change`,
+      {
+        field: 'fileColumns',
+        hint: 'submit a new job with das run',
+      },
+    );
   const kept = items === 'failed' ? (counts?.committed ?? 0) : 0;
   if (kept === 0) return { of: old.job, items };
   checkKeptResults(old, spec);

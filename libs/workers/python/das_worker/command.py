@@ -12,9 +12,9 @@ from time import monotonic
 from . import failures
 from .batches import PIECE, Batches, Hopeless, Whole
 from .channel import U32, Channel
-from .encode import check_result
+from .encode import check_result, encode, to_bytes
 from .failures import Limit
-from .files import Files, open_files
+from .files import File, Files, open_files
 from .hints import NO_MEMORY, explain_command
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full, slice_end
@@ -69,10 +69,11 @@ class Command:
         item: bytes | None = None,
         number: int | None = None,
         path: str | None = None,
+        row: JsonObject | None = None,
     ) -> Run:
         """Starts the command and returns the started `Run`. Raises BadItem, or Hopeless if the command cannot be
         started."""
-        argv, variables = self.program.prepare(item or b'', number or 0, path)
+        argv, variables = self.program.prepare(item or b'', number or 0, path, row)
         env = self.env if number is None else {**self.env, **variables, 'DAS_ITEM_NUMBER': str(number)}
         try:
             return Run(self.program, argv, env, self.state, source, on_output, logger(number), self.cpu_left)
@@ -229,8 +230,10 @@ class CommandMapper:
         """Runs the command for a file. If the command contains no placeholder such as {}, it reads the file from
         standard input."""
         file = files.open(self.at, json.loads(line))
+        if files.columns is not None:
+            return self._one_row(file)
         try:
-            content = open(file, 'rb')
+            content = open(file['path'], 'rb')
         except OSError as fault:
             return self.fail(failed(fault))
         with content:
@@ -239,15 +242,30 @@ class CommandMapper:
         # result.
         self.flush()
 
-    def _one_item(self, item: bytes, path: str | None = None, source: Callable[[], bytes] | None = None) -> None:
+    def _one_row(self, row: JsonObject) -> None:
+        """Runs the command for a row with files. The item contains their paths."""
+        try:
+            paths = {name: value['path'] if isinstance(value, File) else value for name, value in row.items()}
+        except OSError as fault:
+            return self.fail(failed(fault))
+        self._one_item(to_bytes(encode(paths)), row=row)
+        self.flush()
+
+    def _one_item(
+        self,
+        item: bytes,
+        path: str | None = None,
+        source: Callable[[], bytes] | None = None,
+        row: JsonObject | None = None,
+    ) -> None:
         out = Whole(item)
         try:
             source = None if self.command.program.has_placeholder else source or out.source
             if self.command.state.output:
                 self.command.state.output.enter(
-                    self.at, item if path is None else {'name': item.decode('utf-8', 'replace')}
+                    self.at, row or (item if path is None else {'name': item.decode('utf-8', 'replace')})
                 )
-            run = self.command.start(source, out.on_output, item, self.at, path)
+            run = self.command.start(source, out.on_output, item, self.at, path, row)
             self.command.finish(run)
         except (BadItem, NotAResult, Limit) as fault:
             self.fail(failed(fault))

@@ -66,17 +66,22 @@ def decode(content: bytes) -> str:
 
 class Files:
     """The files of the items. `folder`: the folder where the executor provides larger files, as `<number>/<base
-    name>`."""
+    name>`. `columns`: if the items are rows, the columns that contain files."""
 
-    def __init__(self, folder: str) -> None:
+    def __init__(self, folder: str, columns: list[str] | None = None) -> None:
+        self.columns = columns
         self._folder = folder
         self._small = os.path.join(os.getcwd(), FOLDER)
         self._last = None
         hints.input_folders = (self._folder, self._small)
 
-    def open(self, number: int, item: JsonObject) -> File:
+    def open(self, number: int, item: JsonObject) -> JsonObject:
         """Returns the file of an item. Deletes the file of the previous item, unless the executor has fetched that
-        file."""
+        file. For a row, returns the row with a file in each of its file columns."""
+        if self.columns is not None:
+            folder = os.path.join(self._folder, str(number))
+            files = {name: item[name] for name in self.columns if item[name]}
+            return {**item, **{name: File(f, os.path.join(folder, f['name']), None) for name, f in files.items()}}
         if self._last is not None:
             remove(self._last)
             self._last = None
@@ -100,4 +105,4 @@ def remove(path: str) -> None:
 
 def open_files(head: JsonObject) -> Files | None:
     """Returns the files of the job, or None if its items are not files."""
-    return Files(head['files']) if head.get('files') else None
+    return Files(head['files'], head.get('fileColumns')) if head.get('files') else None

@@ -7,6 +7,8 @@ import os
 
 from das_sandbox.remove_folder import remove_folder
 
+from .files import File
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -43,9 +45,11 @@ class OutputFolder:
         for name, target in self._bundle:
             if not os.path.lexists(name):
                 os.symlink(target, name)
-        parent = os.path.normpath(os.path.dirname(name_of(item)))
-        if not parent.startswith(('/', '..')):
-            os.makedirs(parent, exist_ok=True)
+        files = [value for value in item.values() if isinstance(value, File)] if isinstance(item, dict) else []
+        for file in files or [item]:
+            parent = os.path.normpath(os.path.dirname(name_of(file)))
+            if not parent.startswith(('/', '..')):
+                os.makedirs(parent, exist_ok=True)
 
     def end(self) -> None:
         os.chdir(self._home)

@@ -10,6 +10,7 @@ import re
 import signal
 
 from .encode import encode
+from .files import File
 from .limited_process import start_limited
 
 TYPE_CHECKING = False
@@ -50,18 +51,20 @@ class Program:
         self.path = keep(self.text, head['filename']) if self.run == 'file' else None
         self.shell = find_shell()
 
-    def prepare(self, item: bytes = b'', number: int = 0, path: str | None = None) -> tuple[list[str], dict[str, str]]:
+    def prepare(
+        self, item: bytes = b'', number: int = 0, path: str | None = None, row: object = None
+    ) -> tuple[list[str], dict[str, str]]:
         """Returns the program with its arguments, and the environment variables for an item. `path`: the path of the
-        file, if the item is the name of a file. Raises BadItem."""
-        row = parse_row(item) if self.has_fields else None
+        file, if the item is the name of a file. `row`: the item with its files, if it has file columns. Raises BadItem."""
+        if row is None and self.has_fields:
+            row = parse_row(item)
 
         def fill(piece: str | JsonObject) -> str:
             if isinstance(piece, str):
                 return piece
             name, field = piece['name'], piece.get('field')
             if field is not None:
-                value = to_argument(field_of(row, field), 'the field ' + field)
-                return format_value(modify(value, name[len(field) :]), piece, False)
+                return format_field(field_of(row, field), piece)
             if name == 'n':
                 return str(number)
             value = path if path is not None and not name else modify(to_argument(item, 'the item'), name)
@@ -102,6 +105,15 @@ def format_value(value: str, placeholder: JsonObject, is_file: bool) -> str:
         reason = 'the shell calculates with values that may come from {%s}, so it could run a part of %r; calculate with expr instead'
         raise BadItem(reason % (placeholder['name'], value[:100]))
     return './' + value if is_file and placeholder['use'] == 'argument' and value.startswith('-') else value
+
+
+def format_field(value: object, placeholder: JsonObject) -> str:
+    """Returns the text for a placeholder that names a field. A file gives its path, and modifiers apply to its name."""
+    field = placeholder['field']
+    modifier = placeholder['name'][len(field) :]
+    if isinstance(value, File):
+        return format_value(modify(value['name'], modifier) if modifier else value['path'], placeholder, True)
+    return format_value(modify(to_argument(value, 'the field ' + field), modifier), placeholder, False)
 
 
 def parse_row(item: bytes) -> object:

@@ -15,26 +15,42 @@ const newline = 0x0a;
  * Stops reading after `max` items. The result can contain more items, because they arrive in batches, which are not cut.
  * @throws Fault REQUEST_INVALID for an invalid item; OBJECT_NOT_FOUND with the name of the file; any error of the upload.
  */
-export async function* cutFiles(
+export function cutFiles(
   files: AsyncIterable<readonly FileItem[]> | Iterable<readonly FileItem[]>,
   objects: ObjectClient,
   max = Infinity,
 ): AsyncIterable<readonly Block[]> {
+  async function* read(): AsyncGenerator<readonly ItemWithObjects[], void> {
+    for await (const batch of files)
+      yield (await withSizes(batch, objects)).map((item) => ({
+        bytes: Buffer.from(JSON.stringify(item)),
+        objects: item.object === undefined ? [] : [item.object],
+      }));
+  }
+  return cutItemsWithObjects(read(), max);
+}
+
+/** The JSON text of an item, and the objects to which it refers. */
+export interface ItemWithObjects {
+  readonly bytes: Uint8Array;
+  readonly objects: readonly string[];
+}
+
+/** Packs items into blocks that list their objects. Stops reading after the batch that reaches `max` items. */
+export async function* cutItemsWithObjects(
+  batches: AsyncIterable<readonly ItemWithObjects[]>,
+  max = Infinity,
+): AsyncIterable<readonly Block[]> {
   const builder = new BlockBuilder();
-  const names = new Map<number, string>();
+  const waiting: Array<readonly string[]> = [];
   const withObjects = (block: Block): Block => {
-    const own = new Set<string>();
-    for (let item = block.from; item < block.to; item += 1) {
-      const name = names.get(item);
-      names.delete(item);
-      if (name !== undefined) own.add(name);
-    }
+    const own = new Set(waiting.splice(0, block.to - block.from).flat());
     return own.size === 0 ? block : { ...block, objects: [...own] };
   };
-  for await (const batch of files) {
-    for (const item of await withSizes(batch, objects)) {
-      if (item.object !== undefined) names.set(builder.items, item.object);
-      const complete = builder.add(Buffer.from(JSON.stringify(item)));
+  for await (const batch of batches) {
+    for (const { bytes, objects } of batch) {
+      waiting.push(objects);
+      const complete = builder.add(bytes);
       if (complete.length > 0) yield complete.map(withObjects);
     }
     yield [];
@@ -43,7 +59,8 @@ export async function* cutFiles(
   yield builder.flush().map(withObjects);
 }
 
-async function withSizes(batch: readonly FileItem[], objects: ObjectClient): Promise<FileItem[]> {
+/** Adds the size to each file. @throws Fault OBJECT_NOT_FOUND. */
+export async function withSizes(batch: readonly FileItem[], objects: ObjectClient): Promise<FileItem[]> {
   const wanted = [...new Set(batch.flatMap(({ object }) => object ?? []))];
   const stored = new Map((await objects.find(wanted)).map(({ sha256, bytes }) => [sha256, bytes]));
   return batch.map((item) => {
