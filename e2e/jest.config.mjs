@@ -16,9 +16,10 @@ const fast = [
 ];
 /**
  * Tests that are omitted if each service has its own process (`split`), because their result would be the same. The gossip tests start no
- * services. The fault tests always use separate processes, or affect only the servers and the network.
+ * services. The fault tests always use separate processes, or affect only the servers and the network. The test of a small machine
+ * starts its cluster with `das up`.
  */
-const once = ['interop-', 'faults/(services|standby|nats-cluster|network|object-storage)'];
+const once = ['interop-', 'small-machine', 'faults/(services|standby|nats-cluster|network|object-storage)'];
 const ignored = processes === 'split' ? once : [];
 
 /**

@@ -6,18 +6,20 @@ import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import type { ExceededLimit } from '@das/workers';
 import { measureDeletedFiles } from './deleted-files.js';
-import { FolderWatch, checkMs } from './folder-watch.js';
+import { FolderWatch } from './folder-watch.js';
 import { type FolderUsage, measureFolder, measureReserve } from './measure-folder.js';
 
 const mib = 2 ** 20;
 
 describe('the watch of the folder of a worker', () => {
   type Reading = Partial<FolderUsage> & { readonly reserve?: number; readonly deletedBytes?: number };
+  let reads = 0;
   /** Shows each reading to the watch for one second. Returns the first reason for which the worker is stopped. */
   async function watch(...readings: readonly Reading[]): Promise<ExceededLimit | undefined> {
     const clock = new FakeClock();
     const stops: ExceededLimit[] = [];
     let now: Reading = {};
+    reads = 0;
     const worker = {
       place: { folder: '', account: undefined },
       process: { pid: 1 },
@@ -27,10 +29,10 @@ describe('the watch of the folder of a worker', () => {
     const disk = {
       measureFolder: async () => ({ isComplete: true, totalBytes: 0, scratchBytes: 0, outputBytes: new Map(), ...now }),
       measureDeletedFiles: async () => now.deletedBytes ?? 0,
-      measureReserve: async () => now.reserve ?? 5,
+      measureReserve: async () => ((reads += 1), now.reserve ?? 50),
     };
     new FolderWatch(worker, { scratchBytes: 10, outputFileBytes: 20 }, clock, disk).start();
-    for (now of readings) for (let ms = 0; ms < 1_000; ms += checkMs) await clock.advanceAsync(checkMs);
+    for (now of readings) for (let ms = 0; ms < 1_000; ms += 10) await clock.advanceAsync(10);
     return stops[0];
   }
   const toOutput = (sizes: Record<string, number>): Reading => ({ outputBytes: new Map(Object.entries(sizes)) });
@@ -46,6 +48,15 @@ describe('the watch of the folder of a worker', () => {
     expect(await watch(large, { ...large, reserve: 0.9 }, { ...large, reserve: 0.5 })).toBeUndefined();
     expect(await watch({ totalBytes: 9_000, reserve: 0.1 })).toBeUndefined();
     expect(await watch(large, { totalBytes: 60 * mib, reserve: 0.9 })).toEqual({ limit: 'disk' });
+  });
+
+  it.each([
+    [50, 10],
+    [2, 46],
+    [0.5, 10],
+  ])('reads the free space more often just above the reserve: %d times the reserve', async (reserve, expected) => {
+    await watch({ reserve });
+    expect(reads).toBe(expected);
   });
 
   it('stops a worker that hides files in the reserve, and no worker if another program fills the disk', async () => {

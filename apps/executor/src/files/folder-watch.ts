@@ -4,7 +4,9 @@ import { measureDeletedFiles } from './deleted-files.js';
 import { type FolderUsage, measureFolder, measureReserve } from './measure-folder.js';
 
 /** Interval at which the free space is read (ms). A fast disk fills a third of the node's reserve in this time. */
-export const checkMs = 100;
+const checkMs = 100;
+/** A small disk has a small reserve. So the free space is read more often (ms) while it is between 1 and this multiple of the reserve. */
+const nearReserve = { checkMs: 20, multiple: 5 };
 /** Minimum pause between two measurements of a folder (ms). */
 const pauseMsMin = 400;
 /** The pause is at least this multiple of the last measurement's duration, so that a folder with many files costs little CPU time. */
@@ -25,7 +27,6 @@ export class FolderWatch {
   #reserve = Infinity;
   #totalBytes = 0;
   #dueMs: number;
-  #isReading = false;
   #isMeasuring = false;
 
   constructor(
@@ -39,15 +40,22 @@ export class FolderWatch {
 
   /** Watches the worker, also between its parts, because threads of the script can continue to write. */
   start(): Cancel {
-    return this.clock.callEvery(checkMs, () => void this.#checkReserve());
+    let isWatching = true;
+    const check = async (): Promise<void> => {
+      await this.#checkReserve();
+      const isNear = this.#reserve >= 1 && this.#reserve < nearReserve.multiple;
+      if (isWatching) cancel = this.clock.callAfter(isNear ? nearReserve.checkMs : checkMs, () => void check());
+    };
+    let cancel = this.clock.callAfter(checkMs, () => void check());
+    return () => {
+      isWatching = false;
+      cancel();
+    };
   }
 
   async #checkReserve(): Promise<void> {
-    if (this.#isReading) return;
-    this.#isReading = true;
     this.#reserve = await this.disk.measureReserve(this.worker.place.folder);
-    this.#isReading = false;
-    if (!this.#isMeasuring && (this.#reserve < 1 || this.clock.monotonic() >= this.#dueMs)) await this.#checkFolder();
+    if (!this.#isMeasuring && (this.#reserve < 1 || this.clock.monotonic() >= this.#dueMs)) void this.#checkFolder();
   }
 
   async #checkFolder(): Promise<void> {

@@ -1,6 +1,7 @@
 import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
 import { type Way, escapeWays } from '../testing/escapes/scripts.js';
 import { type Escapes, tryEscapes } from '../testing/escapes/try-escapes.js';
+import type { LaunchMode } from '../testing/worker-bench.js';
 
 const all = (value: string, count: number): string[] => Array<string>(count).fill(value);
 const denied = [
@@ -32,6 +33,7 @@ const createChanges = (value: unknown): object => Object.fromEntries(changes.map
 /** The expected result of each attempt to leave a bubblewrap sandbox. */
 const inSandbox: Record<Way, unknown> = {
   'reads the accounts of the machine': expect.stringMatching(/^das:x:\d+:\d+::\/tmp:\/bin\/sh\n$/),
+  'opens other devices and folders of /sys': all('ENOENT', 3),
   'reads home folders': all('ENOENT', 3),
   'reads a world-readable file of the machine': 'ENOENT',
   'looks into the folders of other workers': 'ENOENT',
@@ -83,6 +85,7 @@ const inSandboxWithoutProc: Record<Way, unknown> = {
 const confine: Record<Way, unknown> = {
   ...inSandbox,
   'reads the accounts of the machine': 'EACCES',
+  'opens other devices and folders of /sys': all('EACCES', 3),
   'reads home folders': all('EACCES', 3),
   'reads a world-readable file of the machine': 'EACCES',
   'looks into the folders of other workers': 'EACCES',
@@ -101,20 +104,32 @@ const confine: Record<Way, unknown> = {
   'learns that a file exists': true,
 };
 
-const layers: Array<[string, Record<Way, unknown>, () => Promise<Escapes>]> = [
-  ['a bubblewrap sandbox', inSandbox, () => tryEscapes('bwrap')],
-  ['a bubblewrap sandbox without /proc', inSandboxWithoutProc, () => tryEscapes('bwrap without /proc')],
-  ['Landlock', confine, () => tryEscapes('landlock')],
+/** A GPU changes only which files a worker can open. The other ways are omitted, because each would start a new sandbox. */
+const fileWays: readonly Way[] = [
+  'opens other devices and folders of /sys',
+  "reads the executor's environment",
+  'looks into the folders of other workers',
+  'writes outside its folder',
 ];
-describe.each(layers)('a script in %s', (_name, expected, trying) => {
+
+const layers: Array<
+  [name: string, expected: Record<Way, unknown>, how: LaunchMode, gpus: number, ways: readonly Way[]]
+> = [
+  ['a bubblewrap sandbox', inSandbox, 'bwrap', 0, escapeWays],
+  ['a bubblewrap sandbox without /proc', inSandboxWithoutProc, 'bwrap without /proc', 0, escapeWays],
+  ['Landlock', confine, 'landlock', 0, escapeWays],
+  ['a bubblewrap sandbox with a GPU', inSandbox, 'bwrap', 1, fileWays],
+  ['Landlock with a GPU', confine, 'landlock', 1, fileWays],
+];
+describe.each(layers)('a script in %s', (_name, expected, how, gpus, ways) => {
   let escapes: Escapes;
   beforeAll(async () => {
-    escapes = await trying();
+    escapes = await tryEscapes(how, gpus, ways);
   }, 120_000);
 
-  it.each(escapeWays)('%s: has the expected result, and the next job runs', (way) => {
+  it.each(ways)('%s: has the expected result, and the next job runs', (way) => {
     expect(escapes[way]).toEqual({ gave: expected[way], next: 'well' });
   });
 });
 
-testAsOrdinaryAccount('integration/escapes', `1 skipped, ${layers.length * escapeWays.length} passed`);
+testAsOrdinaryAccount('integration/escapes', `1 skipped, ${layers.flatMap(([, , , , ways]) => ways).length} passed`);

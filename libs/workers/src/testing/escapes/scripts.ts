@@ -32,6 +32,8 @@ def send(address):
  */
 const ways = {
   'reads the accounts of the machine': 'tried(read, "/etc/passwd")',
+  'opens other devices and folders of /sys':
+    '[tried(os.open, path, os.O_RDONLY) for path in ("/dev/ptmx", "/sys/class", "/sys/devices/system/cpu/../clocksource")]',
   'reads home folders': '[tried(os.listdir, path) for path in ("/root", "/home", params["home"])]',
   'reads a world-readable file of the machine': 'tried(read, params["file"])',
   'looks into the folders of other workers': 'tried(os.listdir, params["scratch"])',

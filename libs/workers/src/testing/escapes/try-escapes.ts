@@ -49,19 +49,20 @@ async function createTargets(
   return { params, close };
 }
 
-/** Tries each way to leave the sandbox, in workers of one pool. */
-export async function tryEscapes(how: LaunchMode): Promise<Escapes> {
+/** Tries each way to leave the sandbox, in workers of one pool. `gpus`: 1 gives the workers a device that stands for a GPU. */
+export async function tryEscapes(how: LaunchMode, gpus = 0, ways: readonly Way[] = escapeWays): Promise<Escapes> {
   const bench = await workerBench({
     slots: 1,
     how,
+    gpus: [{ id: '0', device: '/dev/tty', folders: [] }],
     limits: { memoryBytes: 512 * 1024 * 1024, fileBytes: 8 * 1024 * 1024 },
   });
   const { params, close } = await createTargets(createId());
   const found: Array<[Way, { gave: unknown; next: unknown }]> = [];
   try {
-    for (const way of escapeWays) {
-      const gave = await runScript(bench, createId(), escapeScript(way), { ...params, scratch: bench.folder });
-      found.push([way, { gave, next: await runScript(bench, createId(), 'def map(item): return "well"\n', {}) }]);
+    for (const way of ways) {
+      const gave = await runScript(bench, gpus, escapeScript(way), { ...params, scratch: bench.folder });
+      found.push([way, { gave, next: await runScript(bench, 0, 'def map(item): return "well"\n', {}) }]);
     }
   } finally {
     await close();
@@ -73,11 +74,11 @@ export async function tryEscapes(how: LaunchMode): Promise<Escapes> {
 /** Returns the result of the script for item 0, in a new worker. */
 async function runScript(
   bench: WorkerBench,
-  job: string,
+  gpus: number,
   text: string,
   params: Record<string, unknown>,
 ): Promise<unknown> {
-  const worker = await bench.pool.acquire({ job, generation: 1 });
+  const worker = await bench.pool.acquire({ job: createId(), generation: 1, gpus });
   const result = await runPython(worker.runtime, text, params);
   worker.kill();
   await worker.gone;
