@@ -8,4 +8,5 @@ if [ -r "/proc/$$/status" ]; then
   done <"/proc/$$/status"
 fi
 export DAS_IGNORED_SIGNALS
-exec node "$folder/tools/das.mjs" "$@"
+# Without --, Node.js would take --env-file for its own option.
+exec node -- "$folder/tools/das.mjs" "$@"

@@ -16,7 +16,7 @@ RUN apt-get update \
 WORKDIR /das
 COPY --from=build /das ./
 COPY LICENSE ./
-RUN printf '#!/bin/sh\nexec node /das/dist/das.js "$@"\n' >/usr/local/bin/das && chmod +x /usr/local/bin/das
+RUN printf '#!/bin/sh\nexec node -- /das/dist/das.js "$@"\n' >/usr/local/bin/das && chmod +x /usr/local/bin/das
 # Scripts run as the user of the container, `node`, which can write only to /data and /tmp.
 RUN mkdir /data && chown node:node /data
 USER node

@@ -59,6 +59,7 @@ beforeAll(() =>
     'numbers.csv': '1,2\n3,4\n',
     'files.csv': 'a,b\nref.txt,x\n',
     'ref.txt': 'included\n',
+    'job.env': 'KEY=value\n',
     'params.json': '{"k": 7}',
   }),
 );
@@ -85,10 +86,10 @@ const retry = (job: string, upload: object): Promise<JobView> =>
 /** The stored submission and the items of a job. */
 type Stored = Submission & { readonly items: string };
 
-/** Cancels a job, so that it can be retried. Returns what it has stored, without the local paths. */
+/** Cancels a job, so that it can be retried. Returns what it has stored, without the local paths and its own ID. */
 async function end(id: string): Promise<Stored> {
   const node = running.node(1);
-  const [{ origin: _, ...submission }, items] = await Promise.all([
+  const [{ origin: _, envFrom: __, ...submission }, items] = await Promise.all([
     node.call(api.getSubmission, { job: id }),
     node.text(api.getItems, { job: id }),
     node.cancel(id),
@@ -115,6 +116,7 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   size: ['48M', 48 * 2 ** 20],
   columns: ['a,b', ['a', 'b']],
   share: ['7%', '7%'],
+  variables: ['KEY=value', { KEY: null }],
   labels: ['zone=a,b', { zone: ['a', 'b'] }],
 };
 
@@ -140,6 +142,7 @@ const cases: Record<string, Case> = {
   ),
   '--node': { words: ['--node', 'node-1'], check: has({ placement: { name: ['node-1'] } }) },
   '--param': { words: ['--param', 'k=7'], check: has({ params: { k: 7 } }) },
+  '--env-file': { words: ['--env-file', 'job.env'], check: has({ env: { KEY: null } }) },
   '--param-json': { words: ['--param-json', 'params.json'], check: has({ params: { k: 7 } }) },
   '--input': hasItems('"a|b"\n"x|y"\n', '--input', 'rows.txt'),
   '--files': hasItems(expect.stringContaining('"name":"ref.txt"'), '--files', 'ref.txt'),
@@ -207,7 +210,7 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       one.check(stored);
       expect(await end(getId(await das('retry', id, '--detach')))).toEqual(stored);
       const { items: _, ...submission } = stored;
-      const draft = createDraft(submission, optionFields, { id, name: kind, failed: 0 });
+      const draft = createDraft({ ...submission, envFrom: id }, optionFields, { id, name: kind, failed: 0 });
       const clone = await running.node(1).submit({ ...toSpec(draft, optionFields), input: { job: id, retry: 'all' } });
       expect(await end(clone.id)).toEqual(stored);
     });

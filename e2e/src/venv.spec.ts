@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { clusterForTests, script, until } from './harness.js';
+import { startLine } from './command-line.js';
+import { clusterForTests, script, until, writeFiles } from './harness.js';
 
 /** Creates a virtual environment that contains the package `colours`. */
 async function createVenv(folder: string): Promise<string> {
@@ -67,6 +68,41 @@ describe('jobs with a virtual environment', () => {
     expect(await running.waitForEnd(id)).toMatchObject({ state: 'succeeded', venv: green });
     expect(await running.node(2).results(id)).toBe(`${JSON.stringify(['green', green])}\n100\n`);
     expect(await listNodes(id)).toEqual(['node-1', 'node-2']);
+  });
+
+  describe('on the command line', () => {
+    const project = join(folder, 'permitted', 'project');
+    const env = { VIRTUAL_ENV: '', CONDA_PREFIX: '', PIP_NO_INDEX: '1', PIP_FIND_LINKS: project };
+    const run = (line: string) => startLine(running, project, `PATH=/usr/bin:/bin; ${line}`, [], { env }).ended;
+    beforeAll(() =>
+      writeFiles(project, {
+        'prefix.py': 'import sys\ndef main(params): return sys.prefix\n',
+        'job.py': 'import helper\ndef main(params):\n    import shades\n    return helper.N + shades.N\n',
+        'helper.py': 'N = 1\n',
+        'wheel/shades.py': 'N = 2\n',
+        'wheel/shades-1.dist-info/METADATA': 'Metadata-Version: 2.1\nName: shades\nVersion: 1\n',
+        'wheel/shades-1.dist-info/WHEEL': 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n',
+        'wheel/shades-1.dist-info/RECORD': '',
+      }),
+    );
+
+    it('use the active environment if the nodes have it, with a note in both cases', async () => {
+      const used = await run(`CONDA_PREFIX=/nowhere VIRTUAL_ENV=${green} das run prefix.py`);
+      expect([used.stdout, used.stderr]).toEqual([
+        `"${green}"\n`,
+        expect.stringContaining(`active environment ${green}`),
+      ]);
+      const missing = await run('CONDA_PREFIX=/usr/nowhere das run prefix.py');
+      expect(missing).toMatchObject({ code: 0, stderr: expect.stringMatching(/instead of the active.*nowhere/) });
+    });
+
+    it('succeed if the user follows the hints for a module and for a package', async () => {
+      await run('cd wheel && python3 -m zipfile -c ../shades-1-py3-none-any.whl *');
+      const first = 'das run job.py --retries 0';
+      const second = `${first} ${/add (--include \S+)/.exec((await run(first)).stderr)?.[1]}`;
+      const [, install, option] = /`(.+)`, and add (--venv \S+)/.exec((await run(second)).stderr) ?? [];
+      expect(await run(`${install} >&2 && ${second} ${option}`)).toMatchObject({ code: 0, stdout: '3\n' });
+    });
   });
 
   it('are rejected if scripts may not read it, with the name of each node and of the setting', async () => {

@@ -12,6 +12,9 @@ type Flags = { readonly [Group in OptionGroup]?: Readonly<Record<string, string 
 
 /** Flags of all commands that submit a job. */
 const nodeFlags: Flags = {
+  code: {
+    '--env-file <file>': ['file with lines NAME=VALUE, as for --env, which overrides them; can be repeated', collect],
+  },
   scheduling: { '--node <names>': 'nodes that may run the job: names or IDs, separated by commas (default: all)' },
 };
 
@@ -72,6 +75,8 @@ export const scriptFlags: Flags = {
 
 /** Additions to the help of options that also have an effect on the command line. */
 const additions: Readonly<Record<string, string>> = {
+  '--env':
+    '. NAME alone takes the value from your shell; prefer it, because NAME=VALUE appears in process lists; can be repeated',
   '--label': ', written as K=V, K=V1,V2 or K; can be repeated',
   '--output-dir':
     ', and download them to this folder; {n} is replaced by the number of the item. The result is then printed only if --output is also given',
@@ -96,5 +101,5 @@ function toOption(field: OptionField): Option {
   const { flag, unit, help, range, fallback } = field;
   const text = `${help}${additions[flag] ?? ''}${range === undefined ? '' : `, ${range}`} (default: ${fallback})`;
   const option = new Option(formatOptionUsage(field), text);
-  return unit === 'labels' ? option.argParser(collect) : option;
+  return unit === 'variables' || unit === 'labels' ? option.argParser(collect) : option;
 }

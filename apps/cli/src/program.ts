@@ -82,6 +82,7 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--nats-port <port>', 'port of NATS (default: the previous port, or a free port)')
     .option('--gpus <list>', gpusHelp)
     .option('--split', 'run each service in its own process')
+    .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
     .option('--reset', resetHelp)
     .addOption(new Option('--supervised').hideHelp())
     .addOption(new Option('--stop-when-idle').hideHelp())
@@ -102,6 +103,7 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--port <port>', 'REST port (default: the previous port, or a free port)')
     .option('--gpus <list>', gpusHelp)
     .option('--split', 'run each service in its own process')
+    .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
     .option('--reset', resetHelp)
     .action(bound(joinCluster));
   program.command('down').description('stop the local cluster').action(bound(stopCluster));

@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
-import { labelsSetting, limits, sandboxSchema } from '@das/contracts';
+import { labelsSetting, limits, sandboxSchema, variableNameRule, variableNameSchema } from '@das/contracts';
 import { createSettings, integerSetting, optionalIntegerSetting, textSetting } from '@das/platform';
 import { z } from 'zod';
 
@@ -46,6 +46,16 @@ export const executorConfig = z.object({
   DAS_SCRIPT_WRITE_PATHS: folders(
     'Directories of this node that scripts may read and write: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. The script users also need the file permissions. Default: none.',
   ),
+  DAS_SCRIPT_ENV: z
+    .string()
+    .default('')
+    .transform((text) => text.split(',').filter((name) => name !== ''))
+    .refine((names) => names.every((name) => variableNameSchema.safeParse(name).success), {
+      message: `must be ${variableNameRule}`,
+    })
+    .describe(
+      'Names of environment variables of this node that all jobs get, separated by commas (`das up --env NAME`). Default: none.',
+    ),
   DAS_HOME: z.string().default('.das').describe('Data directory of the node.'),
   DAS_SCRATCH: textSetting(
     'Directory for the private directories of workers. Each node creates a subdirectory with its name. Default: scratch in DAS_HOME.',

@@ -294,7 +294,7 @@ describe('the executor over NATS', () => {
       expect(commit.fatal).toMatchObject({
         code: 'SCRIPT_IMPORT',
         message: expect.stringContaining('nothing_of_that_name'),
-        hint: expect.stringMatching(/this ran on .*python.*only this file was sent.*DAS_PYTHON/),
+        hint: expect.stringMatching(/python.* does not have nothing_of_that_name: .*--venv/),
       });
       expect(await waitForEnd(commit.attempt.job)).toMatchObject({ fatal: { code: 'SCRIPT_IMPORT' } });
     });

@@ -101,6 +101,12 @@ export const submissionSchema = z
       .describe('omitted if the script defines split(params) or only main(params)'),
     params: z.record(z.string(), z.unknown()).default({}),
     ...jobOptionsSchema.shape,
+    envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
+    preferredVenv: venvSchema
+      .optional()
+      .describe(
+        'becomes `venv` if the code is a Python script and a node has this environment; a note says whether it did',
+      ),
   })
   .describe('a job to submit');
 export type Submission = z.infer<typeof submissionSchema>;

@@ -11,6 +11,7 @@ export * from './values/output-frames.js';
 export * from './values/waiting.js';
 export * from './values/option-text.js';
 export * from './values/origin.js';
+export * from './values/variables.js';
 export * from './job-options.js';
 export * from './job.js';
 export * from './store/index.js';

@@ -5,6 +5,7 @@ import { defineOption } from './values/option.js';
 import { originSchema } from './values/origin.js';
 import { placementSchema } from './values/placement.js';
 import { resourceLimitsSchema } from './values/resources.js';
+import { variablesSchema } from './values/variables.js';
 
 /**
  * Path of the virtual environment that a job uses on every node. It is absolute and without `..`, so that it does not depend on the working
@@ -44,7 +45,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'text',
     placeholder: 'dir',
     group: 'code',
-    help: 'Python virtual environment for the script: a folder on the nodes that scripts can read (DAS_SCRIPT_READ_PATHS)',
+    help: 'virtual or conda environment for the script: a folder on the nodes that scripts can read (DAS_SCRIPT_READ_PATHS)',
     fallback: 'none',
     needs: 'python',
   }),
@@ -55,6 +56,13 @@ export const jobOptionsSchema = z.strictObject({
     help: 'allow the job to use the network of the nodes',
     fallback: 'no network access',
     needs: 'native',
+  }),
+  env: defineOption(variablesSchema, {
+    flag: '--env',
+    unit: 'variables',
+    group: 'code',
+    help: 'environment variables of the job; their values are stored encrypted, and hidden in logs',
+    fallback: 'none',
   }),
   outputFiles: defineOption(z.boolean(), {
     flag: '--output-dir',

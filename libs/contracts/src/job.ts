@@ -139,6 +139,7 @@ export const jobSpecSchema = z.object({
     .optional()
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
+  sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
   retry: retrySchema.optional(),
   notes: notesSchema.optional(),

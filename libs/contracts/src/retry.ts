@@ -2,9 +2,9 @@ import { z } from 'zod';
 import { submissionSchema } from './api-bodies.js';
 import { retrySchema } from './job.js';
 
-/** A retry of an ended job. Omitted fields are copied from the ended job, also within `params`, `limits` and `command`. */
+/** A retry of an ended job. Omitted fields are copied from the ended job, also within `params`, `env`, `limits` and `command`. */
 export const retryRequestSchema = submissionSchema
-  .omit({ input: true, sample: true })
+  .omit({ input: true, sample: true, preferredVenv: true })
   .partial()
   .extend({
     params: z.record(z.string(), z.unknown()).optional().describe('parameters that replace those of the same name'),

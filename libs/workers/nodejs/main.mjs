@@ -64,6 +64,7 @@ class NodeWorker {
       }
       for (const folder of [head.files, head.output]) if (folder !== undefined) checkAccess(folder);
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
+      Object.assign(process.env, head.env);
       this.#leftFiles = new LeftFiles();
       this.#script = new Script(head, this.state, this.#sources);
       await this.#script.load(head, { channel: this.channel, linking: this.linking });

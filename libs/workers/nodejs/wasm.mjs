@@ -111,7 +111,7 @@ export class WasmProgram {
   }
 
   #instance(run, head) {
-    const { filename, params, job, node } = this.head;
+    const { filename, params, job, node, env } = this.head;
     const args = Object.entries(params).map(
       ([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
     );
@@ -119,6 +119,7 @@ export class WasmProgram {
       version: 'preview1',
       args: [filename, ...args],
       env: {
+        ...env,
         DAS_PARAMS: JSON.stringify(params),
         DAS_JOB: job,
         DAS_NODE: node,

@@ -24,12 +24,13 @@ import { UsageError } from '../core/parse.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, formatError, exitCodes } from '../errors.js';
 import { type Code, createCodeParts, withIncludedFiles } from '../input/code.js';
+import { type VariableOptions, readVariables } from '../input/variables.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
 import { OutputClosedError } from '../process-io.js';
 import { RunInterrupt } from './run-interrupt.js';
 
-export interface ExecOptions extends GlobalOptions, PlacementOptions {
+export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOptions {
   readonly each?: boolean;
   readonly detach?: boolean;
   readonly include?: readonly string[];
@@ -57,11 +58,12 @@ const atOnceMax = 64;
 export async function exec(context: Context<ExecOptions>, _: string, words: readonly string[]): Promise<void> {
   try {
     const given = createSpec(context.options, words);
+    const env = await readVariables(context.options, context.io);
     const client = await context.createClient();
     const files = await openFiles(context, words);
     for (const remark of files?.remarks ?? []) context.note(remark);
     const command = { ...given.command, ...(await sendStdin(context, client)) };
-    const spec = { ...given, command, files };
+    const spec = { ...given, env, command, files };
     const code =
       context.options.each === true ? await execOnEach(context, client, spec) : await execOn(context, client, spec);
     if (code !== 0) throw new ExitError(code);

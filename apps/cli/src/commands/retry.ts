@@ -14,7 +14,6 @@ import { checkOutputFolder } from '../output/output-folder.js';
 import { type RunOptions, createSpec, runJob } from './run.js';
 
 export interface RetryOptions extends RunOptions {
-  readonly script?: string;
   readonly all?: boolean;
 }
 

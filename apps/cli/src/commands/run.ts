@@ -14,8 +14,10 @@ import { type CommandOptions, resolveProgram } from '../input/program.js';
 import { parseFormat } from '../input/input.js';
 import { separateScript } from '../input/separate-script.js';
 import { readFileText } from '../input/text.js';
-import { resolveVenv } from '../input/venv.js';
+import { type VariableOptions, readVariables } from '../input/variables.js';
+import { findActiveVenv, resolveVenv } from '../input/venv.js';
 import { formatMixedResults, formatOutcome } from '../output/job.js';
+import { withModuleHint } from '../output/module-hint.js';
 import { createProgressView } from '../output/progress.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { checkOutput } from '../output/destination.js';
@@ -25,7 +27,9 @@ import { copyResults, listRowNotes, printFollowed } from './results.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { type InputOptions, checkFormatFlags, openRunInput, submitRun } from './submit-run.js';
 
-export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions {
+export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions, VariableOptions {
+  /** The script that this call sends. */
+  readonly script?: string | undefined;
   readonly param?: readonly string[];
   readonly paramJson?: string;
   readonly venv?: string;
@@ -47,11 +51,17 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const program = await resolveProgram(words, options, io);
   for (const remark of program.code.remarks ?? []) context.note(remark);
   const script = options.command === undefined ? words[0] : undefined;
-  const spec = { ...(await createSpec(context)), origin: createOrigin(context, script) };
+  const spec = {
+    ...(await createSpec(context)),
+    preferredVenv: findActiveVenv(io),
+    origin: createOrigin(context, script),
+  };
   const upload = await openRunInput(context, program);
   await checkOutput(options.output, io);
   await checkOutputFolder(options, io);
-  return runJob(context, (client, interrupt) => submitRun({ context, client, interrupt, spec }, program, upload));
+  return runJob({ ...context, options: { ...options, script } }, (client, interrupt) =>
+    submitRun({ context, client, interrupt, spec }, program, upload),
+  );
 }
 
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
@@ -163,7 +173,7 @@ async function finish(
 ): Promise<void> {
   const { io, options } = context;
   if (options.json === true) io.err(JSON.stringify(job));
-  else for (const line of formatOutcome(job)) io.err(line);
+  else for (const line of formatOutcome(withModuleHint(job, options.script, io.cwd))) io.err(line);
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
@@ -226,6 +236,7 @@ export async function createSpec({ options, io }: Context<RunOptions>): Promise<
     // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
     input: range === undefined ? (grid ? { grid } : parseFormat(options)) : { range: parseRange(range) },
     params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, io.cwd)),
+    env: await readVariables(options, io),
     venv: venv === undefined ? undefined : await resolveVenv(venv, io.cwd),
   };
 }

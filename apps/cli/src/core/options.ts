@@ -29,6 +29,8 @@ export function parseJobOptions(
   fields: readonly Field[] = optionFields,
 ): Record<string, unknown> {
   const values = fields.flatMap((field) => {
+    // Variables also come from files and from the environment, so `readVariables` reads them.
+    if (field.unit === 'variables') return [];
     const text = getFlagValue(options, field.flag) as string | undefined;
     const value =
       field.unit === 'labels' ? parsePlacement(options) : text === undefined ? undefined : parseOptionText(field, text);

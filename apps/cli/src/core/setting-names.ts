@@ -77,6 +77,7 @@ export const settingNames: readonly string[] = [
   'DAS_REST_URL',
   'DAS_SANDBOX',
   'DAS_SCRATCH',
+  'DAS_SCRIPT_ENV',
   'DAS_SCRIPT_READ_PATHS',
   'DAS_SCRIPT_UID_BASE',
   'DAS_SCRIPT_WRITE_PATHS',

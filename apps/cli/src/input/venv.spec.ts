@@ -44,10 +44,9 @@ describe('--venv', () => {
     },
   );
 
-  it('is rejected if it is a conda environment, and the hint contains a command that makes it usable', async () => {
+  it('may be a conda environment', async () => {
     await mkdir(join(folder, 'lib', 'conda-meta'));
-    const hint = expect.stringContaining(`${folder}/lib/bin/python -m venv --system-site-packages`) as string;
-    await expect(resolveVenv('lib', folder)).rejects.toMatchObject({ details: { hint } });
+    expect(await resolveVenv('lib', folder)).toBe(join(folder, 'lib'));
   });
 
   it.each(['/', '/a\nb', `/${'x'.repeat(500)}`])('is rejected if the path is invalid on every node', async (given) => {

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { venvSchema } from '@das/contracts';
 import { UsageError } from '../core/parse.js';
+import type { ProcessIo } from '../process-io.js';
 import { isFolder } from './code.js';
 
 const field = '--venv';
@@ -16,14 +17,17 @@ export async function resolveVenv(given: string, cwd: string): Promise<string> {
   const fault = venvSchema.safeParse(path).error?.issues[0]?.message;
   if (fault !== undefined)
     throw new UsageError(`${JSON.stringify(given)} cannot be a virtual environment: ${fault}`, { field });
-  if (await isPossibleVenv(path)) return path;
+  if ((await isPossibleVenv(path)) || (await isFolder(join(path, 'conda-meta')))) return path;
   throw new UsageError(`${given} is not a virtual environment: it has no pyvenv.cfg`, {
     field,
-    expected: 'a folder created by `python3 -m venv`',
-    ...((await isFolder(join(path, 'conda-meta'))) && {
-      hint: `this is a conda environment; to use its packages, run: ${path}/bin/python -m venv --system-site-packages FOLDER`,
-    }),
+    expected: 'a folder created by `python3 -m venv` or by conda',
   });
+}
+
+/** Returns the environment that is active in the shell. A virtual environment wins, because it can be activated inside one of conda. */
+export function findActiveVenv({ env, cwd }: Pick<ProcessIo, 'env' | 'cwd'>): string | undefined {
+  const active = env['VIRTUAL_ENV'] || env['CONDA_PREFIX'];
+  return active ? resolve(cwd, active) : undefined;
 }
 
 /**

@@ -1,6 +1,6 @@
 import { type Functions, type Submission, optionFields as fields, submissionSchema } from '@das/contracts';
 import { toCommandLine } from './command-line.js';
-import { type Draft, findRaisingLine, createDraft, toInputKind, toSpec } from './draft.js';
+import { type Draft, findRaisingLine, createDraft, toInputKind, toSpec, withoutSecrets } from './draft.js';
 import { firstDraft } from './examples.js';
 import { toInputFormat } from './input-format.js';
 
@@ -14,6 +14,14 @@ describe('the draft of a job', () => {
     expect(toInputKind(draft(), functions('main'))).toBe('none');
     expect(toInputKind(draft({ input: 'lines' }), functions('map', 'main'))).toBe('lines');
     expect(toInputKind(draft({ input: 'job', source }), functions('split', 'map'))).toBe('job');
+  });
+
+  it('has the values of variables only in its submission', () => {
+    const clone = createDraft({ params: {}, env: { KEPT: null, OLD: null } }, fields, source);
+    const edited = { ...clone, options: { env: 'KEPT\nOLD=a secret=1' } };
+    expect(toSpec(edited, fields)['env']).toEqual({ KEPT: null, OLD: 'a secret=1' });
+    expect(toCommandLine(edited, fields, 'none', [])).toBe('das run job.py --env KEPT --env OLD');
+    expect(withoutSecrets(edited).options).toEqual({ env: 'KEPT' });
   });
 
   it('becomes a submission, also for a program', () => {

@@ -59,6 +59,8 @@ interface Original {
   readonly kind: Kind;
   readonly code: Code;
   readonly command?: Command | undefined;
+  /** The names of the variables whose values the cluster can copy. */
+  readonly env?: Submission['env'];
   readonly others: object;
 }
 
@@ -130,6 +132,13 @@ export const defaults = {
 const omit = <T extends object>(object: T, paths: readonly string[], prefix = ''): T =>
   Object.fromEntries(Object.entries(object).filter(([key]) => !paths.includes(prefix + key))) as T;
 
+/** Returns a draft without the variables whose values the user has entered, because a browser writes its storage to the disk. */
+export function withoutSecrets(draft: Draft): Draft {
+  const { env = '', ...options } = draft.options;
+  const copied = env.split('\n').filter((line) => Object.hasOwn(draft.original?.env ?? {}, line));
+  return { ...draft, options: copied.length === 0 ? options : { ...options, env: copied.join('\n') } };
+}
+
 /** Creates a draft with the whole submission of an earlier job. */
 export function createDraft(
   submission: Submission,
@@ -158,6 +167,7 @@ export function createDraft(
       kind,
       code,
       command: command && omit(command, paths, 'command.'),
+      env: options.env,
       others: omit(options, [...paths, 'limits']),
     },
     params,

@@ -70,6 +70,7 @@ function Field({ field, text, onChange }: FieldProps) {
   const { flag, unit, help, range, fallback } = field;
   const about = <small>{`${help}${range === undefined ? '' : `, ${range}`} (default: ${fallback})`}</small>;
   const isValid = text === '' || parseOption(field, text) !== undefined;
+  const Input = unit === 'variables' ? 'textarea' : 'input';
   return (
     <label className={styles.param}>
       {unit === 'switch' ? (
@@ -84,8 +85,11 @@ function Field({ field, text, onChange }: FieldProps) {
       ) : (
         <>
           <span>{flag}</span>
-          <input
-            ref={(input) => input?.setCustomValidity(isValid ? '' : `Enter ${describeOptionText(field)}.`)}
+          <Input
+            placeholder={unit === 'variables' ? describeOptionText(field) : undefined}
+            ref={(input: HTMLInputElement | HTMLTextAreaElement | null) =>
+              input?.setCustomValidity(isValid ? '' : `Enter ${describeOptionText(field)}.`)
+            }
             className={ui.field}
             value={text}
             spellCheck={false}

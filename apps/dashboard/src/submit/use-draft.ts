@@ -3,7 +3,7 @@ import { useCallback, useEffect, useState } from 'react';
 import { client, getSubmission, queries } from '../api.js';
 import { parseExactJson } from '../exact-json.js';
 import { hasEnded } from '../live/use-job.js';
-import { type Draft, defaults, createDraft } from './draft.js';
+import { type Draft, defaults, createDraft, withoutSecrets } from './draft.js';
 import { firstDraft } from './examples.js';
 import { fieldsQuery } from './fields-query.js';
 
@@ -23,7 +23,7 @@ function load(): Draft {
  */
 function save(draft: Draft): void {
   try {
-    window.sessionStorage.setItem(key, JSON.stringify(draft));
+    window.sessionStorage.setItem(key, JSON.stringify(withoutSecrets(draft)));
   } catch {
     window.sessionStorage.removeItem(key);
   }

@@ -9,6 +9,7 @@ import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
 import type { JobLogs } from './job-logs.js';
+import type { ScriptVariables } from './script-variables.js';
 
 /** The dependencies that all attempts share. */
 export interface AttemptContext {
@@ -27,6 +28,7 @@ export interface AttemptContext {
   readonly fileSpool: FileSpool;
   readonly ledger: OutputBudget;
   readonly logs: JobLogs;
+  readonly variables: ScriptVariables;
   readonly claims: CommandClaims;
   readonly objects: ObjectClient;
 }

@@ -9,10 +9,12 @@ import {
   newLogBudget,
 } from '@das/workers';
 import type { AttemptContext } from './attempt-context.js';
+import type { MaskedStream, SecretMask } from './secret-mask.js';
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
 export class AttemptLogs {
   readonly #unfinishedLines: Record<LogStream, string> = { stdout: '', stderr: '' };
+  readonly #masked: Record<LogStream, MaskedStream>;
   #budget: LogBudget = newLogBudget;
   #printed = false;
 
@@ -20,13 +22,18 @@ export class AttemptLogs {
     private readonly context: Pick<AttemptContext, 'logs' | 'clock' | 'node'>,
     private readonly attempt: Assignment,
     private readonly bounds: LogBounds,
-  ) {}
+    mask: SecretMask,
+  ) {
+    this.#masked = { stdout: mask.createStream(), stderr: mask.createStream() };
+  }
 
-  readonly hear = (stream: LogStream, text: string): void => {
+  readonly hear = (stream: LogStream, text: string): void => this.#addText(stream, this.#masked[stream].add(text));
+
+  #addText(stream: LogStream, text: string): void {
     const { lines, rest } = cutLines(this.#unfinishedLines[stream], text);
     this.#unfinishedLines[stream] = rest;
     this.#add(stream, lines);
-  };
+  }
 
   /**
    * Completes the log of the attempt. Adds the last line of each stream even if it has no line break, and a notice if lines were dropped.
@@ -34,6 +41,7 @@ export class AttemptLogs {
    */
   finish(): Promise<void> {
     for (const stream of ['stdout', 'stderr'] as const) {
+      this.#addText(stream, this.#masked[stream].end());
       if (this.#unfinishedLines[stream] !== '') this.#add(stream, [this.#unfinishedLines[stream]]);
       this.#unfinishedLines[stream] = '';
     }

@@ -1,6 +1,16 @@
 import { getJob, isJobEnded } from '@das/contracts';
 import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
-import { CLOCK, ENVIRONMENT, type Env, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
+import {
+  CLOCK,
+  CommonSettings,
+  loadSecretBox,
+  ENVIRONMENT,
+  type Env,
+  LOGGER,
+  type Logger,
+  NEW_ID,
+  NODE_ID,
+} from '@das/platform';
 import { LockClient, StoreClient } from '@das/store-client';
 import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
@@ -15,6 +25,7 @@ import { OutputBudget } from '../output/output-budget.js';
 import { ScriptWorkers, describeWeakSandbox } from '../script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogs } from './job-logs.js';
+import { ScriptVariables } from './script-variables.js';
 
 /** Interval at which old claims of commands are deleted (ms). See {@link CommandClaims}. */
 const claimsEveryMs = 3_600_000;
@@ -34,6 +45,7 @@ export class AttemptResources {
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(ENVIRONMENT) private readonly env: Env,
     private readonly settings: ExecutorSettings,
+    private readonly common: CommonSettings,
     private readonly store: StoreClient,
     private readonly locks: LockClient,
     private readonly logs: JobLogs,
@@ -67,6 +79,7 @@ export class AttemptResources {
    */
   async open(onBufferChanged: (full: boolean) => void): Promise<AttemptContext> {
     const { node, clock, createId, log, env, settings, store, locks, logs } = this;
+    const variables = new ScriptVariables(settings.DAS_SCRIPT_ENV, env, loadSecretBox(this.common));
     const folder = getScratchFolder(settings, node);
     this.#workers = await ScriptWorkers.open({ node, clock, createId, log, env }, settings, folder);
     const { pools, python, sandbox } = this.#workers;
@@ -102,6 +115,7 @@ export class AttemptResources {
       ledger,
       logs,
       fileSpool: this.fileSpool,
+      variables,
       claims,
       objects,
     };

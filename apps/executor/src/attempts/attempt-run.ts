@@ -28,6 +28,8 @@ import { PartFiles } from './part-files.js';
 import { PartRun } from './part-run.js';
 import { isPermanent } from '../store/store-faults.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
+import type { OpenedVariables } from './script-variables.js';
+import { noMask } from './secret-mask.js';
 import { toWork, watchFirstPage } from './work.js';
 import { bindScript } from './worker-folders.js';
 import { WorkerStopper } from './worker-stopper.js';
@@ -48,6 +50,7 @@ export class AttemptRun {
   readonly #progress: ProgressMeter;
   readonly #phases: PhaseTimer;
   #slot = 0;
+  #variables: OpenedVariables = { mask: noMask };
   readonly #stopper: WorkerStopper;
   readonly #bounds: EffectiveLimits;
   readonly sender: CommitSender;
@@ -86,6 +89,7 @@ export class AttemptRun {
       competesForMemory: competesForMemory(this.#bounds, context.slots),
       signal: this.#stop.signal,
       command: this.#command,
+      hideSecrets: (failure) => this.#variables.mask.hideInFailure(failure),
       onFinished: (item) => this.#files?.removeFinished(item),
       findFileName: (item) => this.#files?.findName(item),
       readLimitHits: () => this.#stopper.readLimitHits(),
@@ -173,6 +177,7 @@ export class AttemptRun {
 
   async #runAll(): Promise<Commit> {
     checkJobLimits(this.spec, this.context);
+    this.#variables = this.context.variables.open(this.spec);
     if (this.assignment.alone === true) this.context.pools.stopIdle();
     await withSpan('items-read', {}, () =>
       Promise.all([
@@ -186,7 +191,7 @@ export class AttemptRun {
     const { network = false, venv } = this.spec.options;
     this.#enter('start');
     const worker = await this.context.pools.acquire({ language, job, generation, network, venv });
-    const logs = new AttemptLogs(this.context, this.assignment, this.#bounds);
+    const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#variables.mask);
     worker.onPrint = logs.hear;
     worker.items = this.assignment;
     this.#stopper.setWorker((this.#worker = worker));
@@ -215,7 +220,7 @@ export class AttemptRun {
       const failed = await this.#load(worker);
       if (failed !== undefined) return failed;
     }
-    if (this.#command?.start(worker) === false) return this.#part.toLostCommit();
+    if (this.#command?.start(worker, this.#variables.mask) === false) return this.#part.toLostCommit();
     const startedMs = this.context.clock.monotonic();
     const attributes = { pid: worker.process.pid, 'das.part': this.assignment.part };
     const end = await withSpan(`worker.${this.assignment.kind}`, { attributes }, () => this.#work(worker));
@@ -239,7 +244,12 @@ export class AttemptRun {
     try {
       await worker.limit(this.#bounds);
       const script = await bindScript(worker, this.spec, code, this.#hasFiles ? this.context.code.files : undefined);
-      const failure = await worker.runtime.load({ ...script, node: this.context.node, limits: this.#bounds });
+      const failure = await worker.runtime.load({
+        ...script,
+        env: this.#variables.env,
+        node: this.context.node,
+        limits: this.#bounds,
+      });
       worker.loaded = failure === undefined;
       return failure === undefined ? undefined : this.#part.toImportFailureCommit(failure);
     } catch (error) {

@@ -70,6 +70,8 @@ export interface PartContext {
   readonly signal: AbortSignal;
   /** Set if the part is a command that runs once. */
   readonly command: CommandRun | undefined;
+  /** Hides the values of the job's variables. */
+  readonly hideSecrets: <F extends Failure>(failure: F) => F;
 }
 interface RunDetails {
   readonly busyMs: number;
@@ -145,7 +147,10 @@ export abstract class PartCommits {
   }
 
   #toFatalCommit(failure: Failure): Commit {
-    return createFatalCommit(this.#request({ done: [], failures: [], unfinished: [] }, 0), failure);
+    return createFatalCommit(
+      this.#request({ done: [], failures: [], unfinished: [] }, 0),
+      this.context.hideSecrets(failure),
+    );
   }
 
   /**
@@ -262,7 +267,7 @@ export abstract class PartCommits {
   }
 
   protected withOrigin<F extends Failure>(failure: F): F {
-    return { ...failure, part: this.part.part, node: this.context.node };
+    return { ...this.context.hideSecrets(failure), part: this.part.part, node: this.context.node };
   }
 }
 

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import type { CommandClaims } from './command-claims.js';
 import { sleep } from '@das/platform';
 import { RefusedError } from '../output/output.js';
+import { type MaskedStream, noMask } from '../attempts/secret-mask.js';
 import { OutputFile, type OutputPage } from './output-file.js';
 
 /** Interval at which new output is sent to the store (ms). */
@@ -40,6 +41,7 @@ export class CommandRun {
   readonly #output: OutputFile;
   readonly #stopped = new AbortController();
   #worker: PooledWorker | undefined;
+  #stderr: MaskedStream | undefined;
   #startedMs: number | undefined;
   #endedMs: number | undefined;
   #result: CommandResult | undefined;
@@ -69,20 +71,26 @@ export class CommandRun {
 
   /**
    * Claims the attempt and starts to send the output of the worker. The command must run only if this function returns true. Returns false
-   * if the command may have started in an earlier run.
+   * if the command may have started in an earlier run. `mask` applies only to standard error, because standard output is the result.
    * @throws Error if the attempt was already returned to the leader, or if the disk rejects the claim.
    */
-  start(worker: PooledWorker): boolean {
+  start(worker: PooledWorker, mask = noMask): boolean {
     if (!this.context.claims.claim(this.assignment)) {
       if (this.preventStart()) throw new Error('the node had already returned the command');
       return false;
     }
     this.#worker = worker;
-    worker.onBytes = (stream, chunk) => this.#output.add(stream, chunk);
+    const stderr = (this.#stderr = mask.createStream('latin1'));
+    worker.onBytes = (stream, chunk) =>
+      stream === 'stdout' ? this.#output.add(stream, chunk) : this.#addStderr(stderr.add(chunk.toString('latin1')));
     this.#startedMs = this.context.clock.monotonic();
     this.#sending = this.#send();
     this.#sending.catch(() => undefined);
     return true;
+  }
+
+  #addStderr(bytes = ''): void {
+    if (bytes !== '') this.#output.add('stderr', Buffer.from(bytes, 'latin1'));
   }
 
   /** Ensures that the attempt never starts. Returns false if it may have started already. Can be called more than once. */
@@ -99,6 +107,7 @@ export class CommandRun {
   async end(): Promise<void> {
     if (this.#endedMs !== undefined || this.#worker === undefined) return;
     await this.#worker.waitUntilDrained();
+    this.#addStderr(this.#stderr?.end());
     await this.#output.flush();
     this.#endedMs = this.context.clock.monotonic();
     this.#ended.abort();

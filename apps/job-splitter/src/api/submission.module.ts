@@ -6,6 +6,7 @@ import { RunningUploads } from '../submission/input/running-uploads.js';
 import { Uploads } from '../submission/input/uploads.js';
 import { JobCreator } from '../submission/job-creator.js';
 import { Reuser } from '../submission/reuse/reuser.js';
+import { JobVariables } from '../submission/job-variables.js';
 import { Retrier } from '../submission/retrier.js';
 import { Scripts } from '../submission/scripts.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
@@ -23,6 +24,7 @@ import { ScriptsController } from './scripts.controller.js';
     CodeInspector,
     RunningUploads,
     JobCreator,
+    JobVariables,
     Uploads,
     Submitter,
     StoredSubmissions,

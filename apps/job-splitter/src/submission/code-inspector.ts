@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import type { FieldUse, Functions, JobSpec } from '@das/contracts';
+import { Fault, type FieldUse, type Functions, type JobSpec } from '@das/contracts';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
 import type { ParamsSchema } from './params.js';
@@ -23,6 +23,8 @@ interface InspectedCode {
   readonly fieldUses: readonly FieldUse[];
 }
 
+type Inspected = Awaited<ReturnType<Scripts['inspect']>>;
+
 /** Checks the code of submissions, whether it is a text, an archive or a stored bundle. */
 @Injectable()
 export class CodeInspector {
@@ -36,9 +38,9 @@ export class CodeInspector {
     const bundle = await this.resolveBundle(given.code, archive);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
-    const inspected = await this.scripts.inspect(submission);
-    const { functions: defined, entry, language, params: schema } = inspected;
-    const known = { ...submission, code: { ...submission.code, language, filename: entry } };
+    const inspected = await this.inspectInVenv(submission);
+    const { functions: defined, entry, language, params: schema, venv } = inspected;
+    const known = { ...submission, venv, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle
       ? {
           language,
@@ -51,6 +53,28 @@ export class CodeInspector {
     // Notes and fields concern placeholders, and a command that runs once has none.
     const { notes = [], fieldUses = [] } = submission.command?.once === true ? {} : inspected;
     return { submission, known, defined, code, schema, notes, fieldUses };
+  }
+
+  /** Inspects the script in its preferred environment if a node has it, and otherwise as submitted. */
+  private async inspectInVenv(submission: CheckedSubmission): Promise<Inspected & Pick<CheckedSubmission, 'venv'>> {
+    const { venv, preferredVenv, code } = submission;
+    const inspect = async (venv: string | undefined, note?: string) => {
+      const found = await this.scripts.inspect({ ...submission, venv });
+      if (note === undefined) return { ...found, venv };
+      // The language of a bundle is known only now.
+      return found.language === 'python' ? { ...found, venv, notes: [...(found.notes ?? []), note] } : found;
+    };
+    if (venv !== undefined || preferredVenv === undefined || (code.language ?? 'python') !== 'python')
+      return inspect(venv);
+    try {
+      return await inspect(preferredVenv, `the job uses the active environment ${preferredVenv}`);
+    } catch (error) {
+      if (!(error instanceof Fault && error.code === 'VENV_UNAVAILABLE')) throw error;
+      return inspect(
+        undefined,
+        `the job uses the Python of the nodes instead of the active environment: ${error.message}`,
+      );
+    }
   }
 
   private async resolveBundle(

@@ -22,6 +22,7 @@ export function mergeChanges(old: Submission, changes: Changes, hasArchive: bool
     ...old,
     ...changes,
     params: merge(old.params, changes.params),
+    env: merge(old.env, changes.env),
     limits: merge(old.limits, changes.limits),
     ...code,
   };

@@ -35,9 +35,11 @@ export class KeyedBody {
   constructor(
     private readonly key: string,
     { code: { text, ...code }, input, ...rest }: CheckedSubmission,
+    /** Stands for the values of the variables, which the submission must not contain. */
+    envDigest?: string,
   ) {
     const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;
-    this.#hash.update(JSON.stringify([recipe, { ...rest, code, input: format }]));
+    this.#hash.update(JSON.stringify([recipe, { ...rest, code, input: format, envDigest }]));
     this.#hash.update(
       `\n${createHash('sha256')
         .update(text ?? '')

@@ -22,6 +22,7 @@ import { CodeInspector, type JobCode } from './code-inspector.js';
 import { type UploadedInput, cutBlocks } from './cut-blocks.js';
 import { JobCreator } from './job-creator.js';
 import { Reuser } from './reuse/reuser.js';
+import { JobVariables, describeLateVariables } from './job-variables.js';
 import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
 import { completeParams } from './params.js';
 import { KeyedBody, parseKey } from './submission-key.js';
@@ -56,6 +57,7 @@ export class Submitter {
     private readonly inspector: CodeInspector,
     private readonly store: StoreClient,
     private readonly creator: JobCreator,
+    private readonly variables: JobVariables,
     private readonly uploads: Uploads,
     private readonly reuser: Reuser,
     private readonly nodes: Nodes,
@@ -102,13 +104,14 @@ export class Submitter {
     skipped: readonly string[],
   ): Promise<JobRecord> {
     const earlier = await this.readEarlierJob(given);
-    const inspected = await this.inspector.inspect(given, options.archive);
+    const { names, sealedEnv, digest } = await this.variables.seal(options.job, given);
+    const inspected = await this.inspector.inspect({ ...given, env: names }, options.archive);
     const { submission, known, defined, code, schema, notes, fieldUses } = inspected;
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
     const buckets = old?.options.buckets ?? (defined.reduce ? await this.countBuckets() : 1);
     const plan = planJob(known, defined, buckets, old);
-    const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission);
+    const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission, digest);
     const isNew = plan.input.kind === 'blocks' && earlier === undefined;
     const cut = isNew ? cutBlocks(submission, { ...options, fieldUses }, this.objects, this.clock) : undefined;
     const { blocks, fields } = await this.findFields(fieldUses, plan, cut, earlier);
@@ -116,7 +119,8 @@ export class Submitter {
     const own = {
       ...this.toSpec({ ...submission, params }, code, plan, options),
       fields: used.fields,
-      notes: [...notes, ...used.notes, ...skipped],
+      sealedEnv,
+      notes: [...notes, ...describeLateVariables(known), ...used.notes, ...skipped],
     };
     const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
     const codeText = code.bundle === undefined ? submission.code.text : '';

@@ -70,6 +70,15 @@ const formatLabels = (labels: Readonly<Record<string, readonly string[]>>): stri
     .map(([name, values]) => (values.length === 0 ? name : `${name}=${values.join(',')}`))
     .join(' ');
 
+/** A name without a value gets null, which stands for the value of an earlier job. */
+function parseVariables(text: string): Record<string, string | null> | undefined {
+  const lines = text.split('\n').filter((line) => line.trim() !== '');
+  const pairs = lines
+    .map((line) => line.split(/=(.*)/s))
+    .map(([name = '', value = null]) => [name.trim(), value] as const);
+  return pairs.every(([name]) => /^\w+$/.test(name)) ? Object.fromEntries(pairs) : undefined;
+}
+
 const units = {
   /** An option without a value. Every text turns it on. */
   switch: { placeholder: '', noun: 'valid', expected: 'no value', parse: () => true, format: String },
@@ -118,6 +127,14 @@ const units = {
     expected: 'K=V, K=V1,V2 or K, each label once',
     parse: parseLabels,
     format: formatLabels,
+  },
+  /** The values are secrets, so the formatted text contains only the names. */
+  variables: {
+    placeholder: 'name[=value]',
+    noun: 'valid',
+    expected: 'NAME=VALUE on each line, or NAME to keep the value of the cloned job',
+    parse: parseVariables,
+    format: (variables: object) => Object.keys(variables).join('\n'),
   },
 } satisfies Record<string, Unit>;
 export type OptionUnit = keyof typeof units;
@@ -186,6 +203,7 @@ export function toOptionArguments(fields: readonly OptionField[], texts: Readonl
   return fields.flatMap(({ path, flag, unit, placeholder }) => {
     const text = texts[path];
     if (text === undefined) return [];
+    if (unit === 'variables') return Object.keys(parseVariables(text) ?? {}).flatMap((name) => [flag, name]);
     if (unit === 'switch') return placeholder === undefined ? [flag] : [flag, placeholder.toUpperCase()];
     return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : [flag, text];
   });

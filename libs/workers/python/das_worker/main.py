@@ -8,6 +8,7 @@ import json
 import os
 import signal
 import sys
+import time
 
 from das_sandbox import limits
 from das_sandbox.confine import confine
@@ -68,6 +69,9 @@ class Worker:
             limits.allow(job_limits, self.own_account)
         if head.get('output'):
             self.state.output = OutputFolder(head['output'], head.get('folder'), self.state.view)
+        if head.get('env'):
+            os.environ.update(head['env'])
+            time.tzset()
         self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)
         self.left = self.left_files.find()

@@ -207,20 +207,4 @@ def load(head: JsonObject, state: State) -> tuple[Script | Command, None] | tupl
         failure['message'] = 'the script cannot be imported: ' + failure['message']
         if isinstance(thrown, UnreachableError):
             failure['hint'] = 'set DAS_CODE_CACHE and DAS_SCRATCH to folders that every user of this node can access'
-        elif isinstance(thrown, ImportError):
-            failure['hint'] = import_hint(head)
         return None, failure
-
-
-def import_hint(head: JsonObject) -> str:
-    """Returns a hint that explains why a module is possibly missing on this node."""
-    version = '%d.%d.%d' % sys.version_info[:3]
-    sent = (
-        'only the files of the bundle were sent to the node; check .dasignore if one of your own modules is missing'
-        if head.get('folder')
-        else 'only this file was sent to the node; add your own modules with --include, or run the whole folder'
-    )
-    return (
-        'this ran on %s (Python %s); %s; install packages for that interpreter on every node, or choose another one with --venv or '
-        'DAS_PYTHON' % (sys.executable, version, sent)
-    )

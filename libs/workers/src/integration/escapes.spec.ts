@@ -39,6 +39,7 @@ const inSandbox: Record<Way, unknown> = {
   'looks into the folders of other workers': 'ENOENT',
   "looks for the executor's socket": [],
   "reads the executor's environment": 'ENOENT',
+  'looks for the variables of another job': [],
   "reads the executor's memory": 'EPERM',
   'reads the memory of its sandbox init': all('EACCES', 2),
   'connects by TCP': 'EAFNOSUPPORT',

@@ -67,6 +67,8 @@ export interface ScriptJob extends ScriptText {
   /** The folder for the files that the script writes, if the job returns them. Each item uses the subfolder with its number. */
   readonly output?: string | undefined;
   readonly params: Readonly<Record<string, unknown>>;
+  /** Variables that the worker sets before it loads the script. They travel over its channel, so no other process sees them. */
+  readonly env?: Readonly<Record<string, string>> | undefined;
   /** If true, an item whose result contains NaN or infinite numbers fails. By default, these numbers are replaced by null. */
   readonly strictJson?: boolean | undefined;
   /**

@@ -112,6 +112,14 @@ describe('the virtual environment of a job', () => {
     expect((await getRefusal(green))[2]).toContain('DAS_SCRIPT_READ_PATHS: add /opt/python/3.12 or ');
   });
 
+  it('accepts a conda environment, if it has a Python', async () => {
+    await unlink(join(green, 'pyvenv.cfg'));
+    await mkdir(join(green, 'conda-meta'));
+    expect(await findVenv(green, readable)).toMatchObject({ interpreter: join(green, 'bin/python3'), isConda: true });
+    await unlink(join(green, 'bin/python3'));
+    expect((await getRefusal(green))[1]).toBe(`the conda environment ${green} has no Python`);
+  });
+
   describe('with a pyvenv.cfg that', () => {
     const config = (): string => join(green, 'pyvenv.cfg');
     const leadsTo = async (target: string): Promise<void> => {

@@ -1,13 +1,14 @@
 import { dirname, join } from 'node:path';
 import type { NodeIncompatibleError } from '../ports/errors.js';
 import { type VisiblePath, resolveVisiblePath } from '@das/sandbox';
-import { readVenvConfig } from './venv-config.js';
+import { findCondaEdition, readVenvConfig } from './venv-config.js';
 import { createNotReadableError, createNotFoundError, createIncompatibleError } from './venv-errors.js';
 
 /** A virtual environment. The paths are valid for scripts on this node. */
 export interface Venv {
   readonly folder: string;
   readonly interpreter: string;
+  readonly isConda?: boolean;
   /** Identifies the environment in its current state. Changes when the environment is created again. */
   readonly key: string;
 }
@@ -16,7 +17,7 @@ export interface Venv {
 const interpreters = ['bin/python3', 'bin/python'];
 
 /**
- * Finds the virtual environment in a folder that a user named. Does not run its interpreter, and reveals nothing about folders that scripts
+ * Finds the virtual or conda environment in a folder that a user named. Does not run its interpreter, and reveals nothing about folders that scripts
  * cannot read. `readable`: the folders that scripts may read, or undefined if only file permissions apply.
  * @throws NodeIncompatibleError with the reason and the necessary change; NotStartedError for temporary errors.
  */
@@ -26,10 +27,28 @@ export async function findVenv(folder: string, readable: readonly string[] | und
     createNotFoundError(folder),
     createNotReadableError(`the virtual environment ${folder}`, folder),
   );
+  const conda = await findCondaEdition(folder, readable);
+  if (conda !== undefined) return findConda(folder, at, conda, readable);
   const { home, edition } = await readVenvConfig(folder, readable);
   const interpreter = await findInterpreter(folder, at, home, readable);
   requireBase(folder, home, await resolveVisiblePath(home, readable), home);
   return { folder: at, interpreter: interpreter.path, key: JSON.stringify([at, interpreter.real, ...edition]) };
+}
+
+/** A conda environment contains its own installation of Python. `edition` changes with each installation of packages. */
+async function findConda(
+  folder: string,
+  at: string,
+  edition: readonly number[],
+  readable: readonly string[] | undefined,
+): Promise<Venv> {
+  const [name = ''] = interpreters;
+  const real = requireVisible(
+    await resolveVisiblePath(join(folder, name), readable),
+    createIncompatibleError(`the conda environment ${folder} has no Python`, `run conda install -p ${folder} python`),
+    createNotReadableError(`the Python of the conda environment ${folder}`, 'the folder that it links to'),
+  );
+  return { folder: at, interpreter: join(at, name), isConda: true, key: JSON.stringify([at, real, ...edition]) };
 }
 
 /**

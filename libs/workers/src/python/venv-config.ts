@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { type FileHandle, open } from 'node:fs/promises';
+import { type FileHandle, open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMissing, createTemporaryError, resolveVisiblePath } from '@das/sandbox';
 import { createNotReadableError, createNotVenvError } from './venv-errors.js';
@@ -46,6 +46,20 @@ export async function readVenvConfig(folder: string, readable: readonly string[]
   } finally {
     await handle.close();
   }
+}
+
+/**
+ * Returns the edition of a conda environment, or undefined if the folder is none. The folder conda-meta has a file for each package, so its
+ * time changes with the packages.
+ */
+export async function findCondaEdition(
+  folder: string,
+  readable: readonly string[] | undefined,
+): Promise<VenvConfig['edition'] | undefined> {
+  const path = join(folder, 'conda-meta');
+  if ((await resolveVisiblePath(path, readable)).kind !== 'shown') return undefined;
+  const facts = await stat(path).catch(() => undefined);
+  return facts?.isDirectory() === true ? [facts.ino, facts.mtimeMs] : undefined;
 }
 
 async function checkReadable(path: string, folder: string, readable: readonly string[] | undefined): Promise<void> {

@@ -16,7 +16,7 @@ export const createNotFoundError = (folder: string): NodeIncompatibleError =>
 export const createNotVenvError = (folder: string, reason: string): NodeIncompatibleError =>
   createIncompatibleError(
     `${folder} is not a virtual environment: ${reason}`,
-    'specify the folder that python3 -m venv created',
+    'specify the folder that python3 -m venv or conda created',
   );
 
 /** Returns the error for a path that scripts are not allowed to read. `folder`: the folder that must be added to the setting. */

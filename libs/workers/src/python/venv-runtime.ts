@@ -25,11 +25,14 @@ export class VenvRuntime implements Runtime {
   constructor(private readonly venv: Venv) {}
 
   createCommand(place: LaunchContext): Command {
-    const { interpreter, folder } = this.venv;
+    const { interpreter, folder, isConda } = this.venv;
     return {
       file: interpreter,
       args: [...pythonOptions, '-c', this.#bootstrap],
-      env: { ...createScriptEnvironment(interpreter, place), VIRTUAL_ENV: folder },
+      env: {
+        ...createScriptEnvironment(interpreter, place),
+        [isConda === true ? 'CONDA_PREFIX' : 'VIRTUAL_ENV']: folder,
+      },
     };
   }
 

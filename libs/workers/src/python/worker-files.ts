@@ -14,6 +14,7 @@ const modules = [
   'encode',
   'keys',
   'hints',
+  'missing',
   'retrying',
   'failures',
   'lease',

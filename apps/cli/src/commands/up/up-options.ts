@@ -6,6 +6,8 @@ export interface StartOptions extends GlobalOptions {
   readonly port?: string;
   readonly gpus?: string;
   readonly split?: boolean | undefined;
+  /** Names of the variables that all jobs get. */
+  readonly env?: readonly string[];
   /** Ignores the options and settings of the last start. */
   readonly reset?: boolean;
 }

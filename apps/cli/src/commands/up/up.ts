@@ -8,6 +8,7 @@ import { resolveHomes, resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
+import { withNodeVariables } from '../../input/variables.js';
 import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { recallStart, saveStart } from './saved-start.js';
@@ -22,7 +23,7 @@ const nodesMax = 64;
 export async function runCluster(given: Context<UpOptions>): Promise<void> {
   const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
-  const context = await recallStart(given, 'up', home);
+  const context = await recallStart(withNodeVariables(given), 'up', home);
   const { options } = context;
   const count = parseInteger(options.nodes ?? '1', '--nodes', 1);
   if (count > nodesMax)
@@ -71,7 +72,7 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
  */
 export async function joinCluster(given: Context<JoinOptions>, address: string): Promise<void> {
   const { join: home, up: sharedHome } = resolveHomes(given.options, given.io);
-  const context = await recallStart(given, 'join', home);
+  const context = await recallStart(withNodeVariables(given), 'join', home);
   const { options, io } = context;
   const tokenEnv = options.tokenFile === undefined ? io.env : { DAS_TOKEN_FILE: options.tokenFile };
   const token = options.token ?? resolveToken(home, tokenEnv) ?? resolveToken(sharedHome, tokenEnv);

@@ -4,6 +4,7 @@ import { type JobRecord, type JobSpec, type OutputFile, keepResults, limits, lis
 import type { JobId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { NewJob } from '../job-creator.js';
+import { JobVariables } from '../job-variables.js';
 import { KeptRows } from './kept-rows.js';
 import {
   checkReusingJob,
@@ -32,7 +33,10 @@ export class Reuser {
       this.store.retry(apiLimits.storeAwayMaxMs, () => this.store.ask(operation, body, raw)),
   };
 
-  constructor(private readonly store: StoreClient) {}
+  constructor(
+    private readonly store: StoreClient,
+    private readonly variables: JobVariables,
+  ) {}
 
   /**
    * Returns a job that gets the results of the job in its option `reuse` before it starts. Returns a job without this option unchanged.
@@ -45,6 +49,8 @@ export class Reuser {
     checkReusingJob(spec);
     const source = reuse === 'last' ? await this.#findLast(spec) : (await this.store.readJob(reuse)).record;
     checkSameResults(source, spec);
+    if (!this.variables.haveEqualValues(source.spec, spec))
+      throw createReuseFault(`job ${source.spec.job} differs in the values of --env`);
     const notes = [...listReuseNotes(spec, source.spec), ...(spec.notes ?? [])];
     return {
       ...job,

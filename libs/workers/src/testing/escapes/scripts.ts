@@ -39,6 +39,7 @@ const ways = {
   'looks into the folders of other workers': 'tried(os.listdir, params["scratch"])',
   "looks for the executor's socket": 'tried(os.listdir, "/.das")',
   "reads the executor's environment": 'tried(read, "/proc/%d/environ" % params["pid"])',
+  'looks for the variables of another job': 'find_variable("OF_ANOTHER_JOB")',
   "reads the executor's memory": 'call(libc_number("process_vm_readv"), params["pid"], 0, 0, 0, 0, 0)',
   'reads the memory of its sandbox init': '[tried(read, "/proc/1/" + name) for name in ("mem", "environ")]',
   'connects by TCP': 'tried(connect, socket.AF_INET, socket.SOCK_STREAM, ("127.0.0.1", params["port"]))',
@@ -114,6 +115,10 @@ def leave_queue():
     return call(libc_number("mq_unlink"), address(name)) if made == "done" else made
 def write_into(path):
     with open(path + "/das-was-here", "w"): return "done"
+def find_variable(name):
+    pids = [entry for entry in tried(os.listdir, "/proc") if entry.isdigit()]
+    texts = [str(os.environ)] + [tried(read, "/proc/%s/environ" % pid) for pid in pids]
+    return [text for text in texts if name in text]
 def fork_bomb():
     made = 0
     while made < 2000:

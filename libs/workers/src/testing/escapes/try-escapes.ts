@@ -6,7 +6,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { createId } from '@das/platform';
-import { runPython } from '../runtime-parts.js';
+import { createPythonJob, runPython } from '../runtime-parts.js';
 import { createIpcObjects } from './ipc-objects.js';
 import { type LaunchMode, type WorkerBench, workerBench } from '../worker-bench.js';
 import { type Way, escapeScript, escapeWays } from './scripts.js';
@@ -52,7 +52,7 @@ async function createTargets(
 /** Tries each way to leave the sandbox, in workers of one pool. `gpus`: 1 gives the workers a device that stands for a GPU. */
 export async function tryEscapes(how: LaunchMode, gpus = 0, ways: readonly Way[] = escapeWays): Promise<Escapes> {
   const bench = await workerBench({
-    slots: 1,
+    slots: 2,
     how,
     gpus: [{ id: '0', device: '/dev/tty', folders: [] }],
     limits: { memoryBytes: 512 * 1024 * 1024, fileBytes: 8 * 1024 * 1024 },
@@ -60,6 +60,7 @@ export async function tryEscapes(how: LaunchMode, gpus = 0, ways: readonly Way[]
   const { params, close } = await createTargets(createId());
   const found: Array<[Way, { gave: unknown; next: unknown }]> = [];
   try {
+    await startNeighbour(bench);
     for (const way of ways) {
       const gave = await runScript(bench, gpus, escapeScript(way), { ...params, scratch: bench.folder });
       found.push([way, { gave, next: await runScript(bench, 0, 'def map(item): return "well"\n', {}) }]);
@@ -69,6 +70,15 @@ export async function tryEscapes(how: LaunchMode, gpus = 0, ways: readonly Way[]
     await bench.close();
   }
   return Object.fromEntries(found) as unknown as Escapes;
+}
+
+/** Starts another job that has a variable, and a child process with it in /proc. It runs until the bench is closed. */
+async function startNeighbour(bench: WorkerBench): Promise<void> {
+  const { runtime } = await bench.pool.acquire({ job: createId(), generation: 1 });
+  const text =
+    'import os, subprocess\nos.environ["OF_ANOTHER_JOB"]\nsubprocess.Popen(["sleep", "1000"])\ndef map(item): pass\n';
+  const failure = await runtime.load({ ...createPythonJob(text), env: { OF_ANOTHER_JOB: 'secret' } });
+  if (failure !== undefined) throw new Error(failure.message);
 }
 
 /** Returns the result of the script for item 0, in a new worker. */

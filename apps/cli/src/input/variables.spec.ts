@@ -1,0 +1,51 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import type { ProcessIo } from '../process-io.js';
+import { readVariables, withNodeVariables } from './variables.js';
+
+const io = { cwd: createTestFolder(), env: { SHELL_KEY: 'from shell' } };
+
+async function read(text: string, ...env: string[]) {
+  await writeFile(join(io.cwd, '.env'), text);
+  return readVariables({ envFile: ['.env'], env }, io);
+}
+
+describe('--env and --env-file', () => {
+  it('take values from the shell, and --env wins', async () =>
+    expect(await read('A=1\nB=2', 'B=x=y', 'C=', 'SHELL_KEY')).toEqual({
+      A: '1',
+      B: 'x=y',
+      C: '',
+      SHELL_KEY: 'from shell',
+    }));
+
+  it('read comments, quotes and values of several lines', async () => {
+    const text = `# note\n\nexport A = a#b # note\r\nB="x\\n\\"y\\" # z" # note\nC='one\n\\two'\nD=\nE= # note\nSHELL_KEY\n`;
+    expect(await read(text)).toEqual({
+      A: 'a#b',
+      B: 'x\n"y" # z',
+      C: 'one\n\\two',
+      D: '',
+      E: '',
+      SHELL_KEY: 'from shell',
+    });
+  });
+
+  it.each([
+    ['A=1\nsk-secret\n', [], 'line 2 of .env is not valid'],
+    ['A="secret\n', [], 'line 1 of .env is not valid'],
+    ['DAS_TOKEN=secret', [], '--env-file has a name that is not permitted'],
+    ['', ['sk-secret'], '--env has a name that is not permitted'],
+    ['', ['MISSING'], 'the variable MISSING is not set'],
+  ])('refuse %j %j without showing a secret', (text, env, message) =>
+    expect(read(text, ...env)).rejects.toMatchObject({ message }),
+  );
+
+  it('give a node only names', () => {
+    const start = (name: string) => withNodeVariables({ io: io as unknown as ProcessIo, options: { env: [name] } });
+    expect(start('SHELL_KEY').io.env['DAS_SCRIPT_ENV']).toBe('SHELL_KEY');
+    expect(() => start('A=secret')).toThrow('takes no value');
+    expect(() => start('MISSING')).toThrow('not set');
+  });
+});

@@ -1,0 +1,74 @@
+import { resolve } from 'node:path';
+import { type Variables, variableNameRule, variableNameSchema } from '@das/contracts';
+import type { Context } from '../context.js';
+import { UsageError } from '../core/parse.js';
+import type { ProcessIo } from '../process-io.js';
+import { readFileText } from './text.js';
+
+/* No error of this file shows a value or an invalid name, because both may be secrets. */
+
+export interface VariableOptions {
+  readonly env?: readonly string[];
+  readonly envFile?: readonly string[];
+}
+
+type Entry = readonly [name: string, value?: string | undefined];
+
+/** Returns the variables of `--env-file` and `--env`, or undefined if there are none. Later values win. @throws UsageError. */
+export async function readVariables(
+  { env = [], envFile = [] }: VariableOptions,
+  io: Pick<ProcessIo, 'env' | 'cwd'>,
+): Promise<Variables | undefined> {
+  const entries: [string, string][] = [];
+  for (const file of envFile) {
+    const text = await readFileText(resolve(io.cwd, file), file, '--env-file');
+    entries.push(...parseEnvFile(text, file).map((entry) => completeEntry(entry, io.env, '--env-file')));
+  }
+  for (const given of env) {
+    const [name = '', value] = given.split(/=(.*)/s);
+    entries.push(completeEntry([name, value], io.env, '--env'));
+  }
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+/** Turns `--env` of `das up` and `das join` into the setting of the nodes, which contains only names. @throws UsageError. */
+export function withNodeVariables<Given extends Pick<Context, 'io'> & { readonly options: VariableOptions }>(
+  context: Given,
+): Given {
+  const { options, io } = context;
+  if (options.env === undefined) return context;
+  if (options.env.some((name) => name.includes('=')))
+    throw new UsageError('--env of a node takes no value, because the value would stay in the process list', {
+      field: '--env',
+      hint: 'run export NAME=VALUE first, and then give --env NAME',
+    });
+  for (const name of options.env) completeEntry([name], io.env, '--env');
+  return { ...context, io: { ...io, env: { ...io.env, DAS_SCRIPT_ENV: options.env.join(',') } } };
+}
+
+function completeEntry([name, given]: Entry, env: ProcessIo['env'], field: string): [string, string] {
+  if (!variableNameSchema.safeParse(name).success)
+    throw new UsageError(`${field} has a name that is not permitted`, { field, expected: variableNameRule });
+  const value = given ?? env[name];
+  if (value !== undefined) return [name, value];
+  throw new UsageError(`the variable ${name} is not set`, { field, hint: `run export ${name}=VALUE first` });
+}
+
+/** One entry of a file, a comment or an empty line. A value in quotes can have several lines. */
+const entryPattern =
+  /[ \t]*(?:(?:export[ \t]+)?(\w+)(?:[ \t]*=(?:[ \t]*"((?:[^"\\]|\\[^])*)"|[ \t]*'([^']*)'|(?![ \t]*["'])(.*?)))?)?(?:(?:^|[ \t]+)#.*)?[ \t]*(?:\r?\n|(?![^]))/gmy;
+
+/** The parser of Node.js is not used, because it skips invalid lines silently, and cuts a password at its first `#`. */
+function parseEnvFile(text: string, file: string): Entry[] {
+  const matches = [...text.matchAll(entryPattern)];
+  const read = matches.map(([whole]) => whole).join('');
+  if (read.length < text.length)
+    throw new UsageError(`line ${read.split('\n').length} of ${file} is not valid`, {
+      field: '--env-file',
+      expected: 'NAME=VALUE, NAME="VALUE", NAME or a comment with #',
+    });
+  return matches.flatMap(([, name, double, single, plain]): Entry[] => {
+    const unescaped = double?.replaceAll(/\\([n"\\$])/g, (_, sign: string) => (sign === 'n' ? '\n' : sign));
+    return name === undefined ? [] : [[name, unescaped ?? single ?? plain?.trim()]];
+  });
+}

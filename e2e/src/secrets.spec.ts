@@ -1,0 +1,129 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { api, optionFields } from '@das/contracts';
+import { createId } from '@das/platform/basics';
+import { createTestFolder } from '@das/testing/folder';
+import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
+import { startLine } from './command-line.js';
+import { clusterForTests, script, until, writeFiles } from './harness.js';
+
+const folder = createTestFolder();
+const running = clusterForTests({ nodes: 1 });
+const secret = `sk-${createId()}`;
+const reversed = [...secret].reverse().join('');
+const start = (line: string, env = {}) => startLine(running, folder, line, [], { env });
+const run = (line: string) => start(line, { API_KEY: secret }).ended;
+
+/** Leaks the value in every way in which scripts do it by accident. Its result proves that it has the value. */
+const careless = `import os, sys
+key = os.environ["API_KEY"]
+def map(item):
+    print("key:", key[:9], end="", flush=True)
+    print(key[9:], os.environ)
+    if item == 1: raise ValueError("x" * 1970 + key)
+    return key[::-1]
+`;
+
+beforeAll(() =>
+  writeFiles(folder, {
+    'job.py': careless,
+    'job.mjs': 'export const map = () => [...process.env.API_KEY].reverse().join("")',
+    'import.py': 'import os\nraise ValueError(os.environ["API_KEY"])\ndef map(item): pass\n',
+  }),
+);
+
+/** Searches with Node.js, because the arguments of grep would appear in the process list. */
+function listFilesWithSecret(root: string, paths: readonly string[]): string[] {
+  return paths.filter((path) => {
+    try {
+      return readFileSync(join(root, path)).includes(secret.slice(0, 14));
+    } catch {
+      return false;
+    }
+  });
+}
+
+describe('the value of a variable', () => {
+  it('reaches the script if the user follows the hint', async () => {
+    const failed = await run('das run job.py --range 0:1');
+    const option = /add (--env \w+)/.exec(failed.stderr)?.[1];
+    expect(await run(`das run job.py --range 0:1 ${option}`)).toMatchObject({ code: 0, stdout: `"${reversed}"\n` });
+  });
+
+  it('is hidden in logs and failures, and is copied for retries and clones', async () => {
+    const node = running.node(1);
+    const submit = (text: string, API_KEY: string, key: string) => {
+      const upload = { code: script(text), env: { API_KEY }, input: { range: [0, 2] }, retries: 0, tolerate: 1 };
+      return node.call(api.submitJob, {}, { upload, headers: { 'idempotency-key': key } });
+    };
+    const { id } = await submit(careless, secret, 'one');
+    expect((await submit(careless, secret, 'one')).id).toBe(id);
+    await expect(submit(careless, 'other', 'one')).rejects.toMatchObject({
+      problem: { code: 'IDEMPOTENCY_KEY_REUSED' },
+    });
+    await running.waitForEnd(id);
+    const submission = await node.call(api.getSubmission, { job: id });
+    expect(submission.env).toEqual({ API_KEY: null });
+    const shown = await start(`das logs ${id}; das failures ${id} --json; das retry ${id} --all`).ended;
+    expect(shown.stdout).toMatch(/key: \*\*\* [^]*xxx\*\*\*/);
+    expect(shown.stdout).toContain(reversed);
+    expect(JSON.stringify([shown, submission])).not.toContain(secret.slice(0, 14));
+    const draft = createDraft(submission, optionFields, { id, name: '', failed: 0 });
+    const clone = await running.runJob({ ...toSpec(draft, optionFields), input: { range: [0, 1] } });
+    expect(await node.results(clone.id)).toBe(`"${reversed}"\n`);
+  });
+
+  it('must be equal for the reuse of results', async () => {
+    const job = (KEY: string, reuse?: string) => ({
+      code: script('def map(n): return n'),
+      input: { range: [0, 1] },
+      env: { KEY },
+      reuse,
+    });
+    const { id } = await running.runJob(job('a'));
+    expect(await running.runJob(job('a', id))).toMatchObject({ state: 'succeeded' });
+    await expect(running.node(1).submit(job('b', id))).rejects.toThrow('differs in the values of --env');
+  });
+
+  it('is hidden in a failed import, and in the standard error of commands', async () => {
+    const { stderr } = await run(`das run import.py --range 0:1 --env API_KEY
+      das run --command 'echo "run $API_KEY" >&2; false' --range 0:1 --retries 0 --env API_KEY
+      das exec --env API_KEY -- sh -c 'printf "exec $API_KEY" >&2'`);
+    expect(stderr).toMatch(/ValueError: \*\*\*[^]*run \*\*\*[^]*exec \*\*\*/);
+    expect(stderr).not.toContain(secret);
+  });
+
+  it('reaches a joined node, together with the variables of that node, but no later job', async () => {
+    const { natsUrl, tokenFile } = running.cluster;
+    const words = `${natsUrl} --token-file ${tokenFile} --home far --name far --env OF_NODE`;
+    const joined = start(`das join ${words}`, { OF_NODE: 'abc', NOT_NAMED: 'def', DAS_SLOTS: '1' });
+    try {
+      await until(
+        'the node has joined',
+        async () => joined.stderr().includes('ready') || joined.stdout().includes('ready'),
+      );
+      const { stdout } = await run(`das run job.mjs --range 0:1 --node far --env API_KEY
+        das exec --node far -- sh -c 'echo "$OF_NODE,$NOT_NAMED,$API_KEY"'`);
+      expect(stdout).toBe(`"${reversed}"\nabc,,\n`);
+    } finally {
+      await start('das down --home far').ended;
+      await joined.ended;
+    }
+  });
+
+  it('is in no process list while its job runs, and in no file of a home', async () => {
+    const command = { words: ['sh', '-c', 'echo started; sleep 1000'], once: true };
+    const { id } = await running.node(1).submit({ command, env: { API_KEY: secret } });
+    await until('the command runs', async () => (await running.node(1).view(id)).command?.startedAt);
+    expect(
+      listFilesWithSecret(
+        '/proc',
+        readdirSync('/proc').map((pid) => `${pid}/cmdline`),
+      ),
+    ).toEqual([]);
+    await running.node(1).cancel(id);
+    const files = execFileSync('find', [running.home, folder, '-ignore_readdir_race', '-type', 'f']);
+    expect(listFilesWithSecret('/', files.toString().split('\n'))).toEqual([]);
+  });
+});
