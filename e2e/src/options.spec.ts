@@ -405,14 +405,14 @@ describe('--reuse', () => {
     '    if item == "bad": raise ValueError(item)',
     '    token = os.urandom(8).hex()',
     '    open(f"{item}-{token}", "w").write(token)',
-    '    return [item, token, "é" * (900_000 if item == "large" else 0)]',
+    '    return [item, token, "x" * (1_800_000 if item == "large" else 0)]',
   ];
   beforeAll(() => writeFiles(folder, { 'random.py': script.join('\n') }));
 
   /** Returns the random token of each result, which shows whether the item has run again. */
   async function run(items: string, ...words: string[]) {
     await writeFiles(folder, { 'reuse.txt': items.replaceAll(' ', '\n') });
-    const flags = ['--retries', '0', '--tolerate', '1', '--output', '-', ...words];
+    const flags = ['--retries', '1', '--tolerate', '1', '--output', '-', ...words];
     const { out, err } = await das('run', 'random.py', '--input', 'reuse.txt', ...flags);
     const lines = out.split('\n').slice(0, -1);
     return { err, lines, id: /^job (j-\w+)/m.exec(err)?.[1] ?? '' };
@@ -420,6 +420,7 @@ describe('--reuse', () => {
 
   it('keeps the results and files of equal items at their new positions, and runs the others', async () => {
     const old = await run('a large b bad a c', '--output-dir', 'old');
+    expect(old.err).toMatch(/succeeded in .*: 5 items, 1 failed/);
     const { err, lines, id } = await run('new c a a a bad large b end', '--output-dir', 'new/{n}', '--reuse', 'last');
     expect(err).toMatch(new RegExp(`^5 of 9 items reused from job ${old.id}\n`));
     // Each result is used once, so the third `a` runs.
