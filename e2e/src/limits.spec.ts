@@ -1,4 +1,4 @@
-import { api } from '@das/contracts';
+import { type JobOptions, api } from '@das/contracts';
 import { script, clusterForTests, parseLines } from './harness.js';
 
 const mib = 1024 * 1024;
@@ -107,7 +107,7 @@ describe('limits of a job', () => {
     expect(await readResults(job.id)).toEqual(['ok']);
   });
 
-  it('retry an item alone if it was stopped for memory next to another one', async () => {
+  it('retry an item with more slots if it was stopped for memory next to another one', async () => {
     // The first try of item 1 ends like a process that the kernel kills. An ordinary retry would start while item 0 still runs.
     const text = `import das, os, time
 def map(x):
@@ -133,5 +133,54 @@ def map(x):
       .node(1)
       .submit({ code: script('def map(x): return x\n'), input: { items: [1] }, limits: { memoryBytes: 5 } });
     await expect(refused).rejects.toMatchObject({ status: 400, problem: { field: 'limits.memoryBytes' } });
+  });
+});
+
+describe('a node with 4 slots and 2 pretended GPUs', () => {
+  const running = clusterForTests({ nodes: 1, slots: 4, env: { DAS_GPUS: '0,1', DAS_MEMORY_MB: '2000' } });
+  const code = script(`import os, time
+def map(x):
+    start = time.monotonic()
+    time.sleep(0.1)
+    gpus = os.environ.get("CUDA_VISIBLE_DEVICES", "").split(",")
+    return {"start": start, "end": time.monotonic(), "gpus": gpus, "threads": os.environ["MKL_NUM_THREADS"]}
+`);
+  type Span = { start: number; end: number; gpus: string[]; threads: string };
+
+  async function run(items: number, options: JobOptions = {}): Promise<Span[]> {
+    const job = await running.runJob({ code, input: { range: [0, items] }, itemsPerPart: 1, ...options });
+    return parseLines(await running.node(1).results(job.id)) as Span[];
+  }
+  const listNeighbors = (span: Span, all: Span[]): Span[] =>
+    all.filter((other) => other !== span && other.start < span.end && span.start < other.end);
+
+  it('gives no GPU to two items at the same time', async () => {
+    const spans = (await Promise.all([run(6, { gpus: 1 }), run(6, { gpus: 1 }), run(2, { gpus: 2 })])).flat();
+    expect(new Set(spans.map(({ gpus }) => gpus.length))).toEqual(new Set([1, 2]));
+    expect(new Set(spans.flatMap(({ gpus }) => gpus))).toEqual(new Set(['0', '1']));
+    for (const gpu of ['0', '1']) {
+      const users = spans.filter(({ gpus }) => gpus.includes(gpu));
+      expect(users.flatMap((span) => listNeighbors(span, users))).toEqual([]);
+    }
+  });
+
+  it.each([
+    [{ cpus: 4 }, '4'],
+    [{ limits: { memoryBytes: 1_600 * mib } }, '1'],
+  ])('runs a job with %j alone, while jobs with one slot keep arriving', async (options, threads) => {
+    let hasEnded = false;
+    const narrow: Span[] = [];
+    const arrivals = Array.from({ length: 3 }, async () => {
+      while (!hasEnded) narrow.push(...(await run(4)));
+    });
+    const wide = await run(1, options).finally(() => (hasEnded = true));
+    await Promise.all(arrivals);
+    expect(wide).toMatchObject([{ threads }]);
+    expect(listNeighbors(wide[0]!, narrow)).toEqual([]);
+  });
+
+  it('refuses a job that needs more, with the values that exist', async () => {
+    const problem = { code: 'NODE_NONE_FITS', hint: expect.stringContaining('use --cpus 4 --gpus 2,') };
+    await expect(run(1, { cpus: 5, gpus: 3 })).rejects.toMatchObject({ problem });
   });
 });

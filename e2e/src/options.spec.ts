@@ -120,9 +120,16 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   labels: ['zone=a,b', { zone: ['a', 'b'] }],
 };
 
+/** Values for the options whose sample exceeds what the node has or permits. */
+const smallSamples: Record<string, (typeof samples)[OptionUnit]> = {
+  '--item-output': ['3M', 3 * 2 ** 20],
+  '--cpus': ['2', 2],
+  '--gpus': ['0', 0],
+};
+
 function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField): Case {
   const choice = choices?.at(-1);
-  const sample = flag === '--item-output' ? (['3M', 3 * 2 ** 20] as const) : samples[unit];
+  const sample = smallSamples[flag] ?? samples[unit];
   const [text, value] = choice === undefined ? sample : [choice, choice];
   const given = unit === 'switch' && placeholder === undefined ? [flag] : [flag, text];
   const refusals = { python: commands, command: scripts, lines: scripts, reduce: ['script', ...commands] };

@@ -24,6 +24,12 @@ import { type commitPart, leaderRefSchema, attemptRefSchema } from './store/inde
 
 const inlineSchema = z.string().max(limits.inlineCharsMax);
 
+/** The share of its node that an attempt occupies while it runs. */
+const occupied = {
+  slots: z.int().min(1).optional().describe('number of slots that the attempt occupies (default: 1)'),
+  gpus: count('number of GPUs that the attempt occupies (default: 0)').optional(),
+};
+
 /** An attempt that the leader assigns to a node. The executor reads the items [from, to) from the store. */
 export const assignmentSchema = attemptRefSchema.extend({
   kind: partKindSchema,
@@ -33,7 +39,7 @@ export const assignmentSchema = attemptRefSchema.extend({
   /** Number of items of the job. Omitted until the number is final. The script's `gather` gets it as `len(results)`. */
   items: count('number of items').optional(),
   decision: decisionSchema.optional().describe('outcome that the hook runs for'),
-  alone: openPartSchema.shape.alone,
+  ...occupied,
   lines: inlineSchema
     .optional()
     .describe('items of the part, if they are small; the executor then does not read them from the store'),
@@ -191,7 +197,7 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   itemMs: z.number().optional().describe('time since the start of the current item or import (ms)'),
   importing: z.boolean().optional().describe('the worker still runs the top-level code of the script'),
   usesLocks: z.boolean().optional().describe('the script has requested a lock'),
-  alone: openPartSchema.shape.alone,
+  slots: occupied.slots,
   slot: count('number of the slot; omitted for a queued attempt').optional(),
 });
 export type NodeAttempt = z.infer<typeof nodeAttemptSchema>;

@@ -4,6 +4,7 @@ export * from './values/limits.js';
 export * from './command.js';
 export * from './values/language.js';
 export * from './values/resources.js';
+export * from './values/needs.js';
 export * from './values/node-limits.js';
 export * from './values/placeholders.js';
 export * from './values/placement.js';

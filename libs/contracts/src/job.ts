@@ -215,10 +215,10 @@ export const openPartSchema = z.object({
   to: count('end of the range (exclusive)'),
   tries: count('number of earlier failures of its items'),
   avoid: nodeIdSchema.optional().describe('node of the last failure; other nodes are preferred'),
-  alone: z
+  needsMemory: z
     .boolean()
     .optional()
-    .describe('no other attempt may run on the node at the same time; the store does not keep this'),
+    .describe('the item was stopped for memory, so its retry occupies more slots; the store does not keep this'),
   state: partStateSchema,
   lastAttempt: count('highest attempt number so far'),
   live: z.array(z.object({ attempt: z.int().min(1), node: nodeIdSchema })),

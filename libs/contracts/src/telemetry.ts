@@ -44,7 +44,7 @@ export const nodeStatusSchema = z.object({
   sandboxWarning: sandboxWarningSchema,
   cgroupLimits: cgroupLimitsSchema.optional(),
   machine: machineLoadSchema.optional(),
-  slotJobs: z.array(jobIdSchema).optional().describe('job of each running attempt'),
+  slotJobs: z.array(jobIdSchema).optional().describe('job of each busy slot'),
   partsPerSecond: z.number().optional().describe('attempts that the node finished per second, in the last 10 s'),
 });
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;

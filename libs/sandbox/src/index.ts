@@ -16,7 +16,7 @@ export {
   reaperPath,
   readSandboxModules,
 } from './launch/program-files.js';
-export { pythonOptions, createScriptEnvironment } from './launch/script-environment.js';
+export { pythonOptions, createScriptEnvironment, createThreadEnvironment } from './launch/script-environment.js';
 export { type LimitHits } from './launch/worker-reaper.js';
 export { isMissing, resolveVisiblePath, createTemporaryError, type VisiblePath } from './modes/visible-path.js';
 export { BubblewrapSandbox } from './modes/bubblewrap.js';

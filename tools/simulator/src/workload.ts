@@ -117,6 +117,12 @@ const shapes: readonly ((rng: Rng, items: number) => Shape)[] = [
   }),
 ];
 
+/** The size of every simulated node. */
+export const nodeCapacity = { slots: 2, gpus: 1, workerMemoryBytes: 2 ** 31 } as const;
+/** The options of the jobs that need more than one slot of a node. Three of {@link needsPeriod} jobs have them. */
+const needs = [{ cpus: 2 }, { gpus: 1 }, { limits: { memoryBytes: 2 ** 30 + 1 } }] as const;
+const needsPeriod = 12;
+
 const onceSpec = { run: 'words', words: ['x'], once: true, perItem: false, items: 'text', results: 'text' } as const;
 /** Returns whether the job is a command that runs once. */
 export const isOnce = ({ command }: JobSpec): boolean => command?.once === true;
@@ -137,7 +143,7 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
     functions: { ...noFunctions, ...functions },
     input: input === 'range' ? { kind: input, from: base, to: base + items } : { kind: input },
     params: {},
-    options: { retries: manyRetries, tolerate: 0, priority: 100, buckets: 4, ...options },
+    options: { retries: manyRetries, tolerate: 0, priority: 100, buckets: 4, ...needs[base % needsPeriod], ...options },
     contact,
     ...(once && { language: 'command', command: onceSpec }),
   };

@@ -59,7 +59,7 @@ export class ExecutorShell {
     kept: readonly Assignment[],
   ) {
     this.#reporter = new AttemptReporter(context.node, (finished) => context.bus.publish(attemptFinished, finished));
-    this.#state = createExecutor(slots, terms.read());
+    this.#state = createExecutor(slots, terms.read(), attemptContext.pools.gpus);
     this.#handle({ kind: 'restored', assignments: kept });
     spool.start({
       onHandedOver: (key) => this.#onHandedOver(key),

@@ -258,14 +258,17 @@ describe('an attempt with limits', () => {
   });
 
   it.each([
-    [{}, 'alone'],
+    [{}, 'memory'],
     [{ memoryBytes: 2 ** 27 }, undefined],
-  ])('requests a retry alone if other workers can be the reason for a SIGKILL: %j', async (resources, retry) => {
-    const worker = silent(nobody);
-    worker.runtime.run = async () => ({ kind: 'gone', exit: { code: null, signal: 'SIGKILL' } });
-    const { failures } = (await runWithLimits(worker, resources, new FakeClock())) as Commit['request'];
-    expect(failures[0]?.retry).toBe(retry);
-  });
+  ])(
+    'requests a retry with more slots if other workers can be the reason for a SIGKILL: %j',
+    async (resources, retry) => {
+      const worker = silent(nobody);
+      worker.runtime.run = async () => ({ kind: 'gone', exit: { code: null, signal: 'SIGKILL' } });
+      const { failures } = (await runWithLimits(worker, resources, new FakeClock())) as Commit['request'];
+      expect(failures[0]?.retry).toBe(retry);
+    },
+  );
 
   it('explains that a command was killed because of a limit that only the node can see', async () => {
     const worker = silent(nobody);

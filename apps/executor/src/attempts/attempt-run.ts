@@ -21,7 +21,7 @@ import { CommandRun } from '../commands/command-run.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
-import { checkJobLimits, competesForMemory } from './job-limits.js';
+import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
 import { PartFiles } from './part-files.js';
@@ -87,6 +87,7 @@ export class AttemptRun {
       objects,
       bounds: this.#bounds,
       competesForMemory: competesForMemory(this.#bounds, context.slots),
+      hasAllSlots: (assignment.slots ?? 1) >= context.slots,
       signal: this.#stop.signal,
       command: this.#command,
       hideSecrets: (failure) => this.#variables.mask.hideInFailure(failure),
@@ -178,7 +179,7 @@ export class AttemptRun {
   async #runAll(): Promise<Commit> {
     checkJobLimits(this.spec, this.context);
     this.#variables = this.context.variables.open(this.spec);
-    if (this.assignment.alone === true) this.context.pools.stopIdle();
+    if (isWidened(this.spec, this.assignment, this.context)) this.context.pools.stopIdle();
     await withSpan('items-read', {}, () =>
       Promise.all([
         waitUnlessStopped(this.#stop.signal, this.context.code.ensure(this.spec)),
@@ -188,9 +189,9 @@ export class AttemptRun {
     this.#check();
     const { job, generation } = this.assignment;
     const { language } = this.spec;
-    const { network = false, venv } = this.spec.options;
+    const { network = false, venv, gpus } = this.spec.options;
     this.#enter('start');
-    const worker = await this.context.pools.acquire({ language, job, generation, network, venv });
+    const worker = await this.context.pools.acquire({ language, job, generation, network, venv, gpus });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#variables.mask);
     worker.onPrint = logs.hear;
     worker.items = this.assignment;
@@ -246,7 +247,7 @@ export class AttemptRun {
       const script = await bindScript(worker, this.spec, code, this.#hasFiles ? this.context.code.files : undefined);
       const failure = await worker.runtime.load({
         ...script,
-        env: this.#variables.env,
+        env: { ...script.env, ...this.#variables.env },
         node: this.context.node,
         limits: this.#bounds,
       });

@@ -1,10 +1,17 @@
-import { type Failure, type ItemFailure, type JobSpec, findLimitExcess } from '@das/contracts';
+import {
+  type Assignment,
+  type Failure,
+  type ItemFailure,
+  type JobSpec,
+  countNeededSlots,
+  findLimitExcess,
+} from '@das/contracts';
 import { type EffectiveLimits, NodeIncompatibleError } from '@das/workers';
 import type { AttemptContext } from './attempt-context.js';
 
 /** @throws NodeIncompatibleError if the job requests more than this node permits. The leader then uses other nodes. */
-export function checkJobLimits(spec: JobSpec, { node, limits }: Pick<AttemptContext, 'node' | 'limits'>): void {
-  const excess = findLimitExcess(spec.options.limits ?? {}, [{ name: node, limits }]);
+export function checkJobLimits({ options }: JobSpec, { node, limits, slots, pools }: AttemptContext): void {
+  const excess = findLimitExcess(options, [{ name: node, limits, slots, gpus: pools.gpus }]);
   if (excess !== undefined) throw new NodeIncompatibleError('NODE_NONE_FITS', excess.message, excess.hint);
 }
 
@@ -15,11 +22,15 @@ export function checkJobLimits(spec: JobSpec, { node, limits }: Pick<AttemptCont
 export const competesForMemory = ({ memoryBytes, total }: EffectiveLimits, slots: number): boolean =>
   memoryBytes * slots > total.memoryBytes;
 
-/** Requests that a killed item is retried alone. Users see the hint only if the item has no retry left. */
-export const withRetryAlone = (failure: Failure, wasAlone: boolean): Failure & Pick<ItemFailure, 'retry'> => ({
+/** Returns whether the attempt has more slots than its job requests, because its item was stopped for memory. */
+export const isWidened = ({ options }: JobSpec, { slots = 1 }: Assignment, node: AttemptContext): boolean =>
+  slots > countNeededSlots(options, { slots: node.slots, workerMemoryBytes: node.limits.total.memoryBytes });
+
+/** Requests that a killed item is retried with more slots. Users see the hint only if the item has no retry left. */
+export const withWiderRetry = (failure: Failure, hadAllSlots: boolean): Failure & Pick<ItemFailure, 'retry'> => ({
   ...failure,
-  retry: 'alone',
-  ...(!wasAlone && {
-    hint: 'other items possibly used the memory of the node; with more --retries, the item runs alone',
+  retry: 'memory',
+  ...(!hadAllSlots && {
+    hint: 'other items possibly used the memory of the node; with more --retries, the item is retried with more slots',
   }),
 });

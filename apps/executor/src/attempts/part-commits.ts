@@ -41,7 +41,7 @@ import type { OutputBudget } from '../output/output-budget.js';
 import { RefusedError } from '../output/output.js';
 import { OutputLimit } from '../output/output-limit.js';
 import { createRefusalFailure } from '../store/store-faults.js';
-import { withRetryAlone } from './job-limits.js';
+import { withWiderRetry } from './job-limits.js';
 import type { StopReason } from './worker-stopper.js';
 
 export interface PartContext {
@@ -59,6 +59,7 @@ export interface PartContext {
   readonly bounds: EffectiveLimits;
   /** True if the worker can be killed because other workers use the memory of the node. */
   readonly competesForMemory: boolean;
+  readonly hasAllSlots: boolean;
   /** Returns which cgroup limits the worker has hit since the last call. */
   readonly readLimitHits: () => Promise<{ readonly memory: boolean; readonly processes: boolean }>;
   /** Stops the worker. Called when the part has reached a limit. */
@@ -207,7 +208,7 @@ export abstract class PartCommits {
 
   /** `wasKilled`: a process of the item was killed, probably for memory. */
   protected withMemoryRetry(failure: Failure, wasKilled: boolean): Failure {
-    return wasKilled && this.context.competesForMemory ? withRetryAlone(failure, this.part.alone === true) : failure;
+    return wasKilled && this.context.competesForMemory ? withWiderRetry(failure, this.context.hasAllSlots) : failure;
   }
 
   #toMapOutcome(range: Range, { busyMs, isCut }: RunDetails): PartOutcome {

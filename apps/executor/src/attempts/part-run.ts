@@ -65,7 +65,7 @@ export class PartRun extends PartCommits implements WorkSink {
   async #addExplained(item: number, failure: ScriptFailure): Promise<void> {
     const limitHits = await this.context.readLimitHits();
     const explained = explainFailure(item, failure, limitHits, this.context.bounds.words);
-    const wasKilled = limitHits.memory || failure.retry === 'alone';
+    const wasKilled = limitHits.memory || failure.retry === 'memory';
     this.failures.push({ ...this.withOrigin(this.withMemoryRetry(explained, wasKilled)), item });
   }
 

@@ -1,6 +1,7 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JobSpec } from '@das/contracts';
+import { createThreadEnvironment } from '@das/sandbox';
 import type { PooledWorker, ScriptJob } from '@das/workers';
 import type { LoadedCode } from '../code/job-code.js';
 import { outputFolder } from '../files/collect-files.js';
@@ -32,6 +33,7 @@ export async function bindScript(
     fileColumns: spec.options.fileColumns,
     strictJson: spec.options.strictJson,
     ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
+    ...(spec.options.cpus !== undefined && { env: createThreadEnvironment(spec.options.cpus) }),
     ...folders,
     ...(files !== undefined && { files: await files.open(worker) }),
   };

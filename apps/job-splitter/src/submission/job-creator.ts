@@ -10,6 +10,7 @@ import {
   assignParts,
   countFreeSlots,
   createJob,
+  fitsAnySlot,
   limits,
 } from '@das/contracts';
 import { type NodeId, getErrorMessage } from '@das/kernel';
@@ -155,12 +156,13 @@ export class JobCreator {
 }
 
 /**
- * Returns whether the job has only one part, which any node may run. A command that runs once is always assigned by the leader, because the
+ * Returns whether the job has only one part, which any free slot may run. A command that runs once is always assigned by the leader, because the
  * leader decides how the job ends if the node is lost.
  */
 function canStartHere({ spec, items }: Create): boolean {
   const { input, options, retry, command } = spec;
   if (options.placement !== undefined || retry !== undefined || command?.once === true) return false;
+  if (!fitsAnySlot(options)) return false;
   return input.kind === 'none' || (items === 1 && input.kind !== 'split');
 }
 

@@ -86,7 +86,7 @@ export class Submitter {
     return withSpan('job.submit', span, async () => {
       const submission = parseSubmission(value, options.archive !== undefined);
       const skipped = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
-      await this.nodes.checkLimits(submission.limits, submission.placement);
+      await this.nodes.checkLimits(submission);
       await this.checkObjects(listObjects(submission));
       const record = await this.accept(
         submission,

@@ -36,7 +36,10 @@ export class LatestHeartbeats {
 
 function toStatus({ epoch: _, attempts, ...own }: ExecutorHeartbeat, agoMs: number): NodeStatus {
   const count = (phase: string): number => attempts.filter((attempt) => attempt.phase === phase).length;
-  const running = attempts.filter(({ phase }) => phase === 'running');
+  // An attempt with several slots counts once for each of them.
+  const running = attempts.flatMap(({ job, phase, slots = 1 }) =>
+    phase === 'running' ? Array.from({ length: Math.min(slots, own.slots) }, () => job) : [],
+  );
   const load = { running: running.length, queued: count('queued'), committing: count('committing') };
-  return { ...own, ...load, agoMs, ...(running.length > 0 && { slotJobs: running.map(({ job }) => job).sort() }) };
+  return { ...own, ...load, agoMs, ...(running.length > 0 && { slotJobs: running.sort() }) };
 }

@@ -2,9 +2,9 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   type DrainedNode,
   Fault,
+  type JobOptions,
   type NodeView,
   type Placement,
-  type ResourceLimits,
   drainNode,
   explainNoneFits,
   isPermitted,
@@ -60,11 +60,11 @@ export class Nodes {
     });
   }
 
-  /** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits. */
-  async checkLimits(wanted: ResourceLimits | undefined, placement: Placement | undefined): Promise<void> {
-    if (wanted === undefined) return;
+  /** @throws Fault NODE_NONE_FITS if no node of the placement permits the limits and has the slots and GPUs. */
+  async checkLimits({ placement, limits, cpus, gpus }: JobOptions): Promise<void> {
+    if ((limits ?? cpus ?? gpus) === undefined) return;
     const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    checkPermittedLimits(wanted, placement, nodes);
+    checkPermittedLimits({ limits, cpus, gpus }, placement, nodes);
   }
 }
 

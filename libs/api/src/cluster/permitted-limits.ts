@@ -1,8 +1,8 @@
 import {
   Fault,
+  type Needs,
   type NodeView,
   type Placement,
-  type ResourceLimits,
   findLimitExcess,
   isPermitted,
   toLabelledNode,
@@ -10,20 +10,20 @@ import {
 import { isAvailable } from './cluster.js';
 
 /**
- * Checks that a node of the job's placement permits all of its limits. Accepts the job if the limits of such a node are not known yet.
+ * Checks that a node of the job's placement permits all of its limits, and has its slots and GPUs. Accepts the job if the limits of such a node are not known yet.
  * Nodes check the limits again before they run a part.
  * @throws Fault NODE_NONE_FITS with the largest values that exist.
  */
 export function checkPermittedLimits(
-  wanted: ResourceLimits,
+  wanted: Needs,
   placement: Placement | undefined,
   nodes: readonly NodeView[],
 ): void {
   const placed = nodes.filter(({ name, id, labels }) => isPermitted(placement, toLabelledNode(name, id, labels)));
   if (placed.some((node) => node.limits === undefined && isAvailable(node))) return;
-  const known = placed.flatMap((node) => (node.limits === undefined ? [] : [{ name: node.name, limits: node.limits }]));
+  const known = placed.flatMap((node) => (node.limits === undefined ? [] : [{ ...node, limits: node.limits }]));
   const excess = findLimitExcess(wanted, known);
   if (excess === undefined) return;
-  const { limit, message, hint } = excess;
-  throw new Fault('NODE_NONE_FITS', `no node can run this job: ${message}`, { field: `limits.${limit}`, hint });
+  const { field, message, hint } = excess;
+  throw new Fault('NODE_NONE_FITS', `no node can run this job: ${message}`, { field, hint });
 }

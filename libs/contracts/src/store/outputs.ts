@@ -118,9 +118,9 @@ export const keepResults = defineOperation(
 
 /** What a script requests for a failed item: no retry (`das.Fail`), or a pause before the retry (`das.Retry`). */
 export const retryWishSchema = z
-  .union([z.literal([false, 'alone']), z.int().min(0).max(limits.retryAfterMsMax)])
+  .union([z.literal([false, 'memory']), z.int().min(0).max(limits.retryAfterMsMax)])
   .describe(
-    'false: the item is not tried again; a number: pause before the next try (ms); alone: it needs all memory of a node',
+    'false: the item is not tried again; a number: pause before the next try (ms); memory: it needs more slots, because it was stopped for memory',
   );
 
 const itemFailureSchema = failureSchema.extend({

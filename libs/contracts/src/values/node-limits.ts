@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import type { ResourceLimits } from './resources.js';
+import type { Capacity, Needs } from './needs.js';
 
 const mib = 1024 * 1024;
+/** Replaces a divisor of 0. It is so small that a node with too few GPUs comes closer than a node without any. */
+const nothing = 1e-6;
 
 /** The largest limits that a job can have on a node. They are also the defaults. */
 export const nodeLimitsSchema = z
@@ -17,42 +19,50 @@ export const nodeLimitNames = {
   fileBytes: { option: '--file-size', setting: 'DAS_WORKER_FILE_MB' },
   scratchBytes: { option: '--scratch', setting: 'DAS_WORKER_SCRATCH_MB' },
 } as const;
-const names = nodeLimitsSchema.keyof().options;
 
-export interface LimitedNode {
+type Amount = NodeLimitName | 'cpus' | 'gpus';
+type Amounts = { readonly [name in Amount]?: number | undefined };
+const names: readonly Amount[] = ['cpus', 'gpus', ...nodeLimitsSchema.keyof().options];
+const isCapacity = (name: Amount) => name === 'cpus' || name === 'gpus';
+
+export interface LimitedNode extends Capacity {
   readonly name: string;
   readonly limits: PermittedLimits;
 }
 
 /** Why no node permits the limits of a job. */
 export interface LimitExcess {
-  readonly limit: NodeLimitName;
+  /** Path of the first option that is too high. */
+  readonly field: string;
   readonly message: string;
   readonly hint: string;
 }
 
 /**
- * Returns undefined if a node permits all limits of the job, or if there is no node. Otherwise, names the node that comes closest, and the
+ * Returns undefined if a node permits all limits of the job and has its slots and GPUs, or if there is no node. Otherwise, names the node that comes closest, and the
  * options with which the job runs there.
  */
-export function findLimitExcess(wanted: ResourceLimits, nodes: readonly LimitedNode[]): LimitExcess | undefined {
-  const toShare = (name: NodeLimitName, { limits }: LimitedNode): number => (wanted[name] ?? 0) / limits[name];
-  const toExcess = (node: LimitedNode): number => Math.max(...names.map((name) => toShare(name, node)));
-  const [best] = [...nodes].sort((one, other) => toExcess(one) - toExcess(other));
+export function findLimitExcess(needs: Needs, nodes: readonly LimitedNode[]): LimitExcess | undefined {
+  const wanted: Amounts = { ...needs.limits, cpus: needs.cpus, gpus: needs.gpus };
+  const offers = nodes.map(({ name, limits, slots, gpus = 0 }) => ({ name, ...limits, cpus: slots, gpus }));
+  type Offer = (typeof offers)[number];
+  const toShare = (name: Amount, offer: Offer): number => (wanted[name] ?? 0) / Math.max(offer[name], nothing);
+  const toExcess = (offer: Offer): number => Math.max(...names.map((name) => toShare(name, offer)));
+  const [best] = offers.sort((one, other) => toExcess(one) - toExcess(other));
   if (best === undefined) return undefined;
   const exceeded = names.filter((name) => toShare(name, best) > 1);
   if (exceeded[0] === undefined) return undefined;
-  const format = (values: ResourceLimits): string =>
-    exceeded.map((name) => formatOption(name, values[name] ?? 0)).join(' ');
+  const format = (values: Amounts): string => exceeded.map((name) => formatOption(name, values[name] ?? 0)).join(' ');
   return {
-    limit: exceeded[0],
-    message: `the job needs ${format(wanted)}, but ${best.name} permits at most ${format(best.limits)}`,
-    hint: `use ${format(best.limits)}, or add a node that permits more`,
+    field: isCapacity(exceeded[0]) ? exceeded[0] : `limits.${exceeded[0]}`,
+    message: `the job needs ${format(wanted)}, but ${best.name} permits at most ${format(best)}`,
+    hint: `use ${format(best)}, or add a node that permits more`,
   };
 }
 
 /** Formats a limit as a user would type it, without rounding: `--memory 1536M`. */
-function formatOption(name: NodeLimitName, value: number): string {
+function formatOption(name: Amount, value: number): string {
+  if (isCapacity(name)) return `--${name} ${value}`;
   const units =
     name === 'processes'
       ? []

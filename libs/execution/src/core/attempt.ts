@@ -24,7 +24,7 @@ export interface Attempt {
   readonly key: AttemptKey;
   readonly state: AttemptState;
   readonly assignment: Assignment;
-  /** Number of the slot that runs the attempt, or ran it. Undefined for a queued attempt. */
+  /** Number of the slot that runs the attempt, or ran it. An attempt with several slots has one number. Undefined for a queued attempt. */
   readonly slot?: number;
 }
 

@@ -47,9 +47,9 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
   };
 }
 
-/** Adds the pause that the script has chosen for the retry of an item (`das.Retry`), or that the item must run alone. */
+/** Adds the pause that the script has chosen for the retry of an item (`das.Retry`), or that the item needs more memory. */
 function withRetryWish(child: OpenPart, failures: readonly ItemFailure[]): OpenPart {
   const retry = failures.find(({ item }) => child.tries > 0 && item === child.from)?.retry;
-  if (retry === 'alone') return { ...child, alone: true };
+  if (retry === 'memory') return { ...child, needsMemory: true };
   return typeof retry === 'number' ? { ...child, cooldownMs: retry } : child;
 }

@@ -209,15 +209,28 @@ describe('the executor', () => {
   });
 });
 
-describe('an attempt that must run alone', () => {
-  const [before, alone, after] = [map(0), map(1, { alone: true }), map(2)];
+describe('an attempt with several slots or with GPUs', () => {
+  const finish = (assignment: Assignment): ExecutorEvent => ({ kind: 'finished', key: key(assignment) });
+  const listStarts = ({ did }: { did: string[] }): string[] => did.filter((effect) => effect.startsWith('start'));
 
-  it('waits for the running attempts, and later ones wait for it', () => {
-    const waiting = run(createExecutor(4, 1), assign(before, alone, after));
-    expect(waiting.did.filter((effect) => effect.startsWith('start'))).toEqual(['start j 0']);
-    const running = run(waiting.state, { kind: 'finished', key: key(before) });
-    expect([running.did, countFreeSlots(waiting.state), countFreeSlots(running.state)]).toEqual([['start j 1'], 0, 0]);
-    expect(run(running.state, { kind: 'committed', key: key(before) }).did).toEqual([]);
-    expect(run(running.state, { kind: 'finished', key: key(alone) }).did).toEqual(['start j 2']);
+  it('waits until its slots are free, and later attempts do not pass it', () => {
+    const [before, wide, after] = [map(0, { slots: 2 }), map(1, { slots: 3 }), map(2, { slots: 2 })];
+    const waiting = run(createExecutor(4, 1), assign(before, wide, after));
+    expect([listStarts(waiting), countFreeSlots(waiting.state)]).toEqual([['start j 0'], 0]);
+    const running = run(waiting.state, finish(before));
+    expect(running.did).toEqual(['start j 1']);
+    const last = run(running.state, finish(wide));
+    expect([last.did, countFreeSlots(last.state)]).toEqual([['start j 2'], 2]);
+  });
+
+  it('shares no GPU with another attempt', () => {
+    const attempts = [0, 1, 2].map((from) => map(from, { gpus: 1 }));
+    const waiting = run(createExecutor(4, 1, 2), assign(...attempts));
+    expect(listStarts(waiting)).toEqual(['start j 0', 'start j 1']);
+    expect(run(waiting.state, finish(attempts[0]!)).did).toEqual(['start j 2']);
+  });
+
+  it('does not block the queue if it exceeds the node', () => {
+    expect(listStarts(run(createExecutor(2, 1), assign(map(0, { slots: 3, gpus: 1 }), map(1))))).toEqual(['start j 0']);
   });
 });

@@ -5,6 +5,7 @@ import { type Attempt, type AttemptKey, type AttemptState, toAttemptKey, attempt
 /** The state of an executor. It is immutable. */
 export interface ExecutorState {
   readonly slots: number;
+  readonly gpus: number;
   /** The highest known term. Requests with lower terms are rejected. */
   readonly highestTerm: number;
   readonly draining: boolean;
@@ -81,8 +82,9 @@ export const attemptsMax = 4_096;
 /** Maximum number of ended attempts whose keys are kept. */
 export const endedMax = 1_024;
 
-export const createExecutor = (slots: number, highestTerm: number): ExecutorState => ({
+export const createExecutor = (slots: number, highestTerm: number, gpus = 0): ExecutorState => ({
   slots,
+  gpus,
   highestTerm,
   draining: false,
   holdFull: false,
@@ -218,35 +220,45 @@ function returnQueued(state: ExecutorState): Step {
 
 /**
  * Starts queued attempts in the free slots, in the order of their arrival. The leader has already chosen this order.
- * An attempt that must run alone waits until all slots are free, and later attempts wait until it has finished.
+ * No attempt passes one that waits for more slots or GPUs. Otherwise, narrow attempts could delay a wide one forever.
  */
 function startNext(state: ExecutorState): Step {
   if (state.holdFull || state.draining) return toStep(state);
-  const free = listFreeSlots(state);
-  if (free.length === 0) return toStep(state);
+  const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
+  if (running.length >= state.slots) return toStep(state);
   const effects: ExecutorEffect[] = [];
   const attempts = new Map(state.attempts);
+  const numbers = listFreeNumbers(state, running);
+  let free = subtract(state, running);
   for (const queued of state.attempts.values()) {
     if (queued.state !== 'queued') continue;
-    const { alone = false } = queued.assignment;
-    const slot = alone && free.length < state.slots ? undefined : free.shift();
-    if (slot === undefined) break;
+    free = subtract(state, [queued], free);
+    const slot = numbers.shift();
+    if (slot === undefined || free.slots < 0 || free.gpus < 0) break;
     const attempt = { ...move<AttemptState, Attempt>(attemptTransitions, queued, 'running', 'executor'), slot };
     attempts.set(attempt.key, attempt);
     effects.push({ kind: 'start', attempt });
-    if (alone) break;
   }
   return { state: { ...state, attempts }, effects, verdict: 'accepted' };
 }
 
-/** Returns the numbers of the slots without a running attempt, in ascending order. */
-function listFreeSlots({ slots, attempts }: ExecutorState): number[] {
-  const busy = new Set<number | undefined>();
-  for (const { state, slot, assignment } of attempts.values()) {
-    if (state !== 'running') continue;
-    if (assignment.alone === true) return [];
-    busy.add(slot);
+type Room = Pick<ExecutorState, 'slots' | 'gpus'>;
+
+/**
+ * Returns the room that is left next to the attempts. An attempt that exceeds the node, which can happen after a restart with other
+ * settings, counts as the whole node. So it starts and is rejected, instead of blocking the queue.
+ */
+function subtract(node: Room, attempts: readonly Attempt[], { slots, gpus }: Room = node): Room {
+  for (const { assignment } of attempts) {
+    slots -= Math.min(assignment.slots ?? 1, node.slots);
+    gpus -= Math.min(assignment.gpus ?? 0, node.gpus);
   }
+  return { slots, gpus };
+}
+
+/** Returns the slot numbers that no running attempt has, in ascending order. */
+function listFreeNumbers({ slots }: ExecutorState, running: readonly Attempt[]): number[] {
+  const busy = new Set(running.map(({ slot }) => slot));
   return Array.from({ length: slots }, (_, slot) => slot).filter((slot) => !busy.has(slot));
 }
 
@@ -255,13 +267,12 @@ const prependEffects = (effects: readonly ExecutorEffect[], next: Step): Step =>
   effects: [...effects, ...next.effects],
 });
 
-const needsAllSlots = ({ state, assignment }: Attempt): boolean => assignment.alone === true && state !== 'committing';
-
-/** Returns how many further attempts would start immediately. */
-export const countFreeSlots = (state: ExecutorState): number =>
-  state.holdFull || state.draining || [...state.attempts.values()].some(needsAllSlots)
-    ? 0
-    : Math.max(0, state.slots - countInState(state, 'running') - countInState(state, 'queued'));
+/** Returns how many further attempts with one slot would start immediately. */
+export function countFreeSlots(state: ExecutorState): number {
+  if (state.holdFull || state.draining || countInState(state, 'queued') > 0) return 0;
+  const running = [...state.attempts.values()].filter((attempt) => attempt.state === 'running');
+  return subtract(state, running).slots;
+}
 
 export function countInState(state: ExecutorState, wanted: Attempt['state']): number {
   let count = 0;

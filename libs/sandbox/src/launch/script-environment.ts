@@ -19,15 +19,19 @@ export const pythonOptions = ['-s', '-X', 'utf8'] as const;
  * Numerical libraries start one thread per core in every process, unless these variables are set. All slots together would then have far
  * more threads than cores. The list is that of joblib (`MAX_NUM_THREADS_VARS`).
  */
-const oneThread = {
-  OMP_NUM_THREADS: '1',
-  OPENBLAS_NUM_THREADS: '1',
-  MKL_NUM_THREADS: '1',
-  BLIS_NUM_THREADS: '1',
-  VECLIB_MAXIMUM_THREADS: '1',
-  NUMBA_NUM_THREADS: '1',
-  NUMEXPR_NUM_THREADS: '1',
-} as const;
+const threadVariables = [
+  'OMP_NUM_THREADS',
+  'OPENBLAS_NUM_THREADS',
+  'MKL_NUM_THREADS',
+  'BLIS_NUM_THREADS',
+  'VECLIB_MAXIMUM_THREADS',
+  'NUMBA_NUM_THREADS',
+  'NUMEXPR_NUM_THREADS',
+] as const;
+
+/** Returns the variables with which numerical libraries start this number of threads. */
+export const createThreadEnvironment = (threads: number): Record<string, string> =>
+  Object.fromEntries(threadVariables.map((name) => [name, String(threads)]));
 
 /**
  * Returns the environment of a script. The interpreter's own folder comes first in PATH, so that a script finds the programs of its virtual
@@ -41,7 +45,7 @@ export const createScriptEnvironment = (
   LANG: 'C.UTF-8',
   ...createLibraryEnvironment(),
   ...pythonHashSeed,
-  ...oneThread,
+  ...createThreadEnvironment(1),
   ...(gpus && { CUDA_VISIBLE_DEVICES: gpus.map(({ id }) => id).join(',') }),
   HOME: folder,
   TMPDIR: folder,

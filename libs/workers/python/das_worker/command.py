@@ -106,7 +106,7 @@ class Command:
             # The executor then searches for the reason in the counters of the cgroup.
             failure = {**failed(message), 'unexplained': True}
             if run.exit in failures.KILLED:
-                failure['retry'] = 'alone'
+                failure['retry'] = 'memory'
             hint = explain_command(run.exit, lines)
             if hint:
                 failure['hint'] = failures.scrub(hint)

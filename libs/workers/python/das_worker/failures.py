@@ -138,7 +138,7 @@ def describe(thrown: BaseException, message: str | None = None, with_traceback: 
     if hint:
         failure['hint'] = hint
     if type(thrown).__name__ == 'CalledProcessError' and getattr(thrown, 'returncode', None) in KILLED:
-        failure.update(unexplained=True, retry='alone')
+        failure.update(unexplained=True, retry='memory')
     wish = retry_wish(thrown)
     if wish is not None:
         failure['retry'] = wish

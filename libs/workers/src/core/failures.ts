@@ -33,7 +33,7 @@ export interface ScriptFailure {
    * but the executor can.
    */
   readonly unexplained?: boolean | undefined;
-  /** Set if the script has decided with `das.Fail` or `das.Retry` whether the item is tried again. `alone`: a child process was killed. */
+  /** Set if the script has decided with `das.Fail` or `das.Retry` whether the item is tried again. `memory`: a child process was killed. */
   readonly retry?: ItemFailure['retry'];
 }
 

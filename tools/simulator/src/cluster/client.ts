@@ -1,4 +1,4 @@
-import { Fault, type JobState, getResultKind, isJobEnded } from '@das/contracts';
+import { Fault, type JobState, fitsAnySlot, getResultKind, isJobEnded } from '@das/contracts';
 import { type ReadPosition, takeContiguousRows } from '@das/store';
 import type { NodeId } from '@das/kernel';
 import { toFirstAssignment } from '@das/scheduler';
@@ -42,7 +42,7 @@ export class Client {
   #create(): void {
     const { spec, items } = this.plan;
     const uploads = spec.input.kind === 'blocks' && spec.retry === undefined;
-    const startOn = isOnce(spec) ? {} : { startOn: spec.contact };
+    const startOn = isOnce(spec) || !fitsAnySlot(spec.options) ? {} : { startOn: spec.contact };
     const request = { spec, codeText, ...startOn, ...(uploads || spec.input.kind === 'split' ? {} : { items }) };
     this.#request('createJob', request, ({ reply }) => {
       this.#startJob(spec.contact, reply);

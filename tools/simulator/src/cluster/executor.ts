@@ -34,6 +34,7 @@ import type { Process } from './machine.js';
 import { MapWork } from './attempts/map-work.js';
 import { SplitWork } from './attempts/split-work.js';
 import { StepWork } from './attempts/step-work.js';
+import { nodeCapacity } from '../workload.js';
 
 const drainReport: AttemptReport = { ...emptyReport, outcome: 'abandoned', reason: 'the node stops' };
 
@@ -51,11 +52,10 @@ export class Executor {
   constructor(
     private readonly cluster: Environment,
     readonly process: Process,
-    slots: number,
     highestTerm: number,
     private readonly epoch: string,
   ) {
-    this.state = createExecutor(slots, highestTerm);
+    this.state = createExecutor(nodeCapacity.slots, highestTerm, nodeCapacity.gpus);
     this.#reporter = new AttemptReporter(process.name, (finished) => cluster.onAttemptFinished(this.process, finished));
   }
 
@@ -130,6 +130,7 @@ export class Executor {
         return;
       case 'start':
         this.cluster.watch.checkStart(this.process, effect.attempt.key);
+        this.cluster.watch.checkLoad(this.process, this.#listRunning());
         return this.runs.get(effect.attempt.key)?.start(chooseWork(effect.attempt));
       case 'stop':
         return this.#stop(effect.attempt.key);
@@ -143,6 +144,10 @@ export class Executor {
       default:
         return assertNever(effect);
     }
+  }
+
+  #listRunning(): AttemptRun[] {
+    return [...this.runs].flatMap(([key, run]) => (this.state.attempts.get(key)?.state === 'running' ? [run] : []));
   }
 
   #stop(key: AttemptKey): void {
@@ -167,7 +172,7 @@ export class Executor {
     this.cluster.sendHeartbeat(this.process, {
       node,
       epoch: this.epoch,
-      slots,
+      ...nodeCapacity,
       draining,
       attempts,
       rssBytes: 0,

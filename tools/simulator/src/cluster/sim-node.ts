@@ -12,7 +12,6 @@ import { Splitter } from './splitter.js';
 
 /** Maximum delay until a node notices that its connection to the bus is lost or restored (ms). */
 const noticeMs = 200;
-const slots = 2;
 
 /** One node: a machine with its disk and its current services. */
 export class SimNode {
@@ -97,7 +96,7 @@ export class SimNode {
     if (this.executor !== undefined) machine.end(this.executor.process);
     this.#processCount += 1;
     const savedTerm = cluster.options.mutation.replaceKeptTerm?.(this.disk.highestTerm) ?? this.disk.highestTerm;
-    this.executor = new Executor(cluster, machine.spawn(), slots, savedTerm, `${this.name}/${this.#processCount}`);
+    this.executor = new Executor(cluster, machine.spawn(), savedTerm, `${this.name}/${this.#processCount}`);
     this.executor.start();
   }
 

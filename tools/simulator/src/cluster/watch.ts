@@ -1,7 +1,8 @@
-import type { Assignment } from '@das/contracts';
+import { type Assignment, type JobSpec, countNeededSlots } from '@das/contracts';
 import { type SchedulerEffect, defaultAssignerConfig } from '@das/scheduler';
 import type { MemoryData } from '@das/store/memory';
 import type { VirtualTime } from '../election/virtual-time.js';
+import { nodeCapacity } from '../workload.js';
 import type { Machine, Process } from './machine.js';
 import type { InvariantChecker } from './invariant-checker.js';
 
@@ -49,6 +50,17 @@ export class Watch {
     if (checkStart.has(attempt))
       this.checker.fail('an executor process runs an attempt only once', `${process.name} ${attempt}`);
     checkStart.add(attempt);
+  }
+
+  /** Checks that a node has the slots and GPUs that the jobs of its running attempts request, even if an assignment names fewer. */
+  checkLoad(process: Process, running: ReadonlyArray<{ spec: JobSpec; assignment: Assignment }>): void {
+    let [slots, gpus] = [0, 0];
+    for (const { spec, assignment } of running) {
+      slots += Math.max(assignment.slots ?? 1, countNeededSlots(spec.options, nodeCapacity));
+      gpus += spec.options.gpus ?? 0;
+    }
+    if (slots > nodeCapacity.slots || gpus > nodeCapacity.gpus)
+      this.checker.fail('no node is overbooked', `the attempts of ${process.name} use ${slots} slots and ${gpus} GPUs`);
   }
 
   /** Checks that a leader considers no node lost right after a reconnect or a pause, because the leader may have missed heartbeats. */

@@ -27,6 +27,15 @@ export const executorMutants: Readonly<Record<string, Mutant>> = {
     mutation: changeInput((state, event) => [event.kind === 'assigned' ? { ...state, ended: [] } : state, event]),
     seedsMax: 60,
   },
+  'an executor counts every attempt as one slot': {
+    mutation: changeInput((state, event) => [
+      state,
+      event.kind === 'assigned'
+        ? { ...event, assignments: event.assignments.map((one) => ({ ...one, slots: 1 })) }
+        : event,
+    ]),
+    seedsMax: 40,
+  },
   'the end of an attempt is not reported again': {
     mutation: {
       wrapExecutor: (real) => (state, event) => {

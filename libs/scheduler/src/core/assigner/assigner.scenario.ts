@@ -104,7 +104,7 @@ export class Scenario {
   }
   listAttempts(node: NodeId): NodeAttempt[] {
     const live = [...(this.state.nodes.get(node)?.live.values() ?? [])];
-    return live.map(({ ref }) => ({ ...ref, phase: 'running', items: 0, runningMs: 0 }));
+    return live.map(({ ref, slots }) => ({ ...ref, slots, phase: 'running', items: 0, runningMs: 0 }));
   }
   finish(attempt: Attempt, overrides: Partial<AttemptFinished> = {}): Plan {
     const { node, ...ref } = attempt;

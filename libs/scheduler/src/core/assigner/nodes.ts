@@ -1,7 +1,7 @@
 import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedNode, toAttemptKey, trackNode } from './state.js';
-import { endAttempt, mayReturn, runsOnce } from './parts.js';
+import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { moveLateAttempts } from './conditions/queued-attempts.js';
 import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
 
@@ -28,6 +28,8 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   if (node.epoch !== heartbeat.epoch) reviewRestrictedJobs(state, heartbeat.node);
   node.epoch = heartbeat.epoch;
   node.slots = heartbeat.slots;
+  node.gpus = heartbeat.gpus ?? 0;
+  node.workerMemoryBytes = heartbeat.workerMemoryBytes;
   node.draining = heartbeat.draining;
   node.drained = heartbeat.drained === true;
   node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
@@ -51,7 +53,7 @@ function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeA
     live.absent = 0;
     live.committing = reported.phase === 'committing';
     live.slot = reported.slot;
-    live.alone ||= reported.alone === true;
+    resizeAttempt(state, live, reported.slots ?? 1);
     live.queuedSince = reported.phase === 'queued' ? (live.queuedSince ?? now) : undefined;
     useRunningAttempt(state, live, reported, now);
     return;

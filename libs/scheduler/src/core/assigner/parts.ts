@@ -11,7 +11,7 @@ import {
 import { canEndWith } from '../first-assignment.js';
 import { type CutConfig, updateItemCost } from './part-size.js';
 import { forgetReady } from './conditions/ready-jobs.js';
-import { estimateEnd } from './slots.js';
+import { countAttemptSlots, estimateEnd } from './slots.js';
 
 const isRetry = ({ kind, tries }: TrackedPart): boolean => kind === 'map' && tries > 0;
 
@@ -27,7 +27,7 @@ export function addPart(state: AssignerState, job: TrackedJob, open: OpenPart | 
     to: open.to,
     tries: open.tries,
     avoid: 'avoid' in open ? open.avoid : undefined,
-    alone: 'alone' in open && open.alone === true,
+    needsMemory: 'needsMemory' in open && open.needsMemory === true,
     returned: 0,
     lastAttempt: 'lastAttempt' in open ? open.lastAttempt : 0,
     cooldownUntil: now + ('cooldownMs' in open ? (open.cooldownMs ?? 0) : 0),
@@ -81,14 +81,25 @@ export function addAttempt(
   const ref = { job: job.record.spec.job, generation: job.record.generation, part: part.part, attempt };
   const tracked = trackNode(state, node, now);
   const items = part.to - part.from;
-  const endsAt = part.kind === 'map' ? estimateEnd(tracked, job, items, now) : Number.POSITIVE_INFINITY;
+  const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
+  const endsAt = part.kind === 'map' ? estimateEnd(tracked, job, items, size.slots, now) : Number.POSITIVE_INFINITY;
   const unreported = { absent: 0, committing: false, slot: undefined, queuedSince: undefined };
-  const live: LiveAttempt = { ref, node, endsAt, sentAt: now, alone: part.alone, ...unreported };
+  const live: LiveAttempt = { ref, node, endsAt, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.live.set(attempt, live);
   tracked.live.set(toAttemptKey(ref), live);
   job.liveAttempts += 1;
+  job.liveSlots += live.slots;
   return live;
+}
+
+/** Corrects the slots of an attempt. A new leader loads attempts before it knows the size of their nodes and the reasons of retries. */
+export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: number): void {
+  const job = slots === live.slots ? undefined : state.jobs.get(live.ref.job);
+  if (job === undefined) return;
+  job.liveSlots += slots - live.slots;
+  live.slots = slots;
+  state.changed.add(live.ref.job);
 }
 
 /** Removes a live attempt. Its part becomes pending if this was the last live attempt. Unknown attempts are ignored. */
@@ -98,6 +109,7 @@ function removeAttempt(state: AssignerState, live: LiveAttempt, now: number): vo
   const part = job?.parts.get(live.ref.part);
   if (job === undefined || part === undefined || !part.live.delete(live.ref.attempt)) return;
   job.liveAttempts -= 1;
+  job.liveSlots -= live.slots;
   state.changed.add(live.ref.job);
   if (part.live.size === 0) job.pending.push(part, now);
 }
@@ -107,6 +119,7 @@ export function removePart(state: AssignerState, job: TrackedJob, part: TrackedP
   for (const live of part.live.values()) {
     state.nodes.get(live.node)?.live.delete(toAttemptKey(live.ref));
     job.liveAttempts -= 1;
+    job.liveSlots -= live.slots;
   }
   state.changed.add(job.record.spec.job);
   part.live.clear();
@@ -229,13 +242,13 @@ function createTimeSlice(
   return { runMs: sliceFactor * expectedMs, partMs: targetMs };
 }
 
-export function toAssignment(config: CutConfig, job: TrackedJob, part: TrackedPart, attempt: number): Assignment {
+export function toAssignment(config: CutConfig, job: TrackedJob, part: TrackedPart, live: LiveAttempt): Assignment {
   const { spec, generation, sealed, items, decision } = job.record;
   return {
     job: spec.job,
     generation,
     part: part.part,
-    attempt,
+    attempt: live.ref.attempt,
     kind: part.kind,
     from: part.from,
     to: part.to,
@@ -243,7 +256,8 @@ export function toAssignment(config: CutConfig, job: TrackedJob, part: TrackedPa
     ...(sealed ? { items } : {}),
     ...(part.kind === 'hook' ? { decision } : {}),
     ...(part.kind === 'map' && job.lines ? { lines: selectLines(job.lines, part) } : {}),
-    ...(part.alone ? { alone: true } : {}),
+    ...(live.slots > 1 ? { slots: live.slots } : {}),
+    ...(live.gpus > 0 ? { gpus: live.gpus } : {}),
     ...(isLast(job, part) ? { mayEndJob: true } : {}),
     timeSlice: createTimeSlice(config, job, part),
   };

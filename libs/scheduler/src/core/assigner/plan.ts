@@ -18,14 +18,14 @@ import {
   type TrackedNode,
   type TrackedPart,
   countFailedItems,
-  countSlots,
 } from './state.js';
-import { addAttempt, addPart, toAssignment } from './parts.js';
+import { addAttempt, addPart, resizeAttempt, toAssignment } from './parts.js';
 import { failUnrunnableJob, canAssign, recordTrial } from './conditions/compatibility.js';
 import { calculatePartItems } from './part-size.js';
 import { takeDrops, takeEnded } from './plan-limits.js';
 import { forgetReady, listJobsToReview, findNextPending, updateReady } from './conditions/ready-jobs.js';
-import { countOpen, hasRoom, hasRoomFor, estimateNextRoom } from './slots.js';
+import { countPlaces, findRoom } from './conditions/room.js';
+import { countAttemptSlots, countOpen, hasRoom, estimateNextRoom } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
 import { isPaused } from './conditions/store-errors.js';
 
@@ -112,18 +112,25 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
 /**
  * Assigns parts to nodes. Each free slot goes to the job that has used the least slot time in relation to its priority. If this job can run
  * only on nodes that are full, the next free slot of these nodes is reserved for this job. Other jobs then use the other nodes.
+ * The same applies to the next free GPUs.
  */
 function assignParts(state: AssignerState, planned: Plan, now: number): void {
   const cutJobs = new Set<TrackedJob>();
   const open = new Set([...state.nodes.values()].filter((node) => hasRoom(state, node, now)));
+  const withoutGpus = new Set<TrackedNode>();
   while (open.size > 0 && !isFull(state, planned)) {
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
     if (job === undefined) break;
     const pending = findNextPending(job);
-    const node = findBestNode(open, job, pending, now);
+    const usesGpus = (job.record.spec.options.gpus ?? 0) > 0;
+    const nodes = [...open].filter((node) => canAssign(job, node, now) && !(usesGpus && withoutGpus.has(node)));
+    const node = findBestNode(nodes, job, pending);
     if (node === undefined) {
-      for (const other of open) if (canAssign(job, other, now)) open.delete(other);
+      for (const other of nodes) {
+        if (findRoom(other, job, pending) === 'full') open.delete(other);
+        else if (usesGpus) withoutGpus.add(other);
+      }
       state.ready.skip(job.record.spec.job);
       continue;
     }
@@ -152,7 +159,10 @@ function resend(state: AssignerState, planned: Plan): void {
     const job = state.jobs.get(live.ref.job);
     if (job === undefined || job.reload !== undefined) continue;
     const part = job.parts.get(live.ref.part);
-    if (part?.live.has(live.ref.attempt) === true) addSend(state, planned, job, part, live);
+    const node = state.nodes.get(live.node);
+    if (node === undefined || part?.live.has(live.ref.attempt) !== true) continue;
+    resizeAttempt(state, live, countAttemptSlots(job, node, part));
+    addSend(state, planned, job, part, live);
   }
 }
 
@@ -214,24 +224,25 @@ function assignPart(
 
 /**
  * Returns the best node for a part. A step runs on the contact node if possible. A retry avoids the node of the last failure if possible.
- * In all other cases, the node with the largest share of free slots is best.
+ * In all other cases, the node with the largest share of free slots is best. A wide attempt waits on a node only if it can start nowhere.
  */
 function findBestNode(
-  open: Iterable<TrackedNode>,
+  nodes: readonly TrackedNode[],
   job: TrackedJob,
   part: TrackedPart | undefined,
-  now: number,
 ): TrackedNode | undefined {
   let best: TrackedNode | undefined;
   let bestScore = Number.NEGATIVE_INFINITY;
   const isStep = part !== undefined && part.kind !== 'map' && part.kind !== 'reduce';
-  for (const node of open) {
-    if (!canAssign(job, node, now) || !hasRoomFor(node, job)) continue;
+  for (const node of nodes) {
+    const room = findRoom(node, job, part);
+    if (room === 'full' || room === 'blocked') continue;
     let score = (node.slots - countOpen(node)) / node.slots;
     // A node that rejected the job receives a part only if no other node has a free slot.
     if (job.incompatible.has(node.node)) score -= 1;
     else if (isStep && node.node === job.record.spec.contact) score += 1_000;
     if (part?.avoid === node.node) score -= 1_000;
+    if (room === 'gathers') score -= 10_000;
     if (score > bestScore) [best, bestScore] = [node, score];
   }
   return best;
@@ -241,7 +252,7 @@ function countNextItems(state: AssignerState, job: TrackedJob): number {
   const { record } = job;
   const input = {
     remaining: record.items - record.cut,
-    slots: countSlots(state),
+    slots: countPlaces(state, job),
     msPerItem: job.msPerItem,
     measuredItems: job.measuredItems,
     bytesPerItem: job.bytesPerItem,
@@ -265,7 +276,7 @@ const canStopBetweenItems = ({ command }: JobSpec): boolean => command === undef
 const assignmentsPerSendMax = 64;
 
 function addSend(state: AssignerState, planned: Plan, job: TrackedJob, part: TrackedPart, live: LiveAttempt): void {
-  const assignment = toAssignment(state.config, job, part, live.ref.attempt);
+  const assignment = toAssignment(state.config, job, part, live);
   const last = planned.sends.findLast((send) => send.node === live.node && send.spec === job.record.spec);
   if (last !== undefined && last.assignments.length < assignmentsPerSendMax) last.assignments.push(assignment);
   else planned.sends.push({ node: live.node, spec: job.record.spec, assignments: [assignment] });

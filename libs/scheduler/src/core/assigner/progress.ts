@@ -1,6 +1,7 @@
 import type { JobEvent, Waiting } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
 import { type AssignerState, type TrackedJob, countFailedItems } from './state.js';
+import { countPlaces } from './conditions/room.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 
 type ProgressEvent = Extract<JobEvent, { event: 'progress' }>;
@@ -13,7 +14,7 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
     if (!job.progressed) continue;
     job.progressed = false;
     context ??= createWaitingContext(state, now, at);
-    events.push(toProgressEvent(job, context.slots, at, explainWaiting(state, job, context)));
+    events.push(toProgressEvent(job, countPlaces(state, job), at, explainWaiting(state, job, context)));
   }
   return events;
 }

@@ -1,4 +1,5 @@
-import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode } from './state.js';
+import { countNeededSlots } from '@das/contracts';
+import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from './state.js';
 
 /*
  * Estimates when the slots of a node are free. The next part is assigned shortly before that, so that the slot does not wait for the
@@ -13,12 +14,26 @@ const overdueMs = 50;
  */
 const committingMax = 100;
 
-/** Returns the number of attempts that use a slot of the node or wait for one. */
+/** Returns the number of slots that the attempts of the node use or wait for. */
 export function countOpen({ live, slots }: TrackedNode): number {
-  if (live.size < slots) return live.size;
-  let committing = 0;
-  for (const attempt of live.values()) if (attempt.committing) committing += 1;
-  return committing > committingMax * slots ? live.size : live.size - committing;
+  let [open, committing] = [0, 0];
+  for (const attempt of live.values()) {
+    if (attempt.committing) committing += 1;
+    else open += attempt.slots;
+  }
+  return committing > committingMax * slots ? open + committing : open;
+}
+
+/**
+ * Returns the number of slots that an attempt of the job occupies on the node. After an item was stopped for memory, this number at least
+ * doubles with each retry, and the last retry has all slots.
+ */
+export function countAttemptSlots({ record }: TrackedJob, node: TrackedNode, part?: TrackedPart): number {
+  const { options } = record.spec;
+  const slots = countNeededSlots(options, node);
+  if (part?.needsMemory !== true || slots >= node.slots) return slots;
+  const factor = Math.max(2, (node.slots / slots) ** (1 / options.retries));
+  return Math.min(node.slots, Math.round(slots * factor ** part.tries));
 }
 
 /** Returns the time at which the attempt is expected to end. Returns Infinity if this time is unknown. */
@@ -26,45 +41,37 @@ const expectEnd = ({ endsAt }: LiveAttempt, now: number): number =>
   endsAt + overdueMs < now ? Number.POSITIVE_INFINITY : endsAt;
 
 /**
- * Returns the time at which the next slot of the node is expected to be free: `now` if a slot is free, and Infinity if the running attempts
+ * Returns the time at which `wanted` slots of the node are expected to be free: `now` if they are free, and Infinity if the running attempts
  * have an unknown duration.
  */
-function estimateNextFreeSlot(node: TrackedNode, now: number): number {
-  const { live, slots } = node;
-  if (countOpen(node) < slots) return now;
-  const ends = [...live.values()].filter(({ committing }) => !committing).map((attempt) => expectEnd(attempt, now));
-  return Math.max(now, ends.sort((a, b) => b - a)[slots - 1] ?? now);
+function estimateFreeSlots(node: TrackedNode, wanted: number, now: number): number {
+  if (countOpen(node) + wanted <= node.slots) return now;
+  const open = [...node.live.values()].filter(({ committing }) => !committing);
+  let left = node.slots - wanted;
+  for (const attempt of open.sort((a, b) => expectEnd(b, now) - expectEnd(a, now)))
+    if ((left -= attempt.slots) < 0) return Math.max(now, expectEnd(attempt, now));
+  return now;
 }
 
 /**
  * Returns the time at which a part with this many items is expected to end, if the node receives it now. Returns Infinity if the time per
  * item is unknown.
  */
-export const estimateEnd = (node: TrackedNode, job: TrackedJob, items: number, now: number): number =>
-  job.msPerItem === undefined ? Number.POSITIVE_INFINITY : estimateNextFreeSlot(node, now) + items * job.msPerItem;
-
-/** Returns whether an attempt uses or waits for all slots of the node. */
-export function isReserved({ live }: TrackedNode): boolean {
-  for (const { alone, committing } of live.values()) if (alone && !committing) return true;
-  return false;
-}
+export const estimateEnd = (node: TrackedNode, job: TrackedJob, items: number, slots: number, now: number): number =>
+  job.msPerItem === undefined ? Number.POSITIVE_INFINITY : estimateFreeSlots(node, slots, now) + items * job.msPerItem;
 
 /** Returns whether the node can receive a part: a slot is free, or will be free soon. */
 export function hasRoom({ config }: AssignerState, node: TrackedNode, now: number): boolean {
   const { live, slots, draining } = node;
-  if (draining || slots === 0 || isReserved(node)) return false;
+  if (draining || slots === 0) return false;
   const open = countOpen(node);
   if (open < slots) return true;
   if (open >= (1 + config.queuedParts) * slots) return false;
   let busy = 0;
   for (const attempt of live.values())
-    if (!attempt.committing && expectEnd(attempt, now) > now + config.queuedMs) busy += 1;
+    if (!attempt.committing && expectEnd(attempt, now) > now + config.queuedMs) busy += attempt.slots;
   return busy < slots;
 }
-
-/** Returns whether a node with room can receive a part of this job. If the duration of the part is unknown, a slot must be free. */
-export const hasRoomFor = (node: TrackedNode, job: TrackedJob): boolean =>
-  job.msPerItem !== undefined || countOpen(node) < node.slots;
 
 /**
  * Returns the time at which a full node is expected to have room for a waiting job. Returns undefined if no job waits or no estimate
@@ -74,6 +81,6 @@ export function estimateNextRoom({ config, nodes, ready }: AssignerState, now: n
   if (ready.isEmpty) return undefined;
   let next = Number.POSITIVE_INFINITY;
   for (const node of nodes.values())
-    if (!node.draining && node.slots > 0) next = Math.min(next, estimateNextFreeSlot(node, now) - config.queuedMs);
+    if (!node.draining && node.slots > 0) next = Math.min(next, estimateFreeSlots(node, 1, now) - config.queuedMs);
   return next > now && next < Number.POSITIVE_INFINITY ? next : undefined;
 }

@@ -38,8 +38,9 @@ export interface LiveAttempt {
   absent: number;
   /** The attempt has finished on its node and waits for its commit. */
   committing: boolean;
-  /** The attempt needs all slots of its node. */
-  alone: boolean;
+  /** Number of slots that the attempt occupies or waits for. */
+  slots: number;
+  readonly gpus: number;
   /** Slot of the attempt in the latest heartbeat. */
   slot: number | undefined;
   /** Time of the first heartbeat in which the attempt waited for a slot. Undefined if it does not wait. */
@@ -53,8 +54,8 @@ export interface TrackedPart {
   readonly to: number;
   readonly tries: number;
   avoid: NodeId | undefined;
-  /** The item was stopped for memory, so its retry gets a whole node. */
-  alone: boolean;
+  /** The item was stopped for memory, so its retry gets more slots. */
+  needsMemory: boolean;
   /** Number of times that a node returned the part unfinished. */
   returned: number;
   lastAttempt: number;
@@ -67,6 +68,8 @@ export interface TrackedNode {
   readonly node: NodeId;
   epoch: string;
   slots: number;
+  gpus: number;
+  workerMemoryBytes: number | undefined;
   draining: boolean;
   /** An operator has drained the node, so the node runs no jobs, apart from commands whose placement names this node. */
   drained: boolean;
@@ -112,6 +115,8 @@ export class TrackedJob {
   /** Number of open parts with an item that is retried. */
   retrying = 0;
   liveAttempts = 0;
+  /** Sum of the slots of the live attempts. */
+  liveSlots = 0;
   msPerItem: number | undefined;
   measuredItems = 0;
   /** Steps whose part was saved or loaded. If the job has no open part, these steps have ended. */
@@ -216,6 +221,8 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
       node,
       epoch: '',
       slots: 0,
+      gpus: 0,
+      workerMemoryBytes: undefined,
       draining: false,
       drained: false,
       labelled: toLabelledNode(node, undefined),

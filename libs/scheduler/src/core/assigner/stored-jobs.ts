@@ -87,7 +87,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
     const previous = before.get(part.part);
     // The store does not count how often nodes returned a part. Keep the count of this leader. Otherwise, a part that every node returns
     // would never fail its job.
-    const loaded = { ...withKnownPause(state, record, part, previous, now), alone: previous?.alone };
+    const loaded = { ...withKnownPause(state, record, part, previous, now), needsMemory: previous?.needsMemory };
     addPart(state, job, loaded, now).returned = previous?.returned ?? 0;
   }
   for (const child of reloaded?.children ?? []) addPart(state, job, child, now);

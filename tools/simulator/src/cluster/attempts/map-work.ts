@@ -13,7 +13,7 @@ import {
   decodeText,
 } from '../../script.js';
 
-const crashed = { code: 'ITEM_CRASHED', message: 'the worker process was killed by SIGKILL' };
+const crashed = { code: 'ITEM_CRASHED', message: 'the worker process was killed by SIGKILL', retry: 'memory' } as const;
 
 /** A worker that runs the items of a map part. */
 export class MapWork implements Work {

@@ -5,6 +5,8 @@ import {
   type JobRecord,
   type NodeAttempt,
   explainNoneFits,
+  fitsAnySlot,
+  isLargeEnough,
   isPermitted,
   limits,
   namesNodes,
@@ -109,31 +111,47 @@ export function copyCompatibility(before: TrackedJob, after: TrackedJob): void {
   after.reportedIncompatible = before.reportedIncompatible;
 }
 
-/**
- * Returns whether the placement of the job permits the node. A drained node runs a job only if the job is a command whose placement names
- * the node. Operators need such commands for maintenance.
- */
-export function isPlacedOn({ record: { spec } }: TrackedJob, { labelled, drained }: TrackedNode): boolean {
-  if (drained && !(spec.command?.once === true && namesNodes(spec.options.placement))) return false;
-  return isPermitted(spec.options.placement, labelled);
+/** Returns whether the placement of the job permits the node, and the node is large enough for an attempt. */
+export const isSuitable = ({ record: { spec } }: TrackedJob, node: TrackedNode): boolean =>
+  isPermitted(spec.options.placement, node.labelled) && isLargeEnough(spec.options, node);
+
+/** Explains why none of the available nodes is suitable for the job. */
+export function explainNoneSuitable({ nodes }: AssignerState, { record }: TrackedJob): string {
+  const { placement } = record.spec.options;
+  const all = [...nodes.values()].map(({ labelled }) => labelled);
+  if (all.some((node) => isPermitted(placement, node)) && !fitsAnySlot(record.spec.options))
+    return 'the available nodes are too small for its --cpus, --memory or --gpus';
+  return placement === undefined ? 'no node is available' : explainNoneFits(placement, all);
 }
 
-/** Returns whether the job requires certain nodes, or a node has rejected it. */
-const isRestricted = ({ incompatible, record }: TrackedJob): boolean =>
-  incompatible.size > 0 || record.spec.options.placement !== undefined;
+/**
+ * Returns whether the node is suitable and takes work. A drained node runs a job only if the job is a command whose placement names
+ * the node. Operators need such commands for maintenance.
+ */
+export function isPlacedOn(job: TrackedJob, node: TrackedNode): boolean {
+  const { command, options } = job.record.spec;
+  if (node.drained && !(command?.once === true && namesNodes(options.placement))) return false;
+  return isSuitable(job, node);
+}
 
-/** Returns a key for the set of nodes that can run the job now. Jobs with the same key can run on the same nodes. */
+const isSelective = ({ record: { spec } }: TrackedJob): boolean =>
+  spec.options.placement !== undefined || !fitsAnySlot(spec.options);
+
+/** Returns whether the job requires certain nodes, or a node has rejected it. */
+const isRestricted = (job: TrackedJob): boolean => job.incompatible.size > 0 || isSelective(job);
+
+/** Returns a key for the set of nodes that can run the job now. Jobs with the same key need the same room on the same nodes. */
 export function toPlacementKey(state: AssignerState, job: TrackedJob, now: number): string {
   if (!isRestricted(job)) return '';
   const { command } = job.record.spec;
-  const { placement } = job.record.spec.options;
+  const { placement, cpus, gpus, limits: wanted } = job.record.spec.options;
   const rejecting = [...job.incompatible.keys()].filter((name) => {
     const node = state.nodes.get(name);
     return node !== undefined && !acceptsPart(job, node, now);
   });
-  return placement === undefined && rejecting.length === 0
+  return !isSelective(job) && rejecting.length === 0
     ? ''
-    : JSON.stringify([placement, command?.once === true, rejecting.sort()]);
+    : JSON.stringify([placement, command?.once === true, rejecting.sort(), cpus, gpus, wanted?.memoryBytes]);
 }
 
 /**
@@ -189,7 +207,7 @@ export function failUnrunnableJob(state: AssignerState, job: TrackedJob, now: nu
   if (!isRestricted(job) || now < state.graceUntil || failUnplacedJob(state, job, now)) return;
   const refusals: Array<readonly [NodeId, Failure]> = [];
   for (const node of state.nodes.values()) {
-    if (!isPermitted(job.record.spec.options.placement, node.labelled)) continue;
+    if (!isSuitable(job, node)) continue;
     const refusal = job.incompatible.get(node.node);
     if (refusal === undefined) job.reportedIncompatible = false;
     if (refusal === undefined || isBriefly(refusal) || isStorageAway(refusal) || isTrialRunning(job, node)) return;
@@ -205,22 +223,24 @@ export function failUnrunnableJob(state: AssignerState, job: TrackedJob, now: nu
 }
 
 /**
- * Handles a job whose placement permits none of the available nodes. The job waits for {@link awayMs} and then fails. Returns false if the
- * placement permits an available node.
+ * Handles a job for which none of the available nodes is suitable. The job waits for {@link awayMs} and then fails. Returns false if a
+ * suitable node is available.
  */
 function failUnplacedJob(state: AssignerState, job: TrackedJob, now: number): boolean {
-  const { placement } = job.record.spec.options;
-  const nodes = [...state.nodes.values()].map(({ labelled }) => labelled);
-  if (placement === undefined || nodes.some((node) => isPermitted(placement, node))) {
+  if (!isSelective(job) || [...state.nodes.values()].some((node) => isSuitable(job, node))) {
     if (job.unplacedSince !== undefined) job.reportedIncompatible = false;
     job.unplacedSince = undefined;
     return false;
   }
   job.unplacedSince ??= now;
-  const reason = explainNoneFits(placement, nodes);
+  const reason = explainNoneSuitable(state, job);
   if (now - job.unplacedSince < awayMs) notifyWaiting(state, job, findLostCandidates(state, job, now), reason);
   else
-    failJob(job, { code: 'NODE_NONE_FITS', message: truncateMessage(reason), hint: 'run das nodes to see the labels' });
+    failJob(job, {
+      code: 'NODE_NONE_FITS',
+      message: truncateMessage(reason),
+      hint: 'run das nodes to see the labels and sizes',
+    });
   return true;
 }
 

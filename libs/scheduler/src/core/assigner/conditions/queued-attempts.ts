@@ -1,7 +1,8 @@
 import type { AssignerState, LiveAttempt, TrackedNode } from '../state.js';
 import { canAssign } from './compatibility.js';
 import { endAttempt, runsOnce } from '../parts.js';
-import { countOpen, isReserved } from '../slots.js';
+import { countAttemptSlots, countOpen } from '../slots.js';
+import { findRoom } from './room.js';
 
 /**
  * Time for which an attempt may wait for a slot of its node while another node has a free slot (ms). The leader plans much shorter waits.
@@ -11,8 +12,8 @@ const queuedMaxMs = 2_000;
 
 /**
  * Ends attempts that have waited too long for a slot while other nodes have free slots. The next plan can then assign their parts to those
- * nodes. Does not end the attempt of a command that must run only once, because the command may have just started. An attempt that must
- * run alone moves only to an empty node.
+ * nodes. Does not end the attempt of a command that must run only once, because the command may have just started. A wide attempt moves
+ * only to a node on which it can start at once.
  */
 export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNode, now: number): void {
   const isLate = ({ queuedSince }: LiveAttempt): boolean =>
@@ -23,9 +24,13 @@ export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNo
   for (const attempt of late) {
     const job = state.jobs.get(attempt.ref.job);
     const part = job?.parts.get(attempt.ref.part);
-    const countNeeded = ({ slots }: TrackedNode): number => Math.max(1, attempt.alone ? slots : 1);
-    const target = [...free].find(([other, slots]) => slots >= countNeeded(other) && job && canAssign(job, other, now));
-    if (part === undefined || target === undefined) continue;
+    if (job === undefined || part === undefined) continue;
+    const countNeeded = (other: TrackedNode): number => countAttemptSlots(job, other, part);
+    const target = [...free].find(
+      ([other, slots]) =>
+        slots >= countNeeded(other) && canAssign(job, other, now) && findRoom(other, job, part) === 'fits',
+    );
+    if (target === undefined) continue;
     free.set(target[0], target[1] - countNeeded(target[0]));
     part.avoid = node;
     state.stops.push({ node, attempts: [attempt.ref] });
@@ -33,4 +38,4 @@ export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNo
   }
 }
 
-const countFree = (node: TrackedNode): number => (node.draining || isReserved(node) ? 0 : node.slots - countOpen(node));
+const countFree = (node: TrackedNode): number => (node.draining ? 0 : node.slots - countOpen(node));

@@ -27,7 +27,7 @@ export function updateReady(state: AssignerState, job: TrackedJob, now: number):
   if (reviewAt < Number.POSITIVE_INFINITY) state.reviews.set(spec.job, reviewAt, 0);
   else state.reviews.delete(spec.job);
   const { priority } = spec.options;
-  const demand = { priority, running: job.liveAttempts, isWaiting: hasWork(job, now), order: job.order };
+  const demand = { priority, running: job.liveSlots, isWaiting: hasWork(job, now), order: job.order };
   state.ready.set(spec.job, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
 }
 

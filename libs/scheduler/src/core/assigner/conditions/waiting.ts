@@ -1,7 +1,8 @@
-import { type Waiting, explainNoneFits, isPermitted } from '@das/contracts';
+import type { Waiting } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
-import { awayMs, canAssign, isStorageAway } from './compatibility.js';
-import { hasRoom, hasRoomFor, isReserved } from '../slots.js';
+import { awayMs, canAssign, explainNoneSuitable, isStorageAway, isSuitable } from './compatibility.js';
+import { hasRoom } from '../slots.js';
+import { findRoom } from './room.js';
 import { canCut, hasWork, findNextPending } from './ready-jobs.js';
 import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
 import { isHalted } from '../failed-items.js';
@@ -57,10 +58,10 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (concurrency !== undefined && liveAttempts >= concurrency)
     return {
       code: 'concurrency',
-      text: `It uses the ${count(concurrency, 'slot')} that its concurrency allows.`,
+      text: `It uses the ${count(job.liveSlots, 'slot')} that its concurrency allows.`,
     };
   const nodes = [...state.nodes.values()];
-  const permitted = nodes.filter(({ labelled }) => isPermitted(record.spec.options.placement, labelled));
+  const permitted = nodes.filter((node) => isSuitable(job, node));
   const drained = permitted.filter((node) => node.drained);
   if (drained.length > 0 && drained.length === permitted.length)
     return {
@@ -68,18 +69,21 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
       text: `The nodes that fit are drained: ${drained.map(({ node }) => node).join(', ')}.`.slice(0, 300),
     };
   if (!nodes.some((node) => canAssign(job, node, now))) return explainPlacement(state, job, now, epochMs);
-  if (nodes.some((node) => canAssign(job, node, now) && hasRoomFor(node, job) && hasRoom(state, node, now)))
-    return undefined;
-  const reserved = nodes.find((node) => canAssign(job, node, now) && isReserved(node));
-  if (reserved === undefined) return explainSlots(job, context);
-  return { code: 'slots', text: `An item was stopped for memory, and its retry needs all slots of ${reserved.node}.` };
+  const open = nodes.filter((node) => canAssign(job, node, now) && hasRoom(state, node, now));
+  const rooms = open.map((node) => findRoom(node, job, findNextPending(job)));
+  if (rooms.includes('fits') || rooms.includes('gathers')) return undefined;
+  if (!rooms.includes('blocked')) return explainSlots(job, context);
+  return {
+    code: 'slots',
+    text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
+  };
 }
 
 /** Explains that all slots are busy. Slots are divided among the jobs in proportion to their priorities. */
-function explainSlots({ record, liveAttempts }: TrackedJob, { slots, priorities }: WaitingContext): Waiting {
+function explainSlots({ record, liveSlots }: TrackedJob, { slots, priorities }: WaitingContext): Waiting {
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   const all = slots === 1 ? 'The only slot is' : `All ${slots} slots are`;
-  const text = `${all} busy. This job has ${liveAttempts}; its priority gives it ${share} of ${slots}.`;
+  const text = `${all} busy. This job has ${liveSlots}; its priority gives it ${share} of ${slots}.`;
   return { code: 'slots', text };
 }
 
@@ -113,9 +117,7 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   const [refusal] = job.incompatible.values();
   if (refusal !== undefined && isStorageAway(refusal))
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
-  const { placement } = job.record.spec.options;
-  const nodes = [...state.nodes.values()].map(({ labelled }) => labelled);
-  const none = placement === undefined ? 'no node is available' : explainNoneFits(placement, nodes);
+  const none = explainNoneSuitable(state, job);
   return { code: 'placement', text: `No node fits: ${refusal?.reason.message ?? none}.`.slice(0, 300), ...until };
 }
 

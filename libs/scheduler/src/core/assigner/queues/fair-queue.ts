@@ -1,8 +1,8 @@
 import { RankedQueue } from './ranked-queue.js';
 
 /**
- * Slot time that each running attempt adds to the rank of its job (ms). This time is divided by the priority of the job. The job with the
- * lowest rank gets the next slot, so a job with many running attempts waits longer.
+ * Slot time that each occupied slot adds to the rank of its job (ms). This time is divided by the priority of the job. The job with the
+ * lowest rank gets the next slot, so a job with many slots waits longer.
  */
 const runningMs = 1_000;
 /**
@@ -18,7 +18,7 @@ const aheadMaxMs = 10_000;
 /** The slots that a job uses now, and whether it needs another one. */
 export interface Demand {
   readonly priority: number;
-  /** Number of running attempts. */
+  /** Number of slots that the attempts of the job occupy. */
   readonly running: number;
   /** The job has a part that a node could run now. */
   readonly isWaiting: boolean;
