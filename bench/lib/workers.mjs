@@ -130,6 +130,7 @@ export async function runPart(worker, { count, raw }) {
     addLines: refuse,
     addBlock: refuse,
     lock: refuse,
+    waitForStart: refuse,
     addBytes: refuse,
     requestObject: refuse,
   };

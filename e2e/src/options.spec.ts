@@ -117,6 +117,7 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   columns: ['a,b', ['a', 'b']],
   share: ['7%', '7%'],
   variables: ['KEY=value', { KEY: null }],
+  rate: ['90/m', '90/m'],
   labels: ['zone=a,b', { zone: ['a', 'b'] }],
 };
 

@@ -4,6 +4,7 @@ import { limits } from './values/limits.js';
 import { defineOption } from './values/option.js';
 import { originSchema } from './values/origin.js';
 import { placementSchema } from './values/placement.js';
+import { rateSchema } from './values/rate.js';
 import { resourceLimitsSchema } from './values/resources.js';
 import { variablesSchema } from './values/variables.js';
 
@@ -182,6 +183,14 @@ export const jobOptionsSchema = z.strictObject({
     help: 'maximum number of workers that run parts of the job at the same time',
     fallback: 'all',
     needs: 'items',
+  }),
+  rate: defineOption(rateSchema, {
+    flag: '--rate',
+    unit: 'rate',
+    group: 'scheduling',
+    help: 'maximum number of items that start in the whole job, retries included, like 100/s, 20/m or 500/h',
+    fallback: 'no limit',
+    needs: 'singleItems',
   }),
   itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {
     flag: '--items-per-part',

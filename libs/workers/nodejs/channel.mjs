@@ -41,6 +41,9 @@ function tryWrite(to, chunks) {
   }
 }
 
+/** Returns whether an item may still start with this permit. */
+const isValid = ({ untilMs }) => Date.now() <= untilMs;
+
 export const u32 = (number) => {
   const bytes = Buffer.allocUnsafe(4);
   bytes.writeUInt32LE(number, 0);
@@ -93,6 +96,12 @@ export class Channel {
       return answer;
     })();
     return { answered, drop: () => this.#answers.delete(id) };
+  }
+
+  /** Calls `start` as soon as the rate of the job lets the next item start. Resolves with its result. */
+  async startWhenPermitted(start) {
+    while (!isValid(await this.ask({ op: 'start' }).answered));
+    return start();
   }
 
   /**

@@ -72,7 +72,8 @@ export class Mapper {
     this.at = head.from;
     this.sliceEnd = sliceEnd(head);
     const { output } = state;
-    const call = script.caller('map');
+    const map = script.caller('map');
+    const call = head.startsAhead === undefined ? map : (item) => channel.startWhenPermitted(() => map(item));
     this.call = output === undefined ? call : (item) => (output.enter(this.at, item), call(item));
     this.outcomes = new Outcomes(channel, script.sources, head.from);
     this.pairs = head.buckets ? new Pairs(script, head.buckets) : undefined;

@@ -34,6 +34,7 @@ export type {
   ScriptJob,
   ScriptText,
   ScriptSyntaxError,
+  StartPermit,
   Work,
   WorkSink,
   WorkerPosition,

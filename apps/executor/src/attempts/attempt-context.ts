@@ -8,6 +8,7 @@ import type { FileSpool } from '../files/file-spool.js';
 import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
+import type { StartTimes } from '../rate/start-times.js';
 import type { JobLogs } from './job-logs.js';
 import type { ScriptVariables } from './script-variables.js';
 
@@ -24,6 +25,7 @@ export interface AttemptContext {
   readonly slots: number;
   readonly store: StoreClient;
   readonly locks: LockClient;
+  readonly starts: StartTimes;
   readonly code: JobCode;
   readonly fileSpool: FileSpool;
   readonly ledger: OutputBudget;

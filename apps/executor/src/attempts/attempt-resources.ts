@@ -22,6 +22,7 @@ import { FileSpool } from '../files/file-spool.js';
 import { connectForInput } from '../files/connect-for-input.js';
 import { readNodeLimits } from '../node-limits.js';
 import { OutputBudget } from '../output/output-budget.js';
+import { StartTimes } from '../rate/start-times.js';
 import { ScriptWorkers, describeWeakSandbox } from '../script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogs } from './job-logs.js';
@@ -111,6 +112,7 @@ export class AttemptResources {
       limits,
       slots: settings.DAS_SLOTS,
       locks,
+      starts: new StartTimes(store, clock),
       code,
       ledger,
       logs,

@@ -23,6 +23,7 @@ import { FolderWatch } from '../files/folder-watch.js';
 import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
+import { StartPermits } from '../rate/start-times.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
 import { PartFiles } from './part-files.js';
 import { PartRun } from './part-run.js';
@@ -85,6 +86,7 @@ export class AttemptRun {
       ledger,
       locks: this.#locks,
       objects,
+      starts: new StartPermits(context.starts, assignment.job, this.#input.signal),
       bounds: this.#bounds,
       competesForMemory: competesForMemory(this.#bounds, context.slots),
       hasAllSlots: (assignment.slots ?? 1) >= context.slots,

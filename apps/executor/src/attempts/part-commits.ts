@@ -40,6 +40,7 @@ import { createCommandFailure, createLostFailure } from '../commands/command-fai
 import type { OutputBudget } from '../output/output-budget.js';
 import { RefusedError } from '../output/output.js';
 import { OutputLimit } from '../output/output-limit.js';
+import type { StartPermits } from '../rate/start-times.js';
 import { createRefusalFailure } from '../store/store-faults.js';
 import { withWiderRetry } from './job-limits.js';
 import type { StopReason } from './worker-stopper.js';
@@ -56,6 +57,7 @@ export interface PartContext {
   readonly ledger: OutputBudget;
   readonly locks: AttemptLocks;
   readonly objects: ScriptObjects;
+  readonly starts: StartPermits;
   readonly bounds: EffectiveLimits;
   /** True if the worker can be killed because other workers use the memory of the node. */
   readonly competesForMemory: boolean;

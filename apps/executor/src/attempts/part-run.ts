@@ -5,6 +5,7 @@ import {
   type ScriptObjectReply,
   type ScriptObjectRequest,
   type ScriptFailure,
+  type StartPermit,
   type WorkSink,
   explainFailure,
   createScriptFailure,
@@ -93,6 +94,10 @@ export class PartRun extends PartCommits implements WorkSink {
 
   lock(call: ScriptLockRequest): Promise<ScriptLockReply> {
     return this.context.locks.ask(call);
+  }
+
+  waitForStart(): Promise<StartPermit> {
+    return this.context.starts.wait();
   }
 
   addBytes(bytes: Uint8Array): Promise<void> {

@@ -4,7 +4,9 @@ import {
   type BlockHead,
   type Failure,
   type JobSpec,
+  calculateStartGapMs,
   limits,
+  startLimits,
   listBlocks,
   getResultKind,
 } from '@das/contracts';
@@ -40,6 +42,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         buckets: reduce ? spec.options.buckets : 0,
         items: toItems(spec, inputs.pages),
         runMs: part.timeSlice?.runMs,
+        startsAhead: countStartsAhead(spec.options.rate),
       };
     case 'split':
       return {
@@ -79,6 +82,12 @@ export function watchFirstPage(pages: Pages | undefined, onFirst: (isRead: boole
     return pages().finally(() => onFirst(true));
   };
 }
+
+/** A worker may wait for the start times of this duration (ms). It covers a request to the store, and leaves starts for other workers. */
+const startsAheadMs = 100;
+
+const countStartsAhead = (rate: string | undefined): number | undefined =>
+  rate === undefined ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / calculateStartGapMs(rate)));
 
 type Hook = Pick<Extract<Work, { kind: 'hook' }>, 'decisionId' | 'leaseMs' | 'about'>;
 

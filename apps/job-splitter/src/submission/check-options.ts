@@ -29,6 +29,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
   const has: Record<OptionNeed, boolean> = {
     items: functions.map,
     rows: input.kind === 'blocks' && input.files !== true && language !== 'wasm',
+    singleItems: functions.map && language !== 'wasm',
     reduce: functions.reduce,
     python: language === 'python',
     command: isCommand,

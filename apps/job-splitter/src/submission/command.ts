@@ -18,7 +18,9 @@ export function withCommand(submission: CheckedSubmission): CheckedSubmission {
   }
   const spec = commandSchema.parse(command ?? {});
   // A command that returns files needs one process for each item. Otherwise the node could not know which item has written a file.
-  const perItem = spec.perItem || (submission.outputFiles === true && spec.once !== true);
+  // The node also controls when an item starts only if the item has its own process.
+  const needsOwnProcess = submission.outputFiles === true || submission.rate !== undefined;
+  const perItem = spec.perItem || (needsOwnProcess && spec.once !== true);
   const whole = { ...spec, perItem };
   const given = withUnixLines(code.text);
   const text = whole.run === 'words' && given.trim() === '' ? whole.words.join(' ') : given;

@@ -34,6 +34,8 @@ export class JobEntity {
   /** State of a command that runs once: `{}` until it has started. Null for all other jobs. */
   @Column('json', { nullable: true }) command!: object | null;
   @Column('text') name!: string;
+  /** The first start time that is not reserved, if the job has a rate (ms since 1970). */
+  @Column('double precision') next_start_at!: number;
   /** True for a trial, which runs only the first items of its input. */
   @Column('boolean') is_sample!: boolean;
   /** For a retry: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */

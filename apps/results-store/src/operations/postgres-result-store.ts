@@ -18,6 +18,7 @@ import { drainOutbox } from '../tables/outbox.js';
 import * as locks from './user-locks.js';
 import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
+import { reserveStarts } from './rate/reserve-starts.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
 import { abandonJob, deleteExpired, deleteJob } from './retention.js';
@@ -42,6 +43,7 @@ const handlers = {
   deleteJob,
   readOutput,
   readTimeline,
+  reserveStarts,
   stageOutput,
 };
 

@@ -18,6 +18,7 @@ export * from './leader.js';
 export * from './locks.js';
 export * from './objects.js';
 export * from './outputs.js';
+export * from './starts.js';
 export * from './timeline.js';
 export * from './views.js';
 export * from './terms.js';

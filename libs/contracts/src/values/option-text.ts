@@ -19,6 +19,7 @@ export type OptionGroup = keyof typeof optionGroups;
 export const optionNeeds = {
   items: 'jobs with items',
   rows: 'items that are rows of a table or JSON objects, and not to WebAssembly modules',
+  singleItems: 'jobs with items, except WebAssembly modules',
   reduce: 'scripts that define reduce',
   python: 'Python scripts',
   command: 'commands and programs with items',
@@ -120,6 +121,13 @@ const units = {
     expected: 'names of columns, separated by commas',
     parse: (text) => text.split(',').map((name) => name.trim()),
     format: (names: readonly string[]) => names.join(','),
+  },
+  rate: {
+    placeholder: 'rate',
+    noun: 'a rate',
+    expected: 'a whole number from 1 with /s, /m or /h, e.g. 100/s',
+    parse: (text) => /^[1-9]\d*\/[smh]$/.exec(text.trim())?.[0],
+    format: String,
   },
   labels: {
     placeholder: 'k=v',

@@ -40,6 +40,8 @@ export interface MemoryJob {
   sealed: boolean;
   items: number;
   cut: number;
+  /** The first start time that is not reserved, if the job has a rate. */
+  nextStartAt: number;
   failure: Failure | undefined;
   decision: Decision | undefined;
   hookFailure: Failure | undefined;

@@ -35,6 +35,7 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
     ...getFirstState(request),
     generation: 1,
     cut: 0,
+    nextStartAt: 0,
     failure: undefined,
     decision: undefined,
     hookFailure: undefined,

@@ -8,6 +8,7 @@ import * as output from './command-output.js';
 import * as locks from './locks.js';
 import * as objects from './objects.js';
 import * as rows from './rows.js';
+import { reserveStarts } from './starts.js';
 import { readTimeline } from './timeline.js';
 import * as views from './views.js';
 import * as work from './work.js';
@@ -24,6 +25,7 @@ const handlers = {
   ...views,
   ...work,
   readTimeline,
+  reserveStarts,
 };
 
 /**

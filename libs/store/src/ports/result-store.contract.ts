@@ -13,6 +13,7 @@ import { retryRules } from './contract/retries.contract.js';
 import { Scenario, type StoreHarness } from './contract/scenario.js';
 import { splitRules } from './contract/split.contract.js';
 import { stagingRules } from './contract/staging.contract.js';
+import { startRules } from './contract/starts.contract.js';
 import { termRules } from './contract/terms.contract.js';
 import { timingRules } from './contract/timing.contract.js';
 import { userTextRules } from './contract/user-text.contract.js';
@@ -51,6 +52,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       userTextRules,
       termRules,
       lockRules,
+      startRules,
       credentialRules,
     ];
     for (const rules of all) rules(setup);

@@ -56,6 +56,7 @@ export const storeOperations = {
   acquireLock: { operation: contracts.acquireLock },
   renewLock: { operation: contracts.renewLock },
   releaseLock: { operation: contracts.releaseLock },
+  reserveStarts: { operation: contracts.reserveStarts },
   revokeCredential: { operation: contracts.revokeCredential },
   checkCredential: { operation: contracts.checkCredential },
   claimTerm: { operation: contracts.claimTerm },

@@ -9,6 +9,7 @@ import select
 import struct
 import threading
 from collections import deque
+from time import time
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -75,6 +76,11 @@ class Channel:
             if answer['id'] == number:
                 return answer
 
+    def wait_for_start(self) -> None:
+        """Waits until the rate of the job lets the next item start."""
+        while not is_valid(self.ask({'op': 'start'})):
+            pass
+
     def _has_input(self) -> bool:
         # The lock prevents other threads from writing while the descriptor is non-blocking.
         with self._writing:
@@ -125,6 +131,11 @@ class Channel:
                         chunks[0] = memoryview(chunks[0])[sent:]
             except OSError:
                 raise Closed from None
+
+
+def is_valid(permit: JsonObject) -> bool:
+    """Returns whether an item may still start with this permit."""
+    return time() * 1000 <= permit['untilMs']
 
 
 def dumps(value: object) -> bytes:

@@ -154,6 +154,7 @@ class CommandMapper:
         self.size = 0
         self.flushed_at = monotonic()
         self._slice_end = slice_end(head)
+        self._has_rate = bool(head.get('startsAhead'))
 
     def run(self) -> None:
         step = self._one_item if self.command.program.per_item else Batches(self).next
@@ -259,6 +260,8 @@ class CommandMapper:
         row: JsonObject | None = None,
     ) -> None:
         out = Whole(item)
+        if self._has_rate:
+            self.channel.wait_for_start()
         try:
             source = None if self.command.program.has_placeholder else source or out.source
             if self.command.state.output:

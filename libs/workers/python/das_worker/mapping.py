@@ -22,7 +22,8 @@ from .pairs import Pairs, PairsError
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable
+    from typing import Any
 
     from das_sandbox.json_types import JsonObject
 
@@ -66,6 +67,8 @@ class Mapper:
         self.at = self.sent = head['from']
         self.failed = 0
         self.call = script.caller('map', 1)
+        if head.get('startsAhead'):
+            self.call = self._permitted(self.call)
         if state.output:
             self.call = state.output.entering(self.call)
         self.pairs = Pairs(script, head['buckets']) if head['buckets'] else None
@@ -78,6 +81,13 @@ class Mapper:
         self.stride = 1
         self.flushed_at = self.checked_at = monotonic()
         self.slice_end = slice_end(head)
+
+    def _permitted(self, call: Callable[[object], Any]) -> Callable[[object], Any]:
+        def wait_and_call(item: object) -> Any:
+            self.channel.wait_for_start()
+            return call(item)
+
+        return wait_and_call
 
     def run_range(self, base: int) -> None:
         self._map(range(base + self.at, base + self.to))

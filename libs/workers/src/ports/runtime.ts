@@ -136,6 +136,8 @@ export type Work =
       readonly items: { readonly base: number } | { readonly pages: Pages };
       /** Time after which the worker stops between two items and returns the remaining ones (ms). */
       readonly runMs?: number | undefined;
+      /** Set if each item needs a {@link StartPermit}: the number of permits for which the worker may wait at the same time. */
+      readonly startsAhead?: number | undefined;
     })
   | (WorkBase & {
       readonly kind: 'split';
@@ -182,6 +184,11 @@ export type ScriptObjectRequest = { readonly op: 'open'; readonly sha256: string
 export type ScriptObjectReply =
   { readonly path: string } | { readonly sha256: string } | { readonly refusal: 'object'; readonly reason: string };
 
+/** Lets one item start until `untilMs` (ms since 1970). A worker that is later requests another permit. */
+export interface StartPermit {
+  readonly untilMs: number;
+}
+
 /**
  * Receives the output of a part in item order. If a method returns a promise, the worker is paused until the promise resolves. If the
  * promise rejects, the run ends with that error.
@@ -208,6 +215,8 @@ export interface WorkSink {
    * wait.
    */
   lock(call: ScriptLockRequest): Promise<ScriptLockReply>;
+  /** Resolves when the rate of the job lets one more item start. */
+  waitForStart(): Promise<StartPermit>;
   /** Receives the next bytes of an object that the script stores. */
   addBytes(bytes: Uint8Array): Promise<void>;
   /** Handles a request for an object. The script waits for the reply. */
@@ -256,7 +265,7 @@ export interface RuntimeWorker {
   /** Makes `das.cancelled()` return true, even in code that never returns to the event loop. The caller must also send SIGTERM. */
   cancel(): void;
   /**
-   * True while the worker waits for the executor: for items, for the sink, for a block to be stored, or for a lock. During this time, the
+   * True while the worker waits for the executor: for items, for the sink, for a block to be stored, a lock or a start. During this time, the
    * timeout for missing progress does not apply.
    */
   readonly waitsForUs: boolean;

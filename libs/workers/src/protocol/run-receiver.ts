@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { type Exit } from '@das/sandbox';
 import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
-import type { RunResult, Work, WorkSink } from '../ports/runtime.js';
+import type { RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/runtime.js';
 import { countLines } from './count-lines.js';
 import { type Frame, splitHead } from './frames.js';
 import { blockSchema, endSchema, itemFailedSchema, callSchema, pairsHeadSchema } from './schemas.js';
@@ -118,7 +118,7 @@ export class RunReceiver {
   }
 
   /**
-   * Handles a request for a lock or an object. Does not delay the frames that follow, because the worker can send other output before it
+   * Handles a request for a lock, an object or a start. Does not delay the frames that follow, because the worker can send other output before it
    * receives the reply.
    */
   #handleCall(payload: Buffer): void {
@@ -131,14 +131,18 @@ export class RunReceiver {
       this.#onReply();
       this.controls.onAnswered(this.#ended ? undefined : reply);
     };
-    const reply = call.op === 'open' || call.op === 'store' ? this.sink.requestObject(call) : this.sink.lock(call);
-    reply.then(
+    this.#passCall(call).then(
       (reply) => sendReply({ id, ...reply }),
       (error: unknown) => {
         sendReply(undefined);
         this.fail(error);
       },
     );
+  }
+
+  #passCall(call: ScriptLockRequest | ScriptObjectRequest | { readonly op: 'start' }): Promise<object> {
+    if (call.op === 'start') return this.sink.waitForStart();
+    return call.op === 'open' || call.op === 'store' ? this.sink.requestObject(call) : this.sink.lock(call);
   }
 
   #handleEnd(payload: Buffer): void {

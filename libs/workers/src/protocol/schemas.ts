@@ -55,5 +55,6 @@ const objectCallSchema = z.discriminatedUnion('op', [
   z.object({ op: z.literal('open'), id: count, sha256: digestSchema }),
   z.object({ op: z.literal('store'), id: count }),
 ]);
-/** A request of the script: for a lock, or for an object. */
-export const callSchema = z.discriminatedUnion('op', [lockCallSchema, objectCallSchema]);
+const startCallSchema = z.object({ op: z.literal('start'), id: count });
+/** A request of the worker: for a lock, an object, or the start of an item. */
+export const callSchema = z.discriminatedUnion('op', [lockCallSchema, objectCallSchema, startCallSchema]);

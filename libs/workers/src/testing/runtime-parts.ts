@@ -45,6 +45,7 @@ export async function runPart(
     addLines: (lines) => void output.lines.push(...toLines(lines)),
     addBlock: async (head, lines) => void output.blocks.push({ ...head, text: Buffer.from(lines).toString() }),
     lock: async ({ name }) => ({ refusal: 'over', reason: `this test does not grant the lock ${name}` }),
+    waitForStart: async () => ({ untilMs: Number.MAX_SAFE_INTEGER }),
     addBytes: async () => undefined,
     requestObject: async () => ({ refusal: 'object', reason: 'this test has no objects' }),
     ...sink,

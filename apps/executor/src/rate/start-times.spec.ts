@@ -1,0 +1,43 @@
+import { parseJobId } from '@das/kernel';
+import { StoppedError } from '@das/store-client';
+import { FakeClock, flushPromises } from '@das/testing';
+import { StartPermits, StartTimes } from './start-times.js';
+
+/** The clock of the store is an hour ahead. Each reply takes the next of `delaysMs`. */
+function setup(...delaysMs: number[]) {
+  const clock = new FakeClock();
+  const requests: Array<{ count: number; leadMs: number }> = [];
+  const askUntilReply = async (_: unknown, request: (typeof requests)[number]) => {
+    const now = clock.now() + 3_600_000;
+    requests.push(request);
+    clock.advance(delaysMs.shift() ?? 0);
+    return { body: { firstAt: now + request.leadMs, gapMs: 100, now } };
+  };
+  const stop = new AbortController();
+  const permits = new StartPermits(new StartTimes({ askUntilReply } as never, clock), parseJobId('j'), stop.signal);
+  const waitLeftMs = async (): Promise<number> => (await permits.wait()).untilMs - clock.now();
+  return { clock, requests, stop, waitLeftMs };
+}
+
+it('reserves simultaneous requests together, and gives each permit at its time', async () => {
+  const { clock, requests, stop, waitLeftMs } = setup();
+  const given: unknown[] = [];
+  for (let i = 0; i < 3; i += 1)
+    void waitLeftMs()
+      .catch((error: unknown) => error)
+      .then((outcome) => given.push(outcome));
+  await flushPromises();
+  await flushPromises();
+  await clock.advanceAsync(99);
+  expect(given).toEqual([50]);
+  await clock.advanceAsync(1);
+  await flushPromises();
+  stop.abort();
+  await flushPromises();
+  expect([given, requests]).toMatchObject([[50, 50, expect.any(StoppedError)], [{ count: 3 }]]);
+});
+
+it('lets a permit expire if its reply is late, and then requests a time that it can meet', async () => {
+  const { waitLeftMs } = setup(0, 300, 300);
+  expect([await waitLeftMs(), await waitLeftMs(), await waitLeftMs()]).toEqual([50, -250, 25]);
+});

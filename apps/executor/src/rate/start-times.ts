@@ -1,0 +1,68 @@
+import { reserveStarts, startLimits, startToleranceMs } from '@das/contracts';
+import type { Clock, JobId } from '@das/kernel';
+import { sleep } from '@das/platform';
+import { StoppedError, type StoreClient } from '@das/store-client';
+import type { StartPermit } from '@das/workers';
+
+/** Reserves start times in the store, and converts them to the clock of this node. */
+export class StartTimes {
+  /** The clock of the store minus the monotonic clock of this node (ms). */
+  #offsetMs = Number.NEGATIVE_INFINITY;
+  #roundTripMs = 0;
+
+  constructor(
+    private readonly store: StoreClient,
+    readonly clock: Clock,
+  ) {}
+
+  /** Returns the next start times on the monotonic clock. Waits while the store is unavailable. @throws StoppedError; Fault. */
+  async reserve(job: JobId, count: number, signal: AbortSignal): Promise<number[]> {
+    // If the store is slow, the times must lie in the future. Otherwise they would always expire before the reply arrives.
+    const leadMs = Math.min(startLimits.leadMsMax, Math.max(0, Math.ceil(this.#roundTripMs - startToleranceMs / 2)));
+    let sentMs: number = this.clock.monotonic();
+    const onFailed = (): void => void (sentMs = this.clock.monotonic());
+    const request = { job, count, leadMs };
+    const { body } = await this.store.askUntilReply(reserveStarts, request, signal, undefined, onFailed);
+    const receivedMs = this.clock.monotonic();
+    this.#roundTripMs = receivedMs - sentMs;
+    // The store has read its clock between request and reply. An earlier estimate stays if it fits, so a late reply shifts no start.
+    this.#offsetMs = Math.min(Math.max(this.#offsetMs, body.now - receivedMs), body.now - sentMs);
+    return Array.from({ length: count }, (_, i) => body.firstAt + i * body.gapMs - this.#offsetMs);
+  }
+}
+
+/** Gives the worker of one attempt its permits to start items. Requests that arrive during a reservation share the next one. */
+export class StartPermits {
+  #next: { count: number; readonly times: Promise<number[]> } | undefined;
+  #last: Promise<unknown> = Promise.resolve();
+
+  /** `signal` is aborted when the worker no longer needs permits. */
+  constructor(
+    private readonly times: StartTimes,
+    private readonly job: JobId,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Resolves at the next start time of the job. @throws StoppedError; Fault if the job no longer exists. */
+  async wait(): Promise<StartPermit> {
+    if (this.#next === undefined || this.#next.count === startLimits.countMax) this.#next = this.#reserveNext();
+    const index = this.#next.count++;
+    const atMs = (await this.#next.times)[index] ?? 0;
+    const { clock } = this.times;
+    // A timer can fire slightly early.
+    while (clock.monotonic() < atMs && !this.signal.aborted)
+      await sleep(clock, Math.ceil(atMs - clock.monotonic()), this.signal);
+    if (this.signal.aborted) throw new StoppedError();
+    return { untilMs: clock.now() + atMs - clock.monotonic() + startToleranceMs };
+  }
+
+  #reserveNext(): { count: number; readonly times: Promise<number[]> } {
+    const reserve = (): Promise<number[]> => {
+      if (this.#next === batch) this.#next = undefined;
+      return this.times.reserve(this.job, batch.count, this.signal);
+    };
+    const batch = { count: 0, times: this.#last.then(reserve) };
+    this.#last = batch.times;
+    return batch;
+  }
+}
