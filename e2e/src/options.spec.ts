@@ -182,7 +182,16 @@ const cases: Record<string, Case> = {
   },
 };
 /** These flags have their own tests below. `--command` is a kind of job. */
-const others = ['--reuse', '--command', '--language', '--detach', '--output', '--overwrite', '--with-items', '--follow'];
+const others = [
+  '--reuse',
+  '--command',
+  '--language',
+  '--detach',
+  '--output',
+  '--overwrite',
+  '--with-items',
+  '--follow',
+];
 
 it('has a case for every option of das run', () => {
   const run = buildProgram({} as ProcessIo, '0').commands.find((command) => command.name() === 'run');

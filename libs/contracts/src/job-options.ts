@@ -184,6 +184,14 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'all',
     needs: 'items',
   }),
+  itemsPerSlot: defineOption(z.int().min(1).max(limits.itemsPerSlotMax), {
+    flag: '--items-per-slot',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of items that each slot runs at the same time, for items that mostly wait',
+    fallback: '1',
+    needs: 'singleItems',
+  }),
   rate: defineOption(rateSchema, {
     flag: '--rate',
     unit: 'rate',

@@ -29,7 +29,14 @@ export {
   toNodeAttempt,
 } from './core/messages.js';
 export { type PendingOutputStats, describePendingOutput } from './core/pending-output.js';
-export { type PartOutcome, toCrashOutcome, divideRest, countDoneItems, toPartOutcome } from './core/outcome.js';
+export {
+  type PartOutcome,
+  toCrashOutcome,
+  toSharedCrashOutcome,
+  divideRest,
+  countDoneItems,
+  toPartOutcome,
+} from './core/outcome.js';
 export { type FilledRow, type Rows, MapRows, PairRows, StepRows, rowBytes } from './core/rows.js';
 export {
   type SpoolBounds,

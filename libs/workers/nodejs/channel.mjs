@@ -42,7 +42,7 @@ function tryWrite(to, chunks) {
 }
 
 /** Returns whether an item may still start with this permit. */
-const isValid = ({ untilMs }) => Date.now() <= untilMs;
+export const isValid = ({ untilMs }) => Date.now() <= untilMs;
 
 export const u32 = (number) => {
   const bytes = Buffer.allocUnsafe(4);

@@ -58,6 +58,13 @@ export class Files {
     setInputFolders([folder, this.#small]);
   }
 
+  /** Keeps the file of the last item even if later items open their files. Returns a function that deletes it. */
+  keepLast() {
+    const last = this.#last;
+    this.#last = undefined;
+    return () => void (last !== undefined && removeFolder(dirname(last)));
+  }
+
   /** Returns the file of an item. Deletes the file of the previous item if this worker has created that file. */
   open(number, item) {
     if (this.columns !== undefined) return this.#openRow(join(this.folder, String(number)), item);

@@ -21,13 +21,16 @@ export class LockLost extends LockError {}
 export class Locks {
   run = 0;
   running = false;
+  /** True while the part runs several items at once. */
+  isShared = false;
   held = new Map();
 
   constructor(channel) {
     this.channel = channel;
   }
 
-  begin() {
+  begin(isShared) {
+    this.isShared = isShared;
     this.run += 1;
     this.running = true;
     this.held.clear();
@@ -66,6 +69,8 @@ export class Locks {
     };
     if (!this.running)
       throw new LockError('das.lock works only while a function of the script runs, not while the script is imported');
+    if (this.isShared)
+      throw new LockError('a lock belongs to all items of a part, so das.lock in map needs --items-per-slot 1');
     if (this.held.has(name)) throw new LockError(`this part already holds the lock ${name}`);
     if (this.held.size >= heldMax) throw new LockError(`a part can hold at most ${heldMax} locks at a time`);
     signal?.throwIfAborted();

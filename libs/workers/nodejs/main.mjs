@@ -8,6 +8,7 @@ import { LeftFiles } from './left-files.mjs';
 import { Locks } from './locks.mjs';
 import { Full, Mapper } from './mapping.mjs';
 import { OutputFolder } from './output-folder.mjs';
+import { mapAtOnce } from './overlap-items.mjs';
 import { replacePrints } from './prints.mjs';
 import { Missing, Script } from './script.mjs';
 import { Sources } from './sources.mjs';
@@ -87,7 +88,7 @@ class NodeWorker {
       return done;
     }
     this.#script.begin(head);
-    this.state.locks.begin();
+    this.state.locks.begin(head.overlap !== undefined);
     this.state.output?.begin(head);
     const done = head.kind === 'map' ? await this.#map(head) : await this.#step(head);
     this.state.output?.end();
@@ -99,6 +100,7 @@ class NodeWorker {
 
   async #map(head) {
     try {
+      if (head.overlap !== undefined) return await mapAtOnce(this.channel, this.#script, this.state, head);
       const mapper = new Mapper(this.channel, this.#script, this.state, head);
       if (head.base !== undefined) await mapper.runRange(head.base);
       while (mapper.at < mapper.to) {

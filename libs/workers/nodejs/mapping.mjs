@@ -8,7 +8,7 @@ import { describe, itemChars, scrub, short } from './failures.mjs';
 import { Pairs, PairsError } from './pairs.mjs';
 import { mustSettle } from './script.mjs';
 
-const failuresMax = 20;
+export const failuresMax = 20;
 export const flushChars = 64 * 1024;
 const flushMs = 50;
 /**
@@ -34,6 +34,7 @@ const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
 
 /** Sends the outcomes of the items in order. Frames `O` and `Q` contain results, and `F` a failed item. */
 export class Outcomes {
+  failuresMax = failuresMax;
   #failed = 0;
 
   constructor(channel, sources, from) {
@@ -53,7 +54,7 @@ export class Outcomes {
     this.channel.sendJson('F', { ...failure, item: this.sent, ...more });
     this.sent += 1;
     this.#failed += 1;
-    if (this.#failed >= failuresMax) throw new Full();
+    if (this.#failed >= this.failuresMax) throw new Full();
   }
 }
 
@@ -95,20 +96,26 @@ export class Mapper {
       return this.flush();
     }
     // The block contains an invalid item. To find this item, the block is parsed again line by line.
-    if (count > 0) for (const line of linesOf(block)) await this.#mapLine(line);
+    if (count > 0) for (const line of linesOf(block)) await this.mapLine(line);
   }
 
-  async #mapLine(line) {
+  async mapLine(line) {
     this.state.at(this.at);
     let item;
     try {
       item = JSON.parse(quoteLongIntegers(line.toString()));
     } catch (thrown) {
-      return this.#failWith(
+      return this.failWith(
         { message: scrub(`the item is not JSON: ${thrown.message}`) },
         line.toString('utf8', 0, 1000),
       );
     }
+    return this.#map(1, () => item);
+  }
+
+  /** Maps an item that has already run. `end` returns its result or throws its error. */
+  replay(item, end) {
+    this.call = end;
     return this.#map(1, () => item);
   }
 
@@ -210,10 +217,10 @@ export class Mapper {
 
   async #fail(thrown, item) {
     if (thrown instanceof Closed || thrown instanceof Full) throw thrown;
-    await this.#failWith(describe(thrown, this.script.sources), textOf(item));
+    await this.failWith(describe(thrown, this.script.sources), textOf(item));
   }
 
-  async #failWith(failure, text) {
+  async failWith(failure, text) {
     await this.flush();
     this.at += 1;
     this.outcomes.failure(failure, text);
@@ -228,7 +235,7 @@ function parsed(block) {
   }
 }
 
-function textOf(item) {
+export function textOf(item) {
   try {
     return JSON.stringify(item) ?? String(item);
   } catch {

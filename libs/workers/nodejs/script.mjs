@@ -54,7 +54,7 @@ export class Script {
       throw new ExitRequest(code);
     };
     for (const event of ['uncaughtException', 'unhandledRejection'])
-      process.on(event, (thrown) => this.#onUncaught(thrown));
+      process.on(event, (thrown) => state.overlap?.failUncaught(thrown) || this.#onUncaught(thrown));
   }
 
   async load(head, tools) {
@@ -136,7 +136,7 @@ export class Script {
   }
 }
 
-async function collected(iterable) {
+export async function collected(iterable) {
   const list = [];
   for await (const element of iterable) list.push(element);
   return list;

@@ -1,5 +1,5 @@
 /**
- * The state that the worker and the executor share through a file, without messages. The file contains four numbers of 8 bytes, and can be
+ * The state that the worker and the executor share through a file, without messages. The file contains five numbers of 8 bytes, and can be
  * read after this process has exited.
  */
 import { openSync, readSync, writeSync } from 'node:fs';
@@ -8,11 +8,13 @@ const file = '.das-progress';
 const counterAt = 8;
 export const confirmationsAt = 16;
 const cancelledAt = 24;
+const startedAt = 32;
 const two32 = 2 ** 32;
 
 /**
  * The numbers in the shared file: the current item, a counter of all other progress, the number of times that the executor has confirmed
- * that a hook may still run, and whether the part is cancelled. The executor writes the last two numbers.
+ * that a hook may still run, whether the part is cancelled, and the end of the started items. The executor writes the third and the
+ * fourth number.
  */
 export class State {
   fd = openSync(file, 'r+');
@@ -20,6 +22,8 @@ export class State {
   output;
   /** The locks of the running part. They are set when the channel to the executor is open. */
   locks;
+  /** Set while several items run at once. It receives the progress and the uncaught errors of the script. */
+  overlap;
   #item = new Uint32Array(2);
   #itemBytes = new Uint8Array(this.#item.buffer);
   #counter = new Uint32Array(2);
@@ -28,13 +32,24 @@ export class State {
   #controller = new AbortController();
 
   /** Records the current item, so that a crash is attributed to the right item. This is one write of 8 bytes, which takes 0.9 us. */
-  at(item) {
+  at(item, position = 0) {
     this.#item[0] = item % two32;
     this.#item[1] = item / two32;
-    writeSync(this.fd, this.#itemBytes, 0, 8, 0);
+    writeSync(this.fd, this.#itemBytes, 0, 8, position);
   }
 
+  /** Records the end of the items that have started, if several run at once. */
+  startedUpTo(item) {
+    this.at(item, startedAt);
+  }
+
+  /** Records progress of the script. */
   advance() {
+    this.overlap?.recordProgress();
+    this.count();
+  }
+
+  count() {
     this.#counter[0] = (this.#counter[0] ?? 0) + 1;
     writeSync(this.fd, this.#counterBytes, 0, 8, counterAt);
   }

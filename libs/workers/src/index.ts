@@ -8,6 +8,7 @@ export {
   createImportTimeoutFailure,
   createImportFailure,
   createScriptFailure,
+  createTimeoutFailure,
 } from './core/failures.js';
 export {
   type LogBounds,
@@ -26,6 +27,7 @@ export type {
   ScriptLockRequest,
   ScriptObjectReply,
   ScriptObjectRequest,
+  Overlap,
   Page,
   Pages,
   RunResult,

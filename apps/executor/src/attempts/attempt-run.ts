@@ -229,10 +229,19 @@ export class AttemptRun {
     const end = await withSpan(`worker.${this.assignment.kind}`, { attributes }, () => this.#work(worker));
     const busyMs = this.context.clock.monotonic() - startedMs;
     // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
-    const item = worker.exceeded?.item ?? worker.runtime.readPosition().item;
+    const { startedUpTo, ...position } = worker.runtime.readPosition();
+    const item = worker.exceeded?.item ?? position.item;
+    if (end.kind === 'ended' && end.isSpent === true) worker.loaded = false;
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
     const isCut = this.#files?.isCut === true;
-    const commit = await this.#part.toCommit(end, { busyMs, item, reason: this.#stopper.reason, memory, isCut });
+    const commit = await this.#part.toCommit(end, {
+      busyMs,
+      item,
+      startedUpTo,
+      reason: this.#stopper.reason,
+      memory,
+      isCut,
+    });
     const files = new PartFiles(this.context, this.spec, this.assignment, this.#part, this.#bounds, this.#stop.signal);
     return files.complete(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }

@@ -8,6 +8,7 @@ import {
   type JobSpec,
   type Range,
   type SandboxMode,
+  limits,
   restartSplit,
 } from '@das/contracts';
 import {
@@ -26,6 +27,7 @@ import {
   type PartOutcome,
   type Commit,
   toCrashOutcome,
+  toSharedCrashOutcome,
   countDoneItems,
   divideRest,
   toPartOutcome,
@@ -80,6 +82,8 @@ interface RunDetails {
   readonly busyMs: number;
   /** The item that the worker processed last. */
   readonly item: number | undefined;
+  /** Set if the worker runs several items at once: the end of the items that it has started. */
+  readonly startedUpTo: number | undefined;
   /** Set if the executor stopped the worker. */
   readonly reason: StopReason | undefined;
   /** True if the part received only some of its items, because the files of the items are too large. */
@@ -87,6 +91,9 @@ interface RunDetails {
   /** True if the kernel killed a process of the worker because the worker had reached its memory limit. */
   readonly memory: boolean;
 }
+
+/** Maximum number of items that a worker may have started and not reported. A commit can name each of them. */
+export const startedItemsMax = 900;
 
 /** Creates the commit of one part from the output that has been received. */
 export abstract class PartCommits {
@@ -182,6 +189,8 @@ export abstract class PartCommits {
   #toExitCommit(exit: Exit, about: RunDetails): Commit {
     const { from, to, kind } = this.part;
     const { reason, memory, busyMs } = about;
+    const shared = this.#toSharedOutcome(about);
+    if (shared !== undefined) return this.#commit(shared, busyMs);
     // If the output exceeded the limit, the first item with incomplete output is the cause. The worker may already process a later item, so
     // its position does not show the cause.
     const item = reason === 'partOutput' ? undefined : about.item;
@@ -202,6 +211,17 @@ export abstract class PartCommits {
     return this.#commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
   }
 
+  /** Returns the outcome of a crash that each of several running items can have caused. Returns undefined for any other crash. */
+  #toSharedOutcome({ startedUpTo = 0, reason }: RunDetails): PartOutcome | undefined {
+    const { itemsPerSlot = 1, outputFiles } = this.spec.options;
+    if (itemsPerSlot === 1 || reason === 'partOutput' || reason === 'outputFiles') return undefined;
+    const range = { from: this.part.from, to: this.part.to };
+    const running = { from: this.next, to: Math.min(startedUpTo, range.to, this.next + startedItemsMax) };
+    if (running.to - running.from < 2) return undefined;
+    if (outputFiles === true) return toSharedCrashOutcome(range, range.from, running, []);
+    return toSharedCrashOutcome(range, this.next, running, this.failures);
+  }
+
   #explainExit(item: number, exit: Exit, cause: ExitCause): Failure {
     const failure = createExitFailure(toPartLabel(this.part), item, exit, cause, this.context.bounds.words);
     // Without control groups, SIGKILL is the only sign that the memory of the machine was exhausted.
@@ -216,10 +236,11 @@ export abstract class PartCommits {
   #toMapOutcome(range: Range, { busyMs, isCut }: RunDetails): PartOutcome {
     const outcome = toPartOutcome(range, this.next, this.failures);
     const { timeSlice } = this.part;
+    const { itemsPerSlot } = this.spec.options;
     // The part ended early, because its files reached the limit. Divide the remaining items into parts that take about as long as this
     // part.
-    if (isCut) return divideRest(outcome, range, busyMs, busyMs);
-    return timeSlice === undefined ? outcome : divideRest(outcome, range, busyMs, timeSlice.partMs);
+    if (isCut) return divideRest(outcome, range, busyMs, busyMs, itemsPerSlot);
+    return timeSlice === undefined ? outcome : divideRest(outcome, range, busyMs, timeSlice.partMs, itemsPerSlot);
   }
 
   #toFailedOutcome(failure: Failure, retry?: ItemFailure['retry']): PartOutcome {
@@ -250,7 +271,10 @@ export abstract class PartCommits {
       sandbox: this.context.sandbox,
       rows: [],
       done: [...outcome.done],
-      failures: outcome.failures.map((failure) => this.#withFileName(failure)),
+      failures: outcome.failures.map((failure, i) => {
+        const named = this.#withFileName(failure);
+        return i < limits.fullFailuresMax ? named : shorten(named);
+      }),
       unfinished: [...outcome.unfinished],
       busyMs,
       ...(this.context.locks.isUsed && { usesLocks: true }),
@@ -272,6 +296,21 @@ export abstract class PartCommits {
   protected withOrigin<F extends Failure>(failure: F): F {
     return { ...this.context.hideSecrets(failure), part: this.part.part, node: this.context.node };
   }
+}
+
+/** Maximum length of each text of a shortened failure. With it, the largest number of failures fits into a commit. */
+const shortChars = 300;
+
+function shorten(failure: ItemFailure): ItemFailure {
+  const cut = (text: string): string => [...text].slice(0, shortChars).join('');
+  const { message, hint, itemText, traceback } = failure;
+  return {
+    ...failure,
+    message: cut(message),
+    ...(hint !== undefined && { hint: cut(hint) }),
+    ...(itemText !== undefined && { itemText: cut(itemText) }),
+    ...(traceback !== undefined && traceback.length > 3 * shortChars && { traceback: undefined }),
+  };
 }
 
 /** Returns the name of a part in failure messages. */

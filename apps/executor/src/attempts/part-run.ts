@@ -9,6 +9,7 @@ import {
   type WorkSink,
   explainFailure,
   createScriptFailure,
+  createTimeoutFailure,
 } from '@das/workers';
 import { MapRows, PairRows, type Rows, StepRows } from '@das/execution';
 import { Output, RefusedError } from '../output/output.js';
@@ -50,8 +51,10 @@ export class PartRun extends PartCommits implements WorkSink {
     this.#advance(item + 1);
     if (failure.unexplained === true) return this.#addExplained(item, failure);
     const { retry } = failure;
+    const timeout =
+      failure.code === 'ITEM_TIMEOUT' && createTimeoutFailure('map', item, this.spec.options.timeoutMs ?? 0);
     this.failures.push({
-      ...this.withOrigin(createScriptFailure(failure)),
+      ...this.withOrigin({ ...createScriptFailure(failure), ...timeout }),
       item,
       ...(retry !== undefined && { retry }),
     });

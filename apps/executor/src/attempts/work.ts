@@ -10,8 +10,9 @@ import {
   listBlocks,
   getResultKind,
 } from '@das/contracts';
-import type { Pages, Work } from '@das/workers';
+import type { Overlap, Pages, Work } from '@das/workers';
 import { createOutputPages } from '../store/pages.js';
+import { startedItemsMax } from './part-commits.js';
 
 interface Inputs {
   readonly store: StoreClient;
@@ -42,6 +43,7 @@ export function toWork(spec: JobSpec, part: Assignment, inputs: Inputs): Work {
         buckets: reduce ? spec.options.buckets : 0,
         items: toItems(spec, inputs.pages),
         runMs: part.timeSlice?.runMs,
+        overlap: toOverlap(spec.options),
         startsAhead: countStartsAhead(spec.options.rate),
       };
     case 'split':
@@ -88,6 +90,13 @@ const startsAheadMs = 100;
 
 const countStartsAhead = (rate: string | undefined): number | undefined =>
   rate === undefined ? undefined : Math.min(startLimits.countMax, Math.ceil(startsAheadMs / calculateStartGapMs(rate)));
+
+function toOverlap({ itemsPerSlot = 1, timeoutMs }: JobSpec['options']): Overlap | undefined {
+  if (itemsPerSlot === 1) return undefined;
+  // Results wait in the worker until all earlier items have ended, so their number is limited.
+  const startedMax = Math.min(startedItemsMax, 8 * itemsPerSlot);
+  return { runningMax: itemsPerSlot, startedMax, failuresMax: limits.failuresPerCommitMax, timeoutMs };
+}
 
 type Hook = Pick<Extract<Work, { kind: 'hook' }>, 'decisionId' | 'leaseMs' | 'about'>;
 

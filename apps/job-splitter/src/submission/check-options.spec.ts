@@ -1,5 +1,5 @@
 import type { JobSpec, Submission } from '@das/contracts';
-import { checkOptions } from './check-options.js';
+import { checkOptions, explainConcurrency } from './check-options.js';
 
 const check = (limits: object, language: JobSpec['language']) => () =>
   checkOptions({ limits } as Submission, { language, functions: { map: true }, input: { kind: 'blocks' } } as JobSpec);
@@ -12,4 +12,23 @@ describe.each([{ cpuMs: 1_000 }, { fileBytes: 1_024 }])('the limit %j', (limits)
   it.each(['python', 'command'] as const)('is accepted for %s', (language) => {
     expect(check(limits, language)).not.toThrow();
   });
+});
+
+it.each<[Partial<Submission>, JobSpec['language'], string | undefined]>([
+  [{ itemsPerSlot: 5, itemsPerPart: 4 }, 'python', 'cannot provide 5 items'],
+  [{ itemsPerSlot: 5, itemsPerPart: 5 }, 'python', undefined],
+  [{ itemsPerSlot: 5, outputFiles: true }, 'javascript', 'one working directory'],
+  [{ itemsPerSlot: 5, outputFiles: true }, 'command', undefined],
+  [{ itemsPerSlot: 5 }, 'wasm', 'except WebAssembly'],
+  [{ rate: '1/s' }, 'wasm', 'except WebAssembly'],
+])('checks %j for %s: %s', (options, language, reason) => {
+  const kind = { language, functions: { map: true }, input: { kind: 'blocks' } } as JobSpec;
+  const checking = expect(() => checkOptions(options as Submission, kind));
+  if (reason === undefined) checking.not.toThrow();
+  else checking.toThrow(reason);
+});
+
+it('suggests --items-per-slot only if the concurrency exceeds the slots', () => {
+  expect(explainConcurrency(100, 4)).toEqual([expect.stringContaining('--items-per-slot 25 runs 100')]);
+  expect([...explainConcurrency(4, 4), ...explainConcurrency(4, 0)]).toEqual([]);
 });

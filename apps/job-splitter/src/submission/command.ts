@@ -19,7 +19,8 @@ export function withCommand(submission: CheckedSubmission): CheckedSubmission {
   const spec = commandSchema.parse(command ?? {});
   // A command that returns files needs one process for each item. Otherwise the node could not know which item has written a file.
   // The node also controls when an item starts only if the item has its own process.
-  const needsOwnProcess = submission.outputFiles === true || submission.rate !== undefined;
+  const needsOwnProcess =
+    submission.outputFiles === true || submission.rate !== undefined || (submission.itemsPerSlot ?? 1) > 1;
   const perItem = spec.perItem || (needsOwnProcess && spec.once !== true);
   const whole = { ...spec, perItem };
   const given = withUnixLines(code.text);

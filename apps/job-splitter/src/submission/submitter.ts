@@ -18,6 +18,7 @@ import { withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
 import { getTraceparent, type ServiceBus } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
 import { createJobName } from './command.js';
+import { explainConcurrency } from './check-options.js';
 import { CodeInspector, type JobCode } from './code-inspector.js';
 import { type UploadedInput, cutBlocks } from './cut-blocks.js';
 import { JobCreator } from './job-creator.js';
@@ -109,7 +110,7 @@ export class Submitter {
     const { submission, known, defined, code, schema, notes, fieldUses } = inspected;
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
-    const buckets = old?.options.buckets ?? (defined.reduce ? await this.countBuckets() : 1);
+    const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) ?? 4) : 1);
     const plan = planJob(known, defined, buckets, old);
     const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission, digest);
     const isNew = plan.input.kind === 'blocks' && earlier === undefined;
@@ -120,7 +121,13 @@ export class Submitter {
       ...this.toSpec({ ...submission, params }, code, plan, options),
       fields: used.fields,
       sealedEnv,
-      notes: [...notes, ...describeLateVariables(known), ...used.notes, ...skipped],
+      notes: [
+        ...notes,
+        ...describeLateVariables(known),
+        ...used.notes,
+        ...skipped,
+        ...(await this.explainConcurrency(submission)),
+      ],
     };
     const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
     const codeText = code.bundle === undefined ? submission.code.text : '';
@@ -191,13 +198,18 @@ export class Submitter {
     };
   }
 
-  /** Returns the default number of buckets for the current number of slots. If the number of slots is unknown, assumes 4 slots. */
-  private async countBuckets(): Promise<number> {
+  private async explainConcurrency({ concurrency, itemsPerSlot }: CheckedSubmission): Promise<string[]> {
+    if (concurrency === undefined || itemsPerSlot !== undefined) return [];
+    return explainConcurrency(concurrency, (await this.countSlots()) ?? 0);
+  }
+
+  /** Returns the number of slots of the cluster, or undefined if the leader does not reply soon. */
+  private async countSlots(): Promise<number | undefined> {
     try {
       const { body } = await this.bus.request(clusterStatus, {}, { timeoutMs: 500 });
-      return getDefaultBuckets(body.nodes.reduce((sum, { slots }) => sum + slots, 0));
+      return body.nodes.reduce((sum, { slots }) => sum + slots, 0);
     } catch {
-      return getDefaultBuckets(4);
+      return undefined;
     }
   }
 }

@@ -95,11 +95,12 @@ export const limits = {
   hookCooldownMs: 4_000,
   messageChars: 4_000,
   tracebackChars: 8_000,
-  /**
-   * Maximum number of failed items in one commit. When a part reaches this number, its worker stops, and the remaining items become a new
-   * part.
-   */
-  failuresPerCommitMax: 20,
+  /** Maximum number of items that a worker runs at the same time. The failures of all of them must fit into one commit. */
+  itemsPerSlotMax: 200,
+  /** Number of failures after which a worker starts no further item of its part. Later failures of the part are shortened. */
+  fullFailuresMax: 20,
+  /** Maximum number of failures in a commit: `fullFailuresMax`, and the items that still ran at that time. */
+  failuresPerCommitMax: 220,
   /**
    * Maximum length of items or results that a message about them includes (characters). The receiver then need not read them from the
    * store.

@@ -1,6 +1,13 @@
 import { type Failure, type ItemFailure, type Range, limits } from '@das/contracts';
 import fc from 'fast-check';
-import { type PartOutcome, toCrashOutcome, countDoneItems, divideRest, toPartOutcome } from './outcome.js';
+import {
+  type PartOutcome,
+  toCrashOutcome,
+  toSharedCrashOutcome,
+  countDoneItems,
+  divideRest,
+  toPartOutcome,
+} from './outcome.js';
 
 const reason: Failure = { code: 'ITEM_CRASHED', message: 'gone' };
 const createFailure = (item: number): ItemFailure => ({ code: 'ITEM_RAISED', message: 'no', item });
@@ -99,4 +106,17 @@ describe('the rest of a part whose time slice has ended', () => {
     expect(unfinished[0]).toEqual({ from: 10, to: 10 + items });
     expect(unfinished).toHaveLength(parts);
   });
+});
+
+describe('a part that runs several items at once', () => {
+  const range = { from: 0, to: 10 };
+  const listStarts = ({ unfinished }: PartOutcome): number[] => unfinished.map(({ from }) => from);
+
+  it('gives each item that ran during a crash a part of its own, and fails none', () => {
+    const outcome = toSharedCrashOutcome(range, 2, { from: 2, to: 5 }, []);
+    expect([outcome.done, outcome.failures, listStarts(outcome)]).toEqual([[{ from: 0, to: 2 }], [], [2, 3, 4, 5]]);
+  });
+
+  it('divides its rest into parts that fill a slot', () =>
+    expect(listStarts(divideRest(toPartOutcome(range, 3), range, 9_000, 1_000, 3))).toEqual([3, 6, 9]));
 });

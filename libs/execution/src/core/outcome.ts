@@ -47,22 +47,51 @@ export function toCrashOutcome(
   };
 }
 
+/**
+ * Returns the outcome of a part whose worker crashed while it ran several items. None of them fails, because the cause is unknown. Each
+ * becomes a part of its own, in which another crash shows the cause.
+ */
+export function toSharedCrashOutcome(
+  range: Range,
+  keptUpTo: number,
+  running: Range,
+  failures: readonly ItemFailure[],
+): PartOutcome {
+  const alone = Array.from({ length: running.to - running.from }, (_, i) => ({
+    from: running.from + i,
+    to: running.from + i + 1,
+  }));
+  const [before, after] = [
+    toRanges({ from: keptUpTo, to: running.from }),
+    toRanges({ from: running.to, to: range.to }),
+  ];
+  return { ...toPartOutcome(range, keptUpTo, failures), unfinished: [...before, ...alone, ...after] };
+}
+
 /** Maximum number of parts into which the remaining items of a part are divided. */
 const restPartsMax = 64;
 
 /**
  * Divides the unfinished items of a part into smaller parts, so that several slots can run them. Each smaller part takes about `partMs`.
- * Call this when the time slice of the part has ended. `ranMs` is the time that the finished items of the part took.
+ * Call this when the time slice of the part has ended. `ranMs` is the time that the finished items of the part took. The size of each
+ * part is a multiple of `itemsPerSlot`.
  */
-export function divideRest(outcome: PartOutcome, range: Range, ranMs: number, partMs: number): PartOutcome {
+export function divideRest(
+  outcome: PartOutcome,
+  range: Range,
+  ranMs: number,
+  partMs: number,
+  itemsPerSlot = 1,
+): PartOutcome {
   const [rest] = outcome.unfinished;
   if (rest === undefined) return outcome;
   const itemMs = ranMs / Math.max(1, rest.from - range.from);
-  const items = Math.max(
+  const wanted = Math.max(
     1,
     Math.floor(partMs / Math.max(itemMs, 1e-6)),
     Math.ceil((rest.to - rest.from) / restPartsMax),
   );
+  const items = Math.ceil(wanted / itemsPerSlot) * itemsPerSlot;
   const unfinished: Range[] = [];
   for (let from = rest.from; from < rest.to; from += items)
     unfinished.push({ from, to: Math.min(from + items, rest.to) });

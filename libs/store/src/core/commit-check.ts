@@ -39,7 +39,8 @@ function checkPartition(part: StoredPart, request: CommitRequest): void {
     at = piece.to;
   }
   if (at !== part.to) throw createPartitionError(part, { from: at, to: part.to });
-  if (request.done.length + request.failures.length === 0)
+  // A commit that only divides its part also makes progress, because the new parts are smaller.
+  if (request.done.length + request.failures.length === 0 && request.unfinished.length < 2)
     throw createRequestError(
       'unfinished',
       'at least one finished or failed item; return the attempt instead of committing nothing',

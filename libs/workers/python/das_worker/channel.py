@@ -48,6 +48,12 @@ class Channel:
             if kind != 'V':
                 return kind, payload
 
+    def poll(self) -> tuple[str, bytes] | None:
+        """Returns the next frame, which can be a reply, or None if none has arrived. Raises Closed."""
+        if self._ahead:
+            return self._ahead.popleft()
+        return self._next() if self._has_input() or select.select([FD], [], [], 0)[0] else None
+
     @property
     def ours(self) -> bool:
         """Returns whether the current process is the worker, and not a process that the script forked."""
@@ -75,6 +81,9 @@ class Channel:
             answer = json.loads(payload)
             if answer['id'] == number:
                 return answer
+            if 'untilMs' in answer:
+                # This permit belongs to another item, so it is kept for `poll`.
+                self._ahead.append((kind, payload))
 
     def wait_for_start(self) -> None:
         """Waits until the rate of the job lets the next item start."""

@@ -7,6 +7,8 @@ import json
 import os
 import re
 import signal
+from contextlib import ExitStack
+from functools import partial
 from time import monotonic
 
 from . import failures
@@ -14,7 +16,7 @@ from .batches import PIECE, Batches, Hopeless, Whole
 from .channel import U32, Channel
 from .encode import check_result, encode, to_bytes
 from .failures import Limit
-from .files import File, Files, open_files
+from .files import File, open_files
 from .hints import NO_MEMORY, explain_command
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full, slice_end
@@ -29,6 +31,8 @@ if TYPE_CHECKING:
 
     from .state import State
 
+# Errors that fail only the item for which the command runs.
+ITEM_ERRORS = (BadItem, NotAResult, Limit, OSError)
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file'}
 # Messages of the operating system for exceeded limits. Most commands print them, so they show which limit was exceeded.
 MESSAGES = (
@@ -150,6 +154,7 @@ class CommandMapper:
         self.to = head['to']
         self.at = self.sent = head['from']
         self.failed = 0
+        self.failures_max = FAILURES_MAX
         self.lines: list[bytes] = []
         self.size = 0
         self.flushed_at = monotonic()
@@ -157,14 +162,12 @@ class CommandMapper:
         self._has_rate = bool(head.get('startsAhead'))
 
     def run(self) -> None:
-        step = self._one_item if self.command.program.per_item else Batches(self).next
-        files = self.command.files
+        is_per_item = self.command.program.per_item or self.command.files is not None
+        step = self._one_item if is_per_item else Batches(self).next
         while self.at < self.to:
             given = self.items.get(self.at)
             if isinstance(given, Refused):
                 self.fail(given.failure)
-            elif files is not None:
-                self._one_file(files, given)
             else:
                 step(given)
         self.flush()
@@ -195,7 +198,7 @@ class CommandMapper:
         self._advance()
         self.sent = self.at
         self.failed += 1
-        if self.failed >= FAILURES_MAX:
+        if self.failed >= self.failures_max:
             raise Full
 
     def refuse(self, fault: Limit) -> None:
@@ -227,50 +230,14 @@ class CommandMapper:
         self.items.done(self.at)
         self.state.view[0] = self.at
 
-    def _one_file(self, files: Files, line: bytes) -> None:
-        """Runs the command for a file. If the command contains no placeholder such as {}, it reads the file from
-        standard input."""
-        file = files.open(self.at, json.loads(line))
-        if files.columns is not None:
-            return self._one_row(file)
-        try:
-            content = open(file['path'], 'rb')
-        except OSError as fault:
-            return self.fail(failed(fault))
-        with content:
-            self._one_item(file['name'].encode(), file['path'], lambda: content.read(PIECE))
-        # Sends the result immediately, because the executor fetches further input files only after it has received this
-        # result.
-        self.flush()
-
-    def _one_row(self, row: JsonObject) -> None:
-        """Runs the command for a row with files. The item contains their paths."""
-        try:
-            paths = {name: value['path'] if isinstance(value, File) else value for name, value in row.items()}
-        except OSError as fault:
-            return self.fail(failed(fault))
-        self._one_item(to_bytes(encode(paths)), row=row)
-        self.flush()
-
-    def _one_item(
-        self,
-        item: bytes,
-        path: str | None = None,
-        source: Callable[[], bytes] | None = None,
-        row: JsonObject | None = None,
-    ) -> None:
-        out = Whole(item)
+    def _one_item(self, item: bytes) -> None:
         if self._has_rate:
             self.channel.wait_for_start()
         try:
-            source = None if self.command.program.has_placeholder else source or out.source
-            if self.command.state.output:
-                self.command.state.output.enter(
-                    self.at, row or (item if path is None else {'name': item.decode('utf-8', 'replace')})
-                )
-            run = self.command.start(source, out.on_output, item, self.at, path, row)
-            self.command.finish(run)
-        except (BadItem, NotAResult, Limit) as fault:
+            with ExitStack() as cleanup:
+                run, out = self._start(self.at, item, cleanup)
+                self.command.finish(run)
+        except ITEM_ERRORS as fault:
             self.fail(failed(fault))
         else:
             if run.exit != 0:
@@ -278,7 +245,30 @@ class CommandMapper:
             else:
                 self.result(out.text)
                 self.tick()
+        if self.command.files is not None:
+            # The executor removes an input file only after it has received the result.
+            self.flush()
         self.return_rest_without_time()
+
+    def _start(self, number: int, item: bytes, cleanup: ExitStack) -> tuple[Run, Whole]:
+        """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file
+        from standard input. A row with files contains their paths. Close `cleanup` when the command has ended."""
+        files, path, row, source = self.command.files, None, None, None
+        if files is not None and files.columns is not None:
+            row = files.open(number, json.loads(item))
+            item = to_bytes(encode({name: one['path'] if isinstance(one, File) else one for name, one in row.items()}))
+        elif files is not None:
+            file = files.open(number, json.loads(item))
+            files.keep_last(cleanup)
+            item, path = file['name'].encode(), file['path']
+            source = partial(cleanup.enter_context(open(path, 'rb')).read, PIECE)
+        out = Whole(item)
+        source = None if self.command.program.has_placeholder else source or out.source
+        if self.state.output:
+            self.state.output.enter(
+                number, row or (item if path is None else {'name': item.decode('utf-8', 'replace')})
+            )
+        return self.command.start(source, out.on_output, item, number, path, row), out
 
 
 def failed(reason: Exception | str) -> JsonObject:

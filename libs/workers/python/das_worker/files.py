@@ -10,6 +10,8 @@ from . import hints
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from contextlib import ExitStack
+
     from das_sandbox.json_types import JsonObject
 
 # Folder for small files, whose content is part of the item.
@@ -91,6 +93,12 @@ class Files:
         content = item['text'].encode() if 'text' in item else base64.b64decode(item['base64'])
         self._last = os.path.join(self._small, where)
         return File(item, self._last, content)
+
+    def keep_last(self, cleanup: ExitStack) -> None:
+        """Keeps the file of the last item until `cleanup` is closed, even if later items open their files."""
+        if self._last is not None:
+            cleanup.callback(remove, self._last)
+            self._last = None
 
 
 def remove(path: str) -> None:

@@ -61,11 +61,11 @@ class Items:
             return
         kind, payload = self.channel.read()
         if kind == 'D':
-            self._page(U32.unpack_from(payload)[0], payload[4:])
+            self.add_page(U32.unpack_from(payload)[0], payload[4:])
         elif kind == 'E':
             raise Full
 
-    def _page(self, count: int, block: bytes) -> None:
+    def add_page(self, count: int, block: bytes) -> None:
         lines = block[:-1].split(b'\n') if count else []
         try:
             values = decode_lines(block)

@@ -44,9 +44,12 @@ class Locks:
         self.channel = channel
         self.run = 0
         self.running = False
+        # True while the part runs several items at once.
+        self.is_shared = False
         self.held: dict[str, Lock] = {}
 
-    def begin(self) -> None:
+    def begin(self, is_shared: bool) -> None:
+        self.is_shared = is_shared
         self.run += 1
         self.running = True
         self.held.clear()
@@ -67,7 +70,8 @@ class Locks:
         if not self.channel.ours:
             raise error('%s works only in the process of the script, not in one that it forked' % function)
         if threading.get_ident() != threading.main_thread().ident:
-            raise error('%s works only in the main thread of the script' % function)
+            hint = '; with --items-per-slot, define map with async def' if self.is_shared else ''
+            raise error('%s works only in the main thread of the script%s' % (function, hint))
         if not self.running:
             raise error(
                 '%s works only while a function of the script runs, not while the script is imported' % function
@@ -93,6 +97,8 @@ class Lock:
 
     def __enter__(self) -> Lock:
         locks = self._locks
+        if locks.is_shared:
+            raise LockError('a lock belongs to all items of a part, so das.lock in map needs --items-per-slot 1')
         locks.check()
         if self.name in locks.held:
             raise LockError('this part already holds the lock %s' % self.name)

@@ -83,12 +83,12 @@ class Worker:
         assert script and left_files, 'the executor has sent a part before the script was loaded'
         script.begin({**head, 'cpuMs': self.cpu_ms})
         limits.allow_cpu(self.cpu_ms)
-        self.state.locks.begin()
+        self.state.locks.begin('overlap' in head)
         self.state.view[0] = head['from']
         output = self.state.output
         if output:
             output.begin(head)
-        done = self.command(script, head) if isinstance(script, Command) else self.function(script, head)
+        done = self.dispatch(script, head)
         if output:
             output.end()
         else:
@@ -98,6 +98,14 @@ class Worker:
         flush_prints()
         self.state.view[0] = head['to']
         self.channel.send_json('X', {**done, 'left': self.left} if self.left else done)
+
+    def dispatch(self, script: Script | Command, head: JsonObject) -> JsonObject:
+        if 'overlap' in head:
+            # Imported late, because asyncio would delay the start of all other workers.
+            from .overlap_items import map_at_once
+
+            return map_at_once(self.channel, script, self.state, head)
+        return self.command(script, head) if isinstance(script, Command) else self.function(script, head)
 
     def command(self, command: Command, head: JsonObject) -> JsonObject:
         if head['kind'] not in ('map', 'main') or head.get('buckets'):

@@ -66,6 +66,7 @@ class Mapper:
         self.to = head['to']
         self.at = self.sent = head['from']
         self.failed = 0
+        self.failures_max = FAILURES_MAX
         self.call = script.caller('map', 1)
         if head.get('startsAhead'):
             self.call = self._permitted(self.call)
@@ -240,7 +241,7 @@ class Mapper:
         self._report(self.at, failure, text)
         self.at += 1
         self.sent = self.at
-        if self.failed >= FAILURES_MAX:
+        if self.failed >= self.failures_max:
             raise Full
 
     def _report(self, item: int, failure: JsonObject, text: str | None) -> None:

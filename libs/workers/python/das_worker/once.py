@@ -67,13 +67,13 @@ def report(channel: Channel, result: JsonObject) -> None:
 
 def wait_for(pid: int, state: State) -> JsonObject:
     """Waits until the command has ended. Then kills its background processes, and returns its result."""
-    state.command = pid
+    state.commands.add(pid)
     if state.cancelled:
         state.cancel()
     try:
         os.waitid(os.P_PID, pid, os.WEXITED | os.WNOWAIT)
     finally:
-        state.command = None
+        state.commands.discard(pid)
     # Kills the process group before the command is reaped. As soon as the command is reaped, the kernel can assign the
     # ID of the group to other processes.
     try:

@@ -77,11 +77,11 @@ class Run:
         """Waits until the command has ended. Sets `exit` to its exit code, or to the negative number of the signal that
         killed it. Sets `usage` to the resources that it used. If `on_output` raises an exception, kills the command
         and raises the exception again."""
-        self.state.command = self.pid
+        self.state.commands.add(self.pid)
         try:
             self._exchange()
         finally:
-            self.state.command = None
+            self.state.commands.discard(self.pid)
             if not self._is_reaped:
                 self._kill()
                 self._reap()

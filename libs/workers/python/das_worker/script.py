@@ -81,9 +81,9 @@ class Script:
         return lambda *arguments: self.wait(function(*arguments, *extra))
 
     def wait(self, awaitable: Any) -> Any:
-        return self._own_loop().run_until_complete(awaitable)
+        return self.get_loop().run_until_complete(awaitable)
 
-    def _own_loop(self) -> AbstractEventLoop:
+    def get_loop(self) -> AbstractEventLoop:
         """Returns the event loop of the worker. All parts use the same event loop, so that a connection or another
         resource that the script has opened in one part can be used in later parts."""
         if self._loop is None:

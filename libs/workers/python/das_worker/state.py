@@ -3,12 +3,15 @@ memory. The file contains numbers of 8 bytes, and can be read after this process
 
 from __future__ import annotations
 
+import contextlib
 import mmap
 import os
 import signal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from .locks import Locks
     from .output_folder import OutputFolder
 
@@ -18,17 +21,19 @@ NO_ITEM = 2**64 - 1
 
 class State:
     """`view[0]`: the current item. `view[1]`: a counter of all other progress. `view[2]`: the number of times that the
-    executor has confirmed that a hook may still run."""
+    executor has confirmed that a hook may still run. `view[4]`: the end of the started items, if several run at once."""
 
     def __init__(self, locks: Locks) -> None:
         handle = os.open(FILE, os.O_RDWR)
-        self._map = mmap.mmap(handle, 24)
+        self._map = mmap.mmap(handle, 40)
         os.close(handle)
         self.view = memoryview(self._map).cast('Q')
         self.view[0] = NO_ITEM
         self.cancelled = False
-        # The process group of the command that runs at the moment.
-        self.command: int | None = None
+        # The process groups of the commands that run at the moment.
+        self.commands: set[int] = set()
+        # Also receives the progress while several items run at once.
+        self.on_progress: Callable[[], None] | None = None
         self.locks = locks
         # The folder for files that the script writes, if the job returns them.
         self.output: OutputFolder | None = None
@@ -36,11 +41,14 @@ class State:
 
     def advance(self) -> None:
         self.view[1] += 1
+        if self.on_progress:
+            self.on_progress()
 
     def cancel(self, *_: object) -> None:
         self.cancelled = True
-        if self.command is not None:
-            os.killpg(self.command, signal.SIGTERM)
+        for group in list(self.commands):
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(group, signal.SIGTERM)
 
     def leave_to_parent(self) -> None:
         """Called in a process that the script forked. That process must not report progress, and must not handle the

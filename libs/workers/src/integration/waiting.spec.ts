@@ -4,7 +4,7 @@ import type { ScriptJob, ScriptText, Work } from '../ports/runtime.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { plainCommand } from '../testing/limited.js';
 import { useWorkers } from '../testing/runtime-harness.js';
-import { mapRange, runPart } from '../testing/runtime-parts.js';
+import { mapItems, mapRange, runPart } from '../testing/runtime-parts.js';
 
 const python = useWorkers(() => benchHarness({ how: 'fork' }));
 const node = useWorkers(() => benchHarness({ runtime: new NodeRuntime(process.execPath) }));
@@ -17,6 +17,7 @@ async function load(language: ScriptText['language'], text: string) {
   return (await (isNode ? node : python).load({ language, filename: isNode ? 'job.mjs' : 'job.py', text, ...more }))
     .worker;
 }
+const overlap = { runningMax: 3, startedMax: 24, failuresMax: 220 };
 const mapWith = (to: number, more: object): Work => ({ ...mapRange(0, to), ...more });
 
 describe.each([
@@ -24,11 +25,80 @@ describe.each([
   ['javascript', 'export const map = (n) => n;'],
   ['command', 'echo {}'],
 ] as const)('with a rate, a %s worker', (language, text) => {
-  it('needs a valid permit for each item, and counts as waiting until it has one', async () => {
+  it.each([undefined, overlap])('needs a valid permit for each item, and counts as waiting: %j', async (overlap) => {
     const worker = await load(language, text);
     const waits: boolean[] = [];
     const waitForStart = async () => ({ untilMs: waits.push(worker.waitsForUs) % 2 === 1 ? 0 : 2 ** 50 });
-    const { lines } = await runPart(worker, mapWith(3, { startsAhead: 2 }), { waitForStart });
+    const { lines } = await runPart(worker, mapWith(3, { startsAhead: 2, overlap }), { waitForStart });
     expect([lines, waits]).toEqual([['0', '1', '2'], Array(6).fill(true)]);
   });
+});
+
+/*
+ * The scripts have the same behavior. The items 0 to 2 end in reverse order, each after the next one, so they must run at once. Item 3
+ * succeeds only after one of them has ended. Item 4 fails, item 5 never ends, item 7 crashes, and the items from 100 on fail.
+ */
+const pythonMap = (isAsync: boolean): string => `
+import asyncio, os, time
+ended = set()
+${isAsync ? 'async ' : ''}def map(n):
+    while n == 5 or (n < 2 and n + 1 not in ended): ${isAsync ? 'await asyncio' : 'time'}.sleep(0.005)
+    if n == 4 or n >= 100 or (n == 3 and not ended): raise ValueError('no')
+    if n == 7: os._exit(3)
+    ended.add(n)
+    return n`;
+const nodeMap = `
+const ended = new Set();
+export async function map(n) {
+  while (n === 5 || (n < 2 && !ended.has(n + 1))) await new Promise((resolve) => setTimeout(resolve, 5));
+  if (n === 4 || n >= 100 || (n === 3 && ended.size === 0)) throw new Error('no');
+  if (n === 7) process.reallyExit(3);
+  ended.add(n);
+  return n;
+}`;
+const shellMap = `n={}
+while [ $n = 5 ] || { [ $n -lt 2 ] && [ ! -e ended$(expr $n + 1) ]; }; do sleep 0.02; done
+if [ $n = 4 ] || [ $n -ge 100 ] || { [ $n = 3 ] && [ ! -e ended2 ]; }; then exit 1; fi
+if [ $n = 7 ]; then kill -9 $PPID; fi
+touch ended$n; echo $n`;
+
+describe.each([
+  ['threads', 'python', pythonMap(false)],
+  ['coroutines', 'python', pythonMap(true)],
+  ['promises', 'javascript', nodeMap],
+  ['processes', 'command', shellMap],
+] as const)('items that run at once as %s', (_, language, text) => {
+  const run = async (work: Work, more: object = {}) => {
+    const worker = await load(language, text);
+    const output = await runPart(worker, { ...work, overlap: { ...overlap, ...more } } as Work);
+    return { ...output, position: worker.readPosition() };
+  };
+
+  it('are reported in order, and fail one by one', async () =>
+    expect(await run(mapItems(['0', '1', '2', '3', '4', '{', '6']))).toMatchObject({
+      lines: ['0', '1', '2', '3', '6'],
+      failures: [
+        { item: 4, itemText: '4' },
+        { item: 5, message: expect.stringContaining('not JSON') },
+      ],
+      end: { kind: 'ended', isSpent: false },
+    }));
+
+  it('all start although the time slice is over, but no later one does', async () =>
+    expect((await run(mapRange(0, 9, 0, 0))).lines).toEqual(['0', '1', '2']));
+
+  it('exceed the timeout one by one', async () => {
+    const { failures, received, end } = await run(mapRange(5, 7), { timeoutMs: 300 });
+    expect([failures[0], received, end]).toMatchObject([{ item: 5, code: 'ITEM_TIMEOUT' }, 7, { isSpent: true }]);
+  });
+
+  it('are all reported after too many failures, so that none runs twice', async () => {
+    const { failures, position } = await run(mapRange(100, 200), { runningMax: 24 });
+    expect(failures.length).toBeGreaterThanOrEqual(24);
+    expect(position.startedUpTo).toBe(100 + failures.length);
+    expect(failures.length).toBeLessThan(100);
+  });
+
+  it('are known after a crash', async () =>
+    expect(await run(mapRange(5, 8))).toMatchObject({ end: { kind: 'gone' }, position: { item: 5, startedUpTo: 8 } }));
 });

@@ -23,6 +23,8 @@ const modules = [
   'modules',
   'objects',
   'output-folder',
+  'overlap',
+  'overlap-items',
   'pairs',
   'prints',
   'remove-folder',

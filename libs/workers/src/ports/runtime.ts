@@ -39,6 +39,8 @@ export interface WorkerPosition {
   readonly item: number | undefined;
   /** Increases whenever the script makes progress without starting a new item. */
   readonly counter: number;
+  /** Set if the worker runs several items at once: the end of the items that it has started. `item` is then the oldest one. */
+  readonly startedUpTo?: number | undefined;
 }
 
 /** A script as the user submitted it. */
@@ -118,6 +120,18 @@ export interface Page {
  */
 export type Pages = () => Promise<Page | undefined>;
 
+/** Describes how a worker runs several items of a part at once. It still reports them in order. */
+export interface Overlap {
+  /** Maximum number of items that run. */
+  readonly runningMax: number;
+  /** Maximum number of items that have started and are not reported. */
+  readonly startedMax: number;
+  /** Maximum number of failures that the worker reports. */
+  readonly failuresMax: number;
+  /** Time without progress after which one item fails with ITEM_TIMEOUT (ms). The executor cannot see the progress of each item. */
+  readonly timeoutMs?: number | undefined;
+}
+
 interface WorkBase {
   readonly part: string;
   readonly range: Range;
@@ -136,6 +150,7 @@ export type Work =
       readonly items: { readonly base: number } | { readonly pages: Pages };
       /** Time after which the worker stops between two items and returns the remaining ones (ms). */
       readonly runMs?: number | undefined;
+      readonly overlap?: Overlap | undefined;
       /** Set if each item needs a {@link StartPermit}: the number of permits for which the worker may wait at the same time. */
       readonly startsAhead?: number | undefined;
     })
@@ -228,9 +243,9 @@ export type RunResult =
   /**
    * The run has finished. Items without a result are returned to the leader. `items` is the number of items that `split` yielded. For other
    * steps, it is the number of lines in the result, and for `map` it is 0. `left` is the name of a file that the script has written
-   * outside of the output folder.
+   * outside of the output folder. `isSpent`: an item that was given up possibly still runs, so the caller must kill the worker.
    */
-  | { readonly kind: 'ended'; readonly items: number; readonly left?: string }
+  | { readonly kind: 'ended'; readonly items: number; readonly left?: string; readonly isSpent?: boolean }
   /** A step failed. */
   | { readonly kind: 'failed'; readonly failure: ScriptFailure }
   /** The part would fail on every node, for example because the script lacks a function that the part needs. */

@@ -146,11 +146,11 @@ export class RunReceiver {
   }
 
   #handleEnd(payload: Buffer): void {
-    const { items = 0, failure, fatal, differs, left } = endSchema.parse(JSON.parse(payload.toString()));
+    const { items = 0, failure, fatal, differs, left, isSpent } = endSchema.parse(JSON.parse(payload.toString()));
     if (fatal !== undefined) return this.#finish({ kind: 'fatal', failure: fatal });
     if (failure !== undefined) return this.#finish({ kind: 'failed', failure: this.controls.explain(failure) });
     if (differs !== undefined) return this.#finish({ kind: 'differs', reason: differs });
-    this.#finish({ kind: 'ended', items, left });
+    this.#finish({ kind: 'ended', items, left, isSpent });
   }
 
   /**

@@ -43,6 +43,7 @@ export const endSchema = z.object({
   fatal: scriptFailureSchema.optional(),
   differs: text(900).optional(),
   left: text(300).optional(),
+  isSpent: z.boolean().optional(),
 });
 
 const call = { id: count, name: lockNameSchema };

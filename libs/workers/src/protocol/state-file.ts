@@ -7,18 +7,19 @@ import type { WorkerStateFile, WorkerPosition } from '../ports/runtime.js';
 
 const closeFile = promisify(close);
 const fileName = '.das-progress';
-const progressBytes = 32;
+const progressBytes = 40;
 /** Position in the file at which the number of confirmations is stored (bytes). */
 const confirmationsAt = 16;
 const cancelledAt = 24;
+const startedAt = 32;
 const noItem = 2n ** 64n - 1n;
 const yes = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0]);
 
 /**
  * Creates the file through which the worker and the executor share state. The worker can map the file into its memory. The executor can
  * read the file even after the worker has exited.
- * The file contains four numbers, little endian: [u64 item][u64 progress][u64 confirmations][u64 cancelled]. The worker writes the first
- * two, and the executor the last two.
+ * The file contains five numbers, little endian: [u64 item][u64 progress][u64 confirmations][u64 cancelled][u64 end of the started items].
+ * The executor writes the third and the fourth, and the worker the others.
  * @throws the system error; no file is left open.
  */
 export async function openStateFile(context: LaunchContext): Promise<WorkerStateFile> {
@@ -44,6 +45,7 @@ function createStateFile(handle: number): WorkerStateFile {
     return {
       item: item === noItem || item > Number.MAX_SAFE_INTEGER ? undefined : Number(item),
       counter: Number(buffer.readBigUInt64LE(8)),
+      startedUpTo: Number(buffer.readBigUInt64LE(startedAt)) || undefined,
     };
   };
   const confirm = (): void => {

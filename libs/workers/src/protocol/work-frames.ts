@@ -19,7 +19,14 @@ export function encodeWorkHeader(work: Work): Record<string, unknown> {
   if (work.kind === 'split') return { ...base, itemsMax: work.itemsMax };
   if (work.kind !== 'map') return base;
   const first = 'base' in work.items ? work.items.base : undefined;
-  return { ...base, buckets: work.buckets, base: first, runMs: work.runMs, startsAhead: work.startsAhead };
+  return {
+    ...base,
+    buckets: work.buckets,
+    base: first,
+    runMs: work.runMs,
+    startsAhead: work.startsAhead,
+    overlap: work.overlap,
+  };
 }
 
 /** Returns the input of a step. Returns undefined for a step without input, such as `on_failure` and most `main` steps. */

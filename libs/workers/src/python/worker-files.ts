@@ -37,6 +37,8 @@ const modules = [
   'items',
   'batches',
   'command',
+  'overlap',
+  'overlap_items',
   'state',
   'left_files',
   'output_folder',

@@ -42,12 +42,31 @@ export interface CutInput {
   readonly canStop: boolean;
   /** Number of items per part that the user chose. */
   readonly fixed: number | undefined;
+  /** Number of items that a slot runs at the same time. The default is 1. */
+  readonly itemsPerSlot?: number | undefined;
 }
 
 /** Returns the number of items of the next part, from 1 to `remaining`. `remaining` must be at least 1. */
 export function calculatePartItems(input: CutInput, config: CutConfig): number {
   const bound = Math.min(input.remaining, config.itemsMax, countFittingItems(input, config));
-  return Math.max(1, Math.min(bound, input.fixed ?? estimatePartItems(input, config)));
+  const { itemsPerSlot = 1 } = input;
+  const rounds = Math.max(1, Math.ceil(estimatePartItems(input, config) / itemsPerSlot));
+  return Math.max(1, Math.min(bound, input.fixed ?? rounds * itemsPerSlot));
+}
+
+/**
+ * If a slot runs several items at once, it is partly idle while the last items of a part end. So such a part should last for several rounds
+ * of items, but not so long that its results are late (ms).
+ */
+const overlap = { rounds: 4, partMsMax: 30_000 };
+
+/** Returns the target duration of the parts of a job (ms). */
+export function calculateTargetMs(
+  { itemsPerSlot = 1, msPerItem = 0 }: Pick<CutInput, 'itemsPerSlot' | 'msPerItem'>,
+  { targetMs }: CutConfig,
+): number {
+  if (itemsPerSlot === 1) return targetMs;
+  return Math.max(targetMs, Math.min(overlap.partMsMax, overlap.rounds * itemsPerSlot * msPerItem));
 }
 
 function countFittingItems(input: CutInput, config: CutConfig): number {
@@ -61,7 +80,7 @@ function estimatePartItems(input: CutInput, config: CutConfig): number {
   const share = Math.ceil(input.remaining / (divisor * Math.max(1, input.slots)));
   if (input.msPerItem === undefined) return input.canStop ? share : Math.min(config.firstItems, share);
   const perItem = Math.max(input.msPerItem, 1e-6);
-  const target = config.targetMs / perItem;
+  const target = calculateTargetMs(input, config) / perItem;
   const least = Math.ceil(config.leastMs / perItem);
   const grown = input.canStop
     ? Number.POSITIVE_INFINITY

@@ -9,7 +9,7 @@ import {
   trackNode,
 } from './state.js';
 import { canEndWith } from '../first-assignment.js';
-import { type CutConfig, updateItemCost } from './part-size.js';
+import { type CutConfig, calculateTargetMs, updateItemCost } from './part-size.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { countAttemptSlots, estimateEnd } from './slots.js';
 
@@ -231,12 +231,11 @@ const selectLines = (lines: string, { from, to }: TrackedPart): string =>
 const sliceFactor = 1.5;
 
 /** Returns the time slice of a map part. A part has no time slice if the user chose the size of the parts. */
-function createTimeSlice(
-  { targetMs, firstMs, leastMs }: CutConfig,
-  job: TrackedJob,
-  part: TrackedPart,
-): Assignment['timeSlice'] {
+function createTimeSlice(config: CutConfig, job: TrackedJob, part: TrackedPart): Assignment['timeSlice'] {
   if (part.kind !== 'map' || job.record.spec.options.itemsPerPart !== undefined) return undefined;
+  const { firstMs, leastMs } = config;
+  const { itemsPerSlot } = job.record.spec.options;
+  const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.msPerItem }, config);
   if (job.msPerItem === undefined) return { runMs: Math.min(firstMs, targetMs), partMs: targetMs };
   const expectedMs = Math.min(targetMs, Math.max(leastMs, (part.to - part.from) * job.msPerItem));
   return { runMs: sliceFactor * expectedMs, partMs: targetMs };

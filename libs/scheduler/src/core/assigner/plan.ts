@@ -258,6 +258,7 @@ function countNextItems(state: AssignerState, job: TrackedJob): number {
     bytesPerItem: job.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
     fixed: record.spec.options.itemsPerPart,
+    itemsPerSlot: record.spec.options.itemsPerSlot,
   };
   return calculatePartItems(input, state.config);
 }

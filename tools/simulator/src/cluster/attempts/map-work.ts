@@ -81,7 +81,7 @@ export class MapWork implements Work {
     const { assignment } = this.run;
     const { failures, output, end } = this.#createResults(upTo);
     // Like a real worker, this one stops at the maximum number of failures that a commit can contain.
-    const isFull = failures.length >= limits.failuresPerCommitMax;
+    const isFull = failures.length >= limits.fullFailuresMax;
     const outcome =
       hasCrashed && !isFull
         ? toCrashOutcome(assignment, upTo, upTo, crashed, failures)
@@ -100,7 +100,7 @@ export class MapWork implements Work {
     const rows = spec.functions.reduce ? new PairRows(from) : new MapRows(from);
     const failures: ItemFailure[] = [];
     let item = from;
-    for (; item < upTo && failures.length < limits.failuresPerCommitMax; item += 1) {
+    for (; item < upTo && failures.length < limits.fullFailuresMax; item += 1) {
       const text = this.#texts[item - from] ?? '';
       if ((plan.raises.get(item) ?? 0) > tries) {
         failures.push(createFailure(item));

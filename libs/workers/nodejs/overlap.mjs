@@ -1,0 +1,172 @@
+/** Runs several items of a part at once, and reports them in order. This module decides when items start and when they are given up. */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { isValid } from './channel.mjs';
+import { Full, failuresMax, sliceEnd } from './mapping.mjs';
+
+/** Maximum time between two checks of the timeouts (ms). */
+const tickMsMax = 250;
+/** The item to which the running code belongs. */
+const current = new AsyncLocalStorage();
+
+const rethrow = (thrown) => () => {
+  throw thrown;
+};
+
+/** Runs one part. */
+export class Overlap {
+  #unreported = [];
+  #running = new Set();
+  #permits = [];
+  #asked = 0;
+  #ended = 0;
+  #failed = 0;
+  #isReading = false;
+  #hasGivenUp = false;
+  #checkedAt = performance.now();
+  #closed;
+  #wake = () => {};
+
+  constructor(channel, state, head, items) {
+    this.channel = channel;
+    this.state = state;
+    this.items = items;
+    this.most = head.overlap;
+    this.timeoutMs = head.overlap.timeoutMs ?? Number.POSITIVE_INFINITY;
+    this.tickMs = Math.min(tickMsMax, this.timeoutMs / 4);
+    this.next = head.from;
+    this.to = head.to;
+    this.arrived = head.base === undefined ? head.from : head.to;
+    this.startsAhead = head.startsAhead ?? 0;
+    this.sliceEnd = sliceEnd(head);
+  }
+
+  /** Returns the content of the `X` frame. @throws Closed. */
+  async run() {
+    this.state.startedUpTo(this.next);
+    this.state.overlap = this;
+    const timer = setInterval(() => this.#checkTimeouts(), this.tickMs);
+    try {
+      for (;;) {
+        const woken = new Promise((resolve) => (this.#wake = () => resolve(undefined)));
+        if (!(await this.#step())) break;
+        await woken;
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof Full)) throw thrown;
+    } finally {
+      clearInterval(timer);
+      this.state.overlap = undefined;
+    }
+    // A read that still waits would take the first frame of the next part.
+    return { isSpent: this.#hasGivenUp || this.#running.size > 0 || this.#isReading };
+  }
+
+  /** Records progress of the current item. If the item is unknown, the progress counts for all. */
+  recordProgress() {
+    for (const item of this.#findSuspects()) item.idleMs = 0;
+  }
+
+  /** Fails the item that has caused an uncaught error, or all running items if it is unknown. Returns whether any item failed. */
+  failUncaught(thrown) {
+    const suspects = this.#findSuspects();
+    for (const item of suspects) this.#giveUp(item, () => item.report(rethrow(thrown)));
+    return suspects.length > 0;
+  }
+
+  #findSuspects() {
+    const item = current.getStore();
+    return this.#running.has(item) ? [item] : [...this.#running];
+  }
+
+  /** Does all that needs no wait. Returns whether the part continues. */
+  async #step() {
+    if (this.#closed !== undefined) throw this.#closed;
+    while (this.#unreported[0]?.send !== undefined) await this.#unreported.shift().send();
+    await this.items.flush();
+    this.state.at(this.next - this.#unreported.length);
+    for (const permit of this.#permits.splice(0)) {
+      this.#asked -= 1;
+      if (isValid(permit) && !this.#isHalted()) this.#start();
+    }
+    while (this.startsAhead === 0 && this.#wantsMore() && this.#countRoom() > 0) this.#start();
+    while (this.#wantsMore() && this.#asked < Math.min(this.startsAhead, this.#countRoom())) this.#ask();
+    if (this.#wantsMore() && !this.#isReading && this.arrived < Math.min(this.to, this.next + this.most.runningMax))
+      this.#read();
+    return this.#unreported.length > 0 || this.#wantsMore() || (this.#asked > 0 && !this.#isHalted());
+  }
+
+  #isHalted() {
+    return this.#hasGivenUp || this.#failed >= failuresMax || this.state.signal.aborted;
+  }
+
+  #wantsMore() {
+    // Until the first item ends, the part lasts anyway. So further items start even after the time slice.
+    const hasSliceEnded = this.#ended > 0 && performance.now() >= this.sliceEnd;
+    return this.next < this.to && !hasSliceEnded && !this.#isHalted();
+  }
+
+  #countRoom() {
+    const { runningMax, startedMax } = this.most;
+    return Math.min(this.arrived - this.next, runningMax - this.#running.size, startedMax - this.#unreported.length);
+  }
+
+  #ask() {
+    this.#asked += 1;
+    this.#receive(this.channel.ask({ op: 'start' }).answered, (permit) => this.#permits.push(permit));
+  }
+
+  #read() {
+    this.#isReading = true;
+    this.#receive(this.channel.read(), ({ kind, payload }) => {
+      this.#isReading = false;
+      if (kind === 'E') this.to = this.arrived;
+      if (kind !== 'D') return;
+      const count = payload.readUInt32LE(0);
+      this.items.addPage(count, payload.subarray(4));
+      this.arrived += count;
+    });
+  }
+
+  #receive(promise, take) {
+    void promise.then(take, (thrown) => (this.#closed = thrown)).then(() => this.#wake());
+  }
+
+  #start() {
+    const item = { ...this.items.prepare(this.next), idleMs: 0 };
+    this.next += 1;
+    this.state.startedUpTo(this.next);
+    this.#unreported.push(item);
+    this.#running.add(item);
+    current.run(item, item.run).then(
+      (value) => this.#end(item, () => item.report(() => value), false),
+      (thrown) => this.#end(item, () => item.report(rethrow(thrown)), true),
+    );
+  }
+
+  #end(item, send, isFailure) {
+    if (!this.#running.delete(item)) return;
+    item.send = send;
+    this.#ended += 1;
+    if (isFailure) this.#failed += 1;
+    this.#wake();
+  }
+
+  /** A promise cannot be stopped. So no further item starts, and the executor kills the worker after the part. */
+  #giveUp(item, send) {
+    this.#hasGivenUp = true;
+    this.#end(item, send, true);
+  }
+
+  #checkTimeouts() {
+    const now = performance.now();
+    // A longer time means that the whole worker stood still, which is not the fault of each item.
+    const passedMs = Math.min(now - this.#checkedAt, 2 * this.tickMs);
+    this.#checkedAt = now;
+    for (const item of this.#running)
+      if ((item.idleMs += passedMs) >= this.timeoutMs + 2 * this.tickMs)
+        this.#giveUp(item, () => item.fail({ code: 'ITEM_TIMEOUT', message: 'no progress' }));
+    // The executor stops the worker only if this timer no longer fires.
+    this.state.count();
+    this.#wake();
+  }
+}

@@ -1,0 +1,184 @@
+"""Runs several items of a part at once, and reports them in order. This module decides when items start and when they
+are given up. `overlap_items` runs them."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections import deque
+from contextvars import ContextVar
+from time import monotonic
+from typing import NamedTuple, Protocol
+
+from .channel import FD, U32, Channel, Closed, is_valid
+from .mapping import FAILURES_MAX, Full, slice_end
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from das_sandbox.json_types import JsonObject
+
+    from .state import State
+
+# Maximum time between two checks of the timeouts (seconds).
+TICK_S = 0.25
+
+
+class Outcome(NamedTuple):
+    """The end of an item. `report` sends it, and must be called in the order of the items."""
+
+    report: Callable[[], None]
+    is_failure: bool
+
+
+class Runner(Protocol):
+    def add_page(self, count: int, block: bytes) -> None: ...
+    def start(self, number: int) -> asyncio.Future[Outcome]: ...
+    def fail_next(self, failure: JsonObject) -> None: ...
+    def flush(self) -> None: ...
+    def can_start(self) -> bool: ...
+
+
+class Started:
+    """An item that has started. `idle_s`: the time since its last progress."""
+
+    def __init__(self) -> None:
+        self.idle_s = 0.0
+        self.outcome: Outcome | None = None
+
+
+current: ContextVar[Started | None] = ContextVar('das_item', default=None)
+
+
+class Overlap:
+    """Runs one part. It waits in the event loop, so coroutines run while it waits."""
+
+    def __init__(
+        self, channel: Channel, state: State, head: JsonObject, loop: asyncio.AbstractEventLoop, runner: Runner
+    ) -> None:
+        self._channel, self._state, self._loop, self._runner = channel, state, loop, runner
+        self._most = head['overlap']
+        self._timeout_s = self._most.get('timeoutMs', float('inf')) / 1000
+        self._tick_s = min(TICK_S, self._timeout_s / 4)
+        self._next, self._to = head['from'], head['to']
+        self._arrived = self._next if head.get('base') is None else self._to
+        self._unreported: deque[Started] = deque()
+        self._running: dict[Started, asyncio.Future[Outcome]] = {}
+        self._ended = self._failed = self._asked = 0
+        self._starts_ahead = head.get('startsAhead', 0)
+        self._slice_end = slice_end(head)
+        self._checked_at = monotonic()
+        self._woken = loop.create_future()
+        self._has_given_up = False
+
+    def run(self) -> JsonObject:
+        """Returns the content of the `X` frame. Raises Closed if the part is cancelled."""
+        self._state.view[4] = self._next
+        self._state.on_progress = self._record_progress
+        try:
+            while self._step():
+                self._wait()
+        except Full:
+            pass
+        finally:
+            self._state.on_progress = None
+        return {'isSpent': self._has_given_up or bool(self._running)}
+
+    def _step(self) -> bool:
+        """Does all that needs no wait. Returns whether the part continues."""
+        if self._state.cancelled:
+            raise Closed
+        self._collect()
+        self._report()
+        while frame := self._channel.poll():
+            self._receive(*frame)
+        if not self._starts_ahead:
+            while self._wants_more() and self._count_room() > 0:
+                self._start()
+        while self._wants_more() and self._asked < min(self._starts_ahead, self._count_room()):
+            self._channel.tell({'op': 'start'})
+            self._asked += 1
+        return bool(self._unreported) or self._wants_more() or (self._asked > 0 and not self._is_halted())
+
+    def _is_halted(self) -> bool:
+        return self._has_given_up or self._failed >= FAILURES_MAX or not self._runner.can_start()
+
+    def _wants_more(self) -> bool:
+        # Until the first item ends, the part lasts anyway. So further items start even after the time slice.
+        has_slice_ended = self._ended > 0 and monotonic() >= self._slice_end
+        return self._next < self._to and not has_slice_ended and not self._is_halted()
+
+    def _count_room(self) -> int:
+        running, started = len(self._running), len(self._unreported)
+        return min(self._arrived - self._next, self._most['runningMax'] - running, self._most['startedMax'] - started)
+
+    def _receive(self, kind: str, payload: bytes) -> None:
+        if kind == 'D':
+            count = U32.unpack_from(payload)[0]
+            self._runner.add_page(count, payload[4:])
+            self._arrived += count
+        elif kind == 'E':
+            self._to = self._arrived
+        elif kind == 'V' and 'untilMs' in (reply := json.loads(payload)):
+            self._asked -= 1
+            if is_valid(reply) and not self._is_halted():
+                self._start()
+
+    def _start(self) -> None:
+        item = Started()
+        self._state.view[4] = self._next + 1
+        token = current.set(item)
+        self._running[item] = future = self._runner.start(self._next)
+        current.reset(token)
+        future.add_done_callback(self._wake)
+        self._unreported.append(item)
+        self._next += 1
+
+    def _collect(self) -> None:
+        """Records the items that have ended, and gives up those that have exceeded the timeout."""
+        now = monotonic()
+        # A longer time means that the whole worker stood still, which is not the fault of each item.
+        passed_s, self._checked_at = min(now - self._checked_at, 2 * self._tick_s), now
+        for item, future in list(self._running.items()):
+            item.idle_s += passed_s
+            if future.done():
+                self._end(item, future.result())
+            elif item.idle_s >= self._timeout_s + 2 * self._tick_s:
+                future.cancel()
+                self._has_given_up = True
+                timeout = {'code': 'ITEM_TIMEOUT', 'message': 'no progress'}
+                self._end(item, Outcome(lambda failure=timeout: self._runner.fail_next(failure), True))
+        # The executor stops the worker only if this loop no longer runs.
+        self._state.view[1] += 1
+
+    def _end(self, item: Started, outcome: Outcome) -> None:
+        del self._running[item]
+        item.outcome = outcome
+        self._ended += 1
+        self._failed += outcome.is_failure
+
+    def _report(self) -> None:
+        while self._unreported and (outcome := self._unreported[0].outcome):
+            self._unreported.popleft()
+            outcome.report()
+        self._runner.flush()
+        self._state.view[0] = self._next - len(self._unreported)
+
+    def _record_progress(self) -> None:
+        # A thread that the script has started belongs to no item, so its progress counts for all.
+        item = current.get()
+        for one in [item] if item else list(self._running):
+            one.idle_s = 0
+
+    def _wait(self) -> None:
+        self._woken = self._loop.create_future()
+        timer = self._loop.call_later(self._tick_s, self._wake)
+        self._loop.add_reader(FD, self._wake)
+        self._loop.run_until_complete(self._woken)
+        self._loop.remove_reader(FD)
+        timer.cancel()
+
+    def _wake(self, *_: object) -> None:
+        if not self._woken.done():
+            self._woken.set_result(None)

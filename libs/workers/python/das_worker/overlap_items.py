@@ -1,0 +1,171 @@
+"""Runs the items of a part that overlap: `async def` as coroutines, other functions in threads, and commands as
+processes. The mappers for one item at a time report the outcomes."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from collections import deque
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from contextvars import copy_context
+from functools import cache, partial
+
+from . import failures
+from .batches import Hopeless, Whole
+from .command import ITEM_ERRORS, Command, CommandMapper, failed
+from .encode import decode_lines
+from .items import Refused
+from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
+from .overlap import Outcome, Overlap
+from .script import is_async, wants_params
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any, NoReturn
+
+    from das_sandbox.json_types import JsonObject
+
+    from .channel import Channel
+    from .piping import Run
+    from .script import Script
+    from .state import State
+
+# All parts use the same threads, so that a script can keep a connection in each thread.
+get_threads = cache(lambda count: ThreadPoolExecutor(count, 'das-item'))
+get_command_loop = cache(asyncio.new_event_loop)
+
+
+def map_at_once(channel: Channel, code: Script | Command, state: State, head: JsonObject) -> JsonObject:
+    """Runs a `map` part with several items at once. Returns the content of the `X` frame."""
+    # `Overlap` observes the time slice and the rate, so the mappers must not.
+    plain = {**head, 'runMs': None, 'startsAhead': None}
+    try:
+        runner = (
+            CommandItems(channel, code, plain)
+            if isinstance(code, Command)
+            else ScriptItems(channel, code, state, plain)
+        )
+    except TypeError as fault:
+        return {'fatal': failures.describe(fault, str(fault), with_traceback=False)}
+    runner.failures_max = head['overlap']['failuresMax']
+    try:
+        return Overlap(channel, state, head, runner.loop, runner).run()
+    except Hopeless as fault:
+        return {'fatal': fault.failure()}
+
+
+def run_in_thread(loop: asyncio.AbstractEventLoop, count: int, run: Callable[[], Outcome]) -> asyncio.Future[Outcome]:
+    return loop.run_in_executor(get_threads(count), copy_context().run, run)
+
+
+def fail_at_once(loop: asyncio.AbstractEventLoop, report: Callable[[], None]) -> asyncio.Future[Outcome]:
+    future = loop.create_future()
+    future.set_result(Outcome(report, True))
+    return future
+
+
+def throw(thrown: BaseException) -> NoReturn:
+    raise thrown
+
+
+class ScriptItems(Mapper):
+    def __init__(self, channel: Channel, script: Script, state: State, head: JsonObject) -> None:
+        super().__init__(channel, script, state, head)
+        self.loop = script.get_loop()
+        self._function = script.functions['map']
+        self._extra = (script.params,) if wants_params(self._function, 1) else ()
+        self._is_async = is_async(self._function) or inspect.isasyncgenfunction(self._function)
+        self._base, self._threads = head.get('base'), head['overlap']['runningMax']
+        self._waiting: deque[bytes] = deque()
+        # The items that are not reported, with the function that deletes their files.
+        self._started: deque[tuple[object, ExitStack]] = deque()
+
+    def add_page(self, count: int, block: bytes) -> None:
+        self._waiting.extend(block[:-1].split(b'\n') if count else ())
+
+    def can_start(self) -> bool:
+        return True
+
+    def start(self, number: int) -> asyncio.Future[Outcome]:
+        line = self._waiting.popleft() if self._base is None else b'%d' % (self._base + number)
+        try:
+            [item] = decode_lines(line)
+        except (ValueError, RecursionError, MemoryError):
+            return fail_at_once(self.loop, partial(self._map_line, line))
+        cleanup = ExitStack()
+        if self.files is not None:
+            item = self.files.open(number, item)
+            self.files.keep_last(cleanup)
+        self._started.append((item, cleanup))
+        if self._is_async:
+            return self.loop.create_task(self._await(item))
+        return run_in_thread(self.loop, self._threads, partial(self._call, item))
+
+    def _call(self, item: object) -> Outcome:
+        try:
+            value = self._function(item, *self._extra)
+            return self._succeed(list(value) if type(value) is GENERATOR else value)
+        except BaseException as thrown:
+            return Outcome(partial(self._replay, partial(throw, thrown)), True)
+
+    async def _await(self, item: object) -> Outcome:
+        try:
+            value = self._function(item, *self._extra)
+            value = value if type(value) is ASYNC_GENERATOR else await value
+            return self._succeed([one async for one in value] if type(value) is ASYNC_GENERATOR else value)
+        except BaseException as thrown:
+            return Outcome(partial(self._replay, partial(throw, thrown)), True)
+
+    def _succeed(self, value: object) -> Outcome:
+        return Outcome(partial(self._replay, lambda: value), False)
+
+    def _replay(self, end: Callable[[], Any]) -> None:
+        """Maps the next item with a function that only returns its result or raises its exception."""
+        item, cleanup = self._started.popleft()
+        self.call = lambda _: end()
+        with cleanup:
+            self._map((item,))
+
+    def fail_next(self, failure: JsonObject) -> None:
+        self._fail_with(failure, text_of(self._started.popleft()[0]))
+
+
+class CommandItems(CommandMapper):
+    def __init__(self, channel: Channel, command: Command, head: JsonObject) -> None:
+        super().__init__(channel, command, head)
+        self.loop = get_command_loop()
+        self._threads = head['overlap']['runningMax']
+
+    def add_page(self, count: int, block: bytes) -> None:
+        self.items.add_page(count, block)
+
+    def can_start(self) -> bool:
+        return self.command.has_time_left
+
+    def start(self, number: int) -> asyncio.Future[Outcome]:
+        """Starts the process in this thread, because the process inherits the working directory of its item."""
+        item = self.items.get(number)
+        if isinstance(item, Refused):
+            return fail_at_once(self.loop, partial(self.fail, item.failure))
+        cleanup = ExitStack()
+        try:
+            run, out = self._start(number, item, cleanup)
+        except ITEM_ERRORS as fault:
+            cleanup.close()
+            return fail_at_once(self.loop, partial(self.fail, failed(fault)))
+        return run_in_thread(self.loop, self._threads, partial(self._finish, run, out, cleanup))
+
+    def _finish(self, run: Run, out: Whole, cleanup: ExitStack) -> Outcome:
+        try:
+            with cleanup:
+                self.command.finish(run)
+        except ITEM_ERRORS as fault:
+            return Outcome(partial(self.fail, failed(fault)), True)
+        if run.exit != 0:
+            return Outcome(partial(self.fail, self.command.failure_of(run)), True)
+        return Outcome(partial(self.result, out.text), False)
+
+    def fail_next(self, failure: JsonObject) -> None:
+        self.fail(failure)
