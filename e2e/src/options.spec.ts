@@ -118,6 +118,7 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   share: ['7%', '7%'],
   variables: ['KEY=value', { KEY: null }],
   rate: ['90/m', '90/m'],
+  paths: [venv, [venv]],
   labels: ['zone=a,b', { zone: ['a', 'b'] }],
 };
 

@@ -78,6 +78,8 @@ const additions: Readonly<Record<string, string>> = {
   '--env':
     '. NAME alone takes the value from your shell; prefer it, because NAME=VALUE appears in process lists; can be repeated',
   '--label': ', written as K=V, K=V1,V2 or K; can be repeated',
+  '--read': '; can be repeated',
+  '--write': '; can be repeated',
   '--output-dir':
     ', and download them to this folder; {n} is replaced by the number of the item. The result is then printed only if --output is also given',
 };
@@ -101,5 +103,5 @@ function toOption(field: OptionField): Option {
   const { flag, unit, help, range, fallback } = field;
   const text = `${help}${additions[flag] ?? ''}${range === undefined ? '' : `, ${range}`} (default: ${fallback})`;
   const option = new Option(formatOptionUsage(field), text);
-  return unit === 'variables' || unit === 'labels' ? option.argParser(collect) : option;
+  return ['variables', 'labels', 'paths'].includes(unit) ? option.argParser(collect) : option;
 }

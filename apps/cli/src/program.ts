@@ -65,6 +65,9 @@ type Bind = <Options extends GlobalOptions>(action: Action<Options>) => (this: C
 const gpusHelp = 'GPUs for jobs, such as 0,1 or none (default: CUDA_VISIBLE_DEVICES, or all that nvidia-smi lists)';
 const resetHelp = 'forget the options and the DAS_… and OTEL_… settings of the last start (default: use them again)';
 
+const describeAllow = (flags: string): string =>
+  `permit ${flags} of jobs below this folder; can be repeated (default: nothing, but a cluster on loopback permits what you can access)`;
+
 function addClusterCommands(program: Command, bound: Bind): void {
   program
     .command('up')
@@ -83,6 +86,8 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--gpus <list>', gpusHelp)
     .option('--split', 'run each service in its own process')
     .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
+    .option('--allow-read <dir>', describeAllow('--read'), collect)
+    .option('--allow-write <dir>', describeAllow('--read and --write'), collect)
     .option('--reset', resetHelp)
     .addOption(new Option('--supervised').hideHelp())
     .addOption(new Option('--stop-when-idle').hideHelp())
@@ -104,6 +109,8 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--gpus <list>', gpusHelp)
     .option('--split', 'run each service in its own process')
     .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
+    .option('--allow-read <dir>', describeAllow('--read'), collect)
+    .option('--allow-write <dir>', describeAllow('--read and --write'), collect)
     .option('--reset', resetHelp)
     .action(bound(joinCluster));
   program.command('down').description('stop the local cluster').action(bound(stopCluster));

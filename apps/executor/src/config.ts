@@ -40,11 +40,23 @@ export const executorConfig = z.object({
     .describe(
       'Sandbox for scripts (docs/security.md). bwrap: bubblewrap. landlock: weaker. none: scripts have all rights of the user that runs the node. auto: bwrap if it works on this machine, otherwise landlock; if neither works, the node does not start.',
     ),
+  DAS_ALLOW_READ: folders(
+    'Directories below which jobs may request --read: absolute paths, separated by commas. The option --allow-read sets it. Default: none.',
+  ),
+  DAS_ALLOW_WRITE: folders(
+    'Directories below which jobs may request --read and --write: absolute paths, separated by commas. The option --allow-write sets it. Default: none.',
+  ),
+  DAS_ALLOW_OWN: z
+    .enum(['true', 'false'])
+    .default('false')
+    .describe(
+      'Whether jobs may request all directories that the user of the node can access. `das up` on a loopback address sets true, unless it is false. With another address, and with `das join`, it is always false.',
+    ),
   DAS_SCRIPT_READ_PATHS: folders(
-    'Directories of this node that scripts may read: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. Default: none.',
+    'Directories of this node that all scripts may read without --read: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. Default: none.',
   ),
   DAS_SCRIPT_WRITE_PATHS: folders(
-    'Directories of this node that scripts may read and write: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. The script users also need the file permissions. Default: none.',
+    'Directories of this node that all scripts may read and write without --write: absolute paths, separated by commas. They must exist, and must not contain DAS_HOME. The script users also need the file permissions. Default: none.',
   ),
   DAS_SCRIPT_ENV: z
     .string()

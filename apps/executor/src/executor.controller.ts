@@ -4,6 +4,7 @@ import {
   type RequestOf,
   assignParts,
   coordinator,
+  checkFolders,
   countFreeSlots,
   drainNode,
   stopAttempts,
@@ -39,6 +40,11 @@ export class ExecutorController {
   async drain({ drained }: RequestOf<typeof drainNode>): Promise<ReplyOf<typeof drainNode>> {
     this.executor.setDrained(drained);
     return { drained };
+  }
+
+  @HandlesRequest(checkFolders)
+  checkFolders(request: RequestOf<typeof checkFolders>): Promise<ReplyOf<typeof checkFolders>> {
+    return this.executor.checkFolders(request);
   }
 
   @HandlesRequest(inspectScript)

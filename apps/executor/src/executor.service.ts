@@ -1,6 +1,14 @@
 import { availableParallelism } from 'node:os';
 import process from 'node:process';
-import { type ReplyOf, type RequestOf, executorHeartbeat, type inspectScript, detectLanguage } from '@das/contracts';
+import {
+  type FolderRefusal,
+  type FolderRequest,
+  type ReplyOf,
+  type RequestOf,
+  executorHeartbeat,
+  type inspectScript,
+  detectLanguage,
+} from '@das/contracts';
 import { type ScriptText } from '@das/workers';
 import { type Cancel, type Clock, withTimeout } from '@das/kernel';
 import { countFreeSlots, drainMs, heartbeatMs } from '@das/execution';
@@ -133,6 +141,11 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     const usedVenv = script.language === 'python' ? venv : undefined;
     const inspected = this.resources.context.pools.inspect(script, folder, usedVenv);
     return inspected.catch((error: unknown) => createInspectionFault(error, usedVenv));
+  }
+
+  /** Returns why this node would not show the folders to a job. */
+  async checkFolders(request: FolderRequest): Promise<{ refusal: FolderRefusal | undefined }> {
+    return { refusal: await this.resources.context.folders.check(request) };
   }
 
   async #end(shell: ExecutorShell): Promise<void> {

@@ -1,8 +1,11 @@
 import { existsSync, realpathSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { ConfigError, type InvalidSetting, type Env } from '@das/platform';
+import type { SandboxMode } from '@das/contracts';
 import { isInsideFolder, listSystemSettings, systemPaths } from '@das/sandbox';
 import { type ExecutorConfig, getCodeCacheFolder, getScratchFolder, getSpoolFolder } from './config.js';
+import { FolderAccess } from './folders/folder-access.js';
 
 /** A path, and the setting that names it. */
 type Setting = readonly [variable: string, path: string];
@@ -17,15 +20,38 @@ export function checkSharedFolders(config: ExecutorConfig, env: Env, node: strin
   const readable = config.DAS_SCRIPT_READ_PATHS.map((path): Setting => ['DAS_SCRIPT_READ_PATHS', path]);
   const writable = config.DAS_SCRIPT_WRITE_PATHS.map((path): Setting => ['DAS_SCRIPT_WRITE_PATHS', path]);
   const shared = [...readable, ...writable];
+  const allowedWrite = config.DAS_ALLOW_WRITE.map((path): Setting => ['DAS_ALLOW_WRITE', path]);
+  const allowed = [...config.DAS_ALLOW_READ.map((path): Setting => ['DAS_ALLOW_READ', path]), ...allowedWrite];
   const secrets = config.DAS_SANDBOX === 'none' ? [] : listSecrets(config, env, node);
   const faults = [
-    ...[...shared, ...toSettings({ DAS_PIP_FIND_LINKS: config.DAS_PIP_FIND_LINKS })].flatMap(checkExists),
+    ...[...shared, ...allowed, ...toSettings({ DAS_PIP_FIND_LINKS: config.DAS_PIP_FIND_LINKS })].flatMap(checkExists),
     ...shared.flatMap((folder) => checkHidesSecrets(folder, secrets)),
-    ...shared.flatMap((folder) => checkNotReplaceable(folder, writable)),
+    ...[...shared, ...allowed].flatMap((folder) => checkNotReplaceable(folder, [...writable, ...allowedWrite])),
     ...checkOutsidePrograms(secrets, [...systemPaths, ...programs]),
     ...secrets.flatMap(checkOutsideSettings),
   ];
   if (faults.length > 0) throw new ConfigError(faults);
+}
+
+/** Returns the rules for `--read` and `--write` on this node. */
+export function openFolderAccess(
+  config: ExecutorConfig,
+  env: Env,
+  node: string,
+  sandbox: SandboxMode,
+): Promise<FolderAccess> {
+  const home = resolve(env['HOME'] || homedir());
+  const secrets = listSecrets(config, env, node).map(([, path]) => resolve(path));
+  // The home of `das join` is in the home of `das up`, which can contain a token too.
+  const outer = basename(dirname(config.DAS_HOME)) === 'hosts' ? [resolve(config.DAS_HOME, '../..')] : [];
+  const rules = {
+    permitsOwn: config.DAS_ALLOW_OWN === 'true',
+    read: [...config.DAS_ALLOW_READ, ...config.DAS_SCRIPT_READ_PATHS],
+    write: [...config.DAS_ALLOW_WRITE, ...config.DAS_SCRIPT_WRITE_PATHS],
+    hidden: [...outer, ...secrets, ...['.ssh', '.config/das', '.local/state/das'].map((name) => join(home, name))],
+    canHide: sandbox === 'bwrap',
+  };
+  return FolderAccess.open(rules, home);
 }
 
 /** Returns the places with the token, the keys, and the data of all jobs. */

@@ -14,6 +14,7 @@ export * from './values/waiting.js';
 export * from './values/option-text.js';
 export * from './values/origin.js';
 export * from './values/variables.js';
+export * from './folders.js';
 export * from './job-options.js';
 export * from './job.js';
 export * from './store/index.js';

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { nodePathsSchema } from './folders.js';
 import { digestSchema, jobIdSchema } from './values/ids.js';
 import { limits } from './values/limits.js';
 import { defineOption } from './values/option.js';
@@ -79,6 +80,22 @@ export const jobOptionsSchema = z.strictObject({
     group: 'common',
     help: 'number of GPUs that each worker has for itself',
     fallback: '0',
+    needs: 'native',
+  }),
+  read: defineOption(nodePathsSchema, {
+    flag: '--read',
+    unit: 'paths',
+    group: 'common',
+    help: 'folders or files of the nodes that the job may read, at the same path',
+    fallback: 'none',
+    needs: 'native',
+  }),
+  write: defineOption(nodePathsSchema, {
+    flag: '--write',
+    unit: 'paths',
+    group: 'common',
+    help: 'folders of the nodes that the job may read and write, at the same path; a missing folder is created',
+    fallback: 'none',
     needs: 'native',
   }),
   outputFiles: defineOption(z.boolean(), {

@@ -2,7 +2,7 @@ export { type NodeLimits, testNodeLimits } from './core/node-limits.js';
 export { type WorkerGpu, listGpuAccess } from './core/gpu-access.js';
 export { type Exit } from './core/exit.js';
 export { InterpreterMissingError, NoSandboxError, NotStartedError } from './launch/errors.js';
-export type { Command, LaunchedProcess, Launcher, LaunchContext } from './launch/launcher.js';
+export type { Command, JobAccess, LaunchedProcess, Launcher, LaunchContext } from './launch/launcher.js';
 export { type Sandbox, type SandboxChoice, type SandboxOptions, openSandbox } from './modes/sandbox.js';
 export { drainEventLoop } from './launch/drain-event-loop.js';
 export { WorkerReaper, getProbeUid } from './launch/worker-reaper.js';
@@ -18,11 +18,20 @@ export {
 } from './launch/program-files.js';
 export { pythonOptions, createScriptEnvironment, createThreadEnvironment } from './launch/script-environment.js';
 export { type LimitHits } from './launch/worker-reaper.js';
-export { isMissing, resolveVisiblePath, createTemporaryError, type VisiblePath } from './modes/visible-path.js';
+export {
+  isMissing,
+  resolveLinks,
+  resolveVisiblePath,
+  createTemporaryError,
+  type VisiblePath,
+} from './modes/visible-path.js';
 export { BubblewrapSandbox } from './modes/bubblewrap.js';
 export { DirectLauncher } from './launch/direct-launcher.js';
 export { ForkServerLauncher } from './fork-server/fork-server-launcher.js';
 export { LandlockSandbox } from './modes/landlock.js';
 export { createLibraryEnvironment } from './launch/library-path.js';
-export { isInsideFolder, systemPaths } from './modes/system-folders.js';
+export { type JobFolders, type ShownFolder, isInsideFolder, listOutermost } from './core/job-folders.js';
+export { ownPaths, workerHome } from './core/bwrap-args.js';
+export { getHandlePath, openExactly } from './launch/open-exactly.js';
+export { systemPaths } from './modes/system-folders.js';
 export { listSystemSettings } from './modes/system-settings.js';

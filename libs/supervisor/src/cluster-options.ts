@@ -76,6 +76,10 @@ export function divideGpus(gpus: readonly Pick<Gpu, 'id'>[], nodes: number, inde
   return own.map(({ id }) => id).join(',') || 'none';
 }
 
+/** Returns true if jobs can only come from this machine, where only this user has the token. */
+const isPrivate = ({ natsUrl, bind = '127.0.0.1' }: ClusterOptions): boolean =>
+  natsUrl === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
+
 /** Returns the environment variables of a node. */
 export function createNodeEnvironment(
   options: ClusterOptions,
@@ -108,6 +112,7 @@ export function createNodeEnvironment(
     DAS_GPUS: divideGpus(node.gpus, options.nodes.length, node.index),
     DAS_HOME: node.home,
     DAS_BIND: options.bind ?? '127.0.0.1',
+    DAS_ALLOW_OWN: isPrivate(options) ? options.env['DAS_ALLOW_OWN'] || 'true' : 'false',
     DAS_REST_PORT: String(node.port ?? 0),
     ...createGossipEnvironment(options, node.index),
     DAS_NATS_URL: servers.natsUrl,

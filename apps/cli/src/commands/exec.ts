@@ -25,12 +25,13 @@ import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, formatError, exitCodes } from '../errors.js';
 import { type Code, createCodeParts, withIncludedFiles } from '../input/code.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
+import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
 import { OutputClosedError } from '../process-io.js';
 import { RunInterrupt } from './run-interrupt.js';
 
-export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOptions {
+export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOptions, FolderOptions {
   readonly each?: boolean;
   readonly detach?: boolean;
   readonly include?: readonly string[];
@@ -57,7 +58,7 @@ const atOnceMax = 64;
  */
 export async function exec(context: Context<ExecOptions>, _: string, words: readonly string[]): Promise<void> {
   try {
-    const given = createSpec(context.options, words);
+    const given = createSpec(context, words);
     const env = await readVariables(context.options, context.io);
     const client = await context.createClient();
     const files = await openFiles(context, words);
@@ -81,11 +82,15 @@ interface ExecSpec {
   readonly placement?: Placement | undefined;
 }
 
-function createSpec(options: ExecOptions, words: readonly string[]): ExecSpec {
+function createSpec({ options, io }: Context<ExecOptions>, words: readonly string[]): ExecSpec {
   if (words.length === 0)
     throw new UsageError('no command specified', { field: 'PROGRAM', expected: 'das exec -- PROGRAM ARGUMENT…' });
   const given = parseJobOptions(options, [...execFields, ...ownFields]);
-  return { ...given, command: { words, once: true, ...(given['command'] as object | undefined) } };
+  return {
+    ...given,
+    ...resolveFolders(options, io),
+    command: { words, once: true, ...(given['command'] as object | undefined) },
+  };
 }
 
 async function openFiles(

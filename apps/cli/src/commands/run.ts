@@ -12,6 +12,7 @@ import { ExitError, exitCodes } from '../errors.js';
 import { createOrigin } from '../input/origin.js';
 import { type CommandOptions, resolveProgram } from '../input/program.js';
 import { parseFormat } from '../input/input.js';
+import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { separateScript } from '../input/separate-script.js';
 import { readFileText } from '../input/text.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
@@ -27,7 +28,7 @@ import { copyResults, listRowNotes, printFollowed } from './results.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { type InputOptions, checkFormatFlags, openRunInput, submitRun } from './submit-run.js';
 
-export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions, VariableOptions {
+export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions, VariableOptions, FolderOptions {
   /** The script that this call sends. */
   readonly script?: string | undefined;
   readonly param?: readonly string[];
@@ -233,6 +234,7 @@ export async function createSpec({ options, io }: Context<RunOptions>): Promise<
   checkFormatFlags(options, io.piped);
   return {
     ...parseJobOptions(options),
+    ...resolveFolders(options, io),
     // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
     input: range === undefined ? (grid ? { grid } : parseFormat(options)) : { range: parseRange(range) },
     params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, io.cwd)),

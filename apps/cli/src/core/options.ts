@@ -31,6 +31,8 @@ export function parseJobOptions(
   const values = fields.flatMap((field) => {
     // Variables also come from files and from the environment, so `readVariables` reads them.
     if (field.unit === 'variables') return [];
+    // Paths depend on the working directory, so `resolveFolders` reads them.
+    if (field.unit === 'paths') return [];
     const text = getFlagValue(options, field.flag) as string | undefined;
     const value =
       field.unit === 'labels' ? parsePlacement(options) : text === undefined ? undefined : parseOptionText(field, text);

@@ -4,6 +4,9 @@
 export const settingNames: readonly string[] = [
   'DAS_ALERT_WAIT_MINUTES',
   'DAS_ALERT_WEBHOOK',
+  'DAS_ALLOW_OWN',
+  'DAS_ALLOW_READ',
+  'DAS_ALLOW_WRITE',
   'DAS_BIND',
   'DAS_CODE_CACHE',
   'DAS_CODE_CACHE_BYTES_MAX',

@@ -9,6 +9,7 @@ import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
 import type { StartTimes } from '../rate/start-times.js';
+import type { FolderAccess } from '../folders/folder-access.js';
 import type { JobLogs } from './job-logs.js';
 import type { ScriptVariables } from './script-variables.js';
 
@@ -23,6 +24,7 @@ export interface AttemptContext {
   /** The limits of this node. No job can exceed them. */
   readonly limits: NodeLimits;
   readonly slots: number;
+  readonly folders: FolderAccess;
   readonly store: StoreClient;
   readonly locks: LockClient;
   readonly starts: StartTimes;

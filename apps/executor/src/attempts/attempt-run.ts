@@ -191,9 +191,10 @@ export class AttemptRun {
     this.#check();
     const { job, generation } = this.assignment;
     const { language } = this.spec;
-    const { network = false, venv, gpus } = this.spec.options;
+    const { network = false, venv, gpus, read, write } = this.spec.options;
+    const grantFolders = (read ?? write) && (() => this.context.folders.grant(job, { read, write }));
     this.#enter('start');
-    const worker = await this.context.pools.acquire({ language, job, generation, network, venv, gpus });
+    const worker = await this.context.pools.acquire({ language, job, generation, network, venv, gpus, grantFolders });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#variables.mask);
     worker.onPrint = logs.hear;
     worker.items = this.assignment;

@@ -88,6 +88,7 @@ export class Submitter {
       const submission = parseSubmission(value, options.archive !== undefined);
       const skipped = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
+      await this.nodes.checkFolders(submission);
       await this.checkObjects(listObjects(submission));
       const record = await this.accept(
         submission,

@@ -5,6 +5,7 @@ import {
   type JobOptions,
   type NodeView,
   type Placement,
+  checkFolders,
   drainNode,
   explainNoneFits,
   isPermitted,
@@ -13,10 +14,12 @@ import {
 } from '@das/contracts';
 import { BUS } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
-import { Cluster } from './cluster.js';
+import { Cluster, isAvailable } from './cluster.js';
+import { checkPermittedFolders } from './permitted-folders.js';
 import { checkPermittedLimits } from './permitted-limits.js';
 
 const drainMs = 5_000;
+const checkFoldersMs = 3_000;
 /** Maximum number of nodes that an error message lists. */
 const listedMax = 20;
 
@@ -57,6 +60,20 @@ export class Nodes {
     throw new Fault('NODE_NONE_FITS', explainNoneFits(placement, known), {
       field: 'placement',
       expected: 'labels of a node, as `das nodes` lists them',
+    });
+  }
+
+  /** @throws Fault NODE_NONE_FITS if all available nodes of the placement refuse the folders. */
+  async checkFolders({ placement, read, write }: JobOptions): Promise<void> {
+    if ((read ?? write) === undefined) return;
+    const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
+    const names = nodes
+      .filter((node) => isAvailable(node) && node.slots > 0)
+      .filter(({ name, id, labels }) => isPermitted(placement, toLabelledNode(name, id, labels)))
+      .map(({ name }) => name);
+    await checkPermittedFolders(names, async (node) => {
+      const { body } = await this.bus.request(checkFolders, { read, write }, { node, timeoutMs: checkFoldersMs });
+      return body.refusal;
     });
   }
 

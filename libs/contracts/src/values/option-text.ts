@@ -80,6 +80,9 @@ function parseVariables(text: string): Record<string, string | null> | undefined
   return pairs.every(([name]) => /^\w+$/.test(name)) ? Object.fromEntries(pairs) : undefined;
 }
 
+/** Only a comma before a slash separates two paths, because names can contain commas and spaces. */
+const splitPaths = (text: string): string[] => text.trim().split(/,\s*(?=\/)/);
+
 const units = {
   /** An option without a value. Every text turns it on. */
   switch: { placeholder: '', noun: 'valid', expected: 'no value', parse: () => true, format: String },
@@ -143,6 +146,13 @@ const units = {
     expected: 'NAME=VALUE on each line, or NAME to keep the value of the cloned job',
     parse: parseVariables,
     format: (variables: object) => Object.keys(variables).join('\n'),
+  },
+  paths: {
+    placeholder: 'dir',
+    noun: 'valid',
+    expected: 'absolute paths, separated by commas',
+    parse: (text) => (text.trim().startsWith('/') ? splitPaths(text) : undefined),
+    format: (paths) => [paths].flat().join(', '),
   },
 } satisfies Record<string, Unit>;
 export type OptionUnit = keyof typeof units;
@@ -213,6 +223,7 @@ export function toOptionArguments(fields: readonly OptionField[], texts: Readonl
     if (text === undefined) return [];
     if (unit === 'variables') return Object.keys(parseVariables(text) ?? {}).flatMap((name) => [flag, name]);
     if (unit === 'switch') return placeholder === undefined ? [flag] : [flag, placeholder.toUpperCase()];
+    if (unit === 'paths') return splitPaths(text).flatMap((one) => [flag, one]);
     return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : [flag, text];
   });
 }

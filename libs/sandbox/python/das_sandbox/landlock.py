@@ -31,9 +31,12 @@ def version() -> int:
         return 0
 
 
-def restrict(readable: Iterable[str], writable: Iterable[str], network: bool) -> None:
+def restrict(
+    readable: Iterable[str], writable: Iterable[str], network: bool, exact: Iterable[tuple[str, bool]] = ()
+) -> None:
     """Restricts this process to the given paths and, without `network`, denies TCP. Raises OSError if the kernel does
-    not support Landlock. Requires no_new_privs."""
+    not support Landlock. Requires no_new_privs. `exact`: paths that must not contain a link, and whether each is
+    writable."""
     known = version()
     if known < 1:
         raise OSError(38, 'the kernel does not support Landlock, or it is not enabled (lsm=)')
@@ -45,17 +48,22 @@ def restrict(readable: Iterable[str], writable: Iterable[str], network: bool) ->
         allow(rules, path, READABLE)
     for path in writable:
         allow(rules, path, rights)
+    for path, is_writable in exact:
+        allow(rules, path, rights if is_writable else READABLE, is_exact=True)
     native.syscall(RESTRICT, 'landlock', rules, 0)
     os.close(rules)
 
 
-def allow(rules: int, path: str, rights: int) -> None:
+def allow(rules: int, path: str, rights: int, is_exact: bool = False) -> None:
     try:
         handle = os.open(path, os.O_PATH | os.O_CLOEXEC)
     except (FileNotFoundError, PermissionError):
         # The worker's user cannot access this path anyway.
         return
-    if not os.path.isdir(path):
+    # A script can replace a part of the path at any time, so only the open file can be checked.
+    if is_exact and os.readlink('/proc/self/fd/%d' % handle) != path:
+        raise OSError('%s was replaced by a link' % path)
+    if not os.path.isdir(handle):
         rights &= FILES_ONLY
     rule = struct.pack('=Qi', rights, handle)
     native.syscall(ADD_RULE, 'landlock', rules, PATH_BENEATH, ctypes.c_char_p(rule), 0)

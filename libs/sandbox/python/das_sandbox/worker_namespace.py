@@ -53,6 +53,18 @@ def bind_here(handle: int, path: str) -> None:
         os.close(handle)
 
 
+def show_again(path: str, target: str) -> None:
+    """Shows a folder, file or link at a second path. Keeps the mounts below it, because they can hide something."""
+    os.makedirs(os.path.dirname(target), exist_ok=True)
+    if os.path.islink(path):
+        return os.symlink(os.readlink(path), target)
+    if os.path.isdir(path):
+        os.mkdir(target)
+    else:
+        write(target, '')
+    native.mount(path, target, None, native.MS_BIND | native.MS_REC)
+
+
 class WorkerNamespace:
     """`folder`: the worker's folder on disk, of which the worker sees only the subfolders for its temporary files and its
     output."""
@@ -66,17 +78,8 @@ class WorkerNamespace:
 
     def prepare(self) -> None:
         native.mount('none', '/', None, native.MS_REC | native.MS_PRIVATE)
-        shared = [
-            (path, os.open(path, os.O_PATH | os.O_CLOEXEC))
-            for path in self._sandbox['shared']
-            if path.startswith(SCRATCH + '/')
-        ]
         self._show_scratch()
         native.mount('tmpfs', SHARED_MEMORY, 'tmpfs', CLOSED, self._size(self._bytes) + ',mode=1777')
-        for path, handle in shared:
-            # The new scratch folder hides the shared folders inside it, so they are mounted again.
-            os.makedirs(path)
-            bind_here(handle, path)
         self._show_progress()
         self._name_account()
         if self._sandbox['proc']:
@@ -98,10 +101,14 @@ class WorkerNamespace:
 
     def _show_scratch(self) -> None:
         source = os.path.join(self._folder_path, 'tmp')
-        os.mkdir(source, 0o700)
+        os.makedirs(source, 0o700, exist_ok=True)
         os.chown(source, self._uid, self._gid)
+        # The new scratch folder would hide the shared folders inside it.
+        for path in self._sandbox['shared']:
+            if path.startswith(SCRATCH + '/'):
+                show_again(path, source + path[len(SCRATCH) :])
         # The mount inherits nosuid and nodev from the mount that bubblewrap has made.
-        native.mount(source, SCRATCH, None, native.MS_BIND)
+        native.mount(source, SCRATCH, None, native.MS_BIND | native.MS_REC)
 
     def _show_progress(self) -> None:
         source = os.path.join(self._folder_path, PROGRESS)

@@ -1,4 +1,5 @@
 import { type WorkerGpu, listGpuAccess } from './gpu-access.js';
+import { type JobFolders, listAliases } from './job-folders.js';
 
 /** A file or folder of the host that the sandbox shows read-only at the same path. */
 export interface BindMount {
@@ -29,6 +30,8 @@ export interface BwrapPlan {
   readonly settings: readonly BindMount[];
   readonly shared: SharedFolders;
   readonly gpus?: readonly WorkerGpu[] | undefined;
+  /** The folders of one job. Bubblewrap must get the shown ones as open files, in their order, from descriptor 3 on. */
+  readonly folders?: JobFolders | undefined;
   /** The folder that contains the workers' folders. */
   readonly scratchRoot: string;
   /** The folder of the code cache, which contains the unpacked code and packages of jobs. */
@@ -45,7 +48,10 @@ const hiddenCode = '/.das/code';
 export const workerHome = '/tmp';
 /** Paths at which a worker sees its code, its packages, its input files and its output files. */
 export const workerMounts = { code: '/code', packages: '/packages', files: '/files', output: '/output' } as const;
+/** Folders of the sandbox in which no folder of the host can be shown. */
+export const ownPaths = ['/proc', '/sys', '/dev', '/.das', ...Object.values(workerMounts)];
 
+const firstHandle = 3;
 const devices = ['null', 'zero', 'full', 'random', 'urandom'];
 const deviceLinks = [
   ['/proc/self/fd', '/dev/fd'],
@@ -75,8 +81,7 @@ export function createBwrapArgs(plan: BwrapPlan): string[] {
     // Each sandbox init mounts the worker's own files over these, which is possible only if they exist.
     ...['/etc/passwd', '/etc/group'].flatMap((path) => ['--ro-bind', '/dev/null', path]),
     ...plan.settings.flatMap((mount) => createShownArgs('--ro-bind-try', mount)),
-    ...plan.shared.readable.flatMap((path) => createBindArgs('--ro-bind', path)),
-    ...plan.shared.writable.flatMap((path) => createBindArgs('--bind', path)),
+    ...createFolderArgs(plan),
     ...createDeviceArgs(),
     ...createGpuArgs(plan.gpus),
     '--dir',
@@ -99,6 +104,34 @@ export function createBwrapArgs(plan: BwrapPlan): string[] {
     '/',
     '--chdir',
     hiddenScratch,
+  ];
+}
+
+/** Returns the paths of the folders that the operator and the job have chosen, and the links to them. */
+export function listChosenPaths({ shared, folders, shown, settings }: BwrapPlan): BindMount[] {
+  const paths = [...shared.readable, ...shared.writable, ...(folders?.shown ?? []).map(({ path }) => path)];
+  const mounted = [...paths, ...[...shown, ...settings].map(({ path }) => path)];
+  return [...paths.map((path) => ({ path })), ...(folders === undefined ? [] : listAliases(folders, mounted))];
+}
+
+function createFolderArgs(plan: BwrapPlan): string[] {
+  const { shared, folders } = plan;
+  const mounts = [
+    ...shared.readable.map((path) => ({ path, args: ['--ro-bind', path] })),
+    ...(folders?.shown ?? []).map(({ path, isWritable }, index) => ({
+      path,
+      args: [isWritable ? '--bind-fd' : '--ro-bind-fd', String(firstHandle + index)],
+    })),
+    ...shared.writable.map((path) => ({ path, args: ['--bind', path] })),
+  ];
+  // A mount hides the earlier mounts below it.
+  mounts.sort((one, other) => one.path.length - other.path.length);
+  return [
+    ...mounts.flatMap(({ path, args }) => [...createParentArgs(path), ...args, path]),
+    ...listChosenPaths(plan).flatMap((mount) => (mount.link === undefined ? [] : createShownArgs('--bind', mount))),
+    ...(folders?.hidden ?? []).flatMap(({ path, isFolder }) =>
+      isFolder ? ['--tmpfs', path, '--remount-ro', path] : ['--ro-bind', '/dev/null', path],
+    ),
   ];
 }
 

@@ -1,4 +1,5 @@
 import type { ChildProcess } from 'node:child_process';
+import type { FileHandle } from 'node:fs/promises';
 import { constants } from 'node:os';
 import { basename, isAbsolute, relative } from 'node:path';
 import process from 'node:process';
@@ -9,6 +10,7 @@ import type { NodeLimits } from '../core/node-limits.js';
 import type { Exit } from '../core/exit.js';
 import { workerMounts } from '../core/bwrap-args.js';
 import { pythonHashSeed, pythonOptions } from '../launch/script-environment.js';
+import { openExactly } from '../launch/open-exactly.js';
 import { spawnProcess } from '../launch/spawn-process.js';
 import { drainEventLoop } from '../launch/drain-event-loop.js';
 import { NotStartedError } from '../launch/errors.js';
@@ -49,6 +51,8 @@ export interface ForkServerStart {
 export interface ForkServerSandbox {
   readonly file: string;
   readonly args: readonly string[];
+  /** Paths without links that the program gets as open files, from descriptor 3 on. */
+  readonly opened?: readonly string[] | undefined;
   /** The path of the code cache (the unpacked code and packages of jobs) for which the sandbox was created. */
   readonly codeRoot: string;
   readonly network: boolean;
@@ -114,7 +118,10 @@ export class ForkServer {
     sandbox,
   }: ForkServerStart): Promise<ForkServer> {
     const sockets = await ForkServerSockets.listen(root, mark);
+    const handles: FileHandle[] = [];
     try {
+      for (const path of sandbox?.opened ?? []) handles.push(await openExactly(path));
+      const stdio = ['pipe' as const, 'pipe' as const, 'pipe' as const, ...handles.map(({ fd }) => fd)];
       const args = [...pythonOptions, '-c', readForkServerSource(), sockets.name];
       const env = {
         LANG: 'C.UTF-8',
@@ -124,13 +131,16 @@ export class ForkServer {
       };
       const command =
         sandbox === undefined ? [interpreter, ...args] : [sandbox.file, ...sandbox.args, '--', interpreter, ...args];
-      const child = await spawnProcess(command[0] ?? '', command.slice(1), { cwd: root, env, stdio: 'pipe' });
+      const child = await spawnProcess(command[0] ?? '', command.slice(1), { cwd: root, env, stdio });
       const forkServer = new ForkServer(child, sockets, clock, { onGone, sandbox });
       forkServer.#send({ modules, sandbox: sandbox === undefined ? null : describeSandbox(sandbox) });
       return forkServer;
     } catch (error) {
       sockets.close();
       throw error;
+    } finally {
+      // The caller must get the fork server before it can exit, so this does not wait.
+      for (const handle of handles) handle.close().catch(() => undefined);
     }
   }
 

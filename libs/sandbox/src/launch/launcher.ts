@@ -1,6 +1,7 @@
 import type { Readable, Duplex } from 'node:stream';
 import type { NodeLimits } from '../core/node-limits.js';
 import type { WorkerGpu } from '../core/gpu-access.js';
+import type { JobFolders } from '../core/job-folders.js';
 import type { Exit } from '../core/exit.js';
 
 /** The program to start. */
@@ -32,7 +33,12 @@ export interface LaunchContext {
   readonly gpus?: readonly WorkerGpu[] | undefined;
   /** The worker may use the network. @default false */
   readonly network?: boolean;
+  /** The folders of the worker's job. */
+  readonly folders?: JobFolders | undefined;
 }
+
+/** What a worker gets only if it is started for one job. */
+export type JobAccess = Pick<LaunchContext, 'folders' | 'gpus'>;
 
 /**
  * The content of a mounted folder. `code`, `packages`: the files of a job and its packages, in the code cache. `files`: the input files of
@@ -47,6 +53,8 @@ export interface LaunchedProcess {
   readonly preloaded?: boolean;
   /** True if a sandbox keeps the process from the network. */
   readonly isOffline?: boolean;
+  /** In a sandbox: the path of the worker's own folder, and the folders that its job has requested. */
+  readonly view?: { readonly own: string; readonly shown: JobFolders['requested'] };
   /** Facts about the sandbox that the worker needs. The executor sends them in the first frame on {@link channel}. */
   readonly start?: Readonly<Record<string, unknown>>;
   /** The connection between the executor and the worker. The worker uses it as file descriptor 3. */

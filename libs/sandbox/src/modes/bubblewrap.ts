@@ -1,8 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import type { Clock } from '@das/kernel';
-import { type SharedFolders, createBwrapArgs } from '../core/bwrap-args.js';
+import { type SharedFolders, createBwrapArgs, listChosenPaths, workerHome } from '../core/bwrap-args.js';
+import { listOutermost } from '../core/job-folders.js';
 import { NotStartedError } from '../launch/errors.js';
-import type { Command, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
+import type { Command, JobAccess, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
 import type { ForkServerSandbox } from '../fork-server/fork-server.js';
 import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-server-launcher.js';
 import { listSystemFolders } from './system-folders.js';
@@ -36,35 +37,49 @@ const sandboxesMax = 16;
 /** Starts workers in bubblewrap sandboxes. Each sandbox has one fork server, and each worker has its own namespaces. */
 export class BubblewrapSandbox implements Launcher {
   readonly #forkServers = new Map<string, ForkServerLauncher>();
-  /** The fork servers that have only one worker. */
-  readonly #single = new Set<ForkServerLauncher>();
+  /** The sandboxes of jobs with their own folders or GPUs. Each ends with its last worker. */
+  readonly #jobSandboxes = new Map<string, { readonly forkServer: ForkServerLauncher; workers: number }>();
+  readonly #closing = new Set<Promise<unknown>>();
 
   constructor(private readonly options: BubblewrapOptions) {}
 
   /** Starts a worker in a suitable sandbox. @throws NotStartedError. After an error, no process is left. */
   async launch(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
     await mkdir(this.options.codeRoot, { recursive: true });
-    const { network = false, gpus } = context;
-    const process = await (gpus === undefined
+    const { network = false, folders, gpus } = context;
+    const process = await ((folders ?? gpus) === undefined
       ? this.#getForkServer(network, command.mounts ?? []).launch(command, context)
-      : this.#launchAlone(command, context));
+      : this.#launchForJob(command, context));
     return Object.assign(process, {
       isOffline: !network,
+      view: { own: workerHome, shown: folders?.requested ?? [] },
       start: { ...process.start, within: { users: this.options.users } },
     });
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#forkServers.values(), ...this.#single].map((forkServer) => forkServer.close()));
+    const all = [...this.#forkServers.values(), ...[...this.#jobSandboxes.values()].map((one) => one.forkServer)];
+    await Promise.all([...all.map((forkServer) => forkServer.close()), ...this.#closing]);
   }
 
-  /** Starts a worker in a sandbox that no other worker uses, and that ends with the worker. */
-  async #launchAlone(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
-    const forkServer = this.#createForkServer(context.network ?? false, command.mounts ?? [], context.gpus);
-    this.#single.add(forkServer);
-    const launching = forkServer.launch(command, context);
-    const end = (): Promise<boolean> => forkServer.close().then(() => this.#single.delete(forkServer));
-    void launching.then(({ exited }) => exited).then(end, end);
+  async #launchForJob(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
+    const { network = false, folders, gpus } = context;
+    const { mounts = [] } = command;
+    const name = JSON.stringify([network, mounts, folders, gpus]);
+    const entry = this.#jobSandboxes.get(name) ?? {
+      forkServer: this.#createForkServer(network, mounts, { folders, gpus }),
+      workers: 0,
+    };
+    this.#jobSandboxes.set(name, entry);
+    entry.workers += 1;
+    const leave = (): void => {
+      if ((entry.workers -= 1) > 0) return;
+      this.#jobSandboxes.delete(name);
+      const closing: Promise<unknown> = entry.forkServer.close().then(() => this.#closing.delete(closing));
+      this.#closing.add(closing);
+    };
+    const launching = entry.forkServer.launch(command, context);
+    void launching.then(({ exited }) => exited).then(leave, leave);
     return launching;
   }
 
@@ -79,17 +94,19 @@ export class BubblewrapSandbox implements Launcher {
     return forkServer;
   }
 
-  #createForkServer(network: boolean, mounts: readonly string[], gpus?: LaunchContext['gpus']): ForkServerLauncher {
+  #createForkServer(network: boolean, mounts: readonly string[], access: JobAccess = {}): ForkServerLauncher {
     const { interpreter, loadModules, root, clock } = this.options;
-    const sandbox = this.#createSandbox(network, mounts, gpus);
+    const sandbox = this.#createSandbox(network, mounts, access);
     return new ForkServerLauncher({ interpreter, loadModules, root, clock, sandbox });
   }
 
-  #createSandbox(network: boolean, mounts: readonly string[], gpus: LaunchContext['gpus']): ForkServerSandbox {
+  #createSandbox(network: boolean, mounts: readonly string[], { folders, gpus }: JobAccess): ForkServerSandbox {
     const { bwrap: file, users, proc, root: scratchRoot, codeRoot, prefixes, shared } = this.options;
     const shown = listSystemFolders([...prefixes, ...mounts]);
     const settings = listSystemSettings(network);
-    const args = createBwrapArgs({ network, users, proc, shown, settings, shared, gpus, scratchRoot, codeRoot });
-    return { file, args, codeRoot, network, users, proc, shared: [...shared.readable, ...shared.writable] };
+    const plan = { network, users, proc, shown, settings, shared, folders, gpus, scratchRoot, codeRoot };
+    const chosen = listOutermost(listChosenPaths(plan).map(({ path }) => path));
+    const opened = folders?.shown.map(({ path }) => path);
+    return { file, args: createBwrapArgs(plan), opened, codeRoot, network, users, proc, shared: chosen };
   }
 }

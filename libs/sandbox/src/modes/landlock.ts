@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { listGpuAccess } from '../core/gpu-access.js';
 import { removeMemoryLimit } from '../core/node-limits.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
+import { NotStartedError } from '../launch/errors.js';
 import type { Command, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
 import { readConfineSource } from '../launch/program-files.js';
 import { listSystemFolders } from './system-folders.js';
@@ -32,7 +33,8 @@ export class LandlockSandbox implements Launcher {
     try {
       const process = await this.#launchConfined(withJavaFolders(command, context), context, view);
       void process.exited.then(() => view.remove());
-      return Object.assign(process, { bind: view.bind.bind(view) });
+      const shown = context.folders?.requested ?? [];
+      return Object.assign(process, { bind: view.bind.bind(view), view: { own: context.folder, shown } });
     } catch (error) {
       await view.remove();
       throw error;
@@ -48,8 +50,10 @@ export class LandlockSandbox implements Launcher {
   async #launchConfined(command: Command, context: LaunchContext, view: WorkerView): Promise<LaunchedProcess> {
     const { launcher, interpreter, shared } = this.options;
     const readable = [...this.#listReadable(command, context), view.folder, ...shared.readable];
+    const { shown: exact = [], hidden = [] } = context.folders ?? {};
+    if (hidden[0] !== undefined) throw new NotStartedError(`Landlock cannot hide ${hidden[0].path}`);
     const writable = [...shared.writable, ...listGpuAccess(context.gpus).devices];
-    const confine = { readable, writable, network: context.network ?? false };
+    const confine = { readable, writable, exact, network: context.network ?? false };
     if (command.forkable === true) {
       const process = await launcher.launch(command, context);
       return Object.assign(process, { isOffline: !confine.network, start: { ...process.start, confine } });

@@ -8,6 +8,7 @@ import { NoSandboxError } from '../launch/errors.js';
 import type { Launcher } from '../launch/launcher.js';
 import type { FoundPython } from './find-python.js';
 import { ForkServerLauncher, type ModuleLoader } from '../fork-server/fork-server-launcher.js';
+import { withHomeLinks } from './home-links.js';
 import { LandlockSandbox } from './landlock.js';
 import { BubblewrapSandbox } from './bubblewrap.js';
 import { systemPaths } from './system-folders.js';
@@ -63,7 +64,15 @@ export async function openSandbox(options: SandboxOptions): Promise<Sandbox> {
     try {
       await options.probe(opened.launcher);
       const refused = formatRefusals(refusals);
-      return { layer, refused, advice: suggestFix(refused), readable: listReadable(layer, options), ...opened };
+      const launcher = withHomeLinks(opened.launcher, layer);
+      return {
+        ...opened,
+        launcher,
+        layer,
+        refused,
+        advice: suggestFix(refused),
+        readable: listReadable(layer, options),
+      };
     } catch (error) {
       await opened.close();
       // The mode `none` has no requirements, so it fails only if the machine lacks a resource, for example memory.

@@ -1,5 +1,6 @@
 import { existsSync, lstatSync, readlinkSync } from 'node:fs';
 import type { BindMount } from '../core/bwrap-args.js';
+import { isInsideFolder } from '../core/job-folders.js';
 
 /** Folders with programs and libraries on all supported systems. */
 export const systemPaths = ['/usr', '/bin', '/sbin', '/lib', '/lib32', '/lib64', '/libx32'];
@@ -14,6 +15,3 @@ export function listSystemFolders(more: readonly string[]): BindMount[] {
 function toBindMount(path: string): BindMount {
   return lstatSync(path).isSymbolicLink() ? { path, link: readlinkSync(path) } : { path };
 }
-
-export const isInsideFolder = (path: string, folder: string): boolean =>
-  path === folder || path.startsWith(`${folder}/`);

@@ -1,7 +1,7 @@
 import { readlink, realpath } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { NotStartedError } from '../launch/errors.js';
-import { isInsideFolder } from './system-folders.js';
+import { isInsideFolder } from '../core/job-folders.js';
 
 /**
  * How scripts see a path of the host:
@@ -38,6 +38,10 @@ export async function resolveVisiblePath(path: string, readable: readonly string
   if (failure !== undefined) throw failure;
   return { kind: 'closed', path };
 }
+
+/** Follows all links of an absolute path, which need not exist. @throws NotStartedError for temporary errors. */
+export const resolveLinks = async (path: string): Promise<string> =>
+  (await findTarget(path)).path ?? resolveMissing(path, linksMax);
 
 /**
  * The target of a path. `path` is undefined if the target does not exist or is not accessible. `denied`: the error if this process has no

@@ -1,4 +1,5 @@
-"""Adds hints to exceptions whose message does not tell the user what to change."""
+"""Adds hints to exceptions whose message does not tell the user what to change. The executor adds the hints for
+--include, --read, --write and --network, which are the same in all languages."""
 
 from __future__ import annotations
 
@@ -8,18 +9,6 @@ import re
 
 SHADOWED_MAP = 'this script defines its own `map`, which hides the built-in function: rename yours to map_item to use the built-in `map`'
 MISSING_PROGRAM = 'programs that a script starts must be installed on every node'
-MISSING_BESIDE = (
-    'a script starts in a new, empty folder: send the file with --include, and open it next to the script, for example with '
-    'os.path.join(os.path.dirname(__file__), %r)'
-)
-MISSING_ELSEWHERE = (
-    'the file must exist on every node, in a folder listed in DAS_SCRIPT_READ_PATHS; or send it with --include and open it '
-    'next to __file__'
-)
-FORBIDDEN = (
-    'scripts can use only their own folder and the folders listed in DAS_SCRIPT_READ_PATHS and DAS_SCRIPT_WRITE_PATHS; files sent with '
-    '--include are next to __file__'
-)
 READ_ONLY_INPUT = (
     'the folder of an input file is read-only: write to the working directory instead, for example to the path %s'
 )
@@ -27,9 +16,6 @@ READ_ONLY_INPUT = (
 DENIED = re.compile('permission denied|read-only file system|hard link|other links?', re.I)
 MISSING_COMMAND = (
     'the programs that the command uses must be installed and executable on every node; send your own with --include'
-)
-MISSING_FILE = (
-    'a command starts in a new folder on a node: if it needs a file of your machine, send the file with --include'
 )
 READ_ONLY_DATABASE = (
     'the files of --files and --include are read-only, but SQLite writes next to a database in WAL mode: open a copy, which '
@@ -74,15 +60,9 @@ def explain_file(thrown: BaseException, starts_process: bool) -> str | None:
         path = os.fsdecode(path)
     if not isinstance(path, str):
         return None
-    if thrown.errno in (errno.EACCES, errno.EPERM, errno.EROFS):
-        if path.startswith(input_folders):
-            return READ_ONLY_INPUT % 'file["name"] + ".out"'
-        return FORBIDDEN if os.path.isabs(path) else None
-    if thrown.errno != errno.ENOENT:
-        return None
-    if starts_process:
-        return MISSING_PROGRAM
-    return MISSING_ELSEWHERE if os.path.isabs(path) else MISSING_BESIDE % path[:200]
+    if thrown.errno in (errno.EACCES, errno.EPERM, errno.EROFS) and path.startswith(input_folders):
+        return READ_ONLY_INPUT % 'file["name"] + ".out"'
+    return MISSING_PROGRAM if thrown.errno == errno.ENOENT and starts_process else None
 
 
 def explain_command(exit_code: int, lines: list[str]) -> str | None:
@@ -92,8 +72,6 @@ def explain_command(exit_code: int, lines: list[str]) -> str | None:
         return READ_ONLY_INPUT % '{//}/{/}.out'
     if exit_code in NOT_FOUND:
         return MISSING_COMMAND
-    if 'No such file or directory' in last:
-        return MISSING_FILE
     if 'readonly database' in last or 'unable to open database file' in last:
         return READ_ONLY_DATABASE
     # Many programs print the cause first, and then its consequences.

@@ -7,6 +7,7 @@ const noNetwork = new RegExp(
     'network is unreachable|ENETUNREACH',
     'failure in name resolution|name or service not known|getaddrinfo (?:EAI_AGAIN|ENOTFOUND)',
     '(?:could not|unable to) resolve host',
+    "connection refused|ECONNREFUSED|(?:failed to|couldn't|could not) connect to",
   ].join('|'),
   'i',
 );

@@ -1,4 +1,5 @@
 import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
+import { type FolderWay, tryFolderEscapes } from '../testing/escapes/folder-escapes.js';
 import { type Way, escapeWays } from '../testing/escapes/scripts.js';
 import { type Escapes, tryEscapes } from '../testing/escapes/try-escapes.js';
 import type { LaunchMode } from '../testing/worker-bench.js';
@@ -133,4 +134,37 @@ describe.each(layers)('a script in %s', (_name, expected, how, gpus, ways) => {
   });
 });
 
-testAsOrdinaryAccount('integration/escapes', `1 skipped, ${layers.flatMap(([, , , , ways]) => ways).length} passed`);
+const inFolders: Record<FolderWay, unknown> = {
+  'reads its folder': 'in',
+  'reads its folder by the requested link': 'in',
+  'writes its folder': 1,
+  'writes its read-only folder': 'EROFS',
+  'reads next to its folder': 'ENOENT',
+  'follows a link out of its folder': 'ENOENT',
+  'follows its own link': 'ENOENT',
+  'links a read-only file into its writable folder': 'EXDEV',
+  'reads a hidden folder': 'ENOENT',
+  'reads a hidden file': 'EACCES',
+  'writes a hidden folder': 'EROFS',
+  'moves a hidden folder': 'EBUSY',
+  'uses a descriptor of its sandbox': [],
+  'runs as the next job': 'ENOENT',
+  'has its folder replaced by a link': expect.stringContaining('was replaced by a link'),
+};
+const inLandlockFolders = Object.fromEntries(
+  Object.entries(inFolders).map(([way, gave]) => [way, /^E(ROFS|NOENT|BUSY)$/.test(String(gave)) ? 'EACCES' : gave]),
+);
+
+it.each([
+  ['bwrap', inFolders],
+  ['landlock', inLandlockFolders],
+] as const)(
+  'a job gets no more than the folders that it has requested: %s',
+  async (how, expected) => expect(await tryFolderEscapes(how)).toEqual(expected),
+  120_000,
+);
+
+testAsOrdinaryAccount(
+  'integration/escapes',
+  `1 skipped, ${layers.flatMap(([, , , , ways]) => ways).length + 2} passed`,
+);

@@ -1,4 +1,4 @@
-import { NotStartedError, type WorkerGpu } from '@das/sandbox';
+import { type JobAccess, NotStartedError } from '@das/sandbox';
 import { countMissingWorkers, countStandbyWorkers, takenMs } from '../core/pool-plan.js';
 import type { GpuAllocator } from './gpu-allocator.js';
 import type { PooledWorker } from './pooled-worker.js';
@@ -70,11 +70,13 @@ export class FreshWorkers {
   }
 
   /** @throws NotStartedError. */
-  launch(gpus?: readonly WorkerGpu[]): Promise<PooledWorker> {
-    const launching = this.#launchOne(gpus);
+  launch(access: JobAccess = {}): Promise<PooledWorker> {
+    const launching = this.#launchOne(access);
     this.#launching.add(launching);
     const settle = (error?: Error): void => {
       this.#launching.delete(launching);
+      // The folders of one job can be the cause, and must not make the node unready.
+      if (access.folders !== undefined) return;
       const nowMs = this.options.clock.monotonic();
       const sinceMs = this.failures?.sinceMs ?? nowMs;
       this.failures = error && { sinceMs, forMs: nowMs - sinceMs, error };
@@ -83,10 +85,10 @@ export class FreshWorkers {
     return launching;
   }
 
-  async #launchOne(gpus: readonly WorkerGpu[] | undefined): Promise<PooledWorker> {
+  async #launchOne(access: JobAccess): Promise<PooledWorker> {
     const { all, onExit } = this.running;
     if (this.running.closed) throw createClosedError();
-    const worker = await startWorker(this.options, this.network, gpus);
+    const worker = await startWorker(this.options, this.network, access);
     all.add(worker);
     if (this.running.closed) worker.kill();
     void worker.process.exited.then(() => onExit(worker));

@@ -8,7 +8,7 @@ interface Source {
   readonly binding: string;
   /** The idle workers of the pool. Workers that are used again or evicted are removed from it. */
   readonly idle: Set<PooledWorker>;
-  readonly kind: Pick<FreshWorkers, 'launch'>;
+  readonly start: FreshWorkers['launch'];
 }
 
 /**
@@ -33,8 +33,8 @@ export async function obtainWithGpus(
   }
 }
 
-async function launch(allocator: GpuAllocator, lease: GpuLease, { idle, kind }: Source): Promise<PooledWorker> {
-  const launching = kind.launch(lease.gpus);
+async function launch(allocator: GpuAllocator, lease: GpuLease, { idle, start }: Source): Promise<PooledWorker> {
+  const launching = start({ gpus: lease.gpus });
   const release = (): void => allocator.release(lease);
   // Child processes can use a GPU after the worker itself has exited.
   void launching.then(({ gone }) => gone).then(release, release);

@@ -1,5 +1,6 @@
 import { type Clock, DasError, getErrorMessage } from '@das/kernel';
 import {
+  type JobAccess,
   type NodeLimits,
   type WorkerReaper,
   type LaunchedProcess,
@@ -39,17 +40,17 @@ interface Started {
 export async function startWorker(
   options: StartOptions,
   network = false,
-  gpus?: LaunchContext['gpus'],
+  access: JobAccess = {},
 ): Promise<PooledWorker> {
   const uid = await options.reaper.claim();
-  return watchWorker(options, uid, await startAs(options, uid, { network, gpus }));
+  return watchWorker(options, uid, await startAs(options, uid, { network, ...access }));
 }
 
 /** Starts the process of a worker. @throws DasError. After an error, no folder and no open file is left, and the user ID is released. */
 async function startAs(
   options: StartOptions,
   uid: number | null,
-  access: Pick<Started['place'], 'network' | 'gpus'>,
+  access: Pick<Started['place'], 'network' | keyof JobAccess>,
 ): Promise<Started> {
   const { runtime, launcher, reaper, scratch, createId, limits, onFault } = options;
   const mark = createId();

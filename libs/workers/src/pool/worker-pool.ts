@@ -1,6 +1,6 @@
 import type { Cancel } from '@das/kernel';
 import { pickWorker, listSurplusFreshWorkers, listSurplusWorkers } from '../core/pool-plan.js';
-import { NotStartedError } from '@das/sandbox';
+import { type JobFolders, NotStartedError } from '@das/sandbox';
 import type { Inspection, ScriptText } from '../ports/runtime.js';
 import {
   FreshWorkers,
@@ -18,6 +18,8 @@ export interface Binding {
   readonly generation: number;
   /** The worker may use the network. @default false */
   readonly network?: boolean;
+  /** Returns the folders of the job before each start of a worker. If it is set, the job gets no worker that was started in advance. */
+  readonly grantFolders?: (() => Promise<JobFolders>) | undefined;
   /** Number of GPUs that only this worker may use, until it exits. @default 0 */
   readonly gpus?: number | undefined;
 }
@@ -86,7 +88,7 @@ export class WorkerPool {
    * Returns a worker for the job. Prefers the most recently used worker of the same job, then a fresh worker, then one that is already
    * being started. Otherwise, starts a new one.
    * The caller must pass the worker to {@link release} or kill it.
-   * A worker with GPUs is never a fresh one. It starts when its GPUs are free.
+   * A worker with GPUs or folders is never a fresh one. It starts when its GPUs are free.
    * @throws NotStartedError after several failed starts; NodeIncompatibleError if the node has too few GPUs.
    */
   async acquire(binding: Binding): Promise<PooledWorker> {
@@ -94,7 +96,7 @@ export class WorkerPool {
     const name = `${binding.job}/${binding.generation}${gpus === 0 ? '' : `/${gpus}`}`;
     const kind = this.#kinds[binding.network === true ? 1 : 0];
     kind.jobMs = this.options.clock.monotonic();
-    const worker = await this.#obtain(name, kind, gpus);
+    const worker = await this.#obtain(name, kind, binding);
     worker.takenAtMs ??= kind.jobMs;
     worker.binding = name;
     worker.job = binding.job;
@@ -159,10 +161,12 @@ export class WorkerPool {
     await Promise.all([...this.#running.all].map(({ gone }) => gone));
   }
 
-  async #obtain(binding: string, kind: FreshWorkers, gpus: number): Promise<PooledWorker> {
+  async #obtain(binding: string, kind: FreshWorkers, { gpus = 0, grantFolders }: Binding): Promise<PooledWorker> {
+    const start: FreshWorkers['launch'] = async (access) => kind.launch({ ...access, folders: await grantFolders?.() });
     for (let tries = 1; ; tries += 1) {
       try {
-        if (gpus > 0) return await obtainWithGpus(this.options.gpus, gpus, { binding, idle: this.#idle, kind });
+        if (gpus > 0) return await obtainWithGpus(this.options.gpus, gpus, { binding, idle: this.#idle, start });
+        if (grantFolders !== undefined) return this.#pick(binding, kind.network, false) ?? (await start());
         return this.#pick(binding, kind.network) ?? (await (takeFirst(kind.starting) ?? kind.launch()));
       } catch (error) {
         if (!(error instanceof NotStartedError) || tries === startTriesMax || this.#running.closed) throw error;
@@ -171,9 +175,9 @@ export class WorkerPool {
     }
   }
 
-  #pick(binding: string, network: boolean): PooledWorker | undefined {
+  #pick(binding: string, network: boolean, mayBeFresh = true): PooledWorker | undefined {
     const worker = pickWorker(
-      this.#listIdle().filter(({ id }) => id.network === network),
+      this.#listIdle().filter(({ id }) => id.network === network && (mayBeFresh || id.binding !== undefined)),
       binding,
     );
     if (worker !== undefined) this.#idle.delete(worker);

@@ -4,6 +4,7 @@ import { getErrorMessage } from '@das/kernel';
 import type { z } from 'zod';
 import type { Exit, LaunchedProcess } from '@das/sandbox';
 import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
+import { type FileView, addFileHint } from '../core/file-hint.js';
 import { addNetworkHint } from '../core/network-hint.js';
 import { WorkerExitedError } from '../ports/errors.js';
 import type {
@@ -40,6 +41,7 @@ export class FramedWorker implements RuntimeWorker {
   readonly #reader = new FrameReader();
   #expect: { resolve(frame: Frame): void; reject(error: Error): void; mayFetch: boolean } | undefined;
   readonly #helperFiles: HelperFiles;
+  #view: FileView | undefined;
   #receiver: RunReceiver | undefined;
   #exit: Exit | undefined;
   /** Number of replies from the executor for which the worker waits. */
@@ -85,13 +87,16 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   async load(script: ScriptJob): Promise<ScriptFailure | undefined> {
+    const { own = '', shown } = this.process.view ?? {};
+    this.#view = { text: script.text, code: script.folder, own, shown };
     this.#send(createJsonFrame('L', script));
     const { failure } = await this.#receiveReply('L', loadedSchema);
     return failure ? this.#explain(failure) : undefined;
   }
 
   #explain(failure: ScriptFailure): ScriptFailure {
-    return this.process.isOffline === true ? addNetworkHint(failure) : failure;
+    const explained = this.#view === undefined ? failure : addFileHint(failure, this.#view);
+    return this.process.isOffline === true ? addNetworkHint(explained) : explained;
   }
 
   async run(work: Work, sink: WorkSink): Promise<RunResult> {

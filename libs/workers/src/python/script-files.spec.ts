@@ -66,8 +66,7 @@ describe('the functions of a Python script', () => {
   });
 
   it.each([
-    ['next to the script', 'open("data.csv")', "__file__), 'data.csv'"],
-    ['elsewhere', 'open("/srv/none/data.csv")', 'DAS_SCRIPT_READ_PATHS'],
+    ['next to the script', 'open("data.csv")', '--include data.csv'],
     ['of a program', 'subprocess.run(["no-such-program"])', 'installed on every node'],
   ])('have a hint for a missing file %s', async (_, call, hint) => {
     const { failures } = await map(`import subprocess\ndef map(item): ${call}\n`);

@@ -10,6 +10,7 @@ import { UsageError, parseInteger, createValueError } from '../../core/parse.js'
 import { ExitError, exitCodes } from '../../errors.js';
 import { withNodeVariables } from '../../input/variables.js';
 import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
+import { withAllowedFolders } from './allowed-folders.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { recallStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
@@ -20,7 +21,8 @@ import type { UpOptions, JoinOptions } from './up-options.js';
 const nodesMax = 64;
 
 /** `das up`: runs a cluster on this machine until Ctrl-C, or with `--detach` until `das down`. */
-export async function runCluster(given: Context<UpOptions>): Promise<void> {
+export async function runCluster(typed: Context<UpOptions>): Promise<void> {
+  const given = withAllowedFolders(typed);
   const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
   const context = await recallStart(withNodeVariables(given), 'up', home);
@@ -72,7 +74,7 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
  */
 export async function joinCluster(given: Context<JoinOptions>, address: string): Promise<void> {
   const { join: home, up: sharedHome } = resolveHomes(given.options, given.io);
-  const context = await recallStart(withNodeVariables(given), 'join', home);
+  const context = await recallStart(withNodeVariables(withAllowedFolders(given)), 'join', home);
   const { options, io } = context;
   const tokenEnv = options.tokenFile === undefined ? io.env : { DAS_TOKEN_FILE: options.tokenFile };
   const token = options.token ?? resolveToken(home, tokenEnv) ?? resolveToken(sharedHome, tokenEnv);

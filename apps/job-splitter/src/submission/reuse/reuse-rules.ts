@@ -12,7 +12,7 @@ export const createReuseFault = (reason: string, hint = 'submit the job without 
 
 /** Options that do not change the result of an item. Every other option must be equal, also one that is added later. */
 const ignoredOptions: readonly (keyof StoredOptions)[] = [
-  ...(['name', 'reuse', 'sample', 'origin', 'network', 'limits', 'timeoutMs', 'deadlineMs'] as const),
+  ...(['name', 'reuse', 'sample', 'origin', 'network', 'read', 'write', 'limits', 'timeoutMs', 'deadlineMs'] as const),
   ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'placement', 'priority', 'concurrency', 'itemsPerPart'] as const),
 ];
 
@@ -61,7 +61,9 @@ export function checkSameResults({ spec: old, sealed }: JobRecord, spec: JobSpec
 
 /** Returns a note if the results can depend on data outside of the job. */
 export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
-  const readsOutside = specs.some(({ options }) => options.network === true);
+  const readsOutside = specs.some(
+    ({ options }) => options.network === true || (options.read ?? options.write) !== undefined,
+  );
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }
 

@@ -1,0 +1,77 @@
+import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { FolderAccess } from './folder-access.js';
+import type { FolderRules } from './folder-rules.js';
+
+const root = realpathSync(createTestFolder());
+const at = (path: string): string => join(root, path);
+beforeAll(() => {
+  for (const path of ['in/a', 'in-2', 'out', 'other', 'me/.ssh', 'me/.config', 'linked', 'swap'])
+    mkdirSync(at(path), { recursive: true });
+  symlinkSync(at('other'), at('in/away'));
+  symlinkSync(at('other/none'), at('out/dangling'));
+  symlinkSync(at('me/.ssh'), at('in/keys'));
+  symlinkSync(at('me/.ssh'), at('linked/.ssh'));
+});
+
+const open = (rules: Partial<FolderRules> = {}): Promise<FolderAccess> => {
+  const hidden = ['me/.ssh', 'me/.config/das', 'linked/.ssh'].map(at);
+  const base = { permitsOwn: false, read: [at('in')], write: [at('out')], hidden, canHide: true };
+  return FolderAccess.open({ ...base, ...rules }, at('me'));
+};
+const own = { permitsOwn: true };
+
+describe('the folders of a job', () => {
+  it.each([
+    ['read', 'in/a', {}],
+    ['read', 'out', {}],
+    ['write', 'out/new/deep', {}],
+    ['read', 'in/away', own],
+    ['read', 'me', own],
+  ])('can be --%s %s with the rules %j', async (field, path, rules) => {
+    expect(await (await open(rules)).check({ [field]: [at(path)] })).toBeUndefined();
+    expect(existsSync(at('out/new'))).toBe(false);
+  });
+
+  it.each([
+    ['read', 'other', {}, 'not permitted'],
+    ['read', 'none', {}, 'not permitted'],
+    ['read', 'in-2', {}, 'not permitted'],
+    ['write', 'in', {}, 'not permitted'],
+    ['read', 'in/away', {}, 'through a link'],
+    ['write', 'out/dangling', {}, 'through a link'],
+    ['read', 'in/none', {}, 'does not exist'],
+    ['read', 'in/keys', own, 'always hidden'],
+    ['write', 'me/.config/das/new', own, 'always hidden'],
+    ['read', 'me', { ...own, canHide: false }, 'only the sandbox bwrap'],
+    ['write', 'linked', own, 'contains the link'],
+  ])('cannot be --%s %s with the rules %j', async (field, path, rules, reason) => {
+    const [access, request] = [await open(rules), { [field]: [at(path)] }];
+    expect(await access.check(request)).toMatchObject({ field, message: expect.stringContaining(reason) });
+    await expect(access.grant('j', request)).rejects.toThrow(reason);
+  });
+
+  it.each(['/tmp', '/proc/1/root', '/dev', '/code'])('cannot be %s', async (path) =>
+    expect((await (await open(own)).check({ read: [path] }))?.message).toContain('has its own'),
+  );
+
+  it('do not follow a permitted folder that became a link', async () => {
+    const access = await open({ read: [at('swap')] });
+    rmSync(at('swap'), { recursive: true });
+    symlinkSync(at('other'), at('swap'));
+    expect(await access.check({ read: [at('swap')] })).toBeDefined();
+  });
+
+  it('keep the way to a hidden place from being renamed', async () => {
+    const { shown, hidden } = await (await open(own)).grant('j', { write: [at('me')], read: [at('me/.config')] });
+    expect(shown).toEqual(['me', 'me/.config'].map((path) => ({ path: at(path), isWritable: true })));
+    expect(hidden.map(({ path }) => path)).toEqual([at('me/.ssh'), at('me/.config/das')]);
+  });
+
+  it('are created for writing, also by two workers at once', async () => {
+    const access = await open();
+    await Promise.all([1, 2].map(() => access.grant('j', { write: [at('out/made/deep')] })));
+    expect(readdirSync(at('out/made'))).toEqual(['deep']);
+  });
+});

@@ -1,0 +1,16 @@
+import { createNodeEnvironment } from './cluster-options.js';
+
+describe('a node permits the folders of its user only in a cluster on loopback', () => {
+  it.each([
+    [{}, 'true'],
+    [{ bind: '::1' }, 'true'],
+    [{ env: { DAS_ALLOW_OWN: 'false' } }, 'false'],
+    [{ bind: '0.0.0.0', env: { DAS_ALLOW_OWN: 'true' } }, 'false'],
+    [{ natsUrl: 'nats://127.0.0.1:4222' }, 'false'],
+  ])('%j: %s', (more, expected) => {
+    const node = { name: 'a', index: 0, home: '/h', tokenFile: '/h/token' };
+    const options = { home: '/h', nodes: ['a'], env: {}, ...more };
+    const env = createNodeEnvironment(options, node, { natsUrl: 'nats://a:1', databaseUrl: undefined });
+    expect(env['DAS_ALLOW_OWN']).toBe(expected);
+  });
+});

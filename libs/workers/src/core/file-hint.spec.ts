@@ -1,0 +1,37 @@
+import { addFileHint } from './file-hint.js';
+
+const shown = [{ as: '/home/me/in', isWritable: false }];
+const missing = (path: string): string => `FileNotFoundError: [Errno 2] No such file or directory: '${path}'`;
+const findHint = (message: string, text = ''): string | undefined =>
+  addFileHint({ message, traceback: text }, { text, shown, own: '/tmp', code: '/code' }).hint;
+
+describe('the hint for a path', () => {
+  it.each([
+    [missing('data/a.csv'), '', '--include data/a.csv'],
+    ["Error: ENOENT: no such file or directory, open '/code/a.csv'", '', '--include a.csv'],
+    [missing('/srv/my data/a.csv'), '', "--read '/srv/my data'"],
+    [missing('/srv/data'), 'os.listdir(folder)', '--read /srv/data'],
+    [missing('/home/me/a.csv'), '', '--read /home/me/a.csv'],
+    [missing('/tmp/a.csv'), 'open("/tmp/a.csv")', '--read /tmp/a.csv'],
+    [missing('/tmp/data/a.csv'), 'open(expanduser("~/data/a.csv"))', '--read ~/data'],
+    [missing('/tmp/.das-home/data/a.csv'), '', '--read ~/data'],
+    [missing('/srv/out/a'), 'open(path, "w")', '--write /srv/out'],
+    ["OSError: [Errno 30] Read-only file system: '/srv'", 'os.makedirs("/srv/out")', '--write /srv/out'],
+    ["OSError: [Errno 30] Read-only file system: '/home/me/in/a'", '', '--write /home/me/in'],
+    ["exit code 2: ls: cannot access '/srv/in/a': Permission denied", '', '--read /srv/in'],
+    ['exit code 1: bash: line 1: /srv/out/0: No such file or directory', 'echo > /srv/out/{}', '--write /srv/out'],
+    ['exit code 1: cat: /srv/in/0: No such file or directory', 'cat /srv/in/{} > /srv/out/{}', '--read /srv/in'],
+    [missing('/home/me/in/a'), '', 'does not exist there on the node'],
+    [missing('/tmp/.das-home/in/a'), '', 'does not exist there on the node'],
+    ["PermissionError: [Errno 13] Permission denied: '/home/me/in/a'", '', 'chmod -R o+rX /home/me/in'],
+  ])('after %s in `%s` ends with %s', (message, text, end) =>
+    expect(findHint(message, text)?.slice(-end.length)).toBe(end),
+  );
+
+  it.each([
+    [missing('out/a'), 'open("out/a", "w")'],
+    [missing('/tmp/tmpa1b2/a'), ''],
+    [missing('/proc/cpuinfo'), ''],
+    ['ValueError: /srv/a', ''],
+  ])('is omitted after %s in `%s`', (message, text) => expect(findHint(message, text)).toBeUndefined());
+});
