@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { Fault, type JobRecord, type JobSpec, type Range, type StoredOptions, optionFields } from '@das/contracts';
+import { listMembers } from '@das/input';
 
 /** Maximum number of items of a job that reuses results. The node keeps about 100 bytes in memory for each item. */
 export const reuseItemsMax = 1_000_000;
@@ -67,6 +68,14 @@ export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }
 
+function omitFileTimes(spec: JobSpec, item: string): string {
+  const omitTime = (file: string): string => file.replace(/,"modifiedMs":-?\d+/, '');
+  const { fileColumns } = spec.options;
+  if (fileColumns === undefined) return hasFiles(spec) ? omitTime(item) : item;
+  const fields = [...(listMembers(item) ?? [])];
+  return JSON.stringify(fields.map(([name, text]) => [name, fileColumns.includes(name) ? omitTime(text) : text]));
+}
+
 /**
  * Returns a function that gives equal keys to the items that have equal results. The time of a file does not count. The position counts
  * if a command can read it.
@@ -75,8 +84,7 @@ export function createItemKey(spec: JobSpec, codeText: string): (text: string, i
   const texts = spec.command === undefined ? [] : [codeText, spec.commandText ?? '', ...spec.command.words];
   const usesPosition = texts.some((text) => /\{n[}/.]|DAS_ITEM_NUMBER/.test(text));
   return (text, item) => {
-    const content = hasFiles(spec) ? text.replace(/,"modifiedMs":-?\d+/, '') : text;
-    const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${content}`);
+    const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${omitFileTimes(spec, text)}`);
     return hash.digest().toString('latin1', 0, 16);
   };
 }

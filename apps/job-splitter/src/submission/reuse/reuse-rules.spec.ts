@@ -1,0 +1,22 @@
+import type { JobSpec } from '@das/contracts';
+import { createItemKey, listGaps } from './reuse-rules.js';
+
+describe('the parts for items without a result', () => {
+  const list = (kept: string, size?: number): string[] =>
+    listGaps(Uint8Array.from(kept, Number), size).map(({ from, to }) => `${from}-${to}`);
+
+  it('have one item each if few items are missing, and end at the last kept item', () => {
+    expect([list('0010100'), list('000'), list('111'), list('')]).toEqual([['0-1', '1-2', '3-4'], [], [], []]);
+  });
+
+  it('have the requested size, and contain no kept item', () => {
+    expect(list('000101', 2)).toEqual(['0-2', '2-3', '4-5']);
+  });
+});
+
+it('ignores the time of a file in a row, but not a field with the same name', () => {
+  const toKey = createItemKey({ input: { kind: 'blocks' }, options: { fileColumns: ['f'] } } as JobSpec, '');
+  const find = (fileMs: number, fieldMs: number, object = 'a'): string =>
+    toKey(JSON.stringify({ id: 1, modifiedMs: fieldMs, f: { name: 'x', modifiedMs: fileMs, object } }), 0);
+  expect([find(2, 1), find(1, 2), find(1, 1, 'b')].map((key) => key === find(1, 1))).toEqual([true, false, false]);
+});
