@@ -54,9 +54,6 @@ function NodesTable({ nodes }: { readonly nodes: readonly NodeView[] }) {
         <tr>
           <th scope="col">Node</th>
           <th scope="col">Slots</th>
-          <th scope="col" className={styles.medium}>
-            Hardware
-          </th>
           <th scope="col" className={styles.wide}>
             CPU load
           </th>
@@ -117,7 +114,6 @@ function NodeRow({ node, isOpen, onToggle }: RowProps) {
       <td>
         <Slots node={node} />
       </td>
-      <td className={styles.medium}>{describeHardware(node)}</td>
       <td className={styles.wide}>{isHere && <Load node={node} />}</td>
       <td className={`${styles.number} ${styles.medium}`}>
         {memoryBytes !== undefined && memoryAllBytes !== undefined && (
@@ -211,7 +207,7 @@ function NodeDetails({ node }: { readonly node: NodeView }) {
   ];
   return (
     <tr className={styles.details}>
-      <td colSpan={9}>
+      <td colSpan={8}>
         <Facts facts={facts} />
       </td>
     </tr>
