@@ -1,4 +1,5 @@
-import { chmod, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { chmod, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { strToU8, zipSync } from 'fflate';
@@ -71,6 +72,59 @@ describe('das run with several files', () => {
     expect([nothing.code, nothing.stderr]).toEqual([2, expect.stringContaining('--include *.txt matches no file')]);
     const unclear = await das('run', 'a.zip', '--range', '0:1');
     expect([unclear.code, unclear.stderr]).toEqual([2, expect.stringContaining('which of b/c.py, b/run.py')]);
+  });
+});
+
+describe('a large file of --include', () => {
+  const bytes = 3 * 1024 * 1024;
+  const sha256 = createHash('sha256').update('x'.repeat(bytes)).digest('hex');
+  const include = ['--include', 'data'];
+  const inLarge = (...args: readonly string[]): Promise<Ended> => runDas(running, join(folder, 'large'), ...args);
+  const script = [
+    'import das, mmap, os',
+    'file = open("data/x.bin", "rb")',
+    'data = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)',
+    'def map(n):',
+    '    open("%d.txt" % n, "w").close()',
+    '    return [das.node, os.stat("data/x.bin").st_ino, len(data), os.access("data/x.bin", os.W_OK)]',
+  ].join('\n');
+  beforeAll(() => files('large', { 'job.py': script, 'edited.py': `${script}\n`, 'data/x.bin': 'x'.repeat(bytes) }));
+
+  it('is uploaded once, and all jobs of a node read the same copy in their working directory', async () => {
+    const first = await inLarge('run', 'job.py', ...include, '--range', '0:20', '--items-per-part', '1');
+    const second = await inLarge('run', 'edited.py', ...include, '--range', '0:1', '--output-dir', 'out');
+    expect([first, second].map(({ code, stderr }) => [code, stderr.includes('sent 1 included file')])).toEqual([
+      [0, true],
+      [0, false],
+    ]);
+    for (const line of new Set(`${first.stdout}${second.stdout}`.trim().split('\n'))) {
+      const [node, ...facts] = JSON.parse(line) as [string, ...unknown[]];
+      const { ino } = await stat(join(running.home, 'code', node, 'objects', `o-${sha256}`, 'data'));
+      expect(facts).toEqual([ino, bytes, false]);
+    }
+    expect(await readdir(join(folder, 'large/out'))).toEqual(['0.txt']);
+  });
+
+  it('arrives for das exec, and belongs to a retry with a new command', async () => {
+    expect((await inLarge('exec', ...include, '--', 'wc', '-c', 'data/x.bin')).stdout).toBe(`${bytes} data/x.bin\n`);
+    await inLarge('run', ...include, '--range', '0:1', '--retries', '0', '--command', 'exit 1');
+    expect((await inLarge('retry', 'last', '--command', 'wc -c < data/x.bin')).stdout).toBe(`${bytes}\n`);
+    // A script can only open the objects that the cluster keeps for its job.
+    await files('large', { 'held.py': `import das\ndef main():\n    das.object("${sha256}")\n    return 1\n` });
+    expect((await inLarge('run', 'held.py', ...include)).stdout).toBe('1\n');
+  });
+});
+
+describe('a TypeScript script', () => {
+  it('gets the packages that it imports, with their dependencies', async () => {
+    await files('npm', {
+      'src/job.ts': "import { twice } from 'a';\nexport const map = (n: number): number => twice(n);\n",
+      'node_modules/a/package.json': '{"type":"module","exports":{"import":"./a.js"},"dependencies":{"b":"1"}}',
+      'node_modules/a/a.js': "import b from 'b';\nexport const twice = (n) => b * n;\n",
+      'node_modules/b/package.json': '{}',
+      'node_modules/b/index.js': 'module.exports = 2;\n',
+    });
+    expect((await das('run', 'npm/src/job.ts', '--range', '1:3')).stdout).toBe('2\n4\n');
   });
 });
 

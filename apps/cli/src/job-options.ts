@@ -62,7 +62,7 @@ export const scriptFlags: Flags = {
   },
   code: {
     '--include <path>': [
-      "additional files for the job: a file, a folder or a quoted pattern, below the script's folder, or below the current folder for --command; can be repeated",
+      "files of any size for all items, read-only in the working directory: a file, a folder or a quoted pattern, below the script's folder, or below the current folder for --command; can be repeated",
       collect,
     ],
     '--entry <file>':

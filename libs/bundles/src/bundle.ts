@@ -15,24 +15,32 @@ export interface Bundle {
   readonly digest: string;
   readonly files: readonly BundleFile[];
   readonly manifest: string;
-  /** Contents in the order of `files`. */
+  /** Contents of the files that are no objects, in the order of `files`. */
   readonly contents: readonly Uint8Array[];
 }
 
 export const sha256 = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex');
 
-/** Creates a bundle. The same files always have the same digest, in any order and from any source. @throws InvalidBundleError. */
-export function createBundle(inputs: readonly InputFile[]): Bundle {
-  const entries = inputs
-    .map(({ path, executable, data }) => ({
-      file: { path: normalizePath(path), executable, bytes: data.length, digest: sha256(data) },
-      data,
-    }))
-    .sort((a, b) => comparePaths(a.file.path, b.file.path));
-  const files = entries.map(({ file }) => file);
+/**
+ * Creates a bundle. The order of the files does not change its digest. A `BundleFile` among the inputs must be an object.
+ * @throws InvalidBundleError.
+ */
+export function createBundle(inputs: ReadonlyArray<InputFile | BundleFile>): Bundle {
+  const sorted = inputs
+    .map((input) => ({ ...input, path: normalizePath(input.path) }))
+    .sort((a, b) => comparePaths(a.path, b.path));
+  const files = sorted.map((input) => ('data' in input ? describeFile(input) : input));
   const manifest = formatManifest(files);
-  return { digest: sha256(manifest), manifest, files, contents: entries.map(({ data }) => data) };
+  const contents = sorted.flatMap((input) => ('data' in input ? [input.data] : []));
+  return { digest: sha256(manifest), manifest, files, contents };
 }
+
+const describeFile = ({ path, executable, data }: InputFile): BundleFile => ({
+  path,
+  executable,
+  bytes: data.length,
+  digest: sha256(data),
+});
 
 /** Converts an error in a bundle to a fault for clients. */
 export const toInvalidCodeFault = ({ message, expected }: InvalidBundleError): Fault =>

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { limits } from '@das/contracts';
 import { type InputFile, packMagic, sha256 } from './bundle.js';
-import { type BundleFile, InvalidBundleError, manifestBytesMax, parseManifest } from './core/manifest.js';
+import { type BundleFile, InvalidBundleError, listPacked, manifestBytesMax, parseManifest } from './core/manifest.js';
 
 /** Reads exact numbers of bytes from a stream of chunks. */
 class ByteReader {
@@ -46,7 +46,7 @@ export interface FileSink {
 }
 
 /**
- * Reads the files of a pack (an encoded bundle) one after the other. Only one chunk is in memory at a time. `digest` is the expected
+ * Reads the files of a pack (an encoded bundle) one after the other, except for objects. Only one chunk is in memory at a time. `digest` is the expected
  * digest, if it is known.
  * @throws InvalidBundleError if the data does not match a digest. The caller must then delete the written files.
  */
@@ -56,6 +56,18 @@ export async function unpack(
   open: (file: BundleFile) => Promise<FileSink>,
 ): Promise<{ readonly manifest: string; readonly files: readonly BundleFile[] }> {
   const reader = new ByteReader(chunks);
+  const manifest = await readManifestText(reader, digest);
+  const files = parseManifest(manifest);
+  for (const file of listPacked(files)) await unpackFile(reader, file, await open(file));
+  if (!(await reader.isAtEnd())) throw new InvalidBundleError('it has more bytes than its manifest states');
+  return { manifest, files };
+}
+
+/** Returns the files that a pack lists. Reads only the beginning of the pack. @throws InvalidBundleError. */
+export const listPack = async (chunks: AsyncIterable<Uint8Array>, digest: string): Promise<BundleFile[]> =>
+  parseManifest(await readManifestText(new ByteReader(chunks), digest));
+
+async function readManifestText(reader: ByteReader, digest: string | undefined): Promise<string> {
   const head = await reader.readExactly(8);
   const size = head.readUInt32LE(4);
   if (head.toString('latin1', 0, 4) !== packMagic || size > manifestBytesMax)
@@ -63,10 +75,7 @@ export async function unpack(
   const manifest = (await reader.readExactly(size)).toString('utf8');
   if (digest !== undefined && sha256(manifest) !== digest)
     throw new InvalidBundleError('its manifest does not match the digest');
-  const files = parseManifest(manifest);
-  for (const file of files) await unpackFile(reader, file, await open(file));
-  if (!(await reader.isAtEnd())) throw new InvalidBundleError('it has more bytes than its manifest states');
-  return { manifest, files };
+  return manifest;
 }
 
 async function unpackFile(reader: ByteReader, file: BundleFile, sink: FileSink): Promise<void> {
@@ -85,9 +94,9 @@ async function unpackFile(reader: ByteReader, file: BundleFile, sink: FileSink):
 }
 
 /** Reads the files of a pack (an encoded bundle) that a client sent. @throws InvalidBundleError. */
-export async function readPack(bytes: Uint8Array): Promise<InputFile[]> {
+export async function readPack(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> {
   const files: InputFile[] = [];
-  await unpack(toChunks(bytes), undefined, (file) => {
+  const listed = await unpack(toChunks(bytes), undefined, (file) => {
     const pieces: Uint8Array[] = [];
     const close = (): Promise<void> => {
       files.push({ path: file.path, executable: file.executable, data: Buffer.concat(pieces) });
@@ -95,7 +104,7 @@ export async function readPack(bytes: Uint8Array): Promise<InputFile[]> {
     };
     return Promise.resolve({ write: (piece) => Promise.resolve(pieces.push(piece)), close });
   });
-  return files;
+  return [...files, ...listed.files.filter(({ isObject }) => isObject)];
 }
 
 async function* toChunks(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {

@@ -91,6 +91,7 @@ export type InputKind = z.infer<typeof inputKindSchema>;
 export const bundleSchema = z.object({
   files: count('number of files'),
   bytes: count('total size of the files (bytes)'),
+  objects: count('number of files that are stored as separate objects; omitted if there are none').optional(),
 });
 
 /** Results that a retry has kept, although other code or other parameters produced them. */

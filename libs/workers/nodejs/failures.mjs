@@ -1,5 +1,6 @@
 /** Describes a failure of a script: its message, the stack frames of the script, and the source line that failed. */
 import { inspect } from 'node:util';
+import { explainAddon } from './addons.mjs';
 import { NotJson } from './encode.mjs';
 import { retryWish } from './retrying.mjs';
 
@@ -75,7 +76,7 @@ function hintOf(thrown) {
   if (thrown instanceof RangeError && text.includes('call stack')) return 'nested too deeply';
   if (/^(EACCES|EPERM|EROFS)$/.test(thrown?.code) && inputFolders.some((folder) => thrown.path?.startsWith(folder)))
     return 'the folder of an input file is read-only: write to the working directory instead, for example to the path `${file.name}.out`';
-  return undefined;
+  return explainAddon(thrown);
 }
 
 /**

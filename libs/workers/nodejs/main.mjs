@@ -1,5 +1,6 @@
 /** The worker's main loop. It waits for a script, and then runs parts of that script's job until the executor stops the worker. */
 import { accessSync } from 'node:fs';
+import { setPackageFolder } from './addons.mjs';
 import { Channel, Closed } from './channel.mjs';
 import { describe } from './failures.mjs';
 import { inspectScript } from './inspecting.mjs';
@@ -7,7 +8,7 @@ import { endGroup } from './lease.mjs';
 import { LeftFiles } from './left-files.mjs';
 import { Locks } from './locks.mjs';
 import { Full, Mapper } from './mapping.mjs';
-import { OutputFolder } from './output-folder.mjs';
+import { OutputFolder, linkFiles, listBundle } from './output-folder.mjs';
 import { mapAtOnce } from './overlap-items.mjs';
 import { replacePrints } from './prints.mjs';
 import { Missing, Script } from './script.mjs';
@@ -20,8 +21,8 @@ import { WasmProgram } from './wasm.mjs';
 const importHint = ({ node, filename, folder }) =>
   `this ran on ${node} (Node.js ${process.versions.node}); ${
     folder === undefined
-      ? `only ${filename} was sent to the node; add your own modules with --include, or run the whole folder`
-      : 'only the files of the bundle were sent to the node; check .dasignore if one of your own modules is missing'
+      ? `only ${filename} was sent to the node; add your own modules with --include, and install packages next to the script with npm install`
+      : 'only the files of the bundle were sent to the node; add your own modules with --include, install packages next to the script with npm install, and send a package whose name is computed with --include node_modules/NAME'
   }`;
 
 function checkAccess(folder) {
@@ -63,10 +64,12 @@ class NodeWorker {
         this.#program = await WasmProgram.load(head, this.channel, this.state);
         return null;
       }
-      for (const folder of [head.files, head.output]) if (folder !== undefined) checkAccess(folder);
+      for (const folder of [head.folder, head.files, head.output]) if (folder !== undefined) checkAccess(folder);
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
       Object.assign(process.env, head.env);
+      linkFiles(listBundle(head.folder));
       this.#leftFiles = new LeftFiles();
+      setPackageFolder(head.folder);
       this.#script = new Script(head, this.state, this.#sources);
       await this.#script.load(head, { channel: this.channel, linking: this.linking });
       this.#left = this.#leftFiles.find();
@@ -75,7 +78,7 @@ class NodeWorker {
       if (thrown instanceof Closed) throw thrown;
       const failure = describe(thrown, this.#sources);
       const missing = /MODULE_NOT_FOUND|ERR_PACKAGE/.test(thrown?.code);
-      const hint = missing ? { hint: importHint(head) } : {};
+      const hint = missing && failure.hint === undefined ? { hint: importHint(head) } : {};
       return { ...failure, ...hint, message: `the script cannot be imported: ${failure.message}` };
     }
   }

@@ -6,7 +6,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import Module, { createRequire } from 'node:module';
 import { dirname, relative, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { SourceTextModule, compileFunction } from 'node:vm';
+import { SourceTextModule, compileFunction, constants } from 'node:vm';
 import { isTypeScript, needTypeScript, withoutTypes } from './typescript.mjs';
 
 const looksLikeModule =
@@ -101,6 +101,8 @@ class Loader {
   async #import(specifier, from) {
     if (specifier === 'das') return this.das;
     if (this.#context.linking.isBuiltin(specifier)) return this.#context.linking.builtin(specifier);
+    const exported = await importPackage(specifier, from);
+    if (exported !== undefined) return this.#context.linking.synthetic(specifier, spread(exported));
     const path = this.#resolved(specifier, from);
     const known = this.#known.get(path);
     if (known !== undefined) return known;
@@ -156,6 +158,24 @@ class Loader {
     for (const ending of ['.ts', '.cts'])
       Module._extensions[ending] = (made, path) =>
         made._compile(this.#toJavaScript(path, readFileSync(path, 'utf8')), path);
+  }
+}
+
+/** After these errors, the rules of `require` may still find the module. For example, they add the extension to `lodash/get`. */
+const unresolved = /^ERR_(MODULE_NOT_FOUND|UNSUPPORTED_DIR_IMPORT|PACKAGE_PATH_NOT_EXPORTED|UNKNOWN_FILE_EXTENSION)$/;
+
+/**
+ * Imports a package as Node.js would in the file `from`. The rules of `require` would miss packages that only export ES modules. Returns
+ * undefined for other specifiers, and if Node.js does not find the package.
+ */
+async function importPackage(specifier, from) {
+  if (/^([./#]|file:)|\.(json|node)$/.test(specifier)) return undefined;
+  const options = { filename: from, importModuleDynamically: constants.USE_MAIN_CONTEXT_DEFAULT_LOADER };
+  try {
+    return await compileFunction('return import(name)', ['name'], options)(specifier);
+  } catch (thrown) {
+    if (unresolved.test(thrown?.code)) return undefined;
+    throw thrown;
   }
 }
 

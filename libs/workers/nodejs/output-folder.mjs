@@ -3,6 +3,21 @@ import { mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { removeFolder } from './remove-folder.mjs';
 
+/** Returns the name and the path of each entry at the top level of a bundle. */
+export const listBundle = (folder) =>
+  folder === undefined ? [] : readdirSync(folder).map((name) => [name, join(folder, name)]);
+
+/** Creates links in the working directory to the entries that {@link listBundle} has returned. */
+export function linkFiles(entries) {
+  for (const [name, target] of entries) {
+    try {
+      symlinkSync(target, name);
+    } catch (thrown) {
+      if (thrown.code !== 'EEXIST') throw thrown;
+    }
+  }
+}
+
 export class OutputFolder {
   #home = process.cwd();
   #bundle;
@@ -10,7 +25,7 @@ export class OutputFolder {
   /** `path`: the folder on disk, which the executor reads. `bundle`: the folder with the files of the job's code. */
   constructor(path, bundle) {
     this.path = path;
-    this.#bundle = bundle === undefined ? [] : readdirSync(bundle).map((name) => [name, join(bundle, name)]);
+    this.#bundle = listBundle(bundle);
   }
 
   /**
@@ -34,13 +49,7 @@ export class OutputFolder {
     const folder = join(this.path, String(number));
     mkdirSync(folder, { recursive: true });
     process.chdir(folder);
-    for (const [name, target] of this.#bundle) {
-      try {
-        symlinkSync(target, name);
-      } catch (thrown) {
-        if (thrown.code !== 'EEXIST') throw thrown;
-      }
-    }
+    linkFiles(this.#bundle);
     const parent = typeof item?.name === 'string' ? normalize(dirname(item.name)) : '.';
     if (!/^(\/|\.\.)/.test(parent)) mkdirSync(parent, { recursive: true });
   }

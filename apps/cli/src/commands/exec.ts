@@ -23,7 +23,7 @@ import { parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, formatError, exitCodes } from '../errors.js';
-import { type Code, createCodeParts, withIncludedFiles } from '../input/code.js';
+import { type Code, createCodeParts, sendLargeFiles, withIncludedFiles } from '../input/code.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
@@ -63,6 +63,8 @@ export async function exec(context: Context<ExecOptions>, _: string, words: read
     const client = await context.createClient();
     const files = await openFiles(context, words);
     for (const remark of files?.remarks ?? []) context.note(remark);
+    // With --each, the submissions would otherwise upload the same files at the same time.
+    if (files?.bundle !== undefined) await sendLargeFiles(client, files.bundle);
     const command = { ...given.command, ...(await sendStdin(context, client)) };
     const spec = { ...given, env, command, files };
     const code =
@@ -121,7 +123,7 @@ async function submitCommand(
   { files, ...spec }: ExecSpec,
   interrupt: RunInterrupt,
 ): Promise<JobView> {
-  const sent = files && (await createCodeParts(client, files));
+  const sent = files && (await createCodeParts(client, files, interrupt.signal));
   const parts = {
     spec: { ...spec, command: { run: 'words', ...spec.command }, ...sent?.spec },
     code: sent?.code,

@@ -43,7 +43,7 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
     origin: createOrigin(context, options.script, kept),
   };
   await runJob(context, async (client, interrupt) => {
-    const sent = program && (await interrupt.waitFor(createCodeParts(client, program.code)));
+    const sent = program && (await interrupt.waitFor(createCodeParts(client, program.code, interrupt.signal)));
     const parts = {
       retryOf: job.id,
       spec: { ...spec, ...program?.spec, ...sent?.spec },

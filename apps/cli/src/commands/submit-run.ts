@@ -98,7 +98,7 @@ export async function submitRun(run: Run, program: Program, upload: Upload | und
 }
 
 async function submit({ context, client, interrupt, spec }: Run, program: Program, upload?: Upload): Promise<JobView> {
-  const sent = await interrupt.waitFor(createCodeParts(client, program.code));
+  const sent = await interrupt.waitFor(createCodeParts(client, program.code, interrupt.signal));
   if (upload?.files !== undefined) {
     const { files, bytes } = await interrupt.waitFor(upload.files.send(client, interrupt.signal));
     if (files > 0)

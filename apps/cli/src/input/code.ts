@@ -1,22 +1,26 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import {
-  type Bundle,
   type FoundFile,
   InvalidBundleError,
-  createBundle,
+  type LocalBundle,
+  chooseEntry,
   listFolder,
   packChunks,
   readArchive,
-  readFiles,
+  readBundle,
   findCaseConflicts,
 } from '@das/bundles';
 import { type ClusterClient, ProblemError } from '@das/client';
-import { type Language, api, limits } from '@das/contracts';
+import { type Language, api, bundleLanguages, detectLanguage, languageExtensions, limits } from '@das/contracts';
+import { formatBytes } from '@das/kernel';
 import type { CodeUpload } from '../client/multipart.js';
+import { sendObjects } from '../client/send-objects.js';
+import { formatCount } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { findIncludedFiles } from './include.js';
+import { findPackageFiles } from './npm/packages.js';
 import { readFileBytes, createUnreadableFileError } from './text.js';
 
 export interface CodeOptions {
@@ -32,7 +36,7 @@ export interface Code {
   readonly bytes?: Uint8Array;
   /** The language of the bundle. Undefined if the entry file determines it. */
   readonly language?: Language;
-  readonly bundle?: Bundle;
+  readonly bundle?: LocalBundle;
   readonly entry?: string;
   /** Notes for the user, which are not errors. */
   readonly remarks?: readonly string[];
@@ -42,7 +46,12 @@ export interface Code {
 export const isArchive = (path: string): boolean => /\.(zip|tar|tgz|tar\.gz)$/i.test(path);
 
 /** Creates the bundle for the argument of `das run`: a folder, an archive, or a script with `--include`. @throws UsageError. */
-export async function openBundle(given: string, options: CodeOptions, { cwd }: Pick<ProcessIo, 'cwd'>): Promise<Code> {
+export async function openBundle(
+  given: string,
+  options: CodeOptions,
+  { cwd }: Pick<ProcessIo, 'cwd'>,
+  language?: Language,
+): Promise<Code> {
   const path = resolve(cwd, given);
   const whole = await isFolder(path);
   const include = options.include ?? [];
@@ -50,20 +59,62 @@ export async function openBundle(given: string, options: CodeOptions, { cwd }: P
   const remarks: string[] = [];
   const note = (text: string): void => void remarks.push(text);
   const bundle = await withUsageError(given, async () => {
-    if (!whole && isArchive(path)) return readArchive(await readArchiveBytes(path, given));
-    return createBundle(await readFiles(whole ? await listFolder(path) : await withScript(path, given, include, note)));
+    if (!whole && isArchive(path)) return { ...(await readArchive(await readArchiveBytes(path, given))), objects: [] };
+    const files = whole ? await listFolder(path) : await withScript(path, given, include, note);
+    const script = findScript(files, entry, language);
+    return readBundle(script === undefined ? files : await withPackages(files, script, language), script?.path);
   });
   for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
-  return { filename: basename(path), bundle, remarks, entry };
+  return { filename: basename(path), bundle, remarks, entry, ...(language && { language }) };
 }
 
-/** Adds the files of `--include` to a command or a program. All files must be below `folder`. @throws UsageError. */
-export async function withIncludedFiles(code: Code, folder: string, { include }: CodeOptions): Promise<Code> {
-  if (include === undefined) return code;
+/** Returns the file that the cluster will choose as the script. If there is none, the cluster refuses the job with the reason. */
+function findScript(
+  files: readonly FoundFile[],
+  entry: string | undefined,
+  language: Language | undefined,
+): FoundFile | undefined {
+  const extensions = (language ? [language] : bundleLanguages).flatMap((each) => languageExtensions[each]);
+  try {
+    const chosen = chooseEntry(
+      files.map(({ path }) => path),
+      entry,
+      extensions.map((ending) => `.${ending}`),
+    );
+    return files.find(({ path }) => path === chosen);
+  } catch (thrown) {
+    if (thrown instanceof InvalidBundleError) return undefined;
+    throw thrown;
+  }
+}
+
+/** Adds the npm packages that a script imports, if its language is JavaScript. */
+async function withPackages(
+  files: readonly FoundFile[],
+  script: FoundFile,
+  language?: Language,
+): Promise<readonly FoundFile[]> {
+  if ((language ?? detectLanguage(script.path)) !== 'javascript') return files;
+  return [...(await findPackageFiles(script, files)), ...files];
+}
+
+/**
+ * Adds the files of `--include` to a command or a program. All files must be below `folder`. `program` is the file of a program.
+ * @throws UsageError.
+ */
+export async function withIncludedFiles(
+  code: Code,
+  folder: string,
+  { include }: CodeOptions,
+  program?: FoundFile,
+): Promise<Code> {
+  if (include === undefined && program === undefined) return code;
   const remarks: string[] = [];
-  const read = async (): Promise<Bundle> =>
-    createBundle(await readFiles(await findIncludedFiles(folder, include, (text) => remarks.push(text))));
+  const read = async (): Promise<LocalBundle> => {
+    const files = await findIncludedFiles(folder, include ?? [], (text) => remarks.push(text));
+    return readBundle(program === undefined ? files : await withPackages(files, program));
+  };
   return { ...code, bundle: await withUsageError('--include', read, '--include'), language: 'command', remarks };
 }
 
@@ -130,15 +181,28 @@ async function withUsageError<T>(shown: string, action: () => Promise<T>, field 
   }
 }
 
+/** Uploads the large files of a bundle that the cluster does not store yet. @throws ProblemError, NoClusterError, UsageError. */
+export async function sendLargeFiles(
+  client: ClusterClient,
+  { objects }: LocalBundle,
+  signal: AbortSignal = new AbortController().signal,
+): Promise<void> {
+  const { files, bytes } = await sendObjects(client, objects, '--include', signal);
+  if (files > 0) client.note(`sent ${formatCount(files, 'included file')} (${formatBytes(bytes)})`);
+}
+
 /**
- * Returns the parts of a submission that contain the code. If the cluster already stores the bundle, only its digest is sent.
- * @throws ProblemError, NoClusterError.
+ * Uploads the large files, and returns the parts of a submission that contain the code. If the cluster already stores the bundle, only its
+ * digest is sent.
+ * @throws ProblemError, NoClusterError, UsageError.
  */
 export async function createCodeParts(
-  client: Pick<ClusterClient, 'call'>,
+  client: ClusterClient,
   { filename, bytes, bundle, entry, language }: Code,
+  signal: AbortSignal,
 ): Promise<{ readonly spec: object; readonly code: CodeUpload | undefined }> {
   if (bundle === undefined) return { spec: {}, code: { filename, bytes: bytes ?? Buffer.of() } };
+  await sendLargeFiles(client, bundle, signal);
   const named = { filename, entry, language, text: bytes && Buffer.from(bytes).toString() };
   if (await isStored(client, bundle.digest))
     return { spec: { code: { ...named, bundle: bundle.digest } }, code: undefined };

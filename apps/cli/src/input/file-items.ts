@@ -1,17 +1,16 @@
 import { readFile, stat } from 'node:fs/promises';
 import { hashFile } from '@das/bundles';
-import { type ClusterClient, ProblemError } from '@das/client';
-import { api, limits } from '@das/contracts';
+import type { ClusterClient } from '@das/client';
+import { limits } from '@das/contracts';
 import { toFileAttributes, toFileContent } from '@das/input';
 import pMap from 'p-map';
-import { type ObjectFile, uploadObject } from '../client/upload-object.js';
+import { sendObjects } from '../client/send-objects.js';
+import type { ObjectFile } from '../client/upload-object.js';
 import { UsageError } from '../core/parse.js';
 import type { FileItem, FileOption } from './find-files.js';
 
-/** Number of files that are read or sent at the same time. */
+/** Number of files that are read at the same time. */
 const atOnce = 4;
-/** Maximum number of digests in one request to `/v1/objects/missing`. */
-const batchMax = 1_000;
 
 /** The files of a job in which each file is one item. Large files must be sent before the job is submitted. */
 export class JobFiles {
@@ -28,28 +27,16 @@ export class JobFiles {
    * @throws ProblemError, NoClusterError; UsageError if a file cannot be read or has changed.
    */
   async send(client: ClusterClient, signal: AbortSignal): Promise<{ readonly files: number; readonly bytes: number }> {
-    const sent = { files: 0, bytes: 0 };
-    for (let at = 0; at < this.files.length; at += batchMax) {
-      const large: Array<readonly [FileItem, ObjectFile]> = [];
-      const hash = async (file: FileItem): Promise<void> => {
-        signal.throwIfAborted();
-        const object = await this.#read(file, () => this.#hashLarge(file, signal));
-        if (object !== undefined) large.push([file, object]);
-      };
-      await pMap(this.files.slice(at, at + batchMax), hash, { concurrency: atOnce });
-      if (large.length === 0) continue;
-      const sha256 = large.map(([, object]) => object.sha256);
-      const missing = new Set((await client.call(api.findMissingObjects, { sha256 })).sha256);
-      const upload = async ([file, object]: (typeof large)[number]): Promise<void> => {
-        this.#objects.set(file, object);
-        if (!missing.delete(object.sha256)) return;
-        await this.#sendFile(client, file, object, signal);
-        sent.files += 1;
-        sent.bytes += object.bytes;
-      };
-      await pMap(large, upload, { concurrency: atOnce });
-    }
-    return sent;
+    const large: Array<ObjectFile & { readonly name: string }> = [];
+    const hash = async (file: FileItem): Promise<void> => {
+      signal.throwIfAborted();
+      const object = await this.#read(file, () => this.#hashLarge(file, signal));
+      if (object === undefined) return;
+      this.#objects.set(file, object);
+      large.push({ ...object, name: file.name });
+    };
+    await pMap(this.files, hash, { concurrency: atOnce });
+    return sendObjects(client, large, this.option, signal);
   }
 
   /** Yields one line for each file. The line refers to an object, or contains the content of a small file as text or base64. */
@@ -66,18 +53,6 @@ export class JobFiles {
         : { bytes: object.bytes, object: object.sha256 };
     const { mode, mtime } = await this.#read(file, () => stat(file.path));
     return JSON.stringify({ name: file.name, ...toFileAttributes(mode, mtime), ...content });
-  }
-
-  async #sendFile(client: ClusterClient, { name }: FileItem, object: ObjectFile, signal: AbortSignal): Promise<void> {
-    try {
-      await uploadObject(client, object, signal);
-    } catch (thrown) {
-      if (!(thrown instanceof ProblemError) || thrown.problem.code !== 'OBJECT_MISMATCH') throw thrown;
-      throw new UsageError(`${name} changed while it was being sent`, {
-        field: this.option,
-        hint: 'run the command again',
-      });
-    }
   }
 
   /** Returns the digest and the size of a large file. Returns undefined for a small file, whose content is part of {@link readLines}. */

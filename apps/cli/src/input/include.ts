@@ -6,8 +6,8 @@ import { UsageError } from '../core/parse.js';
 import { escapeParentheses } from './match-pattern.js';
 
 /**
- * Returns the files of `--include`, which must be below `root`. The ignore rules of that folder apply to folders and patterns,
- * but not to a file that the user names explicitly. `note` receives a message about the files that these rules exclude.
+ * Returns the files of `--include`, which must be below `root`. The ignore rules of that folder apply to patterns and within
+ * folders, but not to a file or folder that the user names explicitly. `note` receives a message about the files that these rules exclude.
  * @throws UsageError if a path matches no file or is outside the folder.
  */
 export async function findIncludedFiles(
@@ -15,9 +15,7 @@ export async function findIncludedFiles(
   wanted: readonly string[],
   note?: (text: string) => void,
 ): Promise<FoundFile[]> {
-  const ignored: string[] = [];
   const found: FoundFile[] = [];
-  let all: readonly FoundFile[] | undefined;
   for (const given of wanted) {
     const path = resolveBelow(root, given);
     const kind = await stat(resolve(root, path)).catch(() => undefined);
@@ -25,10 +23,11 @@ export async function findIncludedFiles(
       found.push({ path, full: resolve(root, path) });
       continue;
     }
-    if (kind === undefined && !isDynamicPattern(path)) throw createNoFileError(given);
-    all ??= await listFolder(root, (path) => ignored.push(path));
-    const matches = kind === undefined ? await createPatternMatcher(root, path) : createFolderMatcher(path);
-    const files = all.filter((file) => matches(file.path));
+    if (kind === undefined ? !isDynamicPattern(path) : !kind.isDirectory()) throw createNoFileError(given);
+    const ignored: string[] = [];
+    const below = kind === undefined || path === '.' ? '' : path;
+    const matches = kind === undefined ? await createPatternMatcher(root, path) : () => true;
+    const files = (await listFolder(root, (path) => ignored.push(path), below)).filter((file) => matches(file.path));
     if (files.length === 0) throw createNoFileError(given);
     for (const file of files) found.push(file);
     const skipped = ignored.filter((path) => matches(path) && !unimportant.test(path));
@@ -44,7 +43,7 @@ const skippedShownMax = 5;
 
 function describeSkipped(paths: readonly string[]): string {
   const names = `${paths.slice(0, skippedShownMax).join(', ')}${paths.length > skippedShownMax ? ', …' : ''}`;
-  return `--include skips ${names}, because of .dasignore or the default rules; a line !NAME in .dasignore includes a file or folder`;
+  return `--include skips ${names}, because of .dasignore or the default rules; to send one of them, name it in another --include`;
 }
 
 function resolveBelow(root: string, given: string): string {
@@ -61,8 +60,6 @@ async function createPatternMatcher(root: string, pattern: string): Promise<(pat
   const found = new Set(await glob(escapeParentheses(pattern), { cwd: root, dot: true, expandDirectories: false }));
   return (path) => found.has(path);
 }
-
-const createFolderMatcher = (folder: string) => (path: string) => folder === '.' || path.startsWith(`${folder}/`);
 
 const createNoFileError = (given: string): UsageError =>
   new UsageError(`--include ${given} matches no file`, {

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, extname, resolve } from 'node:path';
+import type { FoundFile } from '@das/bundles';
 import { detectLanguage, limits, optionFields, wasmBytesMax } from '@das/contracts';
 import { resolveLanguage } from '../core/language.js';
 import { getFlagValue, parseJobOptions } from '../core/options.js';
@@ -14,6 +15,7 @@ import {
   openBundle,
   withIncludedFiles,
 } from './code.js';
+import { importsPackages } from './npm/packages.js';
 import { readFileBytes } from './text.js';
 import type { ProcessIo } from '../process-io.js';
 
@@ -56,15 +58,21 @@ export async function resolveProgram(
   checkCodeOptions(options, isWhole);
   if (isWhole) checkScriptArguments(script, more, options);
   const single = isWhole ? undefined : await resolveFile(script, more, options, io);
-  if (single !== undefined && options.include === undefined) return single;
+  const file = { path: basename(path), full: path };
+  if (single !== undefined && options.include === undefined && !(await needsPackages(single, file))) return single;
   const asCommand = async (program: Program): Promise<Program> => ({
     spec: program.spec,
-    code: await withIncludedFiles(program.code, dirname(path), options),
+    code: await withIncludedFiles(program.code, dirname(path), options, file),
   });
   if (single !== undefined && isCommand(single)) return asCommand(single);
-  const language = options.language === undefined ? {} : { language: resolveLanguage(script, options.language) };
-  const code = { ...(await openBundle(script, options, io)), ...language };
+  const language = options.language === undefined ? undefined : resolveLanguage(script, options.language);
+  const code = await openBundle(script, options, io, language);
   return { code, spec: {}, fallback: single?.fallback && (await asCommand(single.fallback)) };
+}
+
+async function needsPackages({ spec }: Program, file: FoundFile): Promise<boolean> {
+  const { language } = spec['code'] as { readonly language: string };
+  return (language === 'command' ? detectLanguage(file.path) : language) === 'javascript' && importsPackages(file);
 }
 
 /** Returns whether the job runs a command or a program instead of a script with functions. */

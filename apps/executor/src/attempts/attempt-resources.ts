@@ -89,15 +89,15 @@ export class AttemptResources {
       return store.askUntilReply(operation, body, this.#stopped.signal, raw);
     }, createId);
     const input = connectForInput({ clock, createId }, store, this.#stopped.signal);
+    const files = await InputFiles.open({ node, clock, createId, log }, settings, sandbox.layer, input);
     const code = await openJobCode(
       { node, clock, createId, log },
       settings,
       python,
       store,
-      input,
+      { objects: input, files },
       this.#stopped.signal,
     );
-    code.files = await InputFiles.open({ node, clock, createId, log }, settings, sandbox.layer, input);
     const ledger = new OutputBudget(settings.DAS_OUTPUT_BUFFER_BYTES_MAX, onBufferChanged);
     const limits = readNodeLimits(settings, folder);
     const claims = new CommandClaims(getCommandFolder(settings, node));

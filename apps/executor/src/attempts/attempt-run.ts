@@ -114,7 +114,7 @@ export class AttemptRun {
     this.#pages?.fetchFirst();
     if (this.#hasFiles)
       this.#pages?.first
-        ?.then((page) => this.context.code.files?.fetch(page, this.spec.options.fileColumns))
+        ?.then((page) => this.context.code.files.fetch(page, this.spec.options.fileColumns))
         .catch(() => undefined);
   }
 
@@ -280,7 +280,7 @@ export class AttemptRun {
   async #work(worker: PooledWorker): Promise<RunResult> {
     const pages = this.#pages?.next;
     if (this.#hasFiles && pages !== undefined)
-      this.#files = await this.context.code.files?.createPages(
+      this.#files = await this.context.code.files.createPages(
         worker,
         pages,
         this.assignment.from,
@@ -311,7 +311,7 @@ export class AttemptRun {
 
   async #openObject(sha256: string): Promise<OpenedObject> {
     const { files } = this.context.code;
-    if (this.#worker === undefined || files === undefined) throw new StoppedError();
+    if (this.#worker === undefined) throw new StoppedError();
     return files.openObject(this.#worker, sha256, this.assignment.job);
   }
 

@@ -49,7 +49,11 @@ export interface EntryQuery {
 
 export interface CodeContext {
   readonly texts: CodeCache;
+  /** Bundles without their objects. A submission does not wait for large files, because its script is parsed here. */
   readonly bundles: BundleCache;
+  /** Complete copies of the bundles that have objects. */
+  readonly largeBundles: BundleCache;
+  readonly files: InputFiles;
   readonly layers: PackageLayers;
   readonly objects: ObjectClient;
 }
@@ -59,15 +63,17 @@ const getExtensions = (language: Language): string[] => languageExtensions[langu
 
 /** The code of jobs: a single script or a bundle of files. */
 export class JobCode {
-  /** The cache for the input files of jobs. Undefined until it is open. */
-  files: InputFiles | undefined;
+  /** The cache for the input files of jobs. */
+  readonly files: InputFiles;
 
-  constructor(private readonly context: CodeContext) {}
+  constructor(private readonly context: CodeContext) {
+    this.files = context.files;
+  }
 
   /** Fetches the code to this node. @throws the errors of {@link take}. */
   async ensure({ code, bundle }: JobSpec): Promise<void> {
     if (bundle === undefined) await this.context.texts.get(code);
-    else await this.#reportIfDamaged(code, this.context.bundles.ensure(code));
+    else await this.#reportIfDamaged(code, this.#chooseCache(bundle).ensure(code));
   }
 
   /**
@@ -77,7 +83,7 @@ export class JobCode {
    */
   async take({ code, bundle, filename, language, commandText = '', options }: JobSpec): Promise<LoadedCode> {
     if (bundle === undefined) return { text: await this.context.texts.get(code), release: () => undefined };
-    const lease = await this.#reportIfDamaged(code, this.context.bundles.lease(code));
+    const lease = await this.#reportIfDamaged(code, this.#chooseCache(bundle).lease(code));
     // A bundle of a command has no entry. It contains only the files that the command uses.
     if (language === 'command') return { ...lease, text: commandText };
     return withRelease(lease, async () => {
@@ -100,6 +106,10 @@ export class JobCode {
       this.context.layers.check(await readRequirements(lease, language, venv));
       return { ...lease, entry, language, text: await readEntryText(lease, entry, language) };
     });
+  }
+
+  #chooseCache({ objects }: NonNullable<JobSpec['bundle']>): BundleCache {
+    return objects === undefined ? this.context.bundles : this.context.largeBundles;
   }
 
   /**

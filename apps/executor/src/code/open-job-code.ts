@@ -1,11 +1,12 @@
 import type { StoreClient } from '@das/store-client';
 import { join, resolve } from 'node:path';
-import { BundleCache } from '@das/bundles';
+import { BundleCache, type FetchPack } from '@das/bundles';
 import type { ObjectClient } from '@das/objects';
 import type { FoundPython } from '@das/sandbox';
 import type { ServiceContext } from '@das/platform';
 import { CodeCache } from './code-cache.js';
 import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
+import type { InputFiles } from '../files/input-files.js';
 import { JobCode } from './job-code.js';
 import { PackageLayers } from './package-layers.js';
 
@@ -15,7 +16,7 @@ export async function openJobCode(
   config: ExecutorConfig,
   python: FoundPython,
   store: StoreClient,
-  objects: ObjectClient,
+  { objects, files }: { readonly objects: ObjectClient; readonly files: InputFiles },
   signal: AbortSignal,
 ): Promise<JobCode> {
   const folder = getCodeCacheFolder(config, node);
@@ -25,18 +26,18 @@ export async function openJobCode(
     bytesMax: config.DAS_CODE_CACHE_BYTES_MAX,
     onFault: (message: string) => log.warn({}, message),
   };
-  const bundles = new BundleCache({
-    ...base,
-    folder,
-    fetch: async (digest) => {
-      const [object] = await objects.find([digest]);
-      return object && objects.read(object);
-    },
-  });
+  const fetch: FetchPack = async (digest) => {
+    const [object] = await objects.find([digest]);
+    return object && objects.read(object);
+  };
+  const bundles = new BundleCache({ ...base, folder, fetch });
   await bundles.open();
+  const placeObject = files.placeObject.bind(files);
+  const largeBundles = new BundleCache({ ...base, folder: join(folder, 'large'), fetch, placeObject });
+  await largeBundles.open();
   const { DAS_PIP_FIND_LINKS: findLinks, DAS_PIP_INDEX_URL: indexUrl } = config;
   const sources = { findLinks: findLinks === undefined ? undefined : resolve(findLinks), indexUrl };
   const layers = new PackageLayers({ ...base, folder: join(folder, 'packages'), python, sources });
   await layers.open();
-  return new JobCode({ texts: new CodeCache(store, signal), bundles, layers, objects });
+  return new JobCode({ texts: new CodeCache(store, signal), bundles, largeBundles, layers, objects, files });
 }

@@ -1,15 +1,16 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { BundleFile } from '@das/bundles';
 import { Fault, type SandboxMode } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { ObjectCache, type ObjectClient } from '@das/objects';
+import { ObjectCache, type ObjectClient, type ObjectLease } from '@das/objects';
 import type { ServiceContext } from '@das/platform';
 import { removeFolder } from '@das/sandbox';
-import type { Page, Pages, PooledWorker } from '@das/workers';
+import { NodeIncompatibleError, type Page, type Pages, type PooledWorker } from '@das/workers';
 import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
 import { FilePages, listFirstObjects } from './file-pages.js';
 import type { OpenedObject } from './script-objects.js';
-import { WorkerFiles } from './worker-files.js';
+import { WorkerFiles, areLinksSafe, linkOrCopy } from './worker-files.js';
 
 interface BoundFiles {
   readonly files: WorkerFiles;
@@ -79,6 +80,24 @@ export class InputFiles {
     return { remove: await files.add(folder, sha256, sha256), path: join(path, folder, sha256) };
   }
 
+  /**
+   * Creates a file of a bundle from its object. The bundles of a node share one copy of an object, if the sandbox protects it.
+   * @throws Fault CODE_NOT_FOUND, CODE_CORRUPT or CODE_INVALID; NodeIncompatibleError if the file does not fit on the disk.
+   */
+  async placeObject({ path: name, digest, bytes, executable }: BundleFile, path: string): Promise<void> {
+    let lease: ObjectLease | undefined;
+    try {
+      lease = await this.cache.lease(digest);
+      if (lease.bytes !== bytes)
+        throw new Fault('CODE_INVALID', `it has ${lease.bytes} bytes, but the manifest states ${bytes}`);
+      await linkOrCopy(this.cache, lease, path, { canLink: areLinksSafe(this.sandbox) && !executable, executable });
+    } catch (error) {
+      throw error instanceof Fault ? toBundleError(name, error) : error;
+    } finally {
+      lease?.release();
+    }
+  }
+
   #bind(worker: PooledWorker): Promise<BoundFiles> {
     const bound = this.#workers.get(worker) ?? this.#create(worker);
     this.#workers.set(worker, bound);
@@ -101,4 +120,14 @@ export class InputFiles {
   async createPages(worker: PooledWorker, pages: Pages, from: number, columns?: readonly string[]): Promise<FilePages> {
     return new FilePages(pages, (await this.#bind(worker)).files, from, columns);
   }
+}
+
+/** Decides whether an error of an included file fails the job, or only excludes this node. */
+function toBundleError(name: string, fault: Fault): Error {
+  const message = `the included file ${name}: ${fault.message}`;
+  const hint = 'submit the job again with das run, which sends the file again';
+  if (fault.code === 'OBJECTS_FULL') return new NodeIncompatibleError(fault.code, message, fault.hint ?? '');
+  if (fault.code === 'OBJECT_NOT_FOUND') return new Fault('CODE_NOT_FOUND', message, { hint });
+  if (fault.code === 'OBJECT_DAMAGED') return new Fault('CODE_CORRUPT', message, { hint });
+  return fault.code === 'CODE_INVALID' ? new Fault(fault.code, message, { hint }) : fault;
 }

@@ -23,10 +23,7 @@ export class WorkerFiles {
     const folder = join(root, `f-${id}`);
     await mkdir(folder);
     await chmod(folder, 0o755);
-    // With Landlock, the owner of a read-only file can still make it writable. So links are safe only if the node runs as root, because its
-    // workers then run as other users.
-    const linked = sandbox === 'bwrap' || (sandbox === 'landlock' && process.getuid?.() === 0);
-    return new WorkerFiles(folder, cache, linked);
+    return new WorkerFiles(folder, cache, areLinksSafe(sandbox));
   }
 
   /**
@@ -51,11 +48,9 @@ export class WorkerFiles {
       await mkdir(folder, { recursive: true });
       await chmod(folder, 0o755);
       const canLink = this.linked && !executable && (modifiedMs === undefined || claimTime(path, modifiedMs));
-      if (!canLink || !(await link(path, file).then(isTrue, isFalse))) {
-        await this.cache.space.use(bytes, () => copyFile(path, file, constants.COPYFILE_FICLONE));
-        await chmod(file, executable ? 0o555 : 0o444);
-        if (modifiedMs !== undefined) await utimes(file, toFileTime(modifiedMs), toFileTime(modifiedMs));
-      }
+      const way = await linkOrCopy(this.cache, { path, bytes }, file, { canLink, executable });
+      if (way === 'copied' && modifiedMs !== undefined)
+        await utimes(file, toFileTime(modifiedMs), toFileTime(modifiedMs));
       return remove;
     } catch (error) {
       await remove();
@@ -91,6 +86,26 @@ export class WorkerFiles {
   async remove(): Promise<void> {
     await removeFolder(this.folder);
   }
+}
+
+/**
+ * Returns whether scripts may get hard links to the cache. With Landlock, the owner of a read-only file can still make it writable. So
+ * links are safe there only if the node runs as root, because its workers then run as other users.
+ */
+export const areLinksSafe = (sandbox: SandboxMode): boolean =>
+  sandbox === 'bwrap' || (sandbox === 'landlock' && process.getuid?.() === 0);
+
+/** Creates a read-only file from a file of the cache. @throws Fault OBJECTS_FULL; file system errors. */
+export async function linkOrCopy(
+  cache: ObjectCache,
+  { path, bytes }: { readonly path: string; readonly bytes: number },
+  file: string,
+  { canLink, executable }: { readonly canLink: boolean; readonly executable: boolean },
+): Promise<'linked' | 'copied'> {
+  if (canLink && (await link(path, file).then(isTrue, isFalse))) return 'linked';
+  await cache.space.use(bytes, () => copyFile(path, file, constants.COPYFILE_FICLONE));
+  await chmod(file, executable ? 0o555 : 0o444);
+  return 'copied';
 }
 
 /**

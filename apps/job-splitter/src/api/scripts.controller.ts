@@ -43,7 +43,7 @@ export class ScriptsController {
   }
 
   @Serves(api.findCode)
-  findCode({ digest }: RequestOf<typeof api.findCode>) {
-    return this.bundles.find(digest);
+  async findCode({ digest }: RequestOf<typeof api.findCode>) {
+    return { digest, ...(await this.bundles.find(digest)).size };
   }
 }

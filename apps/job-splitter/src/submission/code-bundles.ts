@@ -1,24 +1,37 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { ArchiveLimiter } from '@das/api';
-import { type Bundle, InvalidBundleError, toInvalidCodeFault, packChunks, readUploadedArchive } from '@das/bundles';
-import type { StoredObject } from '@das/contracts';
-import type { Clock } from '@das/kernel';
-import { ObjectClient } from '@das/objects';
+import {
+  type Bundle,
+  type BundleFile,
+  InvalidBundleError,
+  countBytes,
+  listPack,
+  toInvalidCodeFault,
+  packChunks,
+  readUploadedArchive,
+} from '@das/bundles';
+import { Fault, type JobSpec } from '@das/contracts';
+import { type Clock, deleteOldest } from '@das/kernel';
+import { ObjectClient, createObjectNotFoundFault } from '@das/objects';
 import { CLOCK } from '@das/platform';
 import { createBundleNotFoundFault } from '@das/store';
 
 /** A bundle that is stored as an object. */
 export interface StoredBundle {
   readonly digest: string;
-  readonly files: number;
-  /** Size of the stored object. */
-  readonly bytes: number;
+  readonly size: NonNullable<JobSpec['bundle']>;
+  /** The files that are separate objects. */
+  readonly objects: readonly BundleFile[];
 }
+
+/** Number of bundles whose list of objects stays in memory. A list has at most a few megabytes. */
+const knownMax = 32;
 
 /** Verifies code bundles and stores each of them once, identified by its digest. */
 @Injectable()
 export class CodeBundles {
   readonly limiter = new ArchiveLimiter();
+  readonly #known = new Map<string, readonly BundleFile[]>();
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -29,7 +42,7 @@ export class CodeBundles {
   async find(digest: string): Promise<StoredBundle> {
     const bundle = await this.#find(digest);
     if (bundle === undefined) throw createBundleNotFoundFault(digest);
-    return toStoredBundle(bundle);
+    return bundle;
   }
 
   /**
@@ -40,18 +53,57 @@ export class CodeBundles {
     const bundle = await openArchive(archive, this.clock);
     const { digest, files } = bundle;
     const stored = await this.#find(digest);
-    if (stored !== undefined) return toStoredBundle(stored);
+    if (stored !== undefined) return stored;
     const { bytes } = await this.objects.store(packChunks(bundle), { bundle: { digest, files: files.length } });
-    return { digest, files: files.length, bytes };
+    return toStoredBundle(digest, files.length, bytes, this.#remember(digest, files));
   }
 
-  async #find(digest: string): Promise<StoredObject | undefined> {
-    const [object] = await this.objects.find([digest]);
-    return object?.files === undefined || object.doubted === true ? undefined : object;
+  /** @throws Fault OBJECT_NOT_FOUND if an object of the bundle is not stored. */
+  async checkObjects({ objects }: StoredBundle): Promise<void> {
+    const found = new Set((await this.objects.find(objects.map(({ digest }) => digest))).map(({ sha256 }) => sha256));
+    const missing = objects.find(({ digest }) => !found.has(digest));
+    if (missing !== undefined)
+      throw createObjectNotFoundFault(missing.digest, `the file ${missing.path} of the bundle`);
+  }
+
+  /** Returns undefined if the bundle is missing or damaged, so that the client sends it again. */
+  async #find(digest: string): Promise<StoredBundle | undefined> {
+    const [pack] = await this.objects.find([digest]);
+    if (pack?.files === undefined || pack.doubted === true) return undefined;
+    try {
+      const objects =
+        this.#known.get(digest) ?? this.#remember(digest, await listPack(this.objects.read(pack), digest));
+      return toStoredBundle(digest, pack.files, pack.bytes, objects);
+    } catch (error) {
+      if (!(error instanceof InvalidBundleError || (error instanceof Fault && error.code === 'OBJECT_NOT_FOUND')))
+        throw error;
+      await this.objects.doubt(digest);
+      return undefined;
+    }
+  }
+
+  /** Returns the files that are objects, and keeps their list. */
+  #remember(digest: string, files: readonly BundleFile[]): readonly BundleFile[] {
+    const objects = files.filter(({ isObject }) => isObject);
+    this.#known.set(digest, objects);
+    deleteOldest(this.#known, knownMax);
+    return objects;
   }
 }
 
-const toStoredBundle = ({ sha256, files = 0, bytes }: StoredObject): StoredBundle => ({ digest: sha256, files, bytes });
+function toStoredBundle(
+  digest: string,
+  files: number,
+  packBytes: number,
+  objects: readonly BundleFile[],
+): StoredBundle {
+  const size = {
+    files,
+    bytes: packBytes + countBytes(objects),
+    ...(objects.length > 0 && { objects: objects.length }),
+  };
+  return { digest, size, objects };
+}
 
 async function openArchive(archive: Uint8Array, clock: Clock): Promise<Bundle> {
   try {

@@ -16,6 +16,8 @@ interface InspectedCode {
   readonly known: CheckedSubmission;
   readonly defined: Functions;
   readonly code: JobCode;
+  /** The objects that contain the large files of the bundle. */
+  readonly objects: readonly string[];
   /** The parameters that the script describes. */
   readonly schema: ParamsSchema | undefined;
   readonly notes: readonly string[];
@@ -36,6 +38,7 @@ export class CodeInspector {
   /** Returns the functions that the code of a submission defines. If the code is an archive, stores it first. */
   async inspect(given: CheckedSubmission, archive: Uint8Array | undefined): Promise<InspectedCode> {
     const bundle = await this.resolveBundle(given.code, archive);
+    if (bundle) await this.bundles.checkObjects(bundle);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
     const inspected = await this.inspectInVenv(submission);
@@ -46,13 +49,14 @@ export class CodeInspector {
           language,
           filename: entry,
           code: bundle.digest,
-          bundle: { files: bundle.files, bytes: bundle.bytes },
+          bundle: bundle.size,
           commandText: submission.command && submission.code.text,
         }
       : { language, filename: entry, code: sha256Hex(submission.code.text) };
     // Notes and fields concern placeholders, and a command that runs once has none.
     const { notes = [], fieldUses = [] } = submission.command?.once === true ? {} : inspected;
-    return { submission, known, defined, code, schema, notes, fieldUses };
+    const objects = bundle?.objects.map(({ digest }) => digest) ?? [];
+    return { submission, known, defined, code, objects, schema, notes, fieldUses };
   }
 
   /** Inspects the script in its preferred environment if a node has it, and otherwise as submitted. */

@@ -132,7 +132,8 @@ export class Submitter {
     };
     const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
     const codeText = code.bundle === undefined ? submission.code.text : '';
-    const planned = await this.reuser.plan({ spec, codeText, objects: listObjects(submission), keyed });
+    const objects = [...listObjects(submission), ...inspected.objects];
+    const planned = await this.reuser.plan({ spec, codeText, objects, keyed });
     const job = { ...planned, spec: { ...planned.spec, notes: limitNotes(planned.spec.notes ?? []) } };
     if (blocks !== undefined) {
       const { sample } = submission;

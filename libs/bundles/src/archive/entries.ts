@@ -1,3 +1,4 @@
+import { limits } from '@das/contracts';
 import type { InputFile } from '../bundle.js';
 import { findLinkTarget } from '../core/links.js';
 import { InvalidBundleError, checkBytes, checkCount, quotePath } from '../core/manifest.js';
@@ -19,7 +20,7 @@ export class Entries {
     if (fault !== undefined) throw new InvalidBundleError(`${quotePath(name)}: ${fault}`);
     if (this.#files.has(path) || this.#links.has(path))
       throw new InvalidBundleError(`${quotePath(path)} occurs twice`, 'each path once');
-    checkCount(this.#files.size + this.#links.size + 1);
+    checkCount(this.#files.size + this.#links.size + 1, limits.archiveFilesMax);
     return path;
   }
 

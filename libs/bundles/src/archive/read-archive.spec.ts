@@ -6,7 +6,8 @@ import { type ZipOptions, zipSync } from 'fflate';
 import { Header, create } from 'tar';
 import { createTestFolder } from '@das/testing/folder';
 import { type Bundle, createBundle, packChunks } from '../bundle.js';
-import { listFolder, readFiles } from '../folder/read-folder.js';
+import { readBundle } from '../folder/read-bundle.js';
+import { listFolder } from '../folder/read-folder.js';
 import { findArchiveKind, readArchive } from './read-archive.js';
 
 const unix = (mode: number): ZipOptions => ({ os: 3, attrs: (mode << 16) >>> 0 });
@@ -36,7 +37,7 @@ describe('the digest of a bundle', () => {
     await writeFile(join(folder, 'tool.sh'), '#!/bin/sh\n');
     await chmod(join(folder, 'tool.sh'), 0o755);
   });
-  const readTestFolder = async (): Promise<Bundle> => createBundle(await readFiles(await listFolder(folder)));
+  const readTestFolder = async (): Promise<Bundle> => readBundle(await listFolder(folder));
 
   it('is the same for a folder, a tar, a compressed tar, a zip and a pack, with any order and file times', async () => {
     const bundle = await readTestFolder();

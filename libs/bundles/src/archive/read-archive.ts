@@ -1,5 +1,5 @@
 import { type Bundle, type InputFile, createBundle, packMagic } from '../bundle.js';
-import { InvalidBundleError } from '../core/manifest.js';
+import { type BundleFile, InvalidBundleError } from '../core/manifest.js';
 import { readPack } from '../unpack.js';
 import { readTar } from './tar.js';
 import { readZip } from './zip.js';
@@ -26,7 +26,7 @@ export async function readArchive(bytes: Uint8Array): Promise<Bundle> {
   return createBundle(await readEntries(bytes));
 }
 
-function readEntries(bytes: Uint8Array): Promise<InputFile[]> | InputFile[] {
+function readEntries(bytes: Uint8Array): Promise<Array<InputFile | BundleFile>> | InputFile[] {
   switch (findArchiveKind(bytes)) {
     case 'pack':
       return readPack(bytes);

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { limits } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
-import { type Bundle, createBundle, packChunks } from '../bundle.js';
-import { BundleCache } from './bundle-cache.js';
+import { type Bundle, createBundle, packChunks, sha256 } from '../bundle.js';
+import { BundleCache, type BundleCacheOptions } from './bundle-cache.js';
 
 const clock = { now: () => 1_700_000_000_000 } as unknown as Clock;
 const bundle = (text: string, more: Record<string, string | Uint8Array> = {}): Bundle =>
@@ -30,7 +30,7 @@ describe('BundleCache', () => {
     stored.set(added.digest, [...packChunks(added)]);
     return added.digest;
   };
-  const open = async (bytesMax = 1_000_000): Promise<BundleCache> => {
+  const open = async (bytesMax = 1_000_000, more: Partial<BundleCacheOptions> = {}): Promise<BundleCache> => {
     const cache = new BundleCache({
       folder,
       bytesMax,
@@ -42,6 +42,7 @@ describe('BundleCache', () => {
         const chunks = stored.get(digest);
         return chunks && readAll(chunks);
       },
+      ...more,
     });
     await cache.open();
     return cache;
@@ -54,6 +55,21 @@ describe('BundleCache', () => {
   beforeEach(async () => {
     folder = createTestFolder();
     [stored, fetched, faults, ids] = [new Map(), [], [], 0];
+  });
+
+  it.each([true, false])('keeps a bundle with objects after a restart (places them: %s)', async (isPlaced) => {
+    const object = { path: 'data/x', executable: false, bytes: 1, digest: sha256('x'), isObject: true } as const;
+    const digest = store(createBundle([object, { path: 'main.py', executable: false, data: Buffer.from('1') }]));
+    const options = isPlaced
+      ? { placeObject: (_: unknown, path: string) => writeFile(path, 'x', { mode: 0o444 }) }
+      : {};
+    await (await open(undefined, options)).ensure(digest);
+    const lease = await (await open(undefined, options)).lease(digest);
+    expect((await readdir(lease.folder, { recursive: true })).sort()).toEqual([
+      ...(isPlaced ? ['data', 'data/x'] : []),
+      'main.py',
+    ]);
+    expect([fetched, faults]).toEqual([[digest], []]);
   });
 
   it('fetches a bundle once for several concurrent requests, and makes it read-only', async () => {

@@ -1,8 +1,15 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@das/contracts';
-import { type BundleFile, InvalidBundleError, quotePath, countBytes } from '../core/manifest.js';
-import { getCodeFolder, readManifest, fingerprintFolder, unpackInto, verifyBytes } from './cached-folder.js';
+import { type BundleFile, InvalidBundleError, quotePath, countBytes, listPacked } from '../core/manifest.js';
+import {
+  type PlaceObject,
+  getCodeFolder,
+  readManifest,
+  fingerprintFolder,
+  unpackInto,
+  verifyBytes,
+} from './cached-folder.js';
 import { type CacheOptions, type Content, FolderCache, type MakeFolder } from './folder-cache.js';
 
 /**
@@ -13,6 +20,8 @@ export type FetchPack = (digest: string) => Promise<AsyncIterable<Uint8Array> | 
 
 export interface BundleCacheOptions extends CacheOptions {
   readonly fetch: FetchPack;
+  /** Without this function, the cache omits the files that are objects. That is enough to parse a script. */
+  readonly placeObject?: PlaceObject;
 }
 
 /** Gives access to the files of a bundle. The cache never deletes the files before `release` is called. */
@@ -40,6 +49,7 @@ export class BundleCache {
   readonly #folders: FolderCache<Facts>;
 
   constructor(private readonly options: BundleCacheOptions) {
+    const adopt = (path: string, digest: string) => adoptFolder(path, digest, options.placeObject !== undefined);
     this.#folders = new FolderCache({ ...options, what: 'code bundle', prefix: 'b-', adopt, check });
   }
 
@@ -71,7 +81,7 @@ export class BundleCache {
           const path = join(empty, String(tries));
           const pack = await this.options.fetch(digest);
           if (pack === undefined) throw createNotFoundFault(digest);
-          const files = await unpackInto(path, pack, digest);
+          const files = await unpackInto(path, pack, digest, this.options.placeObject);
           return {
             path,
             bytes: countBytes(files),
@@ -96,8 +106,9 @@ async function readListed(folder: string, files: readonly BundleFile[], path: st
   throw new InvalidBundleError(`the bundle has no file ${quotePath(path)}`, 'a path in the bundle');
 }
 
-async function adopt(path: string, digest: string): Promise<Content<Facts>> {
-  const files = await readManifest(path, digest);
+async function adoptFolder(path: string, digest: string, hasObjects: boolean): Promise<Content<Facts>> {
+  const listed = await readManifest(path, digest);
+  const files = hasObjects ? listed : listPacked(listed);
   await fingerprintFolder(path, files);
   return { bytes: countBytes(files), facts: { files, fingerprint: undefined } };
 }

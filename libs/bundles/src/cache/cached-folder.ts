@@ -3,7 +3,7 @@ import { chmod, lstat, mkdir, open, readFile, readdir, writeFile } from 'node:fs
 import { join } from 'node:path';
 import { sha256 } from '../bundle.js';
 import { hashFile } from '../hash-file.js';
-import { type BundleFile, InvalidBundleError, parseManifest } from '../core/manifest.js';
+import { type BundleFile, InvalidBundleError, listPacked, parseManifest } from '../core/manifest.js';
 import { unpack } from '../unpack.js';
 
 /*
@@ -17,14 +17,18 @@ const codeName = 'code';
 /** Returns the path of the files of a bundle. `folder` is the folder into which the bundle was unpacked. */
 export const getCodeFolder = (folder: string): string => join(folder, codeName);
 
+/** Creates a read-only file at `path` with the contents of a file that is an object. */
+export type PlaceObject = (file: BundleFile, path: string) => Promise<void>;
+
 /**
- * Unpacks a bundle into a new folder.
+ * Unpacks a bundle into a new folder, and returns the files that it has created. Without `placeObject`, it omits the objects.
  * @throws InvalidBundleError if the data does not match a digest; file system errors. The caller must then delete the folder.
  */
 export async function unpackInto(
   folder: string,
   chunks: AsyncIterable<Uint8Array>,
   digest: string,
+  placeObject: PlaceObject | undefined,
 ): Promise<readonly BundleFile[]> {
   const root = getCodeFolder(folder);
   await mkdir(root, { recursive: true });
@@ -35,11 +39,15 @@ export async function unpackInto(
     // `wx` fails if the file exists, so that no existing file is overwritten.
     return open(path, 'wx', file.executable ? 0o755 : 0o644);
   });
-  for (const { path, executable } of files) await chmod(join(root, path), executable ? 0o555 : 0o444);
+  for (const file of files) {
+    const path = join(root, file.path);
+    if (!file.isObject) await chmod(path, file.executable ? 0o555 : 0o444);
+    else if (placeObject) await makeFolders(root, file.path, folders).then(() => placeObject(file, path));
+  }
   for (const made of folders) await chmod(made, 0o755);
   await writeFile(join(folder, manifestName), manifest, { mode: 0o444 });
   await chmod(folder, 0o755);
-  return files;
+  return placeObject ? files : listPacked(files);
 }
 
 /** Creates the missing parent folders of a file. `made` contains the folders that exist. The new folders are added to it. */
@@ -72,11 +80,12 @@ export async function readManifest(folder: string, digest: string): Promise<read
  */
 export async function fingerprintFolder(folder: string, files: readonly BundleFile[]): Promise<string> {
   const hash = createHash('sha256');
-  for (const { path, bytes, executable } of files) {
-    const { size, ino, ctimeMs, mode } = await lstat(join(getCodeFolder(folder), path));
+  for (const { path, bytes, executable, isObject } of files) {
+    const { size, ino, ctimeMs, mtimeMs, mode } = await lstat(join(getCodeFolder(folder), path));
     if (mode !== (executable ? 0o100555 : 0o100444) || size !== bytes)
       throw new InvalidBundleError(`${path} has another mode or size`);
-    hash.update(`${ino} ${ctimeMs}\n`);
+    // An object can have further hard links. Each new link changes its ctime.
+    hash.update(`${ino} ${isObject ? mtimeMs : ctimeMs}\n`);
   }
   // Include the folders in the fingerprint, because their metadata changes when a file is added.
   for (const path of countNames(files).keys()) {

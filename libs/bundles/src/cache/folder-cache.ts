@@ -149,6 +149,8 @@ export class FolderCache<Facts> {
   async #find(digest: string, make: MakeFolder<Facts>): Promise<Entry<Facts>> {
     const old = this.#entries.get(digest);
     if (old !== undefined && (await this.#isIntact(old))) return old;
+    // A single folder can exceed the limit. If it is no longer in use, the new folder may need its space.
+    await this.#evict();
     const made = await this.#make(digest, make);
     this.#entries.set(digest, made);
     await this.#evict();

@@ -53,10 +53,15 @@ describe('formatManifest and parseManifest', () => {
     expect(() => formatManifest([file('a'), file('a')])).toThrow('twice');
     expect(() => formatManifest([file('a'), file('a/b'), file('a.x')])).toThrow('"a" is both a file and a folder');
     expect(() => formatManifest([])).toThrow('no files');
-    expect(() => formatManifest(Array.from({ length: 10_001 }, (_, n) => file(`f${n}`)))).toThrow('10000 files');
-    const deep = Array.from({ length: 60 }, (_, n) => file(`${n}${'/a'.repeat(190)}`));
-    expect(() => formatManifest(deep)).toThrow('10000 folders');
+    expect(() => formatManifest(Array.from({ length: 100_001 }, (_, n) => file(`f${n}`)))).toThrow('100000 files');
+    const deep = Array.from({ length: 600 }, (_, n) => file(`${n}${'/a'.repeat(190)}`));
+    expect(() => formatManifest(deep)).toThrow('100000 folders');
     expect(() => formatManifest([file('a', { bytes: 64 * 1024 * 1024 }), file('b')])).toThrow('64 MiB');
+  });
+
+  it('mark objects, which do not count for the size of the pack', () => {
+    const files = [file('a', { bytes: 64 * 1024 ** 3, isObject: true }), file('b')];
+    expect(parseManifest(formatManifest(files))).toEqual(files);
   });
 
   it('accept only the exact format that they write', () => {

@@ -8,6 +8,8 @@ export interface BundleFile {
   readonly bytes: number;
   /** SHA-256 of the contents, in hexadecimal. */
   readonly digest: string;
+  /** Set if the contents are not in the pack, but in the object with this digest. */
+  readonly isObject?: true;
 }
 
 /** Thrown if data is not a valid bundle. */
@@ -29,17 +31,19 @@ export const manifestBytesMax = 64 + limits.bundleFilesMax * (90 + 4 * limits.bu
 /**
  * Creates the manifest. The manifest consists of the line {@link format}, and one line `x|- <digest> <bytes> <path>` for each file, sorted
  * by path. The digest of a bundle is the SHA-256 of the manifest in UTF-8. So the digest does not depend on the archive format, times,
- * owners or compression.
+ * owners or compression. The digest of a file that is an object begins with `@`.
  * @throws InvalidBundleError
  */
 export function formatManifest(files: readonly BundleFile[]): string {
   const sorted = [...files].sort((a, b) => comparePaths(a.path, b.path));
   checkFiles(sorted);
-  const lines = sorted.map((file) => `${file.executable ? 'x' : '-'} ${file.digest} ${file.bytes} ${file.path}\n`);
-  return `${format}\n${lines.join('')}`;
+  return `${format}\n${sorted.map(formatLine).join('')}`;
 }
 
-const line = /^([x-]) ([0-9a-f]{64}) (0|[1-9]\d{0,9}) (.+)$/;
+const formatLine = ({ executable, isObject, digest, bytes, path }: BundleFile): string =>
+  `${executable ? 'x' : '-'} ${isObject ? '@' : ''}${digest} ${bytes} ${path}\n`;
+
+const line = /^([x-]) (@?)([0-9a-f]{64}) (0|[1-9]\d{0,10}) (.+)$/;
 
 /** Reads a manifest. @throws InvalidBundleError if {@link formatManifest} cannot have written this text. */
 export function parseManifest(text: string): BundleFile[] {
@@ -47,9 +51,15 @@ export function parseManifest(text: string): BundleFile[] {
   if (first !== format || lines.pop() !== '')
     throw new InvalidBundleError('the manifest has an unknown format', format);
   const files = lines.map((entry) => {
-    const [, mode, digest, bytes, path] = line.exec(entry) ?? [];
+    const [, mode, mark, digest, bytes, path] = line.exec(entry) ?? [];
     if (digest === undefined || path === undefined) throw new InvalidBundleError('a line of the manifest is invalid');
-    return { path, executable: mode === 'x', bytes: Number(bytes), digest };
+    return {
+      path,
+      executable: mode === 'x',
+      bytes: Number(bytes),
+      digest,
+      ...(mark === '@' && { isObject: true as const }),
+    };
   });
   checkFiles(files);
   return files;
@@ -75,21 +85,36 @@ function checkFiles(files: readonly BundleFile[]): void {
     throw new InvalidBundleError(`more than ${limits.bundleFilesMax} folders`, 'fewer folders');
   const both = files.find(({ path }) => folders.has(path))?.path;
   if (both !== undefined) throw new InvalidBundleError(`${quotePath(both)} is both a file and a folder`);
-  checkBytes(countBytes(files));
+  checkBytes(countBytes(listPacked(files)));
+  checkObjectCount(files.filter(({ isObject }) => isObject).length);
 }
 
-/** @throws InvalidBundleError if the count exceeds `limits.bundleFilesMax`. */
-export function checkCount(count: number): void {
-  if (count <= limits.bundleFilesMax) return;
-  throw new InvalidBundleError(`more than ${limits.bundleFilesMax} files`, 'fewer files; exclude some in .dasignore');
+/** @throws InvalidBundleError if the number of files exceeds `max`. */
+export function checkCount(count: number, max: number = limits.bundleFilesMax): void {
+  if (count > max) throw new InvalidBundleError(`more than ${max} files`, 'fewer files; exclude some in .dasignore');
+}
+
+/** @throws InvalidBundleError if the count exceeds `limits.bundleObjectsMax`. */
+export function checkObjectCount(count: number): void {
+  if (count <= limits.bundleObjectsMax) return;
+  throw new InvalidBundleError(
+    `${count} files must be sent one by one, but the limit is ${limits.bundleObjectsMax}`,
+    'fewer files; combine them in a tar or zip file, or make them the items with --files',
+  );
 }
 
 /** @throws InvalidBundleError if the size exceeds `limits.bundleBytesMax`. */
 export function checkBytes(bytes: number): void {
   if (bytes <= limits.bundleBytesMax) return;
   const mib = limits.bundleBytesMax / (1024 * 1024);
-  throw new InvalidBundleError(`its files have more than ${mib} MiB`, 'smaller files; pass data as items');
+  throw new InvalidBundleError(
+    `its files have more than ${mib} MiB`,
+    'a smaller archive; das run FOLDER sends files of any size',
+  );
 }
+
+/** Returns the files whose contents are in the pack. */
+export const listPacked = (files: readonly BundleFile[]): BundleFile[] => files.filter(({ isObject }) => !isObject);
 
 /** Returns the total size of the files. */
 export const countBytes = (files: readonly BundleFile[]): number => files.reduce((sum, { bytes }) => sum + bytes, 0);

@@ -1,15 +1,14 @@
 import { readFile, readdir, realpath, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import type { Ignore } from 'ignore';
-import type { InputFile } from '../bundle.js';
-import { InvalidBundleError, checkBytes, checkCount, quotePath } from '../core/manifest.js';
+import { limits } from '@das/contracts';
+import { InvalidBundleError, checkCount, quotePath } from '../core/manifest.js';
 import { isOutside } from '../file-name.js';
-import { ignoreFile, parseIgnoreFile } from './rules.js';
+import { createInnerRules, ignoreFile, parseIgnoreFile } from './rules.js';
 
 /** Maximum depth of folders. Deeper files have paths that are too long for a bundle. */
 const depthMax = 64;
 /** Maximum number of files and folders, including ignored ones. If there are more, the user has probably specified the wrong folder. */
-const namesMax = 100_000;
+const namesMax = 2 * limits.bundleFilesMax;
 
 /** A file for a bundle: its path in the bundle and its path on disk. */
 export interface FoundFile {
@@ -19,13 +18,16 @@ export interface FoundFile {
 
 /**
  * Lists the files of a folder in any order. Omits the files that its {@link ignoreFile} excludes. Calls `onIgnored` with the
- * path of each excluded file or folder.
+ * path of each excluded file or folder. With `below`, lists only this subfolder, even if the rules exclude it.
  * @throws InvalidBundleError; file system errors.
  */
-export async function listFolder(root: string, onIgnored?: (path: string) => void): Promise<FoundFile[]> {
+export async function listFolder(root: string, onIgnored?: (path: string) => void, below = ''): Promise<FoundFile[]> {
   const text = await readFile(join(root, ignoreFile), 'utf8').catch(() => undefined);
-  const walk = new Walk(root, await realpath(root), parseIgnoreFile(text), onIgnored);
-  await walk.readFolder('', 0);
+  const own = parseIgnoreFile(text);
+  const [rules, from] = below !== '' && own.ignores(`${below}/`) ? [createInnerRules(), below.length + 1] : [own, 0];
+  const real = [await realpath(root), await realpath(join(root, below))];
+  const walk = new Walk(root, real, (path) => rules.ignores(path.slice(from)), onIgnored);
+  await walk.readFolder(below, 0);
   return walk.found;
 }
 
@@ -35,8 +37,8 @@ class Walk {
 
   constructor(
     private readonly root: string,
-    private readonly real: string,
-    private readonly rules: Ignore,
+    private readonly real: readonly string[],
+    private readonly isIgnored: (path: string) => boolean,
     private readonly onIgnored?: (path: string) => void,
   ) {}
 
@@ -46,7 +48,7 @@ class Walk {
       if ((this.#names += 1) > namesMax)
         throw new InvalidBundleError(`${this.root} has more than ${namesMax} names`, 'a smaller folder');
       const path = below === '' ? entry.name : `${below}/${entry.name}`;
-      if (this.rules.ignores(entry.isDirectory() ? `${path}/` : path)) this.onIgnored?.(path);
+      if (this.isIgnored(entry.isDirectory() ? `${path}/` : path)) this.onIgnored?.(path);
       else if (entry.isDirectory()) await this.readFolder(path, depth + 1);
       else if (entry.isSymbolicLink()) await this.#link(path);
       else if (entry.isFile()) this.#add(path);
@@ -62,8 +64,7 @@ class Walk {
     const target = await realpath(join(this.root, path)).catch(() => undefined);
     if (target === undefined)
       throw new InvalidBundleError(`the link ${quotePath(path)} points to a missing file`, fileOrExclude);
-    const inside = relative(this.real, target);
-    if (isOutside(inside))
+    if (this.real.every((folder) => isOutside(relative(folder, target))))
       throw new InvalidBundleError(`the link ${quotePath(path)} points outside the folder`, fileOrExclude);
     if (!(await stat(target)).isFile())
       throw new InvalidBundleError(`the link ${quotePath(path)} points to a folder`, fileOrExclude);
@@ -77,18 +78,3 @@ class Walk {
 }
 
 const fileOrExclude = `a file, or a line in ${ignoreFile} that excludes it`;
-
-/** Reads the files. @throws InvalidBundleError if they exceed the limits; file system errors. */
-export async function readFiles(found: readonly FoundFile[]): Promise<InputFile[]> {
-  const files: InputFile[] = [];
-  let bytes = 0;
-  for (const { path, full } of found) {
-    const { size, mode } = await stat(full);
-    checkBytes(bytes + size);
-    const data = await readFile(full);
-    bytes += data.length;
-    checkBytes(bytes);
-    files.push({ path, executable: (mode & 0o100) !== 0, data });
-  }
-  return files;
-}

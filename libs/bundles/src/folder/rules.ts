@@ -27,6 +27,9 @@ export const defaultRules = [
   ignoreFile,
 ] as const;
 
+/** Returns the rules within an excluded folder that the user names explicitly. Packages need their own `node_modules`. */
+export const createInnerRules = (): Ignore => parseIgnoreFile('!node_modules');
+
 /** Parses the rules of a folder. `text` is the content of its {@link ignoreFile}, if it exists. */
 export const parseIgnoreFile = (text: string | undefined): Ignore =>
   ignore()

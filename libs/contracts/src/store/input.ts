@@ -39,7 +39,7 @@ export type SubmissionKey = z.infer<typeof submissionKeySchema>;
  */
 const objectsSchema = z
   .array(digestSchema)
-  .max(limits.objectsPerRequestMax)
+  .max(limits.objectsPerRequestMax + limits.objectsPerSubmissionMax + limits.bundleObjectsMax)
   .optional()
   .describe('objects to which the items refer, or the job itself');
 

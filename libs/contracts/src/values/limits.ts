@@ -21,12 +21,13 @@ export const limits = {
   itemsPerPartMax: 1_000_000,
   /** Maximum size of a script's text (bytes). */
   codeBytesMax: 512 * 1024,
-  /**
-   * Maximum total size of the unpacked files of a code bundle (bytes). It is limited because every node that runs a part of the job fetches
-   * the bundle.
-   */
+  /** Maximum total size of the files in the pack of a bundle (bytes). The API keeps a pack in memory. Further files are objects. */
   bundleBytesMax: 64 * 1024 * 1024,
-  bundleFilesMax: 10_000,
+  bundleFilesMax: 100_000,
+  /** Maximum number of files of a bundle that are objects. The request that creates a job names all of them. */
+  bundleObjectsMax: 10_000,
+  /** Maximum number of files in a zip or tar archive with code. The API reads an archive during the submission. */
+  archiveFilesMax: 10_000,
   /** Maximum length of a file's path in a bundle (characters). It leaves room for the path of the cache directory. */
   bundlePathChars: 400,
   /** Maximum length of a virtual environment's path (characters). It is limited because messages contain the path. */

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { chmod, readFile, readdir, writeFile } from 'node:fs/promises';
+import { chmod, readFile, readdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { StoredObject } from '@das/contracts';
 import { FakeClock } from '@das/testing';
@@ -57,6 +57,17 @@ describe('ObjectCache', () => {
     await chmod(path, 0o444);
     expect(await readFile((await (await open()).lease(name)).path, 'utf8')).toBe('content');
     expect(reads).toBe(2);
+  });
+
+  it('fetches an object again after a write to its file while the node runs', async () => {
+    const [name, cache] = [put('content'), await open()];
+    const { path } = await cache.lease(name);
+    await chmod(path, 0o644);
+    await writeFile(path, 'CONTENT');
+    await chmod(path, 0o444);
+    // The clock of the file system can be too coarse to show the write.
+    await utimes(path, 2 ** 31 - 1, 2 ** 31 - 1);
+    expect(await readFile((await cache.lease(name)).path, 'utf8')).toBe('content');
   });
 
   it('reports an object that is damaged in the storage', async () => {

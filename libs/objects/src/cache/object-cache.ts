@@ -28,8 +28,8 @@ export interface ObjectLease {
 
 interface Facts {
   readonly bytes: number;
-  /** Whether this process has checked the digest of the file. */
-  checked: boolean;
+  /** Modification time of the file when this process checked its digest (ms). Undefined before the first check. */
+  checkedMs?: number;
 }
 
 const dataName = 'data';
@@ -49,7 +49,7 @@ export class ObjectCache {
       prefix: 'o-',
       adopt: async (path) => {
         const { size } = await lstat(join(path, dataName));
-        return { bytes: size, facts: { bytes: size, checked: false } };
+        return { bytes: size, facts: { bytes: size } };
       },
       check: (path, facts) => checkFile(join(path, dataName), path.slice(-64), facts),
     });
@@ -82,8 +82,10 @@ export class ObjectCache {
         await mkdir(folder);
         const [object] = await this.options.objects.find([sha256]);
         if (object === undefined) throw createObjectNotFoundFault(sha256);
-        if ((await this.#fetch(object, join(folder, dataName))) === sha256)
-          return { path: folder, bytes: object.bytes, facts: { bytes: object.bytes, checked: true } };
+        if ((await this.#fetch(object, join(folder, dataName))) === sha256) {
+          const { mtimeMs } = await lstat(join(folder, dataName));
+          return { path: folder, bytes: object.bytes, facts: { bytes: object.bytes, checkedMs: mtimeMs } };
+        }
         if (tries < triesMax) continue;
         await this.options.objects.doubt(sha256);
         throw new Fault('OBJECT_DAMAGED', `the stored object ${sha256.slice(0, 12)}… is damaged`, {
@@ -130,8 +132,10 @@ export class ObjectCache {
 }
 
 async function checkFile(path: string, sha256: string, facts: Facts): Promise<void> {
-  const { size, mode } = await lstat(path);
+  const { size, mode, mtimeMs } = await lstat(path);
   if (size !== facts.bytes || mode !== 0o100444) throw new Error('its size or mode has changed');
-  if (!facts.checked && (await hashFile(path)).sha256 !== sha256) throw new Error('its bytes have changed');
-  facts.checked = true;
+  // An earlier time is no sign of a write, because input files get the time of their original.
+  if (facts.checkedMs !== undefined && mtimeMs <= facts.checkedMs) return;
+  if ((await hashFile(path)).sha256 !== sha256) throw new Error('its bytes have changed');
+  facts.checkedMs = mtimeMs;
 }

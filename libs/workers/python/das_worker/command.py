@@ -20,6 +20,7 @@ from .files import File, open_files
 from .hints import NO_MEMORY, explain_command
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full, slice_end
+from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, BadItem, Program, environment, part_environment
 
@@ -55,7 +56,6 @@ class Command:
         self.files = open_files(head)
         self._env = environment(head)
         self.env = self._env
-        link_files(head.get('folder'), '.')
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
             link_files(head.get('folder'), FOLDER)
@@ -133,16 +133,6 @@ class Command:
         except Hopeless as fault:
             return {'fatal': fault.failure()}
         return {}
-
-
-def link_files(folder: str | None, into: str) -> None:
-    """Creates links in the folder `into` to the files and folders that were sent with the command."""
-    if not folder:
-        return
-    for name in os.listdir(folder):
-        link = os.path.join(into, name)
-        if not os.path.lexists(link):
-            os.symlink(os.path.join(folder, name), link)
 
 
 class CommandMapper:

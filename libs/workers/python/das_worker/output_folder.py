@@ -64,6 +64,16 @@ class OutputFolder:
         return enter_and_call
 
 
+def link_files(folder: str | None, into: str) -> None:
+    """Creates links in the folder `into` to the files and folders of a bundle."""
+    if not folder:
+        return
+    for name in os.listdir(folder):
+        link = os.path.join(into, name)
+        if not os.path.lexists(link):
+            os.symlink(os.path.join(folder, name), link)
+
+
 def name_of(item: object) -> str:
     """Returns the name of an item that is a file, or an empty text."""
     if isinstance(item, bytes) and item.startswith(b'{"name":'):

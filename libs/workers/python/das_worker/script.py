@@ -12,6 +12,7 @@ import types
 from . import child_imports, failures, objects, retrying
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
+from .output_folder import link_files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -197,6 +198,7 @@ def load(head: JsonObject, state: State) -> tuple[Script | Command, None] | tupl
         for folder in (head.get('folder'), head.get('files'), head.get('output')):
             if folder and not os.access(folder, os.R_OK | os.X_OK):
                 raise UnreachableError(folder)
+        link_files(head.get('folder'), '.')
         if head.get('command'):
             from .command import Command
 

@@ -18,6 +18,12 @@ const files: Readonly<Record<string, string>> = {
   'data.json': '{"x":[1]}',
   'node_modules/packed/package.json': '{"name":"packed","version":"1.0.0","main":"index.js"}',
   'node_modules/packed/index.js': "exports.packed = 'packed';\n",
+  'node_modules/modern/package.json': '{"type":"module","exports":{"import":"./index.js"}}',
+  'node_modules/modern/index.js': "export default 'modern';\n",
+  'node_modules/native/index.js': "require('./addon.node');\n",
+  'node_modules/native/addon.node': 'not for this platform',
+  'node_modules/chooser/index.js': "throw new Error('no binding');\n",
+  'node_modules/@chooser/win32-ia32/package.json': '{"os":["win32"],"cpu":["ia32"]}',
 };
 
 describe('a script in a bundle', () => {
@@ -31,6 +37,24 @@ describe('a script in a bundle', () => {
     const { worker } = await load({ language: 'javascript', filename, text, folder, params: { one: 1 } });
     return runPart(worker, mapRange(0, 1));
   };
+
+  it('can read its files in the working directory, also in top-level code', async () => {
+    const text = "const text = require('fs').readFileSync('lib/late.mjs', 'utf8');\nexports.map = () => text.length;";
+    expect((await runMap('job.js', text)).lines).toEqual(['18']);
+  });
+
+  it('can import a package that only exports ES modules, and a file of a package without its extension', async () => {
+    const text = "import m from 'modern'; import { packed } from 'packed/index'; export const map = () => m + packed;";
+    expect((await runMap('job.js', text)).lines).toEqual(['"modernpacked"']);
+  });
+
+  it.each([
+    ['native', 'a native addon was built for another platform'],
+    ['chooser', 'the package @chooser/win32-ia32 has native code for win32-ia32, but this node is linux'],
+  ])('has a hint if the package %s is for another platform', async (name, hint) => {
+    const { failures } = await runMap('job.js', `export const map = () => import('${name}');`);
+    expect(failures[0]?.hint).toContain(hint);
+  });
 
   it('can import ES modules, TypeScript, CommonJS, JSON and packages', async () => {
     const { lines, failures } = await runMap(

@@ -9,6 +9,7 @@ const folder = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'nodejs
 /** The worker's modules. The first one is the entry point. */
 const modules = [
   'main',
+  'addons',
   'channel',
   'encode',
   'failures',

@@ -24,6 +24,7 @@ const modules = [
   'objects',
   'files',
   'child_imports',
+  'output_folder',
   'script',
   'pairs',
   'mapping',
@@ -41,7 +42,6 @@ const modules = [
   'overlap_items',
   'state',
   'left_files',
-  'output_folder',
   'main',
 ];
 

@@ -1,0 +1,87 @@
+import { existsSync } from 'node:fs';
+import { readFile, realpath } from 'node:fs/promises';
+import { dirname, join, posix } from 'node:path';
+import { type FoundFile, InvalidBundleError } from '@das/bundles';
+import { limits } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
+import { glob } from 'tinyglobby';
+import { findImports } from './imports.js';
+
+/** The packages of a bundle: the real folder on disk for each path in the bundle. */
+type Layout = Map<string, string>;
+
+/** Dependencies are placed separately. A linked package of a workspace can contain the other two. */
+const ignore = ['node_modules/**', '**/.git/**', '**/.env'];
+
+/** Returns whether a script imports a package that is installed on this machine. @throws file system errors. */
+export const importsPackages = async (script: FoundFile): Promise<boolean> => (await placeImports(script, [])).size > 0;
+
+/**
+ * Returns the files of the packages that a script imports, with their dependencies. `files` are the other files of its bundle. A package
+ * that is not installed is omitted, because it can be optional. Otherwise the worker reports it.
+ * @throws InvalidBundleError; file system errors.
+ */
+export async function findPackageFiles(script: FoundFile, files: readonly FoundFile[]): Promise<FoundFile[]> {
+  const layout = await placeImports(script, files);
+  const found: FoundFile[] = [];
+  // The loop also visits the packages that it adds.
+  for (const [path, real] of layout) {
+    for (const name of await listDependencies(real)) await placeDependency(layout, name, path, real);
+    for (const file of await glob('**', { cwd: real, dot: true, followSymbolicLinks: false, ignore }))
+      found.push({ path: `${path}/${file}`, full: join(real, file) });
+  }
+  return found;
+}
+
+/** A package in a folder of the bundle keeps its path. A package from a folder above the bundle is placed at its top level. */
+async function placeImports(script: FoundFile, files: readonly FoundFile[]): Promise<Layout> {
+  const layout: Layout = new Map();
+  for (const { name, by } of await findImports(script, files)) {
+    const onDisk = listCandidates(dirname(by.full), name);
+    const level = onDisk.findIndex(isPackage);
+    const folder = onDisk[level];
+    const path = listCandidates(posix.dirname(by.path), name)[level] ?? `node_modules/${name}`;
+    if (folder !== undefined) layout.set(path, await realpath(folder));
+  }
+  return layout;
+}
+
+/**
+ * Places a dependency at the top level, or inside the package that needs it if another version is in the way. A bundle has no links, so the
+ * layout on disk cannot be copied: pnpm and workspaces link their packages.
+ */
+async function placeDependency(layout: Layout, name: string, parent: string, parentOnDisk: string): Promise<void> {
+  const folder = listCandidates(parentOnDisk, name).find(isPackage);
+  if (folder === undefined) return;
+  const real = await realpath(folder);
+  const visible = listCandidates(parent, name).find((path) => layout.has(path));
+  if (visible !== undefined && layout.get(visible) === real) return;
+  const path = visible === undefined ? `node_modules/${name}` : `${parent}/node_modules/${name}`;
+  if (path.length > limits.bundlePathChars)
+    throw new InvalidBundleError(
+      `the versions of the package ${name} are nested too deeply`,
+      'fewer versions; run npm dedupe',
+    );
+  layout.set(path, real);
+}
+
+/** Returns the paths at which Node.js looks for a package, the nearest first. */
+function listCandidates(folder: string, name: string): string[] {
+  const above = dirname(folder) === folder ? [] : listCandidates(dirname(folder), name);
+  return [join(folder, 'node_modules', name), ...above];
+}
+
+const isPackage = (folder: string): boolean => existsSync(join(folder, 'package.json'));
+
+async function listDependencies(folder: string): Promise<string[]> {
+  const path = join(folder, 'package.json');
+  try {
+    const json = JSON.parse((await readFile(path, 'utf8')).trim()) as Record<string, object | undefined>;
+    return Object.keys({ ...json['dependencies'], ...json['optionalDependencies'], ...json['peerDependencies'] });
+  } catch (thrown) {
+    throw new InvalidBundleError(
+      `${path} cannot be read: ${getErrorMessage(thrown)}`,
+      'intact packages; run npm install',
+    );
+  }
+}
