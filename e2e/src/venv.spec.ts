@@ -29,9 +29,18 @@ describe('jobs with a virtual environment', () => {
   beforeAll(async () => {
     await chmod(folder, 0o755);
     await mkdir(join(folder, 'permitted'));
+    await mkdir(join(folder, 'project'));
     await createVenv(green);
   });
-  const running = clusterForTests({ nodes: 2, slots: 1, env: { DAS_SCRIPT_READ_PATHS: join(folder, 'permitted') } });
+  const running = clusterForTests({
+    nodes: 2,
+    slots: 1,
+    env: {
+      DAS_SCRIPT_READ_PATHS: join(folder, 'permitted'),
+      DAS_ALLOW_READ: join(folder, 'project'),
+      DAS_ALLOW_OWN: 'false',
+    },
+  });
   const job = (venv: string, items: number) => ({
     code: script(text),
     venv,
@@ -71,7 +80,7 @@ describe('jobs with a virtual environment', () => {
   });
 
   describe('on the command line', () => {
-    const project = join(folder, 'permitted', 'project');
+    const project = join(folder, 'project');
     const env = { VIRTUAL_ENV: '', CONDA_PREFIX: '', PIP_NO_INDEX: '1', PIP_FIND_LINKS: project };
     const run = (line: string) => startLine(running, project, `PATH=/usr/bin:/bin; ${line}`, [], { env }).ended;
     beforeAll(() =>
@@ -96,6 +105,16 @@ describe('jobs with a virtual environment', () => {
       expect(missing).toMatchObject({ code: 0, stderr: expect.stringMatching(/instead of the active.*nowhere/) });
     });
 
+    it('get no other folder through pyvenv.cfg, but those that they request', async () => {
+      await writeFiles(await createVenv(join(project, 'forged')), { 'pyvenv.cfg': `home = ${project}/bin\n` });
+      expect((await run('das run prefix.py --venv forged')).stderr).toContain('scripts may not read the Python');
+      await createVenv(join(project, 'own'));
+      await writeFiles(project, {
+        'list.py': `import colours, os\ndef main(params): return sorted(os.listdir("${project}"))\n`,
+      });
+      expect((await run('das run list.py --venv own --read wheel')).stdout).toBe('"own"\n"wheel"\n');
+    });
+
     it('succeed if the user follows the hints for a module and for a package', async () => {
       await run('cd wheel && python3 -m zipfile -c ../shades-1-py3-none-any.whl *');
       const first = 'das run job.py --retries 0';
@@ -113,7 +132,7 @@ describe('jobs with a virtual environment', () => {
       problem: {
         code: 'VENV_UNAVAILABLE',
         field: 'venv',
-        hint: expect.stringContaining('DAS_SCRIPT_READ_PATHS'),
+        hint: expect.stringContaining(`--allow-read ${outside}`),
         detail: `no node can use the virtual environment: ${words('node-2')}; ${words('node-1')}`,
       },
     });

@@ -20,7 +20,6 @@ import {
   WorkerPool,
   WorkerPools,
   findNode,
-  findVenv,
   probeWorker,
   getWorkerModules,
 } from '@das/workers';
@@ -28,9 +27,11 @@ import type { CgroupLimit } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { type ExecutorConfig, getCodeCacheFolder } from './config.js';
+import type { FolderAccess } from './folders/folder-access.js';
+import { findPermittedVenv, withVenvFolders } from './folders/venv-access.js';
 import { openGpus } from './gpus.js';
 import { readNodeLimits } from './node-limits.js';
-import { checkSharedFolders } from './shared-folders.js';
+import { checkSharedFolders, openFolderAccess } from './shared-folders.js';
 
 type WorkersContext = Pick<ServiceContext, 'node' | 'clock' | 'env' | 'createId' | 'log'>;
 
@@ -41,6 +42,7 @@ export class ScriptWorkers {
     readonly sandbox: Sandbox,
     /** The interpreter for Python scripts. */
     readonly python: FoundPython,
+    readonly folders: FolderAccess,
     private readonly reaper: WorkerReaper,
   ) {}
 
@@ -71,15 +73,22 @@ export class ScriptWorkers {
       sandbox = await openSandboxFor(context, config, folder, python, forPython);
       logSandbox(context, sandbox, { python: python.path, version: python.version, slots, ...node });
       const { launcher } = sandbox;
+      const folders = await openFolderAccess(config, env, context.node, sandbox.layer);
       const pool = new WorkerPool({ ...forPython, launcher, slots });
       const forNode = { ...start, runtime: new NodeRuntime(node.path), launcher, slots, atRest: 1 };
       const families = [
         { languages: ['python', 'command'], pool },
         { languages: ['javascript', 'wasm'], pool: new WorkerPool(forNode), missing: node.missing },
       ] as const;
-      pools = new WorkerPools(families, clock, onFault, createVenvPools(start, sandbox, slots), gpus.all.length);
+      pools = new WorkerPools(
+        families,
+        clock,
+        onFault,
+        createVenvPools(start, sandbox, folders, slots),
+        gpus.all.length,
+      );
       await pools.open();
-      return new ScriptWorkers(pools, sandbox, python, reaper);
+      return new ScriptWorkers(pools, sandbox, python, folders, reaper);
     } catch (error) {
       await pools?.close();
       await sandbox?.close();
@@ -103,16 +112,21 @@ export class ScriptWorkers {
 
 /**
  * Creates the pools for virtual environments. The pool of an environment starts with the first job that needs it. Scripts can use only
- * environments that they can read in the sandbox.
+ * environments that they can read in the sandbox, or that the node permits for `--read`.
  */
 function createVenvPools(
   start: Omit<StartOptions, 'runtime' | 'launcher'> & { readonly gpus: GpuAllocator },
   { launcher, readable }: Sandbox,
+  folders: FolderAccess,
   slots: number,
 ): VenvPools {
-  const toStartOptions = (venv: Venv): StartOptions => ({ ...start, launcher, runtime: new VenvRuntime(venv) });
+  const toStartOptions = (venv: Venv): StartOptions => ({
+    ...start,
+    launcher: withVenvFolders(launcher, venv, folders),
+    runtime: new VenvRuntime(venv),
+  });
   return new VenvPools({
-    find: (folder) => findVenv(folder, readable),
+    find: (folder) => findPermittedVenv(folder, readable, folders),
     createPool: (venv) => new WorkerPool({ ...toStartOptions(venv), gpus: start.gpus, slots, atRest: 0 }),
     probe: (venv, signal) => probeWorker(toStartOptions(venv), signal),
     clock: start.clock,

@@ -47,7 +47,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'text',
     placeholder: 'dir',
     group: 'code',
-    help: 'virtual or conda environment for the script: a folder on the nodes that scripts can read (DAS_SCRIPT_READ_PATHS)',
+    help: 'virtual or conda environment for the script: a folder that the nodes permit for --read',
     fallback: 'none',
     needs: 'python',
   }),

@@ -43,6 +43,7 @@ export type {
 } from './ports/runtime.js';
 export { probeWorker } from './pool/probe-worker.js';
 export { type Venv, findVenv } from './python/find-venv.js';
+export { VenvClosedError } from './python/venv-errors.js';
 export { VenvRuntime } from './python/venv-runtime.js';
 export { findNode } from './nodejs/find-nodejs.js';
 export { NodeRuntime } from './nodejs/nodejs-runtime.js';

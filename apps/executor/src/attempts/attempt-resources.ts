@@ -24,7 +24,6 @@ import { readNodeLimits } from '../node-limits.js';
 import { OutputBudget } from '../output/output-budget.js';
 import { StartTimes } from '../rate/start-times.js';
 import { ScriptWorkers, describeWeakSandbox } from '../script-workers.js';
-import { openFolderAccess } from '../shared-folders.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogs } from './job-logs.js';
 import { ScriptVariables } from './script-variables.js';
@@ -112,7 +111,7 @@ export class AttemptResources {
       sandbox: sandbox.layer,
       limits,
       slots: settings.DAS_SLOTS,
-      folders: await openFolderAccess(settings, env, node, sandbox.layer),
+      folders: this.#workers.folders,
       locks,
       starts: new StartTimes(store, clock),
       code,

@@ -37,6 +37,12 @@ export class FolderAccess {
     return (await this.#examine(request)).refusal;
   }
 
+  /** Like {@link check} for one path to read, which does not have to exist. */
+  async checkRules(as: string): Promise<FolderRefusal | undefined> {
+    const hidden = await resolveAll(this.rules.hidden);
+    return findRefusal({ field: 'read', as, path: await resolveLinks(as) }, { ...this.rules, hidden });
+  }
+
   /**
    * Returns the folders for a new worker of a job. Creates the writable ones that are missing.
    * @throws NodeIncompatibleError if this node refuses the request; NotStartedError.

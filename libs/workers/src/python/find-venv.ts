@@ -2,13 +2,20 @@ import { dirname, join } from 'node:path';
 import type { NodeIncompatibleError } from '../ports/errors.js';
 import { type VisiblePath, resolveVisiblePath } from '@das/sandbox';
 import { findCondaEdition, readVenvConfig } from './venv-config.js';
-import { createNotReadableError, createNotFoundError, createIncompatibleError } from './venv-errors.js';
+import {
+  VenvClosedError,
+  createOutsideLinkError,
+  createNotFoundError,
+  createIncompatibleError,
+} from './venv-errors.js';
 
 /** A virtual environment. The paths are valid for scripts on this node. */
 export interface Venv {
   readonly folder: string;
   readonly interpreter: string;
   readonly isConda?: boolean;
+  /** Folders that its workers need, and that other workers cannot read. */
+  readonly reads?: readonly string[];
   /** Identifies the environment in its current state. Changes when the environment is created again. */
   readonly key: string;
 }
@@ -25,7 +32,7 @@ export async function findVenv(folder: string, readable: readonly string[] | und
   const at = requireVisible(
     await resolveVisiblePath(folder, readable),
     createNotFoundError(folder),
-    createNotReadableError(`the virtual environment ${folder}`, folder),
+    new VenvClosedError(`the virtual environment ${folder}`, folder),
   );
   const conda = await findCondaEdition(folder, readable);
   if (conda !== undefined) return findConda(folder, at, conda, readable);
@@ -46,7 +53,7 @@ async function findConda(
   const real = requireVisible(
     await resolveVisiblePath(join(folder, name), readable),
     createIncompatibleError(`the conda environment ${folder} has no Python`, `run conda install -p ${folder} python`),
-    createNotReadableError(`the Python of the conda environment ${folder}`, 'the folder that it links to'),
+    createOutsideLinkError(`the Python of the conda environment ${folder}`),
   );
   return { folder: at, interpreter: join(at, name), isConda: true, key: JSON.stringify([at, real, ...edition]) };
 }
@@ -82,7 +89,7 @@ function requireBase(folder: string, given: string, visible: VisiblePath | undef
     'install that Python, or create the environment again with a Python of the node (python3 -m venv --clear)';
   const missing = createIncompatibleError(`the Python that ${folder} was created from does not exist: ${path}`, hint);
   const what = `the Python that the virtual environment ${folder} was created from`;
-  return requireVisible(visible ?? { kind: 'missing', path }, missing, createNotReadableError(what, dirname(home)));
+  return requireVisible(visible ?? { kind: 'missing', path }, missing, new VenvClosedError(what, dirname(home)));
 }
 
 function requireVisible(visible: VisiblePath, missing: NodeIncompatibleError, refused: NodeIncompatibleError): string {

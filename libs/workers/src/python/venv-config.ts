@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isMissing, createTemporaryError, resolveVisiblePath } from '@das/sandbox';
-import { createNotReadableError, createNotVenvError } from './venv-errors.js';
+import { createOutsideLinkError, createNotVenvError } from './venv-errors.js';
 
 /** The data from the file `pyvenv.cfg` that the node needs. */
 export interface VenvConfig {
@@ -65,8 +65,7 @@ export async function findCondaEdition(
 async function checkReadable(path: string, folder: string, readable: readonly string[] | undefined): Promise<void> {
   const { kind } = await resolveVisiblePath(path, readable);
   if (kind === 'missing') throw createNotVenvError(folder, `it has no ${name}`);
-  if (kind === 'closed')
-    throw createNotReadableError(`the ${name} of the virtual environment ${folder}`, 'the folder that it links to');
+  if (kind === 'closed') throw createOutsideLinkError(`the ${name} of the virtual environment ${folder}`);
 }
 
 async function read(handle: FileHandle, folder: string): Promise<VenvConfig> {

@@ -19,12 +19,22 @@ export const createNotVenvError = (folder: string, reason: string): NodeIncompat
     'specify the folder that python3 -m venv or conda created',
   );
 
-/** Returns the error for a path that scripts are not allowed to read. `folder`: the folder that must be added to the setting. */
-export const createNotReadableError = (what: string, folder: string): NodeIncompatibleError =>
-  createIncompatibleError(
-    `scripts may not read ${what}`,
-    `the operator of the node can permit it with DAS_SCRIPT_READ_PATHS: add ${folder} or one of its parent folders, and restart the node`,
-  );
+const formatReadHint = (folder: string): string =>
+  `the operator of the node can permit it with DAS_SCRIPT_READ_PATHS: add ${folder} or one of its parent folders, and restart the node`;
+
+/** Scripts are not allowed to read `folder`, which contains the environment or its installation of Python. */
+export class VenvClosedError extends NodeIncompatibleError {
+  constructor(
+    what: string,
+    readonly folder: string,
+  ) {
+    super('VENV_UNAVAILABLE', `scripts may not read ${what}`, formatReadHint(folder));
+  }
+}
+
+/** Returns the error for a file of an environment that is a link to a place that scripts cannot read. */
+export const createOutsideLinkError = (what: string): NodeIncompatibleError =>
+  createIncompatibleError(`scripts may not read ${what}`, formatReadHint('the folder that it links to'));
 
 /** Returns the error for an environment whose interpreter failed in a test. `output`: the output of the interpreter. */
 export const createNotRunnableError = (folder: string, output: string): NodeIncompatibleError =>
