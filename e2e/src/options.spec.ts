@@ -355,6 +355,12 @@ describe('the files of --file-columns', () => {
     );
   });
 
+  it('are equal for --reuse if only their time has changed', async () => {
+    await das('run', 'size.py', ...table, 'data,index');
+    await writeFiles(folder, { 'lab/a/x.bin.idx': 'i', 'b/x.bin': 'cc' });
+    expect((await das('run', 'size.py', ...table, 'data,index', '--reuse', 'last')).err).toContain('2 of 3 items');
+  });
+
   it('must exist, like their columns', async () => {
     expect((await das('run', 'size.py', ...table, 'date')).err).toContain('id, data, index');
     expect((await das('run', 'size.py', ...table, 'id')).err).toContain('lab/one is not a file');

@@ -15,7 +15,7 @@ const errorField = '$error';
 
 /** Returns the fields of a value. A value that is no object has one field. */
 const toFields = (json: string | undefined, name: string): Fields =>
-  json === undefined ? new Map() : (listMembers(json) ?? new Map([[name, json.trim()]]));
+  json === undefined ? new Map<string, string>() : (listMembers(json) ?? new Map([[name, json.trim()]]));
 
 function rename(name: string, isTaken: (name: string) => boolean): string {
   while (isTaken(name)) name = `result.${name}`;
