@@ -26,12 +26,12 @@ export const inputFlags: Flags = {
     '--files <paths...>':
       'files of any size, folders or quoted patterns; each file is one item; - reads their names from standard input',
     '--range <a:b>': 'integers a to b-1 as input items, e.g. 0:1000',
+  },
+  input: {
     '--grid <name=values>': [
       'values of a field, as a,b,c or from:to; can be repeated; the items are objects with all combinations',
       collect,
     ],
-  },
-  input: {
     '--format <format>':
       'how the files contain the items: ndjson (a JSON value on each line), json (one array), csv (rows) or lines (text) (default: auto, detected)',
     '--delimiter <char>': 'character between the fields of a table, or tab (default: detected)',
