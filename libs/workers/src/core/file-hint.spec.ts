@@ -9,6 +9,7 @@ describe('the hint for a path', () => {
   it.each([
     [missing('data/a.csv'), '', '--include data/a.csv'],
     ["Error: ENOENT: no such file or directory, open '/code/a.csv'", '', '--include a.csv'],
+    ["OSError: [Errno 30] Read-only file system: 'data/new'", '', 'write to a path that is not among them'],
     [missing('/srv/my data/a.csv'), '', "--read '/srv/my data'"],
     [missing('/srv/data'), 'os.listdir(folder)', '--read /srv/data'],
     [missing('/home/me/a.csv'), '', '--read /home/me/a.csv'],

@@ -60,6 +60,8 @@ function explainPath(given: string, access: Access, view: FileView): string | un
   const isInCode = view.code !== undefined && isInside(given, view.code);
   if (isInCode || !given.startsWith('/')) {
     const name = isInCode ? given.slice(`${view.code}/`.length) : given;
+    if (!isMissing && isWrite && view.code !== undefined)
+      return 'included files and folders are read-only: write to a path that is not among them';
     return isMissing && !isWrite
       ? `the job has only the files that are sent with it: --include ${quote(name)}`
       : undefined;
