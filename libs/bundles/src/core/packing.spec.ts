@@ -1,11 +1,11 @@
 import { chooseObjects } from './packing.js';
 
 const mib = 1024 * 1024;
-const choose = (sizes: Record<string, number>, entry?: string): string[] =>
+const choose = (sizes: Record<string, number>): string[] =>
   [
     ...chooseObjects(
       Object.entries(sizes).map(([path, bytes]) => ({ path, bytes })),
-      entry,
+      (path) => /\.(py|js)$/.test(path),
     ),
   ].sort();
 const createMany = (count: number): Record<string, number> =>
@@ -13,9 +13,9 @@ const createMany = (count: number): Record<string, number> =>
 
 describe('chooseObjects', () => {
   it('chooses large files, but no sources that a node must parse', () => {
-    const sources = { job: 2 * mib, 'lib.py': 2 * mib, 'requirements.txt': 2 * mib };
+    const sources = { 'lib.py': 2 * mib, 'requirements.txt': 2 * mib };
     const others = { small: mib, large: mib + 1, 'node_modules/a/b.js': 2 * mib };
-    expect(choose({ ...sources, ...others }, 'job')).toEqual(['large', 'node_modules/a/b.js']);
+    expect(choose({ ...sources, ...others })).toEqual(['large', 'node_modules/a/b.js']);
   });
 
   it('chooses small files when the pack is full', () =>

@@ -1,4 +1,4 @@
-import { detectLanguage, limits } from '@das/contracts';
+import { limits } from '@das/contracts';
 import { type BundleFile, InvalidBundleError, checkObjectCount, quotePath } from './manifest.js';
 import { comparePaths } from './paths.js';
 import { requirementsFile } from './requirements.js';
@@ -13,11 +13,9 @@ const packedFileBytesMax = 1024 * 1024;
  * Source files are packed first and in any size, because a node parses them without the objects.
  * @throws InvalidBundleError if a file is too large for an object, or if there are too many objects.
  */
-export function chooseObjects(files: readonly SizedFile[], entry?: string): ReadonlySet<string> {
+export function chooseObjects(files: readonly SizedFile[], isScript: (path: string) => boolean): ReadonlySet<string> {
   const isSource = (path: string): boolean =>
-    path === entry ||
-    path === requirementsFile ||
-    (detectLanguage(path) !== undefined && !/(?:^|\/)node_modules\//.test(path));
+    path === requirementsFile || (isScript(path) && !/(?:^|\/)node_modules\//.test(path));
   const sorted = files
     .map(({ path, bytes }) => ({ path, bytes, isData: !isSource(path) }))
     .sort((a, b) => Number(a.isData) - Number(b.isData) || a.bytes - b.bytes || comparePaths(a.path, b.path));

@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
+import { detectLanguage } from '@das/contracts';
 import { type Bundle, type InputFile, createBundle } from '../bundle.js';
 import { type BundleFile, checkCount } from '../core/manifest.js';
 import { chooseObjects } from '../core/packing.js';
@@ -30,7 +31,7 @@ export async function readBundle(found: readonly FoundFile[], entry?: string): P
       return { path, full, bytes: size, executable: (mode & 0o100) !== 0 };
     }),
   );
-  const chosen = chooseObjects(files, entry);
+  const chosen = chooseObjects(files, (path) => path === entry || detectLanguage(path) !== undefined);
   const inputs: Array<InputFile | BundleFile> = [];
   const objects: Array<LocalBundle['objects'][number]> = [];
   for (const { path, full, executable } of files) {
