@@ -31,7 +31,10 @@ beforeAll(() => {
   chmodSync(folder, 0o755);
   execFileSync('/usr/bin/python3', ['-m', 'venv', '--without-pip', venv]);
 });
-const running = clusterForTests({ nodes: 1, env: { DAS_LABELS: 'zone=a', DAS_SCRIPT_READ_PATHS: venv } });
+const running = clusterForTests({
+  nodes: 1,
+  env: { DAS_LABELS: 'zone=a', DAS_GPUS: '0', DAS_SCRIPT_READ_PATHS: venv },
+});
 
 const scriptText = 'def map(item):\n    open("made.txt", "w").write("new")\n    return item\n';
 const reduceText = `${scriptText.replace('return item', 'yield item, 1')}def reduce(key, values): return 1\ndef gather(results): return 1\n`;
@@ -126,7 +129,7 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
 const smallSamples: Record<string, (typeof samples)[OptionUnit]> = {
   '--item-output': ['3M', 3 * 2 ** 20],
   '--cpus': ['2', 2],
-  '--gpus': ['0', 0],
+  '--gpus': ['1', 1],
 };
 
 function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField): Case {
