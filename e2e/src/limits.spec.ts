@@ -149,7 +149,7 @@ def map(x):
 
   async function run(items: number, options: JobOptions = {}): Promise<Span[]> {
     const job = await running.runJob({ code, input: { range: [0, items] }, itemsPerPart: 1, ...options });
-    return parseLines(await running.node(1).results(job.id)) as Span[];
+    return parseLines<Span>(await running.node(1).results(job.id));
   }
   const listNeighbors = (span: Span, all: Span[]): Span[] =>
     all.filter((other) => other !== span && other.start < span.end && span.start < other.end);
