@@ -231,7 +231,11 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       one.check(stored);
       expect(await end(getId(await das('retry', id, '--detach')))).toEqual(stored);
       const { items: _, ...submission } = stored;
-      const draft = createDraft({ ...submission, envFrom: id }, optionFields, { id, name: kind, failed: 0 });
+      const draft = createDraft({ ...submission, envFrom: id as JobView['id'] }, optionFields, {
+        id,
+        name: kind,
+        failed: 0,
+      });
       const clone = await running.node(1).submit({ ...toSpec(draft, optionFields), input: { job: id, retry: 'all' } });
       expect(await end(clone.id)).toEqual(stored);
     });

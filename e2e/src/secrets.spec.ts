@@ -54,7 +54,13 @@ describe('the value of a variable', () => {
   it('is hidden in logs and failures, and is copied for retries and clones', async () => {
     const node = running.node(1);
     const submit = (text: string, API_KEY: string, key: string) => {
-      const upload = { code: script(text), env: { API_KEY }, input: { range: [0, 2] }, retries: 0, tolerate: 1 };
+      const upload = {
+        code: script(text),
+        env: { API_KEY },
+        input: { range: [0, 2] as [number, number] },
+        retries: 0,
+        tolerate: 1,
+      };
       return node.call(api.submitJob, {}, { upload, headers: { 'idempotency-key': key } });
     };
     const { id } = await submit(careless, secret, 'one');

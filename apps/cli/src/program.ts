@@ -51,6 +51,7 @@ export function buildProgram(io: ProcessIo, version: string): Command {
       await runWithCluster(given, this.name(), (context) => action(context, this.args[0] ?? '', this.args));
     };
   addClusterCommands(program, bindAction);
+  addStatusCommands(program, bindAction);
   addMembershipCommands(program, bindAction);
   runCommands(program, bindAction);
   addJobCommands(program, bindAction);
@@ -114,6 +115,9 @@ function addClusterCommands(program: Command, bound: Bind): void {
     .option('--reset', resetHelp)
     .action(bound(joinCluster));
   program.command('down').description('stop the local cluster').action(bound(stopCluster));
+}
+
+function addStatusCommands(program: Command, bound: Bind): void {
   program
     .command('status')
     .description('show the nodes, the leader and the number of running jobs')

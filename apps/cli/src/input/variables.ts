@@ -56,7 +56,7 @@ function completeEntry([name, given]: Entry, env: ProcessIo['env'], field: strin
 
 /** One entry of a file, a comment or an empty line. A value in quotes can have several lines. */
 const entryPattern =
-  /[ \t]*(?:(?:export[ \t]+)?(\w+)(?:[ \t]*=(?:[ \t]*"((?:[^"\\]|\\[^])*)"|[ \t]*'([^']*)'|(?![ \t]*["'])(.*?)))?)?(?:(?:^|[ \t]+)#.*)?[ \t]*(?:\r?\n|(?![^]))/gmy;
+  /[ \t]*(?:#.*|(?:export[ \t]+)?(\w+)[ \t]*(?:=[ \t]*(?:"((?:[^"\\]|\\[\s\S])*)"|'([^']*)')[ \t]*(?:#.*)?|=(?![ \t]*["'])(.*))?)?(?:\r?\n|$)/gy;
 
 /** The parser of Node.js is not used, because it skips invalid lines silently, and cuts a password at its first `#`. */
 function parseEnvFile(text: string, file: string): Entry[] {
@@ -69,6 +69,6 @@ function parseEnvFile(text: string, file: string): Entry[] {
     });
   return matches.flatMap(([, name, double, single, plain]): Entry[] => {
     const unescaped = double?.replaceAll(/\\([n"\\$])/g, (_, sign: string) => (sign === 'n' ? '\n' : sign));
-    return name === undefined ? [] : [[name, unescaped ?? single ?? plain?.trim()]];
+    return name === undefined ? [] : [[name, unescaped ?? single ?? plain?.replace(/\s#.*/, '').trim()]];
   });
 }

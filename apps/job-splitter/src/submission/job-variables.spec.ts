@@ -21,7 +21,7 @@ describe('the variables of a job', () => {
     const old = await submit({ A: 'a', B: 'b', C: 'c' });
     const copy = await submit({ A: null, B: '' }, old);
     expect(variables.haveEqualValues(copy, await submit({ B: '', A: 'a' }))).toBe(true);
-    for (const env of [{ A: 'a', B: 'b' }, { A: 'a' }, undefined])
+    for (const env of [{ A: 'a', B: 'b' }, { A: 'a' }, undefined] as (Env | undefined)[])
       expect(variables.haveEqualValues(copy, await submit(env))).toBe(false);
     expect(variables.haveEqualValues(await submit({}), await submit())).toBe(true);
   });

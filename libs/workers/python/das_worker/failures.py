@@ -125,7 +125,12 @@ def hint_of(thrown: BaseException) -> str | None:
         return 'the worker reached its memory limit; use less memory'
     if isinstance(thrown, RecursionError):
         return 'nested too deeply'
-    return explain_map(thrown) or explain_variable(thrown) or explain_import(thrown) or explain_file(thrown, starts_a_process(thrown))
+    return (
+        explain_map(thrown)
+        or explain_variable(thrown)
+        or explain_import(thrown)
+        or explain_file(thrown, starts_a_process(thrown))
+    )
 
 
 def describe(thrown: BaseException, message: str | None = None, with_traceback: bool = True) -> JsonObject:
