@@ -69,7 +69,7 @@ export const jobOptionsSchema = z.strictObject({
   cpus: defineOption(z.int().min(1).max(4096), {
     flag: '--cpus',
     unit: 'count',
-    group: 'common',
+    group: 'scheduling',
     help: 'number of slots that each worker occupies, and the value of OMP_NUM_THREADS',
     fallback: '1',
     needs: 'native',
@@ -77,7 +77,7 @@ export const jobOptionsSchema = z.strictObject({
   gpus: defineOption(z.int().min(0).max(64), {
     flag: '--gpus',
     unit: 'count',
-    group: 'common',
+    group: 'scheduling',
     help: 'number of GPUs that each worker has for itself',
     fallback: '0',
     needs: 'native',
@@ -85,7 +85,7 @@ export const jobOptionsSchema = z.strictObject({
   read: defineOption(nodePathsSchema, {
     flag: '--read',
     unit: 'paths',
-    group: 'common',
+    group: 'code',
     help: 'folders or files of the nodes that the job may read, at the same path',
     fallback: 'none',
     needs: 'native',
@@ -93,7 +93,7 @@ export const jobOptionsSchema = z.strictObject({
   write: defineOption(nodePathsSchema, {
     flag: '--write',
     unit: 'paths',
-    group: 'common',
+    group: 'code',
     help: 'folders of the nodes that the job may read and write, at the same path; a missing folder is created',
     fallback: 'none',
     needs: 'native',

@@ -10,7 +10,11 @@ describe('a node permits the folders of its user only in a cluster on loopback',
   ])('%j: %s', (more, expected) => {
     const node = { name: 'a', index: 0, home: '/h', tokenFile: '/h/token' };
     const options = { home: '/h', nodes: ['a'], env: {}, ...more };
-    const env = createNodeEnvironment(options, node, { natsUrl: 'nats://a:1', databaseUrl: undefined });
+    const env = createNodeEnvironment(
+      options,
+      { ...node, gpus: [] },
+      { natsUrl: 'nats://a:1', databaseUrl: undefined },
+    );
     expect(env['DAS_ALLOW_OWN']).toBe(expected);
   });
 });
