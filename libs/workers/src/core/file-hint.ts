@@ -16,7 +16,7 @@ const reason = '(no such file or directory|directory nonexistent|permission deni
 /** The reason before the path, as Python and Node.js report it. */
 const reasonFirst = new RegExp(`${reason}(?::|, \\w+) ['"]([^'"]+)['"]`, 'i');
 /** The path before the reason, as most programs report it: `cat: /a: …`, `ls: cannot access '/a': …`, `cannot create /a: …`. */
-const pathFirst = new RegExp(`(?:['"‘]([^'"‘’]+)['"’]|([^\\s'"]+)): ${reason}`, 'i');
+const pathFirst = new RegExp(`(?:['"‘]([^'"‘’]+)['"’]|(?<![^\\s'"])([^\\s'"]+)): ${reason}`, 'i');
 /** An error does not say whether a file was opened for writing. These words in the failing lines suggest it. */
 const writing =
   /,\s*(?:mode=)?['"][wax][bt+]*['"]|open\(['"][wax]b?['"]\)|\b(?:write_?(?:text|bytes|file)|appendFile|createWriteStream|mkdir|makedirs|save\w*\(|to_(?:csv|json|parquet)|cannot (?:create|touch)|tee:)/i;
@@ -24,10 +24,13 @@ const writing =
 const tooWide = /^(?:|~|\/tmp|\/root|\/home\/[^/]+)$/;
 
 const isInside = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`);
-const quote = (path: string): string =>
-  path.replace(/^(~\/)?(.*[^\w/.@%+=:,~-].*)$/s, (_, home = '', rest: string) => {
-    return `${home}'${rest.replaceAll("'", String.raw`'\''`)}'`;
-  });
+
+/** Returns a path as one word of a shell. A leading `~/` stays outside of the quotes, so that the shell expands it. */
+function quote(path: string): string {
+  if (!/[^\w/.@%+=:,~-]/.test(path)) return path;
+  const home = path.startsWith('~/') ? '~/' : '';
+  return `${home}'${path.slice(home.length).replaceAll("'", String.raw`'\''`)}'`;
+}
 
 /** Adds the option that helps to a failure about a path, unless it has a hint. Reads its text, so that it works for all languages. */
 export function addFileHint(failure: ScriptFailure, view: FileView): ScriptFailure {
