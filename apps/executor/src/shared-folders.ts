@@ -50,6 +50,7 @@ export function openFolderAccess(
     write: [...config.DAS_ALLOW_WRITE, ...config.DAS_SCRIPT_WRITE_PATHS],
     hidden: [...outer, ...secrets, ...['.ssh', '.config/das', '.local/state/das'].map((name) => join(home, name))],
     canHide: sandbox === 'bwrap',
+    mounted: { readable: [...systemPaths, ...config.DAS_SCRIPT_READ_PATHS], writable: config.DAS_SCRIPT_WRITE_PATHS },
   };
   return FolderAccess.open(rules, home);
 }

@@ -18,7 +18,8 @@ beforeAll(() => {
 const open = (rules: Partial<FolderRules> = {}): Promise<FolderAccess> => {
   const hidden = ['me/.ssh', 'me/.config/das', 'linked/.ssh'].map(at);
   const base = { permitsOwn: false, read: [at('in')], write: [at('out')], hidden, canHide: true };
-  return FolderAccess.open({ ...base, ...rules }, at('me'));
+  const mounted = { readable: [], writable: [] };
+  return FolderAccess.open({ ...base, mounted, ...rules }, at('me'));
 };
 const own = { permitsOwn: true };
 
@@ -67,6 +68,19 @@ describe('the folders of a job', () => {
     const { shown, hidden } = await (await open(own)).grant('j', { write: [at('me')], read: [at('me/.config')] });
     expect(shown).toEqual(['me', 'me/.config'].map((path) => ({ path: at(path), isWritable: true })));
     expect(hidden.map(({ path }) => path)).toEqual([at('me/.ssh'), at('me/.config/das')]);
+  });
+
+  it('are not mounted within another folder at a path that a job can replace by a link', async () => {
+    const refusal = { field: 'write', message: expect.stringContaining('could replace') };
+    const [access, write] = [await open({ read: [root] }), [at('out/a/b')]];
+    expect(await access.check({ read: [at('out')], write })).toMatchObject(refusal);
+    expect(await (await open({ mounted: { readable: [root], writable: [] } })).check({ write })).toMatchObject(refusal);
+    expect(await access.check({ read: [root], write: [at('out'), ...write] })).toBeUndefined();
+  });
+
+  it('are not mounted again if all workers have them', async () => {
+    const access = await open({ mounted: { readable: [at('in')], writable: [at('out')] } });
+    expect((await access.grant('j', { read: [at('in/a')], write: [at('out/again')] })).shown).toEqual([]);
   });
 
   it('are created for writing, also by two workers at once', async () => {

@@ -14,7 +14,7 @@ import {
   resolveLinks,
 } from '@das/sandbox';
 import { NodeIncompatibleError } from '@das/workers';
-import { type FolderRules, type WantedFolder, findRefusal } from './folder-rules.js';
+import { type FolderRules, type WantedFolder, findRefusal, findUnsafeMount, isMounted } from './folder-rules.js';
 
 /** Decides which folders of this node a job gets for `--read` and `--write`. */
 export class FolderAccess {
@@ -60,7 +60,9 @@ export class FolderAccess {
     // A mount cannot be renamed. Otherwise a job could move a hidden place to a path that the next job sees.
     const pinned = inner.flatMap(listParents).filter(isWritable);
     const toShown = (path: string): ShownFolder => ({ path, isWritable: isWritable(path) });
-    const paths = [...listOutermost(wanted.map(({ path }) => path)), ...listOutermost(writable), ...pinned];
+    const outermost = [...listOutermost(wanted.map(({ path }) => path)), ...listOutermost(writable)];
+    // A job could redirect a mount within another one.
+    const paths = [...outermost.filter((path) => !isMounted(this.rules, path, isWritable(path))), ...pinned];
     const existing = inner.filter((path) => existsSync(path));
     return {
       job,
@@ -80,7 +82,7 @@ export class FolderAccess {
         findRefusal(one, { ...this.rules, hidden }) ?? (await checkAccess(one)) ?? (await this.#checkLinks(one));
       if (refusal !== undefined) return { wanted, hidden, refusal };
     }
-    return { wanted, hidden };
+    return { wanted, hidden, refusal: findUnsafeMount(wanted, this.rules) };
   }
 
   /** A job that replaces a link to a hidden place would reveal the target to the next job. */

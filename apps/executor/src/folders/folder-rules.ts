@@ -1,5 +1,5 @@
 import type { FolderRefusal } from '@das/contracts';
-import { isInsideFolder, ownPaths, workerHome } from '@das/sandbox';
+import { isInsideFolder, listOutermost, ownPaths, workerHome } from '@das/sandbox';
 
 /** What a node permits. No path contains a link. */
 export interface FolderRules {
@@ -11,6 +11,8 @@ export interface FolderRules {
   readonly hidden: readonly string[];
   /** The sandbox can hide a place within a folder that it shows. */
   readonly canHide: boolean;
+  /** The folders that every worker has without a request, at the paths at which it sees them. */
+  readonly mounted: { readonly readable: readonly string[]; readonly writable: readonly string[] };
 }
 
 /** One path of `--read` or `--write`. `as` is the text of the job, and `path` the place to which its links lead. */
@@ -47,6 +49,31 @@ export function findRefusal({ field, as, path }: WantedFolder, rules: FolderRule
     `contains ${inner}, which only the sandbox bwrap can hide`,
     `name the folders or files in ${as} that the job needs`,
   );
+}
+
+/** Returns true if every worker already has a path with this access. */
+export const isMounted = ({ mounted }: FolderRules, path: string, isWritable: boolean): boolean =>
+  [...mounted.writable, ...(isWritable ? [] : mounted.readable)].some((folder) => isInsideFolder(path, folder));
+
+/**
+ * Refuses a writable folder within a read-only one if other jobs can change the path to it. Bubblewrap follows links on the way to a mount
+ * point. So such a job could place its own files over the libraries of the fork server, which has more rights than a worker.
+ */
+export function findUnsafeMount(wanted: readonly WantedFolder[], rules: FolderRules): FolderRefusal | undefined {
+  if (!rules.canHide) return undefined;
+  const listPaths = (kind: WantedFolder['field']): string[] =>
+    wanted.flatMap(({ field, path }) => (field === kind ? [path] : []));
+  for (const path of listOutermost(listPaths('write'))) {
+    const isAbove = (folder: string): boolean => folder !== path && isInsideFolder(path, folder);
+    const [outer, open] = [[...listPaths('read'), ...rules.mounted.readable].find(isAbove), rules.write.find(isAbove)];
+    if (outer === undefined || open === undefined || isMounted(rules, path, true)) continue;
+    return {
+      field: 'write',
+      message: `${path} cannot be writable within the read-only ${outer}, because other jobs could replace it by a link`,
+      hint: `use --write ${open}, or name folders that do not contain each other`,
+    };
+  }
+  return undefined;
 }
 
 const isReserved = (path: string): boolean =>
