@@ -30,7 +30,7 @@ import { PartRun } from './part-run.js';
 import { isPermanent } from '../store/store-faults.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
 import type { OpenedVariables } from './script-variables.js';
-import { noMask } from './secret-mask.js';
+import { noMask } from '../output/secret-mask.js';
 import { toWork, watchFirstPage } from './work.js';
 import { bindScript } from './worker-folders.js';
 import { WorkerStopper } from './worker-stopper.js';

@@ -34,7 +34,7 @@ describe('the initial state of a job', () => {
   const first =
     (input: JobSpec['input'], more: object = {}) =>
     () =>
-      getFirstState({ spec: { input } as JobSpec, codeText: '', ...more });
+      getFirstState({ spec: { input, options: {} } as JobSpec, codeText: '', ...more });
   const block = { no: 0, from: 0, to: 3, digest: '' };
 
   it.each([

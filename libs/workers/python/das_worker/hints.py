@@ -18,8 +18,8 @@ MISSING_COMMAND = (
     'the programs that the command uses must be installed and executable on every node; send your own with --include'
 )
 READ_ONLY_DATABASE = (
-    'the files of --files and --include are read-only, but SQLite writes next to a database in WAL mode: open a copy, which '
-    'you make with cat FILE > "$TMPDIR/copy.db"'
+    'SQLite needs the folder of a database on the nodes: --read DIR, or --write DIR to change it. The files of --files and '
+    '--include are read-only: to read one in WAL mode, open a copy, which you make with cat FILE > "$TMPDIR/copy.db"'
 )
 LACK_OF_MEMORY = 'the command also printed "%s": if the job has a limit, raise --memory'
 NO_MEMORY = re.compile(

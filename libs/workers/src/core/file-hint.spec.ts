@@ -22,6 +22,13 @@ describe('the hint for a path', () => {
     ["exit code 2: ls: cannot access '/srv/in/a': Permission denied", '', '--read /srv/in'],
     ['exit code 1: bash: line 1: /srv/out/0: No such file or directory', 'echo > /srv/out/{}', '--write /srv/out'],
     ['exit code 1: cat: /srv/in/0: No such file or directory', 'cat /srv/in/{} > /srv/out/{}', '--read /srv/in'],
+    [
+      'exit code 1: bash: line 1: /srv/my out/a 0: No such file or directory',
+      'echo > "/srv/my out/a {}"',
+      "--write '/srv/my out'",
+    ],
+    [`exit code 1: wc: "my data/it's": No such file or directory`, '', String.raw`--include 'my data/it'\''s'`],
+    ['exit code 2: sh: 1: cannot create /srv/my out/a: Directory nonexistent', '', "--write '/srv/my out'"],
     [missing('/home/me/in/a'), '', 'does not exist there on the node'],
     [missing('/tmp/.das-home/in/a'), '', 'does not exist there on the node'],
     ["PermissionError: [Errno 13] Permission denied: '/home/me/in/a'", '', 'chmod -R o+rX /home/me/in'],

@@ -16,7 +16,8 @@ const reason = '(no such file or directory|directory nonexistent|permission deni
 /** The reason before the path, as Python and Node.js report it. */
 const reasonFirst = new RegExp(`${reason}(?::|, \\w+) ['"]([^'"]+)['"]`, 'i');
 /** The path before the reason, as most programs report it: `cat: /a: …`, `ls: cannot access '/a': …`, `cannot create /a: …`. */
-const pathFirst = new RegExp(`(?:['"‘]([^'"‘’]+)['"’]|(?<![^\\s'"])([^\\s'"]+)): ${reason}`, 'i');
+const reasonLast = new RegExp(`: ${reason}`, 'i');
+const openingQuotes: Readonly<Record<string, string>> = { "'": "'", '"': '"', '’': '‘' };
 /** An error does not say whether a file was opened for writing. These words in the failing lines suggest it. */
 const writing =
   /,\s*(?:mode=)?['"][wax][bt+]*['"]|open\(['"][wax]b?['"]\)|\b(?:write_?(?:text|bytes|file)|appendFile|createWriteStream|mkdir|makedirs|save\w*\(|to_(?:csv|json|parquet)|cannot (?:create|touch)|tee:)/i;
@@ -36,13 +37,24 @@ function quote(path: string): string {
 export function addFileHint(failure: ScriptFailure, view: FileView): ScriptFailure {
   if (failure.hint !== undefined) return failure;
   const [, firstReason, lastPath] = reasonFirst.exec(failure.message) ?? [];
-  const [, quoted, bare, lastReason] = (lastPath === undefined && pathFirst.exec(failure.message)) || [];
-  const [path, why] = [lastPath ?? quoted ?? bare, firstReason ?? lastReason];
-  if (path === undefined || why === undefined || path.length > 300) return failure;
+  const last = reasonLast.exec(failure.message);
+  const path = lastPath ?? (last && findLastPath(failure.message.slice(0, last.index)));
+  const why = firstReason ?? last?.[1];
+  if (!path || why === undefined || path.length > 300) return failure;
   const said = `${failure.message}\n${failure.traceback ?? ''}`;
   const isWrite = /read-only/i.test(why) || writing.test(said) || isRedirectedTo(path, view.text);
   const hint = explainPath(path, { isMissing: /^(no such|directory)/i.test(why), isWrite, said }, view);
   return hint === undefined ? failure : { ...failure, hint };
+}
+
+/** Returns the path with which the text ends. Shells print it without quotes, even if it contains spaces. */
+function findLastPath(text: string): string {
+  const line = text.slice(text.lastIndexOf('\n') + 1);
+  const opening = openingQuotes[line.at(-1) ?? ''];
+  if (opening !== undefined) return line.slice(line.lastIndexOf(opening, line.length - 2) + 1, -1);
+  const rest = line.split(': ').at(-1) ?? '';
+  if (!/^(?:can(?:not|'t)|could(?: not|n't)|failed|unable|error)\b/i.test(rest)) return rest;
+  return rest.slice((rest.includes(' /') ? rest.indexOf(' /') : rest.lastIndexOf(' ')) + 1);
 }
 
 /** Returns true if shell text redirects output to the folder of `path`. */

@@ -1,3 +1,4 @@
+import type * as Files from 'node:fs';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import {
@@ -11,7 +12,7 @@ import {
 
 // The checks of the watch then need no real time.
 jest.mock('node:fs/promises', () => {
-  const fs = jest.requireActual<typeof import('node:fs')>('node:fs');
+  const fs = jest.requireActual<typeof Files>('node:fs');
   return { ...fs.promises, stat: async (path: string) => fs.statSync(path) };
 });
 
@@ -23,7 +24,7 @@ describe('a cluster that stops when it is idle', () => {
     await watchIdleCluster({ home, clock, count, onIdle: () => (cluster.isIdle = true) });
     const isIdleAfter = async (ms: number): Promise<boolean> => {
       for (let passed = 0; passed < ms; passed += idleCheckMs) {
-        await clock.advance(idleCheckMs);
+        clock.advance(idleCheckMs);
         await flushPromises();
       }
       return cluster.isIdle;

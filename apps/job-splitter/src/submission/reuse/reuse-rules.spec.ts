@@ -20,3 +20,12 @@ it('ignores the time of a file in a row, but not a field with the same name', ()
     toKey(JSON.stringify({ id: 1, modifiedMs: fieldMs, f: { name: 'x', modifiedMs: fileMs, object } }), 0);
   expect([find(2, 1), find(1, 2), find(1, 1, 'b')].map((key) => key === find(1, 1))).toEqual([true, false, false]);
 });
+
+it('compares positions for {n}, unless it is a field', () => {
+  const ignoresPosition = (fields: string[]): boolean => {
+    const spec = { input: { kind: 'blocks' }, options: {}, command: { words: [] }, fields };
+    const toKey = createItemKey(spec as unknown as JobSpec, 'echo {n}');
+    return toKey('{"n":7}', 0) === toKey('{"n":7}', 1);
+  };
+  expect([ignoresPosition([]), ignoresPosition(['n'])]).toEqual([false, true]);
+});

@@ -83,7 +83,8 @@ function omitFileTimes(spec: JobSpec, item: string): string {
  */
 export function createItemKey(spec: JobSpec, codeText: string): (text: string, item: number) => string {
   const texts = spec.command === undefined ? [] : [codeText, spec.commandText ?? '', ...spec.command.words];
-  const usesPosition = texts.some((text) => /\{n[}/.]|DAS_ITEM_NUMBER/.test(text));
+  const position = spec.fields?.includes('n') === true ? /DAS_ITEM_NUMBER/ : /\{n[}/.]|DAS_ITEM_NUMBER/;
+  const usesPosition = texts.some((text) => position.test(text));
   return (text, item) => {
     const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${omitFileTimes(spec, text)}`);
     return hash.digest().toString('latin1', 0, 16);
