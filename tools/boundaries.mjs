@@ -166,8 +166,11 @@ export const folders = {
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': { api: ['submission'], submission: [], leader: [] },
   'apps/executor': {
-    commands: ['output', 'store'],
-    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms'],
+    commands: ['output', 'store', 'variables'],
+    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'variables'],
+    folders: [],
+    rate: [],
+    variables: [],
     terms: [],
     files: [],
     output: ['store'],

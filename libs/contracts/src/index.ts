@@ -38,5 +38,4 @@ export * from './dashboard.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';
 export { formatPartId, parsePartId, type PartName } from './part-id.js';
-export { isFinalStep } from './final-step.js';
 export * from './api/index.js';

@@ -11,7 +11,7 @@ import type { CommandClaims } from '../commands/command-claims.js';
 import type { StartTimes } from '../rate/start-times.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { JobLogs } from './job-logs.js';
-import type { ScriptVariables } from './script-variables.js';
+import type { ScriptVariables } from '../variables/script-variables.js';
 
 /** The dependencies that all attempts share. */
 export interface AttemptContext {

@@ -9,7 +9,7 @@ import {
   newLogBudget,
 } from '@das/workers';
 import type { AttemptContext } from './attempt-context.js';
-import type { MaskedStream, SecretMask } from '../output/secret-mask.js';
+import type { MaskedStream, SecretMask } from '../variables/secret-mask.js';
 
 /** Collects the output that one attempt prints. Splits it into lines, limits it, and adds it to the log of the job. */
 export class AttemptLogs {

@@ -26,7 +26,7 @@ import { StartTimes } from '../rate/start-times.js';
 import { ScriptWorkers, describeWeakSandbox } from '../script-workers.js';
 import type { AttemptContext } from './attempt-context.js';
 import { JobLogs } from './job-logs.js';
-import { ScriptVariables } from './script-variables.js';
+import { ScriptVariables } from '../variables/script-variables.js';
 
 /** Interval at which old claims of commands are deleted (ms). See {@link CommandClaims}. */
 const claimsEveryMs = 3_600_000;

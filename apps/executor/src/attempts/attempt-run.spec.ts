@@ -8,7 +8,7 @@ import { FakeClock, flushPromises } from '@das/testing';
 import type { Commit } from '@das/execution';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { AttemptRun } from './attempt-run.js';
-import { ScriptVariables } from './script-variables.js';
+import { ScriptVariables } from '../variables/script-variables.js';
 import type { AttemptContext } from './attempt-context.js';
 import { OutputBudget } from '../output/output-budget.js';
 import { JobLogs, endMs } from './job-logs.js';

@@ -1,6 +1,6 @@
 import { SecretBox } from '@das/platform';
 import { ScriptVariables } from './script-variables.js';
-import { SecretMask } from '../output/secret-mask.js';
+import { SecretMask } from './secret-mask.js';
 
 const key = 'sk-0123456789/abcdef"ghij';
 

@@ -1,7 +1,7 @@
 import type { JobSpec, Variables } from '@das/contracts';
 import { type Env, type SecretBox, StartError } from '@das/platform';
 import { NodeIncompatibleError } from '@das/workers';
-import { SecretMask, noMask } from '../output/secret-mask.js';
+import { SecretMask, noMask } from './secret-mask.js';
 
 /** The environment variables that a script gets, and the mask that hides their values. */
 export interface OpenedVariables {
