@@ -1,4 +1,5 @@
 import { type BwrapPlan, createBwrapArgs } from './bwrap-args.js';
+import type { JobFolders } from './job-folders.js';
 
 const plan: BwrapPlan = {
   network: false,
@@ -33,5 +34,34 @@ describe('the arguments of bubblewrap', () => {
 
   it('make everything else read-only at the end', () => {
     expect(toText()).toMatch(/--remount-ro \/ --chdir \/\.das\/scratch$/);
+  });
+});
+
+describe('the folders of a job', () => {
+  const [outer, inner] = [
+    { path: '/srv/a', isWritable: false },
+    { path: '/srv/a/out', isWritable: true },
+  ];
+  const show = (changes: Partial<JobFolders>): string =>
+    toText({ folders: { job: 'j-1', home: '/srv', shown: [inner, outer], hidden: [], requested: [], ...changes } });
+
+  it('are mounted from their descriptors, the outer one first', () => {
+    expect(show({})).toContain('--ro-bind-fd 4 /srv/a ');
+    expect(show({})).toMatch(/--ro-bind-fd 4 .* --bind-fd 3 \/srv\/a\/out /);
+  });
+
+  it('have their hidden folders and files covered afterwards', () => {
+    const hidden = [
+      { path: '/srv/a/.ssh', isFolder: true },
+      { path: '/srv/a/token', isFolder: false },
+    ];
+    expect(show({ hidden })).toMatch(
+      /--bind-fd 3 .* --tmpfs \/srv\/a\/.ssh --remount-ro \/srv\/a\/.ssh --ro-bind \/dev\/null \/srv\/a\/token /,
+    );
+  });
+
+  it('get a link at the outermost requested path, unless a mount overlaps it', () => {
+    const requested = ['/link', '/link/out', '/srv/a', '/usr/link', '/data'].map((as) => ({ ...outer, as }));
+    expect(show({ requested }).match(/--symlink \/srv\S+ \S+/g)).toEqual(['--symlink /srv/a /link']);
   });
 });

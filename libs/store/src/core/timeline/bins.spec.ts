@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { type Cell, createBinnedTimeline, findBin, findBinStart } from './bins.js';
+import { type Cell, createBinnedTimeline, divideTime, findBin, findBinStart } from './bins.js';
 import type { SlotAttempt } from './slot-attempts.js';
 
 const node = parseNodeId('node-1');
@@ -51,6 +51,18 @@ describe('the bins of a timeline', () => {
     ]);
     expect(bins?.pace[0]).toEqual([0, 1_200, 1_200, 1_200, 0]);
     expect(counts.done).toBe(7);
+  });
+
+  it('have the normal pace if items take no measurable time, and no median without items', () => {
+    const create = (cell: Cell) =>
+      createBinnedTimeline({ now: 9_000, startedAt: 0 }, range, [cell], [], [], { max: 10 });
+    expect(create({ ...sum(0, 1, 50), itemsCode: 0 }).bins?.pace).toEqual([[0, 100, 0, 0, 0]]);
+    expect(create({ ...sum(0, 1, 50), items: 0 })).toMatchObject({ itemMs: 0, bins: { busy: [[0, 50, 0, 0, 0]] } });
+  });
+
+  it('are longer for a job with many slots, and divide the time of a running job until now', () => {
+    expect(divideTime(times, 0, 5_999, 1)).toEqual({ from: 0, stepMs: 10, count: 600, outerStepMs: 15 });
+    expect(divideTime({ now: 9_000, startedAt: 0 }, 0, 5_999, 1_000)).toMatchObject({ stepMs: 60, outerStepMs: 45 });
   });
 
   it('are omitted if the timeline lists all attempts of the period; the use of the slots also contains repeated attempts', () => {
