@@ -100,7 +100,8 @@ describePage('the web page', () => {
       const isSimilar = async () => (await comparePicture(tab, recorded)) < differenceMax || undefined;
       await until(`${file} is similar to the page`, isSimilar, 30_000);
     });
-  });
+    // Twelve pages load while jobs use all cores, which takes minutes on a busy machine.
+  }, 400_000);
 
   it('has no violation of the accessibility rules without jobs, without the database, and with an open dialog', async () => {
     const { url } = running.node(1);
