@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
+import { CommanderError } from 'commander';
 import { formatError, toExitCode, exitCodes } from './errors.js';
-import { CommanderError, buildProgram } from './program.js';
+import { buildProgram } from './program.js';
 import type { ProcessIo } from './process-io.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */

@@ -1,6 +1,7 @@
 import type { ClusterClient } from '@das/client';
 import type { Clock } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
+import type { Command } from 'commander';
 import { CliClient } from './client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from './client/endpoint.js';
 import type { ProcessIo } from './process-io.js';
@@ -32,3 +33,13 @@ export function createContext<Options extends GlobalOptions>(io: ProcessIo, opti
     print: (value, text) => io.out(`${isJson ? JSON.stringify(value) : text}\n`),
   };
 }
+
+/** Runs a command with its first argument and all its arguments. */
+export type Action<Options extends GlobalOptions> = (
+  context: Context<Options>,
+  argument: string,
+  all: readonly string[],
+) => Promise<void>;
+
+/** Turns an action into a handler for Commander. */
+export type Bind = <Options extends GlobalOptions>(action: Action<Options>) => (this: Command) => Promise<void>;

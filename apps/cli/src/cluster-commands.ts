@@ -1,0 +1,133 @@
+import { type Command, Option } from 'commander';
+import { printLeader, printStatus } from './commands/cluster.js';
+import { runDoctor } from './commands/doctor/doctor.js';
+import { stopCluster } from './commands/down.js';
+import { changeKeys, generateKey, listKeys } from './commands/gossip-keys.js';
+import { printMembers } from './commands/members.js';
+import { printNodes, setDrained } from './commands/nodes.js';
+import { open } from './commands/open.js';
+import { showTop } from './commands/top/top.js';
+import { joinCluster, runCluster } from './commands/up/up.js';
+import type { Bind } from './context.js';
+import { collect } from './job-options.js';
+
+const describeAllow = (flags: string): string =>
+  `permit ${flags} of jobs below this folder; can be repeated (default: nothing, but a cluster on loopback permits what you can access)`;
+
+/** Adds the options that `das up` and `das join` share. */
+const addNodeOptions = (command: Command): Command =>
+  command
+    .option(
+      '--gpus <list>',
+      'GPUs for jobs, such as 0,1 or none (default: CUDA_VISIBLE_DEVICES, or all that nvidia-smi lists)',
+    )
+    .option('--split', 'run each service in its own process')
+    .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
+    .option('--allow-read <dir>', describeAllow('--read'), collect)
+    .option('--allow-write <dir>', describeAllow('--read and --write'), collect)
+    .option(
+      '--reset',
+      'forget the options and the DAS_… and OTEL_… settings of the last start (default: use them again)',
+    );
+
+/** Defines the commands that start, show and manage a cluster. */
+export function addClusterCommands(program: Command, bound: Bind): void {
+  addStartCommands(program, bound);
+  addStatusCommands(program, bound);
+  addMembershipCommands(program, bound);
+}
+
+function addStartCommands(program: Command, bound: Bind): void {
+  const up = program
+    .command('up')
+    .description('run a cluster on this machine until Ctrl-C')
+    .option('--nodes <n>', 'number of nodes, 1 to 64; they divide the cores and GPUs of this machine (default: 1)')
+    .option('--detach', 'run in the background, until `das down`')
+    .option(
+      '--bind <addr>',
+      'address for REST and NATS; other machines can connect unless it is a loopback address (default: 127.0.0.1)',
+    )
+    .option(
+      '--port <port>',
+      'REST port of the first node; the other nodes use the next ports (default: the previous ports, or free ports)',
+    )
+    .option('--nats-port <port>', 'port of NATS (default: the previous port, or a free port)');
+  addNodeOptions(up)
+    .addOption(new Option('--supervised').hideHelp())
+    .addOption(new Option('--stop-when-idle').hideHelp())
+    .action(bound(runCluster));
+  const join = program
+    .command('join <address>')
+    .description('add this machine to a cluster as a node; `das up --bind` prints the complete command')
+    .option(
+      '--token <token>',
+      'token of the cluster (default: DAS_TOKEN, the file DAS_TOKEN_FILE, or the saved token of the local cluster)',
+    )
+    .option(
+      '--token-file <file>',
+      'file that contains the token; unlike --token, it keeps the token out of process lists',
+    )
+    .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
+    .option('--bind <addr>', 'address for REST (default: 127.0.0.1)')
+    .option('--port <port>', 'REST port (default: the previous port, or a free port)');
+  addNodeOptions(join).action(bound(joinCluster));
+  program.command('down').description('stop the local cluster').action(bound(stopCluster));
+}
+
+function addStatusCommands(program: Command, bound: Bind): void {
+  program
+    .command('status')
+    .description('show the nodes, the leader and the number of running jobs')
+    .action(bound(printStatus));
+  program
+    .command('open')
+    .description('open the web page of the cluster in the browser, and print its address')
+    .action(bound(open));
+  program
+    .command('top')
+    .description('show nodes and jobs live, until q or Ctrl-C; without a terminal, print them once')
+    .action(bound(showTop));
+  program.command('nodes').description('list the nodes with their state, load and labels').action(bound(printNodes));
+  const node = program.command('node').description('stop new work on a node, or allow it again');
+  node
+    .command('drain <node>')
+    .description('stop new work on a node, even after the node restarts; running work continues')
+    .action(bound(setDrained('drain')));
+  node
+    .command('resume <node>')
+    .description('allow new work on a drained node')
+    .action(bound(setDrained('resume')));
+  program.command('leader').description('show the leader, which assigns work to the nodes').action(bound(printLeader));
+  program.command('doctor').description('check this machine and the cluster for problems').action(bound(runDoctor));
+}
+
+function addMembershipCommands(program: Command, bound: Bind): void {
+  program
+    .command('members')
+    .description('list the members of the cluster, as the gossip protocol of one node reports them')
+    .option('--wide', 'also show services, labels, incarnations, round-trip times and the state of the gossip protocol')
+    .action(bound(printMembers));
+  const keys = program
+    .command('gossip')
+    .description('manage the encryption keys of the gossip protocol')
+    .command('keys')
+    .description(
+      'change the encryption keys without downtime: generate, install and use a new key, then remove the old one. The key - means standard input',
+    );
+  keys.command('list').description('list the keys of each node').action(bound(listKeys));
+  keys.command('generate').description('print a new key, without installing it').action(bound(generateKey));
+  const steps = {
+    install: 'install a key on every node, so that it can decrypt messages',
+    use: 'encrypt with an installed key on every node; <key> may be its fingerprint',
+    remove: 'remove a key that is no longer used for encryption from every node; <key> may be its fingerprint',
+  } as const;
+  for (const [action, description] of Object.entries(steps) as [keyof typeof steps, string][]) {
+    const step = keys.command(`${action} <key>`).description(description);
+    if (action !== 'install')
+      step.option(
+        '--foreign-changed',
+        'confirm that you have already changed the keys of foreign members, which are not DAS nodes',
+      );
+    step.action(bound(changeKeys(action)));
+  }
+}

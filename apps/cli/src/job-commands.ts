@@ -1,0 +1,61 @@
+import type { Command } from 'commander';
+import { printFailures } from './commands/failures.js';
+import { fetchFiles } from './commands/files.js';
+import { cancel, deleteJob, printEvents, printJob, printJobs, printLogs } from './commands/jobs.js';
+import { printResults } from './commands/results.js';
+import type { Bind } from './context.js';
+import { outputHelp, withItemsHelp } from './job-options.js';
+
+/** Defines the commands that show or change existing jobs. */
+export function addJobCommands(program: Command, bound: Bind): void {
+  program
+    .command('jobs')
+    .description('list jobs, newest first')
+    .option(
+      '--state <state>',
+      'state of the listed jobs: submitted, splitting, running, gathering, finalizing, succeeded, failed or cancelled (default: any)',
+    )
+    .option('--limit <n>', 'maximum number of jobs, 1 to 1000', '20')
+    .action(bound(printJobs));
+  program
+    .command('job <id>')
+    .description('show a job; the ID `last` means the newest job')
+    .option('--report', 'show how the job used its slots, and what would make the job faster')
+    .action(bound(printJob));
+  program
+    .command('logs <id>')
+    .description('print what the script of a job printed')
+    .option('-f, --follow', 'continue until the job ends')
+    .action(bound(printLogs));
+  program
+    .command('failures <id>')
+    .description('show why items of a job failed; --json prints every failed item with its input')
+    .action(bound(printFailures));
+  program
+    .command('results <id>')
+    .description('print the result of a job, after its end')
+    .option('--partial', 'print {"item":…,"value":…} for each item that is done, even if the job failed or still runs')
+    .option(
+      '--follow',
+      'print results as they arrive; they are provisional until the job succeeds (exit code 1 if it fails, 130 if it is cancelled)',
+    )
+    .option('--output <file>', outputHelp)
+    .option('--with-items', withItemsHelp)
+    .action(bound(printResults));
+  program
+    .command('files <id>')
+    .description('list the files that the script of a job wrote, or download them')
+    .option(
+      '--output-dir <dir>',
+      'folder for the files; {n} is replaced by the number of the item. Existing files with the same content are skipped',
+    )
+    .option('--overwrite', 'replace files in --output-dir that have other content')
+    .action(bound(fetchFiles));
+  program
+    .command('events <id>')
+    .description('print the events of a job')
+    .option('-f, --follow', 'continue until the job ends')
+    .action(bound(printEvents));
+  program.command('cancel <id>').description('cancel a job').action(bound(cancel));
+  program.command('delete <id>').description('delete an ended job with its results and files').action(bound(deleteJob));
+}

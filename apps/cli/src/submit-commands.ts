@@ -1,0 +1,87 @@
+import type { Command } from 'commander';
+import { exec, execFields } from './commands/exec.js';
+import { retry } from './commands/retry.js';
+import { run } from './commands/run.js';
+import { sync } from './commands/sync.js';
+import type { Bind } from './context.js';
+import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.js';
+
+const exitCodesHelp = `
+Exit codes: 0 succeeded, 1 failed, 2 invalid arguments or input, 130 cancelled.
+Ctrl-C cancels the job. After the job has ended, Ctrl-C only stops printing the result.
+If the reader of the result closes the pipe (| head), das exits with 0. \`das results\` prints the whole result again.`;
+
+const execCodesHelp = `
+Exit codes: the exit code of the command; 128 + n if signal n ended the command; 125 if the command could not run or was lost.
+Ctrl-C stops the command.`;
+
+const detachFlags = { results: { '--detach': 'submit the job, print its ID and exit' } };
+
+/** Defines the commands that submit a job. */
+export function addSubmitCommands(program: Command, bound: Bind): void {
+  const common = {
+    '--command [text]':
+      'shell command to run instead of a script, or a program with its arguments: --command -- PROGRAM ARGUMENT…',
+  };
+  addJobOptions(program.command('run [script] [arguments...]'), [inputFlags, { common }, scriptFlags, detachFlags])
+    .summary('run a script, a program or a command')
+    .description(
+      'Run a script, a folder or an archive (.zip, .tar, .tgz). The script defines map(item), which is called for every item, or main(params), which is called once. ' +
+        'Or run any program with its arguments: it reads items as lines and writes results as lines.',
+    )
+    .addHelpText('after', exitCodesHelp)
+    .action(bound(run));
+  addExecCommand(program, bound);
+  addJobOptions(program.command('sync <folder>'), [inputFlags, scriptFlags])
+    .summary('run a folder or script again whenever its files change')
+    .description(
+      'Run a folder or script, and run it again whenever its files change, until Ctrl-C. A change cancels the current run.',
+    )
+    .action(bound(sync));
+  addRetryCommand(program, bound);
+}
+
+function addExecCommand(program: Command, bound: Bind): void {
+  const execCommand = program
+    .command('exec <program...>')
+    .summary('run a command once, on one node or on each')
+    .description(
+      'Run a command once. Its output appears while it runs. It is never started twice, even if its node is lost: das exec --node node-2 -- df -h',
+    )
+    .option(
+      '--each',
+      'run the command on each available node that matches --node and --label; each output line begins with the name of its node',
+    )
+    .option(
+      '--include <path>',
+      'file, folder or quoted pattern below the current folder to send with the command; can be repeated',
+      collect,
+    )
+    .option(
+      '--stdin',
+      'send standard input to the cluster, and then start the command with it (default: empty standard input)',
+    )
+    .option('--grace <time>', 'time between SIGTERM and SIGKILL when the command is stopped, up to 10m (default: 10s)')
+    .option('--output-size <size>', 'size limit for the output; later output is dropped (default: 1G)')
+    .option('--detach', 'print the ID of the job and exit; `das logs -f ID` shows the output')
+    .showHelpAfterError('(put -- before the program: das exec -- ls -l)')
+    .addHelpText('after', execCodesHelp)
+    .action(bound(exec));
+  addJobOptions(execCommand, [], execFields);
+}
+
+function addRetryCommand(program: Command, bound: Bind): void {
+  const common = {
+    '--script <file>': 'corrected script, folder or archive (default: the code of the old job)',
+    '--command <text>': 'corrected shell command',
+    '--all': 'run all items again, also those that succeeded',
+  };
+  addJobOptions(program.command('retry <id>'), [{ common }, scriptFlags, detachFlags])
+    .summary('run the failed items of a job again')
+    .description(
+      'Run the items that failed or never ran in an ended job, and print the complete result. ' +
+        'Also continues a cancelled job. The items come from the old job, and so do all options that you do not specify.',
+    )
+    .addHelpText('after', exitCodesHelp)
+    .action(bound(retry));
+}
