@@ -100,7 +100,11 @@ async function checkCommit(
     if (decision.outcome === 'alreadyCommitted') return await repeatReply(query, task, job, decision);
     if (decision.outcome !== 'committed' || !found) return createEmptyReply(decision.outcome);
     accepted.push({ task, job, found, decision });
-    return { outcome: 'committed', children: decision.children.map(toOpenPart), failed: [...decision.failed] };
+    return {
+      outcome: 'committed',
+      children: decision.children.map((child) => toOpenPart(child)),
+      failed: [...decision.failed],
+    };
   } catch (thrown) {
     const refusal = toStoreFault(thrown);
     if (refusal instanceof Fault && refusal.code === 'REQUEST_INVALID') return refusal;

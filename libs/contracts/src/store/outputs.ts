@@ -131,8 +131,8 @@ export type ItemFailure = z.infer<typeof itemFailureSchema>;
 
 /**
  * Commits the outcome of an attempt. The raw bytes of the request are the rows of its output, in order. Each item of the part is in exactly
- * one of `done`, `failures` and `unfinished`. The same transaction creates a pending part for each failed item with retries left, and for
- * each unfinished range.
+ * one of `done`, `failures`, `unfinished` and `kept`. The same transaction creates a pending part for each failed item with retries left,
+ * and for each unfinished range. `kept` becomes a part whose first attempt is live on the same node.
  */
 export const commitPart = defineOperation(
   'store.commit-part',
@@ -145,6 +145,7 @@ export const commitPart = defineOperation(
     done: z.array(rangeSchema).max(1000),
     failures: z.array(itemFailureSchema).max(limits.failuresPerCommitMax),
     unfinished: z.array(rangeSchema).max(1000),
+    kept: rangeSchema.optional().describe('items of a map part that the worker has begun and continues to run'),
     /** Set if the whole part failed and must not be retried, e.g. because the script cannot be imported. */
     fatal: failureSchema.optional(),
     /** Total number of items of the job. Set only in the commit of `split`, which also seals the job. */
@@ -159,7 +160,7 @@ export const commitPart = defineOperation(
   }),
   z.object({
     outcome: z.enum(['committed', 'alreadyCommitted', 'staleAttempt', 'jobEnded']),
-    /** Pending parts that this commit created. */
+    /** Open parts that this commit created. */
     children: z.array(openPartSchema),
     /** Failures of items without retries left. */
     failed: z.array(failureSchema),

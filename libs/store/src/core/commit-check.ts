@@ -17,6 +17,8 @@ const rowKinds: Readonly<Record<PartKind, readonly OutputKind[]>> = {
  */
 export function checkCommit(part: StoredPart, request: CommitRequest): void {
   if (request.fatal !== undefined) return checkFatal(request);
+  if (request.kept !== undefined && (part.kind !== 'map' || request.usesLocks === true))
+    throw createRequestError('kept', 'a map part that has requested no lock, because locks end with the attempt');
   checkPartition(part, request);
   checkRows(part, request.done, request.rows);
   const finished = part.kind === 'split' && request.done.length > 0;
@@ -25,14 +27,19 @@ export function checkCommit(part: StoredPart, request: CommitRequest): void {
 }
 
 function checkFatal(request: CommitRequest): void {
-  const alone = request.done.length + request.failures.length + request.rows.length === 0 && !request.sealed;
+  const alone =
+    request.done.length + request.failures.length + request.rows.length === 0 && !request.sealed && !request.kept;
   if (!alone)
-    throw createRequestError('fatal', 'no finished items, failures, rows or seal, because the complete part failed');
+    throw createRequestError(
+      'fatal',
+      'no finished or kept items, failures, rows or seal, because the complete part failed',
+    );
 }
 
 function checkPartition(part: StoredPart, request: CommitRequest): void {
   const failed = request.failures.map(({ item }) => ({ from: item, to: item + 1 }));
-  const pieces = [...request.done, ...failed, ...request.unfinished].sort((a, b) => a.from - b.from || a.to - b.to);
+  const open = [...request.unfinished, ...(request.kept ? [request.kept] : [])];
+  const pieces = [...request.done, ...failed, ...open].sort((a, b) => a.from - b.from || a.to - b.to);
   let at = part.from;
   for (const piece of pieces) {
     if (piece.from !== at || piece.to <= piece.from || piece.to > part.to) throw createPartitionError(part, piece);
@@ -40,7 +47,7 @@ function checkPartition(part: StoredPart, request: CommitRequest): void {
   }
   if (at !== part.to) throw createPartitionError(part, { from: at, to: part.to });
   // A commit that only divides its part also makes progress, because the new parts are smaller.
-  if (request.done.length + request.failures.length === 0 && request.unfinished.length < 2)
+  if (request.done.length + request.failures.length === 0 && open.length < 2)
     throw createRequestError(
       'unfinished',
       'at least one finished or failed item; return the attempt instead of committing nothing',
@@ -50,7 +57,7 @@ function checkPartition(part: StoredPart, request: CommitRequest): void {
 function createPartitionError(part: StoredPart, piece: Range): InvalidRequestError {
   return createRequestError(
     'done',
-    `done, failures and unfinished to partition the items ${part.from} to ${part.to} of ${part.part}, but ` +
+    `done, failures, unfinished and kept to partition the items ${part.from} to ${part.to} of ${part.part}, but ` +
       `[${piece.from}, ${piece.to}) does not fit`,
   );
 }

@@ -9,7 +9,7 @@ import {
 import type { PartId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
 import { createRequestError } from './invalid-request.js';
-import { type JobFacts, type StoredAttempt, type StoredPart, createPart, mayCommit } from './parts.js';
+import { type JobFacts, type StoredAttempt, type StoredPart, createPart, mayCommit, withAttempts } from './parts.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the
@@ -35,7 +35,7 @@ export interface Committed {
    * becomes `replaced`, and the list also contains new parts for the items that are done or have failed permanently.
    */
   readonly settled: readonly StoredPart[];
-  /** New parts for the remaining work: one for each item to retry, and one for each unfinished range. */
+  /** New parts for the remaining work: one for each item to retry, one for each unfinished range, and one for the kept items. */
   readonly children: readonly StoredPart[];
   /** Items that failed permanently. */
   readonly failed: readonly Failure[];
@@ -70,7 +70,11 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   if (request.usesLocks === true && attempt.state !== 'live') return { outcome: 'staleAttempt' };
   checkCommit(part, request);
   if (request.sealed && request.sealed.items !== job.items) return judgeItems(job.items, request.sealed.items);
-  return settle(job, part, endAttempts(part, number, now), request);
+  const committed = settle(job, part, endAttempts(part, number, now), request);
+  if (request.kept === undefined) return committed;
+  const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: now } as const;
+  const kept = withAttempts(createPart(part.kind, request.kept.from, request.kept.to, part.tries), [successor]);
+  return { ...committed, children: [kept, ...committed.children] };
 }
 
 /**
@@ -79,9 +83,10 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
  */
 function decideRepeat(job: JobFacts, part: StoredPart, request: CommitRequest): CommitDecision {
   if (request.fatal || part.fatal) return { outcome: 'alreadyCommitted', children: [], failed: [part.part] };
+  const kept = request.kept ? [formatPartId(part.kind, request.kept.from, request.kept.to, part.tries)] : [];
   return {
     outcome: 'alreadyCommitted',
-    children: createChildren(job, part, request).map((child) => child.part),
+    children: [...kept, ...createChildren(job, part, request).map((child) => child.part)],
     failed: listFinalFailures(job, part, request).map(({ item }) =>
       formatPartId(part.kind, item, item + 1, part.tries),
     ),

@@ -121,7 +121,9 @@ export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw)
     const findParts = (ids: readonly PartId[]) => ids.flatMap((id) => job.parts.get(id) ?? []);
     return {
       outcome: 'alreadyCommitted',
-      children: findParts(decision.children).filter(isPartOpen).map(toOpenPart),
+      children: findParts(decision.children)
+        .filter(isPartOpen)
+        .map((child) => toOpenPart(child)),
       failed: findParts(decision.failed).flatMap((failed) => failed.failure ?? []),
       ...(hasEndedJob(request, toJobFacts(job)) && { ended: true }),
     };
@@ -129,7 +131,7 @@ export const commitPart: MemoryOperation<'commitPart'> = (context, request, raw)
   if (decision.outcome === 'committed') {
     const staged = [...job.staged.keys()].some((key) => key.startsWith(`${request.attempt.part} `));
     apply(context, job, request, rows, decision);
-    const told = { children: decision.children.map(toOpenPart), failed: [...decision.failed] };
+    const told = { children: decision.children.map((child) => toOpenPart(child)), failed: [...decision.failed] };
     if (request.mayEndJob !== true || !part || !endIfOver(context, job, part.kind))
       return { outcome: 'committed', ...told };
     return {

@@ -150,7 +150,9 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   const part = job.parts.get(finished.attempt.part);
   if (part === undefined) return;
   removePart(state, job, part);
-  for (const child of children) addPart(state, job, child, now);
+  // A new part with a live attempt contains an item that has exceeded its time slice. So no estimate says when its slot is free.
+  for (const child of children)
+    for (const kept of addPart(state, job, child, now).live.values()) kept.endsAt = Number.POSITIVE_INFINITY;
   updateCounts(job, finished);
 }
 

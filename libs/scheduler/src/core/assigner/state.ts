@@ -31,7 +31,7 @@ export interface LiveAttempt {
   readonly ref: AttemptRef;
   readonly node: NodeId;
   /** Expected end of the attempt. Infinity if it is unknown. */
-  readonly endsAt: number;
+  endsAt: number;
   /** Time when the assignment was last sent, or when a new leader loaded it. */
   sentAt: number;
   /** Number of consecutive heartbeats that did not list the attempt. */

@@ -104,6 +104,30 @@ export function commitRules(given: NewScenario): void {
       });
     });
 
+    it('makes the kept items a part whose attempt continues on the same node', async () => {
+      const [job, part] = await s.start();
+      const outcome = { done: [[0, 3] as const], unfinished: [[4, 10] as const], more: { kept: { from: 3, to: 4 } } };
+      const children = [
+        { part: 'map:3-4', tries: 0, state: 'assigned', lastAttempt: 1, live: [{ attempt: 1, node: node1 }] },
+        { part: 'map:4-10', state: 'pending', live: [] },
+      ];
+      const reply = await s.commit(job, part, outcome);
+      expect(reply).toMatchObject({ outcome: 'committed', children });
+      expect(reply.children[1]).not.toHaveProperty('cooldownMs');
+      expect(await s.commit(job, part, outcome)).toMatchObject({ outcome: 'alreadyCommitted', children });
+      expect((await s.commit(job, formatPartId('map', 3, 4, 0))).outcome).toBe('committed');
+      expect(await s.readOutput(job)).toBe(mapRow(0, 4).text);
+    });
+
+    it.each([
+      ['are the whole part', { done: [], more: { kept: { from: 0, to: 10 } } }],
+      ['are also done', { more: { kept: { from: 3, to: 4 } } }],
+      ['would lose their locks', { done: [[0, 9] as const], more: { kept: { from: 9, to: 10 }, usesLocks: true } }],
+    ])('rejects kept items that %s', async (_, outcome) => {
+      const [job, part] = await s.start();
+      await expect(s.commit(job, part, outcome)).rejects.toMatchObject({ code: 'REQUEST_INVALID' });
+    });
+
     it('fails an item permanently after its last retry, and stores its error at its position', async () => {
       const [job, part] = await s.start(createJobSpec({ options: { retries: 1 } }));
       await s.commit(job, part, {
