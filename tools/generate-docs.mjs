@@ -7,6 +7,7 @@ import {
   api,
   errorCodes,
   formatOptionUsage,
+  negateFlag,
   optionFields,
   optionGroups,
   optionNeeds,
@@ -111,7 +112,7 @@ function formatOptionGroup([group, heading]) {
       const { path, help, fallback, range, choices, needs } = field;
       const meaning = needs === undefined ? help : `${help}. Only for ${optionNeeds[needs]}`;
       const cells = [
-        `\`${formatOptionUsage(field)}\``,
+        `\`${formatOptionUsage(field)}\`${field.unit === 'toggle' ? `, \`${negateFlag(field.flag)}\`` : ''}`,
         `\`${path}\``,
         meaning,
         fallback,

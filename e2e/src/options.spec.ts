@@ -113,6 +113,7 @@ interface Case {
 
 const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   switch: ['out', true],
+  toggle: ['', true],
   text: [venv, venv],
   count: ['37', 37],
   duration: ['9m', 540_000],
@@ -136,7 +137,7 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
   const choice = choices?.at(-1);
   const sample = smallSamples[flag] ?? samples[unit];
   const [text, value] = choice === undefined ? sample : [choice, choice];
-  const given = unit === 'switch' && placeholder === undefined ? [flag] : [flag, text];
+  const given = ['switch', 'toggle'].includes(unit) && placeholder === undefined ? [flag] : [flag, text];
   const refusals = { python: commands, command: scripts, lines: scripts, reduce: ['script', ...commands] };
   return {
     words: needs === 'outputFiles' ? [...given, '--output-dir', 'out'] : given,
@@ -152,6 +153,7 @@ const cases: Record<string, Case> = {
   ...Object.fromEntries(
     optionFields.filter(({ flag }) => flag !== '--reuse').map((field) => [field.flag, toCase(field)]),
   ),
+  '--no-second-attempts': { words: ['--no-second-attempts'], check: has({ secondAttempts: false }) },
   '--node': { words: ['--node', 'node-1'], check: has({ placement: { name: ['node-1'] } }) },
   '--param': { words: ['--param', 'k=7'], check: has({ params: { k: 7 } }) },
   '--env-file': { words: ['--env-file', 'job.env'], check: has({ env: { KEY: null } }) },

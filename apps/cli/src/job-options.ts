@@ -1,4 +1,11 @@
-import { type OptionField, type OptionGroup, formatOptionUsage, optionFields, optionGroups } from '@das/contracts';
+import {
+  type OptionField,
+  type OptionGroup,
+  formatOptionUsage,
+  negateFlag,
+  optionFields,
+  optionGroups,
+} from '@das/contracts';
 import { type Command, Option } from 'commander';
 
 /** Collects the values of an option that can be repeated. */
@@ -92,16 +99,17 @@ export function addJobOptions(command: Command, flags: readonly Flags[], fields 
       ...own.map(([usage, text]) =>
         typeof text === 'string' ? new Option(usage, text) : new Option(usage, text[0]).argParser(text[1]),
       ),
-      ...fields.filter((field) => field.group === group).map(toOption),
+      ...fields.filter((field) => field.group === group).flatMap(toOptions),
     ];
     for (const option of options) command.addOption(option.helpGroup(`${heading}:`));
   }
   return command;
 }
 
-function toOption(field: OptionField): Option {
+function toOptions(field: OptionField): Option[] {
   const { flag, unit, help, range, fallback } = field;
   const text = `${help}${additions[flag] ?? ''}${range === undefined ? '' : `, ${range}`} (default: ${fallback})`;
   const option = new Option(formatOptionUsage(field), text);
-  return ['variables', 'labels', 'paths'].includes(unit) ? option.argParser(collect) : option;
+  if (unit === 'toggle') return [option, new Option(negateFlag(flag), `turn ${flag} off`)];
+  return [['variables', 'labels', 'paths'].includes(unit) ? option.argParser(collect) : option];
 }

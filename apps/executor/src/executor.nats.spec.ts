@@ -233,6 +233,15 @@ describe('the executor over NATS', () => {
       });
     });
 
+    it('cancels a second attempt, which neither requests the lock nor commits', async () => {
+      const before = store.calls.seen.length;
+      const spec = createSpec(locking, {});
+      await send(spec, [{ ...toAssignment(spec, {}), second: true }]);
+      const reason = 'a second attempt is cancelled if it requests a lock';
+      expect(await waitForEnd(spec.job)).toMatchObject({ outcome: 'abandoned', reason });
+      expect(store.calls.seen.slice(before)).not.toContain('store.acquire-lock');
+    });
+
     it('fails the item with a message if the store is still unavailable after the wait', async () => {
       store.faults.set('store.acquire-lock', { fault: new Fault('STORE_UNAVAILABLE', 'the database is unavailable') });
       const commit = await run(locking.replace('"stock"', '"stock", wait=0'));

@@ -215,6 +215,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       workerFault,
       sandbox: context.sandbox,
       sandboxWarning,
+      ...(this.settings.DAS_SCRIPT_WRITE_PATHS.length > 0 && { sharesWritable: true }),
       ...(cgroupLimits === undefined ? {} : { cgroupLimits: [...cgroupLimits] }),
       machine: this.#machine.measure(),
     });

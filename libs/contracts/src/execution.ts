@@ -47,6 +47,10 @@ export const assignmentSchema = attemptRefSchema.extend({
     .boolean()
     .optional()
     .describe('no other part is open and no step follows, so the commit of this part may complete the job'),
+  second: z
+    .boolean()
+    .optional()
+    .describe('an earlier attempt of the part still runs; the node returns this one if it requests a lock'),
   timeSlice: z
     .object({
       runMs: z.number().positive().describe('time after which the worker stops between two items'),
@@ -242,6 +246,7 @@ export const executorHeartbeat = defineAnnouncement(
       .optional()
       .describe('sandbox mode; omitted by nodes of an earlier version, which have no sandbox'),
     sandboxWarning: sandboxWarningSchema,
+    sharesWritable: z.boolean().optional().describe('every job can write to some folders of the node'),
     cgroupLimits: cgroupLimitsSchema
       .optional()
       .describe('resources that control groups limit on this node; omitted if not known yet'),

@@ -217,6 +217,14 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'no limit',
     needs: 'singleItems',
   }),
+  secondAttempts: defineOption(z.boolean(), {
+    flag: '--second-attempts',
+    unit: 'toggle',
+    group: 'scheduling',
+    help: 'start an unusually slow item once more if a slot is free; the first result counts',
+    fallback: 'on, unless the job has --network, writable folders, --gpus, --rate or no sandbox',
+    needs: 'items',
+  }),
   itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {
     flag: '--items-per-part',
     unit: 'count',

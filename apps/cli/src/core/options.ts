@@ -34,6 +34,7 @@ export function parseJobOptions(
     // Paths depend on the working directory, so `resolveFolders` reads them.
     if (field.unit === 'paths') return [];
     const text = getFlagValue(options, field.flag) as string | undefined;
+    if (field.unit === 'toggle') return text === undefined ? [] : [[field.path, text] as const];
     const value =
       field.unit === 'labels' ? parsePlacement(options) : text === undefined ? undefined : parseOptionText(field, text);
     return value === undefined ? [] : [[field.path, value] as const];

@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { type LockClient, describeHolder } from '@das/store-client';
 import { type Assignment, Fault, type LockHolder } from '@das/contracts';
 import type { ScriptLockReply, ScriptLockRequest } from '@das/workers';
@@ -11,6 +12,8 @@ export class AttemptLocks {
   /** True after the first request. */
   isUsed = false;
   readonly #holder: LockHolder;
+  readonly #isSecond: boolean;
+  #cancel: ((error: Error) => void) | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #wait = new AbortController();
   /**
@@ -24,10 +27,19 @@ export class AttemptLocks {
   constructor(
     private readonly client: LockClient,
     node: NodeId,
-    { job, generation, part, attempt }: Assignment,
+    { job, generation, part, attempt, second = false }: Assignment,
     private readonly stopSignal: AbortSignal,
   ) {
     this.#holder = { kind: 'attempt', job, generation, part, attempt, node };
+    this.#isSecond = second;
+  }
+
+  /**
+   * Returns the result of `run`. Rejects as soon as a second attempt requests a lock, because a lock shows that the item has effects that
+   * must not happen twice. The caller must then stop the worker.
+   */
+  guard<T>(run: Promise<T>): Promise<T> {
+    return this.#isSecond ? Promise.race([run, new Promise<never>((_, reject) => (this.#cancel = reject))]) : run;
   }
 
   /**
@@ -35,6 +47,7 @@ export class AttemptLocks {
    * of the script still waits for a lock, cancels the earlier request.
    */
   ask(call: ScriptLockRequest): Promise<ScriptLockReply> {
+    if (this.#isSecond) return this.#refuse();
     this.isUsed = true;
     this.#wait.abort();
     const wait = new AbortController();
@@ -42,6 +55,14 @@ export class AttemptLocks {
     const reply = this.#last.then(() => this.#handle(call, wait.signal));
     this.#last = reply.then(() => this.#released);
     return reply;
+  }
+
+  /** Replies only after the worker was stopped, so that the script cannot continue without its lock. */
+  async #refuse(): Promise<ScriptLockReply> {
+    const reason = 'a second attempt is cancelled if it requests a lock';
+    this.#cancel?.(new Error(reason));
+    if (!this.stopSignal.aborted) await once(this.stopSignal, 'abort');
+    return { refusal: 'over', reason };
   }
 
   async #handle(call: ScriptLockRequest, cancelSignal: AbortSignal): Promise<ScriptLockReply> {

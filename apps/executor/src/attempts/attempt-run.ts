@@ -161,7 +161,7 @@ export class AttemptRun {
     this.#slot = slot;
     this.#enter('fetch');
     try {
-      return this.#addTiming(await this.#runAll());
+      return this.#addTiming(await this.#locks.guard(this.#runAll()));
     } catch (error) {
       if (this.isStopped || !isPermanent(error)) throw error;
       return this.#addTiming(this.#part.toRefusalCommit(error));

@@ -83,9 +83,22 @@ function parseVariables(text: string): Record<string, string | null> | undefined
 /** Only a comma before a slash separates two paths, because names can contain commas and spaces. */
 const splitPaths = (text: string): string[] => text.trim().split(/,\s*(?=\/)/);
 
+const toggleValues = new Map(Object.entries({ on: true, off: false }));
+
+/** Returns the flag that turns a toggle off: `--no-second-attempts`. */
+export const negateFlag = (flag: string): string => `--no-${flag.slice(2)}`;
+
 const units = {
   /** An option without a value. Every text turns it on. */
   switch: { placeholder: '', noun: 'valid', expected: 'no value', parse: () => true, format: String },
+  /** A switch whose default depends on the job. Its flag with `--no-` turns it off. */
+  toggle: {
+    placeholder: '',
+    noun: 'valid',
+    expected: 'on or off',
+    parse: (text) => toggleValues.get(text.trim()),
+    format: (isOn: boolean) => (isOn ? 'on' : 'off'),
+  },
   text: { placeholder: 'text', noun: 'valid', expected: 'a text', parse: (text) => text, format: String },
   count: { placeholder: 'n', noun: 'valid', expected: 'a whole number', parse: parseCount, format: String },
   /** Milliseconds. A number without a suffix means seconds. */
@@ -211,7 +224,8 @@ export function buildOptions(values: Iterable<readonly [path: string, value: unk
 export function formatOptions(fields: readonly OptionField[], submission: object): Record<string, string> {
   const texts = fields.flatMap(({ path, unit }) => {
     const value = getOption(submission, path);
-    return value === undefined || value === false ? [] : [[path, optionUnits[unit].format(value)] as const];
+    const isUnset = value === undefined || (value === false && unit === 'switch');
+    return isUnset ? [] : [[path, optionUnits[unit].format(value)] as const];
   });
   return Object.fromEntries(texts);
 }
@@ -223,6 +237,7 @@ export function toOptionArguments(fields: readonly OptionField[], texts: Readonl
     if (text === undefined) return [];
     if (unit === 'variables') return Object.keys(parseVariables(text) ?? {}).flatMap((name) => [flag, name]);
     if (unit === 'switch') return placeholder === undefined ? [flag] : [flag, placeholder.toUpperCase()];
+    if (unit === 'toggle') return [optionUnits.toggle.parse(text) === false ? negateFlag(flag) : flag];
     if (unit === 'paths') return splitPaths(text).flatMap((one) => [flag, one]);
     return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : [flag, text];
   });

@@ -161,7 +161,7 @@ function finish(table: Table, bad: ReadonlySet<number>): void {
     const part = table.open[0];
     if (!part) return;
     const attempt = Math.max(0, ...part.attempts.map((a) => a.attempt)) + 1;
-    table.save({ attempts: [[part.part, attempt, 0]] });
+    table.save({ attempts: [[part.part, attempt, 0]], ended: part.attempts.map((a) => [part.part, a.attempt]) });
     const fates = Array.from({ length: part.to - part.from }, (_, i): Fate =>
       bad.has(part.from + i) ? 'failed' : 'done',
     );

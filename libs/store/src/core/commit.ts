@@ -9,7 +9,15 @@ import {
 import type { PartId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
 import { createRequestError } from './invalid-request.js';
-import { type JobFacts, type StoredAttempt, type StoredPart, createPart, mayCommit, withAttempts } from './parts.js';
+import {
+  type JobFacts,
+  type StoredAttempt,
+  type StoredPart,
+  createPart,
+  mayCommit,
+  outrunReason,
+  withAttempts,
+} from './parts.js';
 
 /**
  * The data on which {@link decideCommit} bases its decision. `part` is undefined if the part does not exist. `now` is the time of the
@@ -69,12 +77,23 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   // The locks of an attempt end with it. So its script has run without a lock, or has failed only because it could not get one.
   if (request.usesLocks === true && attempt.state !== 'live') return { outcome: 'staleAttempt' };
   checkCommit(part, request);
+  if (attempt.state === 'live' && mustGiveWay(part, request)) return { outcome: 'staleAttempt' };
   if (request.sealed && request.sealed.items !== job.items) return judgeItems(job.items, request.sealed.items);
   const committed = settle(job, part, endAttempts(part, number, now), request);
   if (request.kept === undefined) return committed;
   const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: now } as const;
   const kept = withAttempts(createPart(part.kind, request.kept.from, request.kept.to, part.tries), [successor]);
   return { ...committed, children: [kept, ...committed.children] };
+}
+
+/**
+ * Returns whether a commit must not end the other live attempt of its part. A failure counts only if no other attempt runs, because that
+ * attempt can still succeed. A second attempt wins only with all items, because the first one is possibly further.
+ */
+function mustGiveWay({ attempts }: StoredPart, { attempt, fatal, failures, unfinished }: CommitRequest): boolean {
+  const other = attempts.find((a) => a.state === 'live' && a.attempt !== attempt.attempt);
+  if (other === undefined) return false;
+  return fatal !== undefined || failures.length > 0 || (unfinished.length > 0 && other.attempt < attempt.attempt);
 }
 
 /**
@@ -106,7 +125,7 @@ function endAttempts(part: StoredPart, winner: number, now: number): readonly St
   return part.attempts.map((a) => {
     const { attempt, node, term, startedAt } = a;
     if (attempt === winner) return { attempt, node, term, startedAt, state: 'committed', endedAt: now };
-    return a.state === 'live' ? { ...a, state: 'ended', endedAt: now, reason: 'another attempt committed' } : a;
+    return a.state === 'live' ? { ...a, state: 'ended', endedAt: now, reason: outrunReason } : a;
   });
 }
 

@@ -31,6 +31,9 @@ export interface StoredAttempt {
   readonly division?: Division | undefined;
 }
 
+/** The `reason` of an attempt that was live when another attempt of its part committed. */
+export const outrunReason = 'another attempt committed';
+
 /** The result of an attempt whose commit divided its part. */
 export interface Division {
   /** Number of items that are done or have failed. */

@@ -15,7 +15,7 @@ export const createReuseFault = (reason: string, hint = 'submit the job without 
 const ignoredOptions: readonly (keyof StoredOptions)[] = [
   ...(['name', 'reuse', 'sample', 'origin', 'network', 'read', 'write', 'limits', 'timeoutMs', 'deadlineMs'] as const),
   ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'placement', 'priority', 'concurrency', 'itemsPerPart'] as const),
-  ...(['cpus', 'gpus', 'itemsPerSlot', 'rate'] as const),
+  ...(['cpus', 'gpus', 'itemsPerSlot', 'rate', 'secondAttempts'] as const),
 ];
 
 const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [

@@ -7,6 +7,7 @@ import { setDeadline } from './conditions/deadlines.js';
 import { applyDecision } from './decision.js';
 import { withRetryDelay } from './conditions/retry-delay.js';
 import { markCompatible, markIncompatible } from './conditions/compatibility.js';
+import { stopLosers } from './second-attempts/second-attempts.js';
 import { recordReturn } from './conditions/returns.js';
 import {
   type JobLoaded,
@@ -149,6 +150,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   job.reload?.children.push(...children);
   const part = job.parts.get(finished.attempt.part);
   if (part === undefined) return;
+  stopLosers(state, part, finished.attempt.attempt);
   removePart(state, job, part);
   // A new part with a live attempt contains an item that has exceeded its time slice. So no estimate says when its slot is free.
   for (const child of children)
@@ -161,14 +163,19 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
  * ended.
  */
 function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: AttemptFinished, now: number): void {
-  const live = job.parts.get(finished.attempt.part)?.live.get(finished.attempt.attempt);
-  if (live === undefined) return;
+  const part = job.parts.get(finished.attempt.part);
+  const live = part?.live.get(finished.attempt.attempt);
+  if (part === undefined || live === undefined) return;
   const { outcome, incompatible, reason = 'returned by its node', unstarted } = finished;
-  if (outcome === 'abandoned' && incompatible !== undefined) {
+  if (outcome === 'staleAttempt') {
+    // The store also rejects a failure while another attempt of the part runs. The rejected attempt is then still live in the store.
+    if (part.kind === 'map') endAttempt(state, live, 'it did not succeed, and another attempt was running', now);
+    startReload(state, finished.attempt.job);
+  } else if (incompatible !== undefined) {
     markIncompatible(state, job, live, incompatible, now);
     endAttempt(state, live, reason, now, { unstarted });
-  } else if (outcome === 'abandoned') returnPart(state, job, live, reason, now, unstarted);
-  else startReload(state, finished.attempt.job);
+  } else if (live.isSecond) endAttempt(state, live, reason, now);
+  else returnPart(state, job, live, reason, now, unstarted);
 }
 
 /** Handles attempts that their node permanently rejected. Their parts become pending again. If that happens too often, the job fails. */

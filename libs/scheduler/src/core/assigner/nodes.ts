@@ -2,6 +2,7 @@ import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode } 
 import { type NodeId, deleteOldest } from '@das/kernel';
 import { type AssignerState, type LiveAttempt, type TrackedNode, toAttemptKey, trackNode } from './state.js';
 import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
+import { watchAttempt } from './second-attempts/second-attempts.js';
 import { moveLateAttempts } from './conditions/queued-attempts.js';
 import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
 
@@ -32,6 +33,7 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   node.workerMemoryBytes = heartbeat.workerMemoryBytes;
   node.draining = heartbeat.draining;
   node.drained = heartbeat.drained === true;
+  node.isConfined = (heartbeat.sandbox ?? 'none') !== 'none' && heartbeat.sharesWritable !== true;
   node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   node.lastHeartbeat = now;
   node.reportedLost = undefined;
@@ -56,6 +58,7 @@ function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeA
     resizeAttempt(state, live, reported.slots ?? 1);
     live.queuedSince = reported.phase === 'queued' ? (live.queuedSince ?? now) : undefined;
     useRunningAttempt(state, live, reported, now);
+    watchAttempt(state, live, reported);
     return;
   }
   if (now - live.sentAt < state.config.graceMs) return;

@@ -29,6 +29,7 @@ export function addPart(state: AssignerState, job: TrackedJob, open: OpenPart | 
     avoid: 'avoid' in open ? open.avoid : undefined,
     needsMemory: 'needsMemory' in open && open.needsMemory === true,
     returned: 0,
+    hadSecond: false,
     lastAttempt: 'lastAttempt' in open ? open.lastAttempt : 0,
     cooldownUntil: now + ('cooldownMs' in open ? (open.cooldownMs ?? 0) : 0),
     live: new Map(),
@@ -82,10 +83,13 @@ export function addAttempt(
   const tracked = trackNode(state, node, now);
   const items = part.to - part.from;
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
-  const endsAt = part.kind === 'map' ? estimateEnd(tracked, job, items, size.slots, now) : Number.POSITIVE_INFINITY;
+  const isSecond = part.live.size > 0;
+  const isTypical = part.kind === 'map' && !isSecond;
+  const endsAt = isTypical ? estimateEnd(tracked, job, items, size.slots, now) : Number.POSITIVE_INFINITY;
   const unreported = { absent: 0, committing: false, slot: undefined, queuedSince: undefined };
-  const live: LiveAttempt = { ref, node, endsAt, sentAt: now, ...size, ...unreported };
+  const live: LiveAttempt = { ref, node, isSecond, endsAt, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
+  part.hadSecond ||= isSecond;
   part.live.set(attempt, live);
   tracked.live.set(toAttemptKey(ref), live);
   job.liveAttempts += 1;
@@ -191,6 +195,7 @@ export function removeJob(state: AssignerState, id: JobId, now: number, stopping
 function recordItemCost(job: TrackedJob, items: number, busyMs: number): void {
   job.msPerItem = updateItemCost(job.msPerItem, items, busyMs);
   job.measuredItems = Math.max(job.measuredItems, items);
+  job.itemTimes.add(items, busyMs, job.record.spec.options.itemsPerSlot);
 }
 
 /** Updates the counts of the job after a commit. */
@@ -258,6 +263,7 @@ export function toAssignment(config: CutConfig, job: TrackedJob, part: TrackedPa
     ...(live.slots > 1 ? { slots: live.slots } : {}),
     ...(live.gpus > 0 ? { gpus: live.gpus } : {}),
     ...(isLast(job, part) ? { mayEndJob: true } : {}),
-    timeSlice: createTimeSlice(config, job, part),
+    // A second attempt must reach the slow item, so it has no time slice.
+    ...(live.isSecond ? { second: true } : { timeSlice: createTimeSlice(config, job, part) }),
   };
 }

@@ -27,6 +27,7 @@ import { forgetReady, listJobsToReview, findNextPending, updateReady } from './c
 import { countPlaces, findRoom } from './conditions/room.js';
 import { countAttemptSlots, countOpen, hasRoom, estimateNextRoom } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
+import { planSecondAttempts } from './second-attempts/second-attempts.js';
 import { isPaused } from './conditions/store-errors.js';
 
 /**
@@ -85,8 +86,10 @@ export function plan(state: AssignerState, now: number): Plan {
   state.loads.clear();
   resend(state, planned);
   reviewJobs(state, planned, now);
-  planned.notes.push(...state.notes.splice(0));
   assignParts(state, planned, now);
+  if (!isFull(state, planned))
+    planSecondAttempts(state, now, ({ job, part, live }) => addToPlan(state, planned, job, part, live, now));
+  planned.notes.push(...state.notes.splice(0));
   state.isPlanFull = isFull(state, planned) || state.ending.length > 0;
   planned.nextAt = estimateNextRoom(state, now);
   return planned;
@@ -217,7 +220,18 @@ function assignPart(
   node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
   const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
   recordTrial(job, live, now);
-  planned.attempts.push({ ...live.ref, node: node.node });
+  addToPlan(state, planned, job, part, live, now);
+}
+
+function addToPlan(
+  state: AssignerState,
+  planned: Plan,
+  job: TrackedJob,
+  part: TrackedPart,
+  live: LiveAttempt,
+  now: number,
+): void {
+  planned.attempts.push({ ...live.ref, node: live.node });
   addSend(state, planned, job, part, live);
   updateReady(state, job, now);
 }

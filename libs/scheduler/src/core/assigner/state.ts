@@ -5,6 +5,7 @@ import {
   type JobCounts,
   type JobRecord,
   type LabelledNode,
+  type NodeAttempt,
   type OpenPart,
   type PartKind,
   toLabelledNode,
@@ -14,6 +15,7 @@ import type { AssignerConfig } from './config.js';
 import { PendingParts } from './queues/pending-parts.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
 import { RankedQueue } from './queues/ranked-queue.js';
+import { ItemTimes } from './second-attempts/item-times.js';
 
 /** Data about consecutive failed requests for a job. Deleted when the job makes progress. */
 export interface StoreErrors {
@@ -30,6 +32,8 @@ export interface StoreErrors {
 export interface LiveAttempt {
   readonly ref: AttemptRef;
   readonly node: NodeId;
+  /** The attempt started while another attempt of its part was live. */
+  readonly isSecond: boolean;
   /** Expected end of the attempt. Infinity if it is unknown. */
   endsAt: number;
   /** Time when the assignment was last sent, or when a new leader loaded it. */
@@ -59,6 +63,8 @@ export interface TrackedPart {
   /** Number of times that a node returned the part unfinished. */
   returned: number;
   lastAttempt: number;
+  /** The part has had a second attempt, so it gets no further one. */
+  hadSecond: boolean;
   /** Time before which no attempt of the part may start: the end of the cooldown of a hook, or of the pause before a retry. */
   cooldownUntil: number;
   readonly live: Map<number, LiveAttempt>;
@@ -73,6 +79,8 @@ export interface TrackedNode {
   draining: boolean;
   /** An operator has drained the node, so the node runs no jobs, apart from commands whose placement names this node. */
   drained: boolean;
+  /** The sandbox of the node lets a job write only to the folders that the job requests. */
+  isConfined: boolean;
   /** The labels of the node, for the placement of jobs. */
   labelled: LabelledNode;
   lastHeartbeat: number;
@@ -119,6 +127,7 @@ export class TrackedJob {
   liveSlots = 0;
   msPerItem: number | undefined;
   measuredItems = 0;
+  itemTimes = new ItemTimes();
   /** Steps whose part was saved or loaded. If the job has no open part, these steps have ended. */
   readonly ensured = new Set<PartKind>();
   firstFailure: Failure | undefined;
@@ -199,6 +208,8 @@ export class AssignerState {
   /** Ended attempts that the next plan saves. */
   readonly ending: EndedAttempt[] = [];
   readonly resend: LiveAttempt[] = [];
+  /** Slow attempts and second attempts that heartbeats have listed since the last plan. */
+  readonly watched = new Map<LiveAttempt, NodeAttempt>();
   readonly loads = new Set<JobId>();
   readonly stops: StopRequest[] = [];
   /** Messages for the clients that follow a job, sent with the next plan. */
@@ -225,6 +236,7 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
       workerMemoryBytes: undefined,
       draining: false,
       drained: false,
+      isConfined: false,
       labelled: toLabelledNode(node, undefined),
       lastHeartbeat: now,
       reportedLost: undefined,

@@ -88,7 +88,9 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
     // The store does not count how often nodes returned a part. Keep the count of this leader. Otherwise, a part that every node returns
     // would never fail its job.
     const loaded = { ...withKnownPause(state, record, part, previous, now), needsMemory: previous?.needsMemory };
-    addPart(state, job, loaded, now).returned = previous?.returned ?? 0;
+    const added = addPart(state, job, loaded, now);
+    added.returned = previous?.returned ?? 0;
+    added.hadSecond ||= previous?.hadSecond === true;
   }
   for (const child of reloaded?.children ?? []) addPart(state, job, child, now);
 }
@@ -125,6 +127,7 @@ function replaceJob(state: AssignerState, before: TrackedJob, after: TrackedJob,
   for (const part of [...before.parts.values()]) removePart(state, before, part);
   after.msPerItem = before.msPerItem;
   after.storeErrors = before.storeErrors;
+  after.itemTimes = before.itemTimes;
   after.measuredItems = before.measuredItems;
   copyCompatibility(before, after);
   if (sameGeneration) for (const kind of before.ensured) after.ensured.add(kind);

@@ -1,6 +1,6 @@
 import type { AttemptOutcome, PartKind } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { type JobEnd, type StoredAttempt, type StoredPart, listAttempts } from '../parts.js';
+import { type JobEnd, type StoredAttempt, type StoredPart, listAttempts, outrunReason } from '../parts.js';
 
 /** An ended attempt that used a slot. Times come from the clock of the store (ms). */
 export interface SlotAttempt {
@@ -19,6 +19,8 @@ export interface SlotAttempt {
   readonly kind: PartKind;
   readonly attempt: number;
   readonly phases: readonly number[];
+  /** The attempt ran next to another attempt of its part, which committed. */
+  readonly isOutrun?: boolean;
 }
 
 export type UsedSlot = Pick<SlotAttempt, 'node' | 'slot'>;
@@ -27,7 +29,7 @@ const unknownSlot = -1;
 /**
  * Finds a slot for each attempt whose node did not report the slot.
  * - The attempt gets a slot of its node that was free before the attempt ended.
- * - If no slot was free, the attempt never ran, and is omitted.
+ * - If no slot was free, the attempt never ran, and is omitted. But an attempt that another one has outrun gets a further slot.
  * - If no slot of the node is known, the slots are numbered from 0, and no attempt is omitted. The scheduler queues no attempts on a node
  *   that has returned no result yet, so all of them were running.
  * `known`: further slots of the nodes, in addition to the slots of the attempts.
@@ -41,13 +43,21 @@ export function placeAttempts(attempts: readonly SlotAttempt[], known: readonly 
     const slots = [...new Set([...own, ...known.filter(isOwn)].map(({ slot }) => slot))].sort((a, b) => a - b);
     for (const attempt of unplaced.filter(isOwn)) {
       const candidates = slots.length > 0 ? slots : Array.from({ length: own.length + 1 }, (_, number) => number);
-      const found = placeAttempt(attempt, candidates, own);
+      const further =
+        attempt.isOutrun === true ? [findUnusedSlot([...candidates, ...own.map(({ slot }) => slot)])] : [];
+      const found = placeAttempt(attempt, candidates, own) ?? placeAttempt(attempt, further, own);
       if (found === undefined) continue;
       own.push(found);
       placed.push(found);
     }
   }
   return placed;
+}
+
+function findUnusedSlot(used: readonly number[]): number {
+  let slot = 0;
+  while (used.includes(slot)) slot += 1;
+  return slot;
 }
 
 /**
@@ -87,7 +97,9 @@ function toSlotAttempt(part: StoredPart, stored: StoredAttempt): SlotAttempt | u
   if (state === 'ended') {
     if (end === 'queued') return undefined;
     const out = end === 'nodeLost' ? 'lost' : 'spare';
-    return { ...base, slot: stored.slot ?? unknownSlot, from: startedAt, items: part.to - item, out, phases: [] };
+    const slot = stored.slot ?? unknownSlot;
+    const outrun = stored.reason === outrunReason && { isOutrun: true };
+    return { ...base, slot, from: startedAt, items: part.to - item, out, phases: [], ...outrun };
   }
   if (state !== 'committed' || timing === undefined) return undefined;
   const { slot, phases } = timing;

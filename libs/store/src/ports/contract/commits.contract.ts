@@ -33,6 +33,34 @@ export function commitRules(given: NewScenario): void {
       expect(await s.open(job)).toEqual([part]);
     });
 
+    it.each([1, 2])('accepts the first commit of two live attempts, and ends the other: %i', async (winner) => {
+      const [job, part] = await s.start();
+      await s.save(job, { attempts: [[part, 2]] }, 1, node2);
+      expect((await s.commit(job, part, {}, winner)).outcome).toBe('committed');
+      expect((await s.commit(job, part, {}, 3 - winner)).outcome).toBe('staleAttempt');
+      expect(await s.readOutput(job)).toBe(mapRow(0, 10).text);
+    });
+
+    it.each([1, 2])('counts a failure only if no other attempt of the part runs: %i fails first', async (first) => {
+      const [job, part] = await s.start();
+      await s.save(job, { attempts: [[part, 2]] }, 1, node2);
+      const failing = { done: [[0, 9]], failed: [9] } as const;
+      const fatal = { done: [], more: { fatal: { code: 'TEST', message: 'the import failed' } } };
+      for (const outcome of [failing, fatal])
+        expect((await s.commit(job, part, outcome, first)).outcome).toBe('staleAttempt');
+      await s.save(job, { ended: [[part, first]] });
+      const reply = await s.commit(job, part, failing, 3 - first);
+      expect(reply).toMatchObject({ outcome: 'committed', children: [{ from: 9, tries: 1 }] });
+    });
+
+    it('accepts a commit with unfinished items from the first of two live attempts, but not from the second', async () => {
+      const [job, part] = await s.start();
+      await s.save(job, { attempts: [[part, 2]] }, 1, node2);
+      const some = { done: [[0, 4]], unfinished: [[4, 10]] } as const;
+      expect((await s.commit(job, part, some, 2)).outcome).toBe('staleAttempt');
+      expect((await s.commit(job, part, some, 1)).outcome).toBe('committed');
+    });
+
     it('rejects the output of an attempt that has lost its locks together with its node', async () => {
       const [job, part] = await s.start();
       const ended = [{ job, generation: 1, part, attempt: 1, reason: 'its node was lost', end: 'nodeLost' as const }];

@@ -67,10 +67,10 @@ export function stagingRules(given: NewScenario): void {
           },
           new TextEncoder().encode(`"staged by ${attempt}"\n`),
         );
-      expect([await stage(1, 0), await stage(2, 1), await stage(2, 3)]).toEqual(Array(3).fill({ outcome: 'staged' }));
-      await s.commit(job, part!, { done: [[0, 3]], unfinished: [[3, 4]], rows: [mapRow(0, 1), mapRow(2, 3)] }, 2);
-      expect(await stage(1, 0)).toEqual({ outcome: 'staleAttempt' });
-      expect(await s.readOutput(job)).toBe('0\n"staged by 2"\n2\n');
+      expect([await stage(2, 0), await stage(1, 1), await stage(1, 3)]).toEqual(Array(3).fill({ outcome: 'staged' }));
+      await s.commit(job, part!, { done: [[0, 3]], unfinished: [[3, 4]], rows: [mapRow(0, 1), mapRow(2, 3)] }, 1);
+      expect(await stage(2, 0)).toEqual({ outcome: 'staleAttempt' });
+      expect(await s.readOutput(job)).toBe('0\n"staged by 1"\n2\n');
       await s.store.cancelJob({ job, reason: 'enough' });
       expect(await stage(2, 1)).toEqual({ outcome: 'jobEnded' });
     });

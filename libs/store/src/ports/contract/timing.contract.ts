@@ -90,6 +90,14 @@ export function timingRules(given: NewScenario): void {
       expect(parts.find(({ from }) => from === 4)?.attempts).toMatchObject([{ state: 'ended', endedAt }]);
     });
 
+    it.each([10, 1])('shows an attempt that a second one has outrun, with at most %i attempts', async (attemptsMax) => {
+      const [job, part] = await s.start();
+      await s.save(job, { attempts: [[part, 2]] });
+      await s.commit(job, part, { more: { timing: { slot: 0, phases: [0, 0, 0, 1] } } }, 2);
+      const { counts: counted } = await s.store.readTimeline({ job, attemptsMax });
+      expect(counted).toMatchObject({ done: 1, spare: 1 });
+    });
+
     it('contains only the attempts that ended recently, if they are requested', async () => {
       const { s, job } = await runJob();
       const read = (recentMs: number) => s.store.readTimeline({ job, recentMs, attemptsMax: 10 });

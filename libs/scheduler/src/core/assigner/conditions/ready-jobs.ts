@@ -63,13 +63,16 @@ function findLevel(state: AssignerState, job: TrackedJob, now: number): number {
 /** Returns the pending part of the job that starts next. */
 export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job.pending.peek(mustRetryFirst(job));
 
-/** Returns whether the job has a part that a node could run now. */
-export function hasWork(job: TrackedJob, now: number): boolean {
+/** Returns whether the state of the job and its `concurrency` permit another attempt. */
+export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reload !== undefined || job.advancing || isPaused(job, now) || isHalted(job)) return false;
   const { concurrency } = job.record.spec.options;
-  if (concurrency !== undefined && job.liveAttempts >= concurrency) return false;
-  return findNextPending(job) !== undefined || canCut(job);
+  return concurrency === undefined || job.liveAttempts < concurrency;
 }
+
+/** Returns whether the job has a part that a node could run now. */
+export const hasWork = (job: TrackedJob, now: number): boolean =>
+  mayStartAttempt(job, now) && (findNextPending(job) !== undefined || canCut(job));
 
 /** Returns whether a new part can be cut from the remaining items. */
 export function canCut(job: TrackedJob): boolean {

@@ -1,0 +1,131 @@
+import type { NodeAttempt } from '@das/contracts';
+import { canAssign, notify } from '../conditions/compatibility.js';
+import { findNextPending, mayStartAttempt } from '../conditions/ready-jobs.js';
+import { findRoom } from '../conditions/room.js';
+import { addAttempt, endAttempt } from '../parts.js';
+import { countAttemptSlots, countOpen } from '../slots.js';
+import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
+
+/*
+ * Starts a slow item once more in a slot that nothing else needs. The first attempt continues, and the store accepts the first commit.
+ * Source: the backup tasks of MapReduce (Dean & Ghemawat 2004).
+ */
+
+/** An item is slow if it has run for this time (ms), and for {@link slowFactor} times the median of its job. */
+const slowMs = 10_000;
+const slowFactor = 3;
+
+/** A live attempt with its job, its part and its node. */
+interface Located {
+  readonly job: TrackedJob;
+  readonly part: TrackedPart;
+  readonly node: TrackedNode;
+  readonly live: LiveAttempt;
+}
+
+/** Notes an attempt of a heartbeat for the next plan, if it is a second attempt or possibly needs one. */
+export function watchAttempt({ watched }: AssignerState, live: LiveAttempt, reported: NodeAttempt): void {
+  const { phase, itemMs = 0, importing, usesLocks } = reported;
+  const isSlow = phase === 'running' && itemMs >= slowMs && importing !== true && usesLocks !== true;
+  if (isSlow || (live.isSecond && phase === 'running')) watched.set(live, reported);
+}
+
+/**
+ * Starts and ends second attempts, after the plan has assigned all other work. `assign` adds a new attempt to the plan. An attempt that
+ * gets no second one is checked again after the next heartbeat of its node.
+ */
+export function planSecondAttempts(state: AssignerState, now: number, assign: (second: Located) => void): void {
+  if (state.watched.size === 0) return;
+  const oldestFirst = [...state.watched].sort(([, one], [, other]) => (other.itemMs ?? 0) - (one.itemMs ?? 0));
+  state.watched.clear();
+  for (const [live, reported] of oldestFirst) {
+    const job = state.jobs.get(live.ref.job);
+    const part = job?.parts.get(live.ref.part);
+    const node = state.nodes.get(live.node);
+    if (job === undefined || node === undefined || part?.live.get(live.ref.attempt) !== live) continue;
+    const found = { job, part, node, live };
+    if (live.isSecond) yieldSlot(state, found, now);
+    else if (needsSecond(found, reported, now)) startSecond(state, found, reported, now, assign);
+  }
+}
+
+function needsSecond({ job, part, node }: Located, { itemMs = 0 }: NodeAttempt, now: number): boolean {
+  if (part.kind !== 'map' || part.hadSecond || !mayRunTwice(job, node) || !mayStartAttempt(job, now)) return false;
+  const medianMs = job.itemTimes.findMedian();
+  // A command that reads many items at a time does not report which of them it is working on.
+  const items = job.record.spec.command?.perItem === false ? part.to - part.from : 1;
+  return medianMs !== undefined && itemMs >= slowFactor * medianMs * items;
+}
+
+/** Returns whether the user permits second attempts, or the sandbox of the node proves that the job has no effects outside of it. */
+function mayRunTwice({ record }: TrackedJob, { isConfined }: TrackedNode): boolean {
+  const { secondAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
+  return secondAttempts ?? (isConfined && !network && write.length === 0 && gpus === 0 && rate === undefined);
+}
+
+function startSecond(
+  state: AssignerState,
+  first: Located,
+  { items, itemMs = 0 }: NodeAttempt,
+  now: number,
+  assign: (second: Located) => void,
+): void {
+  const { job, part } = first;
+  const node = findSpareNode(state, first, now);
+  if (node === undefined) return;
+  assign({ job, part, node, live: addAttempt(state, job, part, part.lastAttempt + 1, node.node, now) });
+  const age = `item ${part.from + items} has run for ${Math.floor(itemMs / 1_000)} s on ${first.node.node}`;
+  notify(state, job, `${age}, so it also starts on ${node.node}; the first result counts`);
+}
+
+/** Returns the node with the most free slots that no other work needs. The node of the first attempt comes last, because it may be slow. */
+function findSpareNode(
+  state: AssignerState,
+  { job, part, node: first }: Located,
+  now: number,
+): TrackedNode | undefined {
+  // The free GPUs of a node can be reserved for a job that waits for more of them.
+  if ((job.record.spec.options.gpus ?? 0) > 0 && !state.ready.isEmpty) return undefined;
+  const countFree = (node: TrackedNode): number => node.slots - countOpen(node);
+  const isSpare = (node: TrackedNode): boolean =>
+    !node.draining &&
+    countFree(node) >= Math.max(1, countAttemptSlots(job, node, part)) &&
+    findRoom(node, job, part) === 'fits' &&
+    canAssign(job, node, now) &&
+    !job.incompatible.has(node.node) &&
+    mayRunTwice(job, node) &&
+    !isAwaited(state, node, now);
+  const rank = (node: TrackedNode): number => (node === first ? 0 : countFree(node));
+  return [...state.nodes.values()].filter(isSpare).sort((one, other) => rank(other) - rank(one))[0];
+}
+
+/** Returns whether an attempt waits for a slot on another node, and will soon move to this one. */
+function isAwaited({ nodes, jobs }: AssignerState, target: TrackedNode, now: number): boolean {
+  for (const node of nodes.values())
+    for (const { ref, queuedSince, slots } of node.live.values()) {
+      const job = queuedSince === undefined ? undefined : jobs.get(ref.job);
+      if (job !== undefined && slots + countOpen(target) <= target.slots && canAssign(job, target, now)) return true;
+    }
+  return false;
+}
+
+/** Ends a second attempt if other work waits for its slot. The item can get another second attempt later. */
+function yieldSlot(state: AssignerState, { part, node, live }: Located, now: number): void {
+  if (part.live.size < 2 || !needsSlot(state, node, now)) return;
+  part.hadSecond = false;
+  state.stops.push({ node: node.node, attempts: [live.ref] });
+  endAttempt(state, live, 'other work needed the slot of this second attempt', now);
+}
+
+function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: number): boolean {
+  const free = node.slots - countOpen(node);
+  if (free !== 0) return free < 0;
+  const id = ready.peek(now);
+  const next = id === undefined ? undefined : jobs.get(id);
+  return next !== undefined && canAssign(next, node, now) && findRoom(node, next, findNextPending(next)) !== 'blocked';
+}
+
+/** Stops the other attempts of a part that the attempt `winner` has committed. The store has already ended them. */
+export function stopLosers({ stops }: AssignerState, part: TrackedPart, winner: number): void {
+  for (const { node, ref } of part.live.values()) if (ref.attempt !== winner) stops.push({ node, attempts: [ref] });
+}
