@@ -123,6 +123,18 @@ export const nodeCapacity = { slots: 2, gpus: 1, workerMemoryBytes: 2 ** 31 } as
 const needs = [{ cpus: 2 }, { gpus: 1 }, { limits: { memoryBytes: 2 ** 30 + 1 } }] as const;
 const needsPeriod = 12;
 
+/** Draws the properties that a job of any shape can have: hooks, a placement, a deadline, and options for second attempts. */
+function drawExtras(rng: Rng, contact: NodeId): Pick<Shape, 'functions' | 'options'> {
+  const functions = rng() < 0.25 ? { on_success: true, on_failure: true } : {};
+  const options = {
+    ...(rng() < 0.15 && { placement: { name: [...new Set([contact, 'n2'])] } }),
+    ...(rng() < 0.1 && { deadlineMs: drawBetween(rng, 2_000, 20_000) }),
+    ...(rng() < 0.1 && { network: true }),
+    ...(rng() < 0.2 && { secondAttempts: rng() < 0.5 }),
+  };
+  return { functions, options };
+}
+
 const onceSpec = { run: 'words', words: ['x'], once: true, perItem: false, items: 'text', results: 'text' } as const;
 /** Returns whether the job is a command that runs once. */
 export const isOnce = ({ command }: JobSpec): boolean => command?.once === true;
@@ -149,7 +161,13 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
   };
   const noFaults = { raises: new Map(), crashes: new Map(), unstableTries: 0, staged: false, cancelAfterMs: undefined };
   const pace = { blockItems: drawBetween(rng, 4, 20), msPerItem: drawBetween(rng, 5, 120) };
-  return { spec, ...noFaults, ...pace, ...more, items, submitAtMs };
+  const extras = once ? { functions: {} } : drawExtras(rng, contact);
+  const mixed = {
+    ...spec,
+    functions: { ...spec.functions, ...extras.functions },
+    options: { ...spec.options, ...extras.options },
+  };
+  return { spec: mixed, ...noFaults, ...pace, ...more, items, submitAtMs };
 }
 
 /**

@@ -42,7 +42,8 @@ export class Client {
   #create(): void {
     const { spec, items } = this.plan;
     const uploads = spec.input.kind === 'blocks' && spec.retry === undefined;
-    const startOn = isOnce(spec) || !fitsAnySlot(spec.options) ? {} : { startOn: spec.contact };
+    const isRestricted = !fitsAnySlot(spec.options) || spec.options.placement !== undefined;
+    const startOn = isOnce(spec) || isRestricted ? {} : { startOn: spec.contact };
     const request = { spec, codeText, ...startOn, ...(uploads || spec.input.kind === 'split' ? {} : { items }) };
     this.#request('createJob', request, ({ reply }) => {
       this.#startJob(spec.contact, reply);

@@ -173,6 +173,7 @@ export class Executor {
       node,
       epoch: this.epoch,
       ...nodeCapacity,
+      sandbox: 'bwrap',
       draining,
       attempts,
       rssBytes: 0,

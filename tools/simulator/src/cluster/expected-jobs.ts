@@ -168,6 +168,7 @@ export class ExpectedJobs {
     if (job.state === this.#state) return;
     if (this.ended) this.fail('an ended job stays as it is', `${this.job}: ${this.#state}, then ${job.state}`);
     this.#state = job.state;
+    if (this.ended) this.#checkHook(job);
     if (job.state === 'succeeded') this.#checkComplete(job);
     if (job.state === 'failed') this.#checkAllRan(job);
     if (this.ended && [...job.parts.values()].some(isPartOpen))
@@ -176,15 +177,26 @@ export class ExpectedJobs {
 
   /**
    * Checks that all items of a job have run before the job fails because of failed items. The job may fail earlier if it has the limit
-   * `halt`, if a part failed permanently, or if many items failed and none succeeded.
+   * `halt`, at its deadline, if a part failed permanently, or if many items failed and none succeeded.
    */
-  #checkAllRan({ spec, sealed, items, parts }: MemoryJob): void {
+  #checkAllRan({ spec, sealed, items, parts, failure }: MemoryJob): void {
+    if (failure?.code === 'JOB_TIME_LIMIT' && spec.options.deadlineMs !== undefined) return;
     if (spec.options.halt !== undefined || [...parts.values()].some(({ fatal }) => fatal === true)) return;
     const ran = this.#items.filter((item) => item !== Item.open);
     this.isHopeless = !ran.includes(Item.committed) && ran.length >= hopelessFailures;
     if (this.isHopeless) return;
     if (!sealed || ran.length < items)
       this.fail('failed items do not end a job early', `${this.job}: ${ran.length} of ${items} items have run`);
+  }
+
+  /** Checks that a job with a hook ends with the outcome that the hook has seen, and only after the hook. */
+  #checkHook({ spec, state, decision, parts }: MemoryJob): void {
+    if (spec.functions.on_success !== true || state === 'cancelled') return;
+    const hasRun = [...parts.values()].some(
+      (part) => part.kind === 'hook' && ['committed', 'failed'].includes(part.state),
+    );
+    if (decision?.outcome !== state || !hasRun)
+      this.fail('a job ends after its hook, with the same outcome', `${this.job} ${state}, hook: ${decision?.outcome}`);
   }
 
   #checkComplete({ spec, sealed, items, failure }: MemoryJob): void {

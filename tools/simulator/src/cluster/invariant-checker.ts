@@ -25,6 +25,8 @@ export class InvariantChecker {
   readonly #obeyed = new Map<string, number>();
   #term = 0;
   #mayCommit = false;
+  /** The attempt of the current commit is live, and so is another attempt of its part. */
+  #hasRival = false;
 
   constructor(
     private readonly label: string,
@@ -55,6 +57,8 @@ export class InvariantChecker {
     const attempt = part?.attempts.find((a) => a.attempt === number);
     const hasReturned = attempt?.end === 'nodeLost' && part?.kind !== 'hook' && part?.kind !== 'split';
     this.#mayCommit = part !== undefined && isPartOpen(part) && (attempt?.state === 'live' || hasReturned);
+    this.#hasRival =
+      attempt?.state === 'live' && part?.attempts.some((a) => a !== attempt && a.state === 'live') === true;
   }
 
   /** Checks the invariants after each transaction of the store. */
@@ -65,6 +69,8 @@ export class InvariantChecker {
     if (op === 'savePlan' || op === 'advanceJob') this.#checkLeaderWrite(act as Act<'savePlan' | 'advanceJob'>);
     if (op === 'commitPart' && (act as Act<'commitPart'>).reply?.outcome === 'committed' && !this.#mayCommit)
       this.fail('only a live or returned attempt commits', JSON.stringify((act as Act<'commitPart'>).request.attempt));
+    if (op === 'commitPart' && this.#hasRival) this.#checkRace(act as Act<'commitPart'>);
+    if (op === 'savePlan') this.#checkSecondAttempts(act as Act<'savePlan'>);
     for (const job of getChangedJobs(act)) this.#check(job, act);
   }
 
@@ -85,6 +91,25 @@ export class InvariantChecker {
       this.fail('no request of a lower term takes effect', `${node} accepted term ${term} after term ${highest}`);
     if (!this.#holders.has(term)) this.fail('terms are granted by claims', `${node} accepted term ${term}`);
     this.#obeyed.set(node, term);
+  }
+
+  #checkRace({ request: { attempt, fatal, failures }, reply }: Act<'commitPart'>): void {
+    if (reply?.outcome === 'committed' && (fatal !== undefined || failures.length > 0))
+      this.fail('no item fails while another attempt of it runs', JSON.stringify(attempt));
+  }
+
+  /** Checks that a part has two live attempts only if its job permits that, and never more than two. */
+  #checkSecondAttempts({ request }: Act<'savePlan'>): void {
+    for (const { job: id, part: name } of request.attempts) {
+      const job = this.data().jobs.get(id);
+      const part = job?.parts.get(name);
+      if (job === undefined || part === undefined || !isPartOpen(part)) continue;
+      const { secondAttempts, network, gpus } = job.spec.options;
+      const isPermitted = part.kind === 'map' && (secondAttempts ?? (network !== true && gpus === undefined));
+      const live = part.attempts.filter(({ state }) => state === 'live').length;
+      if (live > (isPermitted ? 2 : 1))
+        this.fail('only a job without outside effects gets a second attempt', `${id} ${name} has ${live} attempts`);
+    }
   }
 
   #onTermClaimed(): void {

@@ -33,6 +33,8 @@ export class Watch {
     for (const { job: id, generation, part: name, attempt } of assignments) {
       const job = this.data.jobs.get(id);
       if (job === undefined || job.generation !== generation) continue;
+      if (job.spec.options.placement?.['name']?.includes(process.name) === false)
+        this.checker.fail('a job runs only where its placement permits', `${process.name} was sent ${id} ${name}`);
       const part = job.parts.get(name);
       const isKnown = part?.attempts.some((a) => a.attempt === attempt) === true;
       if (!isKnown && (part?.attempts.length ?? 0) < attemptsKept)

@@ -65,6 +65,7 @@ export function checkResult(cluster: Cluster, client: Client): void {
   if (cancelling && state === 'cancelled') return;
   if (state === 'failed' && cluster.checker.books.get(job)?.isHopeless === true) return;
   const failure = cluster.store.data.jobs.get(job)?.failure;
+  if (state === 'failed' && failure?.code === 'JOB_TIME_LIMIT' && plan.spec.options.deadlineMs !== undefined) return;
   // A command that runs once may fail, because its result can be lost and it is never repeated.
   if (isOnce(plan.spec) && state === 'failed' && failure?.code === 'COMMAND_LOST') return;
   const expected = runSequentially(plan, listItemTexts(cluster, client));
