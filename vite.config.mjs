@@ -18,7 +18,8 @@ export default defineConfig({
     // Running nodes load some of the old files later.
     emptyOutDir: false,
     rolldownOptions: {
-      input: { das: 'apps/cli/dist/main.js', node: 'apps/node/dist/main.js' },
+      // `cli` is the command as a library, for tools/das.mjs.
+      input: { das: 'apps/cli/dist/main.js', cli: 'apps/cli/dist/index.js', node: 'apps/node/dist/main.js' },
       // Nest and TypeORM use the names of classes.
       output: { keepNames: true },
     },

@@ -82,11 +82,8 @@ export const scriptFlags: Flags = {
 
 /** Additions to the help of options that also have an effect on the command line. */
 const additions: Readonly<Record<string, string>> = {
-  '--env':
-    '. NAME alone takes the value from your shell; prefer it, because NAME=VALUE appears in process lists; can be repeated',
-  '--label': ', written as K=V, K=V1,V2 or K; can be repeated',
-  '--read': '; can be repeated',
-  '--write': '; can be repeated',
+  '--env': '. NAME alone takes the value from your shell; prefer it, because NAME=VALUE appears in process lists',
+  '--label': ', written as K=V, K=V1,V2 or K',
   '--output-dir':
     ', and download them to this folder; {n} is replaced by the number of the item. The result is then printed only if --output is also given',
 };
@@ -108,8 +105,9 @@ export function addJobOptions(command: Command, flags: readonly Flags[], fields 
 
 function toOptions(field: OptionField): Option[] {
   const { flag, unit, help, range, fallback } = field;
-  const text = `${help}${additions[flag] ?? ''}${range === undefined ? '' : `, ${range}`} (default: ${fallback})`;
-  const option = new Option(formatOptionUsage(field), text);
+  const isRepeatable = ['variables', 'labels', 'paths'].includes(unit);
+  const text = `${help}${additions[flag] ?? ''}${isRepeatable ? '; can be repeated' : ''}${range === undefined ? '' : `, ${range}`}`;
+  const option = new Option(formatOptionUsage(field), `${text} (default: ${fallback})`);
   if (unit === 'toggle') return [option, new Option(negateFlag(flag), `turn ${flag} off`)];
-  return [['variables', 'labels', 'paths'].includes(unit) ? option.argParser(collect) : option];
+  return [isRepeatable ? option.argParser(collect) : option];
 }

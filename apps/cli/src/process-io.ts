@@ -14,6 +14,8 @@ export interface ProcessIo {
   readonly cwd: string;
   /** The script of the command line, with which a command starts a cluster in the background. */
   readonly program?: string | undefined;
+  /** Installs Python, and the given servers, if they are missing. Only the command of a clone has this function. */
+  readonly installPrograms?: (servers: { readonly nats: boolean; readonly postgres: boolean }) => Promise<void>;
   readonly stdin: NodeJS.ReadableStream;
   /** True if standard input is a pipe or a file, so that it may contain items. */
   readonly piped: boolean;

@@ -102,20 +102,16 @@ export async function runJob(
 }
 
 /** Returns the commands that download the output of a job to the places that the options name. */
-const listDownloads = ({ id }: JobView, { output, outputDir, withItems }: RunOptions): string[] => [
-  ...(output === undefined && withItems !== true
-    ? []
-    : [
-        formatShellWords([
-          'das',
-          'results',
-          id,
-          ...(output === undefined ? [] : ['--output', output]),
-          ...(withItems === true ? ['--with-items'] : []),
-        ]),
-      ]),
-  ...(outputDir === undefined ? [] : [formatShellWords(['das', 'files', id, '--output-dir', outputDir])]),
-];
+function listDownloads({ id }: JobView, { output, outputDir, withItems }: RunOptions): string[] {
+  const flags = [
+    ...(output === undefined ? [] : ['--output', output]),
+    ...(withItems === true ? ['--with-items'] : []),
+  ];
+  return [
+    ...(flags.length === 0 ? [] : [formatShellWords(['das', 'results', id, ...flags])]),
+    ...(outputDir === undefined ? [] : [formatShellWords(['das', 'files', id, '--output-dir', outputDir])]),
+  ];
+}
 
 /** Returns what the user must know about a job that was just accepted. */
 function listNotes(job: JobView, options: RunOptions): string[] {

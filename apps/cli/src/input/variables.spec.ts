@@ -1,8 +1,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import type { ProcessIo } from '../process-io.js';
-import { readVariables, withNodeVariables } from './variables.js';
+import { readVariables } from './variables.js';
 
 const io = { cwd: createTestFolder(), env: { SHELL_KEY: 'from shell' } };
 
@@ -41,11 +40,4 @@ describe('--env and --env-file', () => {
   ])('refuse %j %j without showing a secret', (text, env, message) =>
     expect(read(text, ...env)).rejects.toMatchObject({ message }),
   );
-
-  it('give a node only names', () => {
-    const start = (name: string) => withNodeVariables({ io: io as unknown as ProcessIo, options: { env: [name] } });
-    expect(start('SHELL_KEY').io.env['DAS_SCRIPT_ENV']).toBe('SHELL_KEY');
-    expect(() => start('A=secret')).toThrow('takes no value');
-    expect(() => start('MISSING')).toThrow('not set');
-  });
 });

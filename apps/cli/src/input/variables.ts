@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
 import { type Variables, variableNameRule, variableNameSchema } from '@das/contracts';
-import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { readFileText } from './text.js';
@@ -31,19 +30,14 @@ export async function readVariables(
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-/** Turns `--env` of `das up` and `das join` into the setting of the nodes, which contains only names. @throws UsageError. */
-export function withNodeVariables<Given extends Pick<Context, 'io'> & { readonly options: VariableOptions }>(
-  context: Given,
-): Given {
-  const { options, io } = context;
-  if (options.env === undefined) return context;
-  if (options.env.some((name) => name.includes('=')))
+/** Checks `--env` of `das up` and `das join`, which takes only the names of variables that are set. @throws UsageError. */
+export function checkNodeVariables(names: readonly string[], env: ProcessIo['env']): void {
+  if (names.some((name) => name.includes('=')))
     throw new UsageError('--env of a node takes no value, because the value would stay in the process list', {
       field: '--env',
       hint: 'run export NAME=VALUE first, and then give --env NAME',
     });
-  for (const name of options.env) completeEntry([name], io.env, '--env');
-  return { ...context, io: { ...io, env: { ...io.env, DAS_SCRIPT_ENV: options.env.join(',') } } };
+  for (const name of names) completeEntry([name], env, '--env');
 }
 
 function completeEntry([name, given]: Entry, env: ProcessIo['env'], field: string): [string, string] {

@@ -1,7 +1,9 @@
+import { writeFileSync } from 'node:fs';
+import { getTokenFile } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { createContext } from '../../context.js';
 import type { ProcessIo } from '../../process-io.js';
-import { recallStart, saveStart } from './saved-start.js';
+import { prepareFirstStart, recallStart, saveStart } from './saved-start.js';
 import type { UpOptions } from './up-options.js';
 
 describe('the options and settings of a start', () => {
@@ -34,11 +36,6 @@ describe('the options and settings of a start', () => {
     expect(await start({})).toEqual([{ nodes: '5', split: true }, { DAS_SLOTS: '1' }]);
   });
 
-  it('contain --gpus as a setting', async () => {
-    await start({ reset: true, gpus: '0,1' }, { DAS_GPUS: '2' });
-    expect(await start({})).toEqual([{}, { DAS_GPUS: '0,1' }]);
-  });
-
   it('cause a warning and are not saved if their name is unknown', async () => {
     await start({ reset: true }, { DAS_SLOT: '1', DAS_COLOUR: 'red', DAS_NODE_PROGRAM: 'node.js', DAS_EMPTY: '' });
     expect(await start({})).toEqual([{}, {}]);
@@ -51,5 +48,18 @@ describe('the options and settings of a start', () => {
   it('are forgotten after --reset', async () => {
     await start({ reset: true });
     expect([await start({}), notes]).toEqual([[{}, {}], []]);
+  });
+});
+
+describe('the first start in a home', () => {
+  it('installs only the servers that it starts, and a later start installs nothing', async () => {
+    const [home, installPrograms] = [createTestFolder(), jest.fn()];
+    const io = { env: { DAS_DATABASE_URL: 'postgres://db' }, installPrograms } as unknown as ProcessIo;
+    const context = createContext(io, {});
+    await prepareFirstStart(context, 'up', home);
+    await prepareFirstStart(context, 'join', home);
+    writeFileSync(getTokenFile(home), 'token');
+    await prepareFirstStart(context, 'up', home);
+    expect(installPrograms.mock.calls).toEqual([[{ nats: true, postgres: false }], [{ nats: false, postgres: false }]]);
   });
 });

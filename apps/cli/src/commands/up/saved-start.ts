@@ -1,5 +1,6 @@
+import { existsSync } from 'node:fs';
 import { getErrorMessage } from '@das/kernel';
-import { type SavedStart, readHomeRecord, updateHomeRecord } from '@das/supervisor';
+import { type SavedStart, getTokenFile, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { type Homes, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { describeUnknownSettings, listRecalled, selectSettings } from '../../core/saved-start.js';
@@ -12,23 +13,15 @@ const withSettings = <Given extends Context>(context: Given, settings: SavedStar
   io: { ...context.io, env: { ...settings, ...context.io.env } },
 });
 
-/** Converts `--gpus` to its setting, so that it is saved and reaches the nodes like other settings. */
-function withGpus<Given extends Context<StartOptions>>(context: Given): Given {
-  const { options, io } = context;
-  if (options.gpus === undefined) return context;
-  return { ...context, io: { ...io, env: { ...io.env, DAS_GPUS: options.gpus || 'none' } } };
-}
-
 /**
  * Adds the options and settings of the last start in `home`, unless the user gives others, and prints a note about them.
  * Warns of unknown settings.
  */
 export async function recallStart<Options extends StartOptions>(
-  given: Context<Options>,
+  context: Context<Options>,
   command: Command,
   home: string,
 ): Promise<Context<Options>> {
-  const context = withGpus(given);
   const { options, io } = context;
   for (const warning of describeUnknownSettings(io.env)) io.err(`warning: ${warning}`);
   const saved = options.reset === true ? undefined : (await readHomeRecord(home))[command];
@@ -39,6 +32,13 @@ export async function recallStart<Options extends StartOptions>(
       `as at the last start: ${recalled.join(' ')} (give other values to change them, or --reset to forget them)`,
     );
   return withSettings({ ...context, options: { ...saved.options, ...options } }, saved.settings);
+}
+
+/** Installs missing programs before the first start in a home. Later starts use the saved settings, which can name other programs. */
+export async function prepareFirstStart({ io }: Context, command: Command, home: string): Promise<void> {
+  if (existsSync(getTokenFile(home))) return;
+  const startsServer = (url: string): boolean => command === 'up' && !io.env[url];
+  await io.installPrograms?.({ nats: startsServer('DAS_NATS_URL'), postgres: startsServer('DAS_DATABASE_URL') });
 }
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */

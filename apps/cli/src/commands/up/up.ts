@@ -8,11 +8,10 @@ import { resolveHomes, resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { withNodeVariables } from '../../input/variables.js';
 import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
-import { withAllowedFolders } from './allowed-folders.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
-import { recallStart, saveStart } from './saved-start.js';
+import { withNodeSettings } from './node-settings.js';
+import { prepareFirstStart, recallStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
 import { checkStart, parsePort } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
@@ -22,10 +21,10 @@ const nodesMax = 64;
 
 /** `das up`: runs a cluster on this machine until Ctrl-C, or with `--detach` until `das down`. */
 export async function runCluster(typed: Context<UpOptions>): Promise<void> {
-  const given = withAllowedFolders(typed);
+  const given = withNodeSettings(typed);
   const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
-  const context = await recallStart(withNodeVariables(given), 'up', home);
+  const context = await recallStart(given, 'up', home);
   const { options } = context;
   const count = parseInteger(options.nodes ?? '1', '--nodes', 1);
   if (count > nodesMax)
@@ -42,6 +41,7 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
     await checkHomeIsFree(joinHome);
     await removeState(joinHome);
   }
+  await prepareFirstStart(context, 'up', home);
   if (options.detach === true) return startDetached(context, home);
   if (options.supervised === true) return runSupervised(context, (stamped) => serveNodes(stamped, home, count));
   await serveNodes(context, home, count);
@@ -74,7 +74,7 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
  */
 export async function joinCluster(given: Context<JoinOptions>, address: string): Promise<void> {
   const { join: home, up: sharedHome } = resolveHomes(given.options, given.io);
-  const context = await recallStart(withNodeVariables(withAllowedFolders(given)), 'join', home);
+  const context = await recallStart(withNodeSettings(given), 'join', home);
   const { options, io } = context;
   const tokenEnv = options.tokenFile === undefined ? io.env : { DAS_TOKEN_FILE: options.tokenFile };
   const token = options.token ?? resolveToken(home, tokenEnv) ?? resolveToken(sharedHome, tokenEnv);
@@ -86,6 +86,7 @@ export async function joinCluster(given: Context<JoinOptions>, address: string):
   }
   const natsUrl = parseNatsUrl(address);
   await checkStart(home, options.bind, [{ option: '--port', text: options.port, count: 1 }]);
+  await prepareFirstStart(context, 'join', home);
   const { hostname: urlHost, port } = new URL(natsUrl);
   const host = urlHost.replace(/^\[(.*)\]$/, '$1');
   const name = options.name ?? createDefaultName();
@@ -126,7 +127,7 @@ async function serve(
     io.err('starting …');
     const cluster = await start(abort.signal);
     const { home, tokenFile, nodes, nats, token } = cluster;
-    // The settings of a command that has only needed a cluster are not meant for later starts.
+    // A command that only needed a cluster must not change the settings of later starts.
     if ('stopWhenIdle' in context.options) await stopWhenIdle(context, cluster, abort);
     else await saveStart(context, command, home);
     const line = formatJoinCommand(context.options.bind, nats?.port, token);

@@ -1,0 +1,31 @@
+import { existsSync } from 'node:fs';
+import type { Context } from '../../context.js';
+import { createValueError } from '../../core/parse.js';
+import { resolveNodePath } from '../../input/node-paths.js';
+import { checkNodeVariables } from '../../input/variables.js';
+import type { StartOptions } from './up-options.js';
+
+/**
+ * Turns `--gpus`, `--env`, `--allow-read` and `--allow-write` into their settings. So they are saved, and reach the nodes, like all other
+ * settings.
+ * @throws UsageError.
+ */
+export function withNodeSettings<Options extends StartOptions>(context: Context<Options>): Context<Options> {
+  const { options, io } = context;
+  const { gpus, env, allowRead, allowWrite } = options;
+  checkNodeVariables(env ?? [], io.env);
+  const settings = {
+    ...(gpus !== undefined && { DAS_GPUS: gpus || 'none' }),
+    ...(env && { DAS_SCRIPT_ENV: env.join(',') }),
+    ...(allowRead && { DAS_ALLOW_READ: formatFolders(allowRead, '--allow-read', context) }),
+    ...(allowWrite && { DAS_ALLOW_WRITE: formatFolders(allowWrite, '--allow-write', context) }),
+  };
+  return { ...context, io: { ...io, env: { ...io.env, ...settings } } };
+}
+
+function formatFolders(given: readonly string[], flag: string, { io }: Context): string {
+  const paths = given.map((path) => resolveNodePath(path, io));
+  const wrong = paths.find((path) => path === '/' || path.includes(',') || !existsSync(path));
+  if (wrong === undefined) return paths.join(',');
+  throw createValueError(wrong, 'a folder for jobs', flag, 'an existing folder below /, without a comma');
+}
