@@ -1,11 +1,15 @@
 import { type FileItem, type JobRecord, readItems } from '@das/contracts';
 import { formatMembers, listMembers } from '@das/input';
 import type { StoreClient } from '@das/store-client';
-import type { BytesPage } from '../shared/read-pages.js';
+import { type BytesPage, readPages, splitPages } from '../shared/read-pages.js';
 import { parseCursor } from './results/cursor.js';
 
 /** Two requested items are read together if their numbers differ by at most this value. The items between them are discarded. */
 const gapMax = 16;
+/** Maximum number of integers of a range on one page. */
+const rangePageMax = 50_000;
+
+type StoredItems = Pick<JobRecord, 'spec' | 'generation' | 'items'>;
 
 /** Returns the JSON texts of some items of a job. The given item numbers must be in ascending order. Omits items that are not stored. */
 export async function readItemTexts(
@@ -34,18 +38,25 @@ export async function readItemTexts(
  */
 export async function readItemPage(
   store: StoreClient,
-  { spec: { input, job }, generation }: JobRecord,
+  { spec: { input, job }, generation }: StoredItems,
   { from: first, to }: { readonly from: number; readonly to: number },
   cursor: string | undefined,
 ): Promise<BytesPage<string>> {
   const from = Math.max(first, ...(cursor === undefined ? [] : parseCursor(cursor, 1)));
   if (input.kind === 'none' || from >= to) return { bytes: new Uint8Array(), next: undefined };
   if (input.kind === 'range') {
-    const lines = Array.from({ length: to - from }, (_, i) => `${input.from + from + i}\n`);
-    return { bytes: Buffer.from(lines.join('')), next: undefined };
+    const end = Math.min(to, from + rangePageMax);
+    const lines = Array.from({ length: end - from }, (_, i) => `${input.from + from + i}\n`);
+    return { bytes: Buffer.from(lines.join('')), next: end < to ? String(end) : undefined };
   }
   const { body, raw } = await store.ask(readItems, { job, generation, from, to });
   return { bytes: raw, next: from < body.to && body.to < to ? String(body.to) : undefined };
+}
+
+/** Yields the JSON texts of the first `items` items of a job, in order. */
+export async function* readItemLines(store: StoreClient, job: StoredItems): AsyncGenerator<string, void> {
+  const read = (cursor: string | undefined) => readItemPage(store, job, { from: 0, to: job.items }, cursor);
+  for await (const lines of splitPages(readPages(store, read))) yield* lines;
 }
 
 /** Returns an item as the script sees it. A file has only its name and size, without its content. */

@@ -18,13 +18,13 @@ import { JobsController } from './jobs.controller.js';
 import { ResultsController } from './results/results.controller.js';
 import { RowsController } from './results/rows.controller.js';
 
-const services = [Jobs, JobSignals, WaitingReasons, Results];
+const services = [Jobs, JobSignals, WaitingReasons, Results, PartialResults, JobFiles];
 
 /** Existing jobs: their state, results, files, events and logs. */
 @Module({
   imports: [SharedModule, ObjectsModule],
   controllers: [JobsController, ResultsController, RowsController, FilesController, EventsController, OutputController],
-  providers: [...services, FollowResults, PartialResults, Failures, JobFiles, JobStream, CommandOutput],
+  providers: [...services, FollowResults, Failures, JobStream, CommandOutput],
   exports: services,
 })
 export class JobsModule {}

@@ -10,6 +10,7 @@ const rowsPerRequestMax = 1_000;
 export class KeptRows {
   #rows: OutputRow[] = [];
   #chunks: Uint8Array[] = [];
+  #objects: string[] = [];
   #bytes = 0;
 
   constructor(
@@ -19,8 +20,9 @@ export class KeptRows {
   ) {}
 
   /** Adds the complete output of an item. Consecutive results share a row, and a large output gets several rows. */
-  async add(item: number, output: Uint8Array): Promise<void> {
+  async add(item: number, lines: string): Promise<void> {
     const { kind } = this;
+    const output = Buffer.from(lines);
     for (let seq = 0, at = 0; at < output.length; seq++) {
       const piece = output.subarray(at, (at = this.#findRowEnd(output, at)));
       const last = this.#rows.at(-1);
@@ -33,6 +35,11 @@ export class KeptRows {
     }
   }
 
+  /** Adds the object of a kept file, so that the store keeps it for the job. */
+  async addObject(sha256: string): Promise<void> {
+    if (this.#objects.push(sha256) >= limits.objectsPerRequestMax) await this.send();
+  }
+
   /** A row of files must end with a complete line. */
   #findRowEnd(output: Uint8Array, from: number): number {
     const end = from + rowBytesMax;
@@ -41,7 +48,8 @@ export class KeptRows {
 
   /** Stores the added rows. Even without rows, the request shows the store that the submission is still active. */
   async send(): Promise<void> {
-    await this.store.ask(keepResults, { job: this.job, rows: this.#rows }, Buffer.concat(this.#chunks));
-    [this.#rows, this.#chunks, this.#bytes] = [[], [], 0];
+    const request = { job: this.job, rows: this.#rows, objects: this.#objects };
+    await this.store.ask(keepResults, request, Buffer.concat(this.#chunks));
+    [this.#rows, this.#chunks, this.#objects, this.#bytes] = [[], [], [], 0];
   }
 }

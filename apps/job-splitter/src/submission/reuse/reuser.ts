@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
-import { apiLimits } from '@das/api';
-import { type JobRecord, type JobSpec, type OutputFile, keepResults, limits, listJobs } from '@das/contracts';
+import { JobFiles, PartialResults, apiLimits, readItemLines } from '@das/api';
+import { type JobRecord, type JobSpec, keepResults, listJobs } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { NewJob } from '../job-creator.js';
@@ -16,7 +16,6 @@ import {
   listReuseNotes,
   reuseItemsMax,
 } from './reuse-rules.js';
-import { readItemLines, readOutputLines } from './stored-lines.js';
 
 type ItemKey = ReturnType<typeof createItemKey>;
 /** The numbers that the items of the earlier job have in the new job. */
@@ -35,6 +34,8 @@ export class Reuser {
 
   constructor(
     private readonly store: StoreClient,
+    private readonly results: PartialResults,
+    private readonly files: JobFiles,
     private readonly variables: JobVariables,
   ) {}
 
@@ -92,7 +93,7 @@ export class Reuser {
   async #indexItems(spec: JobSpec, items: number, toKey: ItemKey): Promise<Map<string, number[]>> {
     const wanted = new Map<string, number[]>();
     let item = 0;
-    for await (const text of readItemLines(this.#patient, { spec, generation: 1, items })) {
+    for await (const text of readItemLines(this.store, { spec, generation: 1, items })) {
       const key = toKey(text, item);
       const equal = wanted.get(key);
       if (equal === undefined) wanted.set(key, [item++]);
@@ -103,17 +104,17 @@ export class Reuser {
   }
 
   async #copyValues(source: JobRecord, job: JobId, wanted: Map<string, number[]>, toKey: ItemKey): Promise<Moves> {
-    const [rows, texts] = [new KeptRows(this.#patient, job, 'map'), readItemLines(this.#patient, source)];
+    const [rows, texts] = [new KeptRows(this.#patient, job, 'map'), readItemLines(this.store, source)];
     const moves: Moves = new Map();
     let [next, text] = [0, ''];
-    for await (const page of readOutputLines(this.#patient, source, 'map')) {
-      for (const { item, bytes } of page) {
+    for await (const page of this.results.readAll(source)) {
+      for (const { item, result } of page) {
         for (; next <= item; next++) text = (await texts.next()).value ?? '';
         // Equal items can have different results, for example the repetitions of a random trial. So each result is used only once.
         const target = wanted.get(toKey(text, item))?.pop();
         if (target === undefined) continue;
         moves.set(item, target);
-        await rows.add(target, bytes);
+        await rows.add(target, `${result}\n`);
       }
       await rows.send();
     }
@@ -122,27 +123,19 @@ export class Reuser {
 
   async #copyFiles(source: JobRecord, job: JobId, moves: Moves): Promise<void> {
     const rows = new KeptRows(this.#patient, job, 'files');
-    let files: OutputFile[] = [];
-    const addItem = async (): Promise<void> => {
-      const item = moves.get(files[0]?.item ?? -1);
-      if (item !== undefined)
-        await rows.add(item, Buffer.from(files.map((file) => `${JSON.stringify({ ...file, item })}\n`).join('')));
-      files = [];
-    };
-    for await (const page of readOutputLines(this.#patient, source, 'files')) {
-      const kept = page
-        .map(({ bytes }) => JSON.parse(bytes.toString()) as OutputFile)
-        .filter(({ item = -1 }) => moves.has(item));
-      for (const file of kept) {
-        if (file.item !== files[0]?.item) await addItem();
-        files.push(file);
+    // The lines of an item are added together, because its rows are numbered.
+    let [target, lines] = [0, ''];
+    for await (const { file } of this.files.list(source.spec.job)) {
+      const item = moves.get(file.item ?? -1);
+      if (item === undefined) continue;
+      if (item !== target) {
+        await rows.add(target, lines);
+        [target, lines] = [item, ''];
       }
-      for (let at = 0; at < kept.length; at += limits.objectsPerRequestMax) {
-        const objects = kept.slice(at, at + limits.objectsPerRequestMax).map(({ sha256 }) => sha256);
-        await this.#patient.ask(keepResults, { job, objects });
-      }
+      lines += `${JSON.stringify({ ...file, item })}\n`;
+      await rows.addObject(file.sha256);
     }
-    await addItem();
+    await rows.add(target, lines);
     await rows.send();
   }
 }

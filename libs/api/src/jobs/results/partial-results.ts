@@ -2,13 +2,19 @@ import { Injectable } from '@nestjs/common';
 import { Fault, type JobRecord, readOutput } from '@das/contracts';
 import type { RowPosition } from '@das/store';
 import { StoreClient } from '@das/store-client';
-import type { BytesPage } from '../../shared/read-pages.js';
+import { type BytesPage, readPages, splitPages } from '../../shared/read-pages.js';
 import { type LinePosition, labelLines } from '../item-lines.js';
 import { createRestartFault } from '../../shared/restarts.js';
 import { parseCursor } from './cursor.js';
 
 /** Position in the partial results: the generation of the job, the last returned row, and the next line. */
 type PartialPosition = RowPosition & LinePosition & { readonly generation: number };
+
+/** The number of an item, and the JSON text of its result. */
+export interface ItemResult {
+  readonly item: number;
+  readonly result: string;
+}
 
 const beginning: LinePosition = { item: 0, isOpen: false };
 
@@ -43,6 +49,17 @@ export class PartialResults {
         : undefined;
     return { bytes: labelled.bytes, next };
   }
+
+  /** Yields the results of all items that are done, page by page. @throws the faults of {@link readPage}. */
+  async *readAll(record: JobRecord): AsyncGenerator<ItemResult[], void> {
+    const pages = readPages(this.store, (cursor: string | undefined) => this.readPage(record, cursor));
+    for await (const lines of splitPages(pages)) yield lines.map(parseLine);
+  }
+}
+
+function parseLine(line: string): ItemResult {
+  const [head = '', item] = /^\{"item":(\d+),"value":/.exec(line) ?? [];
+  return { item: Number(item), result: line.slice(head.length, -1) };
 }
 
 /**

@@ -4,17 +4,17 @@ import { Controller, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { Serves } from '../../operations/serves.js';
 import { apiLimits } from '../../shared/config.js';
-import { readPages } from '../../shared/read-pages.js';
+import { splitPages } from '../../shared/read-pages.js';
 import { endAtRestart } from '../../shared/restarts.js';
 import { sendLines, sendPages, startStream } from '../../shared/streaming.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
 import { FollowResults } from './follow-results.js';
-import { PartialResults } from './partial-results.js';
+import { type ItemResult, PartialResults } from './partial-results.js';
 import { Results, withResult } from './results.js';
 import { type Pair, Table, formatRow } from './rows.js';
 
 type Request = RequestOf<typeof api.getRows>;
-type Bytes = AsyncIterable<Uint8Array>;
+type Pages = AsyncIterable<ItemResult[]>;
 
 /** Maximum number of rows whose items are in memory together. */
 const batchMax = 500;
@@ -58,24 +58,26 @@ export class RowsController {
     );
   }
 
-  #readResults(record: JobRecord, { follow, partial }: Request, response: Response): Bytes {
-    if (follow) return this.following.follow(record, () => response.destroyed);
-    if (!partial) return this.results.readAll(record);
-    return readPages(this.store, (cursor: string | undefined) => this.partial.readPage(record, cursor));
+  /** Partial results contain the numbers of their items. Other results are counted. */
+  async *#readResults(record: JobRecord, { follow, partial }: Request, response: Response): Pages {
+    if (partial) return yield* this.partial.readAll(record);
+    const bytes = follow ? this.following.follow(record, () => response.destroyed) : this.results.readAll(record);
+    let count = 0;
+    for await (const lines of splitPages(bytes)) yield lines.map((result) => ({ item: count++, result }));
   }
 
-  /** Yields results with their items. The lines of partial results contain the numbers of their items. Other lines are counted. */
-  async *#readPairs(record: JobRecord, results: Bytes, isPartial: boolean): AsyncGenerator<Pair[], void> {
+  /** Yields results with their items. */
+  async *#readPairs(record: JobRecord, pages: Pages, isPartial: boolean): AsyncGenerator<Pair[], void> {
     const hasItems = isPartial || getResultKind(record.spec.functions) === 'map';
-    let count = 0;
-    for await (const lines of readLineBatches(results)) {
-      const numbered = lines.map((line) => (isPartial ? parsePartial(line) : { number: count++, result: line }));
-      // The report of a failed job ends the stream of a running job, and belongs to no item.
-      const own = isJobEnded(record.state) ? numbered : numbered.filter(({ result }) => !isFailure(result));
-      const numbers = hasItems ? own.map(({ number }) => number) : [];
-      const items = await this.store.retry(apiLimits.storeAwayMaxMs, () => readItemTexts(this.store, record, numbers));
-      yield numbered.map(({ number, result }) => ({ item: toShownItem(record, items.get(number)), result }));
-    }
+    for await (const page of pages)
+      for (let at = 0; at < page.length; at += batchMax) {
+        const batch = page.slice(at, at + batchMax);
+        // The report of a failed job ends the stream of a running job, and belongs to no item.
+        const own = isJobEnded(record.state) ? batch : batch.filter(({ result }) => !isFailure(result));
+        const items = hasItems ? own.map(({ item }) => item) : [];
+        const texts = await this.store.retry(apiLimits.storeAwayMaxMs, () => readItemTexts(this.store, record, items));
+        yield batch.map(({ item, result }) => ({ item: toShownItem(record, texts.get(item)), result }));
+      }
   }
 }
 
@@ -97,22 +99,6 @@ function checkRequest({ format, follow, partial }: Request, record: JobRecord): 
     );
 }
 
-function parsePartial(line: string): { number: number; result: string } {
-  const [head = '', number] = /^\{"item":(\d+),"value":/.exec(line) ?? [];
-  return { number: Number(number), result: line.slice(head.length, -1) };
-}
-
-async function* readLineBatches(pages: Bytes): AsyncGenerator<string[], void> {
-  const decoder = new TextDecoder();
-  let rest = '';
-  for await (const page of pages) {
-    const lines = decoder.decode(page, { stream: true }).split('\n');
-    lines[0] = rest + lines[0];
-    rest = lines.pop() ?? '';
-    for (let at = 0; at < lines.length; at += batchMax) yield lines.slice(at, at + batchMax);
-  }
-}
-
-async function* formatPages(batches: AsyncIterable<Pair[]>, format: (pair: Pair) => string): Bytes {
+async function* formatPages(batches: AsyncIterable<Pair[]>, format: (pair: Pair) => string): AsyncIterable<Uint8Array> {
   for await (const pairs of batches) yield Buffer.from(pairs.map(format).join(''));
 }
