@@ -1,5 +1,5 @@
 import { parseNodeId } from '@das/kernel';
-import { type Cell, createBinnedTimeline, divideTime, findBin, findBinStart } from './bins.js';
+import { type Cell, createBinnedTimeline, divideTime, findBin, findBinStart, findInside } from './bins.js';
 import type { SlotAttempt } from './slot-attempts.js';
 
 const node = parseNodeId('node-1');
@@ -51,6 +51,16 @@ describe('the bins of a timeline', () => {
     ]);
     expect(bins?.pace[0]).toEqual([0, 1_200, 1_200, 1_200, 0]);
     expect(counts.done).toBe(7);
+  });
+
+  it('of the period include the bin of the attempts that still ran at its end', () => {
+    const cells = [-1, 0, 5, 6].map((bin) => sum(0, bin, 10));
+    expect(findInside(cells, range).map(({ bin }) => bin)).toEqual([0, 5]);
+  });
+
+  it('are accompanied only by the repeated attempts that did not succeed', () => {
+    const repeated = [ran(0, 1_100, 1_200), ran(0, 1_200, 1_230, { out: 'spare', phases: [] })];
+    expect(createBinnedTimeline(times, range, [sum(0, 0, 50)], repeated, [], { max: 10 }).spans.out).toEqual(['spare']);
   });
 
   it('have the normal pace if items take no measurable time, and no median without items', () => {
