@@ -12,7 +12,7 @@ const home = join(root, 'me');
 for (const path of ['me/.ssh', 'out', 'other']) mkdirSync(join(root, path), { recursive: true });
 execFileSync('chmod', ['a+rx', root, work]);
 
-/** node-1 has the rules of a cluster on loopback. node-2 has those of a joined node, and Landlock. */
+/** node-1 has the rules of a cluster on loopback. node-2 has the rules of a joined node, and Landlock. */
 const joined = {
   DAS_SANDBOX: 'landlock',
   DAS_SCRATCH: join(work, 'w'),

@@ -18,7 +18,7 @@ const isPossible =
   spawnSync('mkfs.ext4', ['-V']).status === 0;
 
 const grow = 'kept = []\n    while True: kept.append(b"x" * 2**24)';
-/** What a script takes, the body of its function, and the message about its item. */
+/** The resource that a script exhausts, the body of its function, and the message about its item. */
 const greedy = [
   ['memory', grow, /memory/],
   ['memory in eight processes', `for _ in range(3): os.fork()\n    ${grow}`, /memory/],

@@ -50,7 +50,7 @@ export const inputFlags: Flags = {
 /** Descriptions of flags that `das results` also has. */
 export const outputHelp =
   'file for the result, created when the result is complete; a .csv or .tsv file gets a table of items and results (default: -, which is standard output)';
-export const withItemsHelp = 'write each result as an object with the fields of its item, then those of the result';
+export const withItemsHelp = 'write each result as an object with the fields of its item, followed by its own fields';
 
 /** Flags for the code, the parameters and the result of a job. */
 export const scriptFlags: Flags = {

@@ -6,7 +6,7 @@ import { ProblemError, parseProblem } from './errors.js';
 export type Route = RestOperation['http'];
 /** A row of the table `api`, or only its route. A web page uses the route, because the table would add all schemas to its bundle. */
 export type Operation<R extends Route> = R | { readonly http: R };
-/** The fields of the path, together with those of the query or of the JSON body. */
+/** All fields of the path, the query and the JSON body. */
 export type RequestAt<R extends Route> = InputOf<OperationAt<R>>;
 
 /** The routes that have a JSON reply. */

@@ -26,7 +26,7 @@ const listMs = 30_000;
 const gpusMax = 64;
 
 /**
- * Returns the GPUs that DAS_GPUS names, or else those of CUDA_VISIBLE_DEVICES, or else all that `nvidia-smi` lists. `warn` receives the
+ * Returns the GPUs from the first available source: DAS_GPUS, CUDA_VISIBLE_DEVICES, or `nvidia-smi`. `warn` receives the
  * reason why GPUs of the last two sources are not used.
  * @throws ConfigError if DAS_GPUS names a GPU that the machine does not have, or if `nvidia-smi` cannot confirm its GPUs.
  */

@@ -4,7 +4,7 @@ import { formatAddress, toLocalHost } from '@das/kernel';
 import type { Context } from '../context.js';
 import { warnOfWeakSandboxes } from './sandbox-warnings.js';
 
-/** What `das up` and `das join` print about a running cluster. */
+/** The facts about a running cluster that `das up` and `das join` print. */
 export interface RunningCluster {
   readonly home: string;
   readonly tokenFile: string;

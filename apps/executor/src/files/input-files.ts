@@ -39,7 +39,7 @@ export class InputFiles {
   ): Promise<InputFiles> {
     // Sandboxes can mount only folders that are in the code cache.
     const root = join(getCodeCacheFolder(config, node), 'workers');
-    // Without a sandbox, a script can change these folders. What cannot be deleted must not prevent the start.
+    // Without a sandbox, a script can change these folders. A file that cannot be deleted must not prevent the start.
     await removeFolder(root).catch((err: unknown) => log.warn({ err }, `old files in ${root} cannot be deleted`));
     await mkdir(root, { recursive: true, mode: 0o711 });
     const { DAS_OBJECTS: storage, DAS_FILE_CACHE_BYTES_MAX: bytesMax } = config;

@@ -24,7 +24,7 @@ export class FolderAccess {
   ) {}
 
   /**
-   * The paths of `rules` may contain links. Those of the permitted folders are followed only now, so that no job can redirect them.
+   * The paths of `rules` may contain links. Links to permitted folders are followed only now, so that no job can redirect them.
    * `home` is the home folder of the node's user.
    */
   static async open(rules: FolderRules, home: string): Promise<FolderAccess> {

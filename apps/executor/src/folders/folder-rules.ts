@@ -1,7 +1,7 @@
 import type { FolderRefusal } from '@das/contracts';
 import { isInsideFolder, listOutermost, ownPaths, workerHome } from '@das/sandbox';
 
-/** What a node permits. No path contains a link. */
+/** The folders that a node permits. No path contains a link. */
 export interface FolderRules {
   /** The node permits all paths that its user can access. */
   readonly permitsOwn: boolean;

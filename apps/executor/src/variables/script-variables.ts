@@ -9,7 +9,7 @@ export interface OpenedVariables {
   readonly mask: SecretMask;
 }
 
-/** Combines the variables that this node passes to all jobs with those of a job. */
+/** Combines the variables of a job with the variables that this node passes to all jobs. */
 export class ScriptVariables {
   readonly #ofNode: Variables;
 

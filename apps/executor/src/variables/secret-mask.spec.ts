@@ -45,7 +45,7 @@ describe('the variables of a script', () => {
   const box = new SecretBox('token');
   const spec = { job: 'j-1', sealedEnv: box.seal('j-1', '{"B":"job"}') } as Parameters<ScriptVariables['open']>[0];
 
-  it('are the named ones of the node, and those of the job', () =>
+  it('come from the node and from the job', () =>
     expect(new ScriptVariables(['A', 'B'], { A: 'a', B: 'b', C: 'c' }, box).open(spec).env).toEqual({
       A: 'a',
       B: 'job',

@@ -20,7 +20,7 @@ import { TraceInterceptor } from './trace.interceptor.js';
 /** Key of the metadata that contains the operation of a handler. */
 export const OPERATION = Symbol('Operation');
 
-/** What a handler knows about its caller. */
+/** The facts that a handler knows about its caller. */
 export interface Call {
   /** Aborted when the client disconnects. NATS does not report this. */
   readonly signal?: AbortSignal;

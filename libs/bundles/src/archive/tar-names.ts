@@ -7,7 +7,7 @@ const blockBytes = 512;
 const metaBytesMax = 1024 * 1024;
 const metaTypes = /^(NextFileHasLong|OldGnuLongPath|(Old|Global)?ExtendedHeader)/;
 
-/** What the entries before a file say about it. The names are Latin-1 text, which keeps every byte. */
+/** The facts about a file that the entries before it contain. The names are Latin-1 text, which keeps every byte. */
 type Overrides = Partial<Record<string, string>>;
 
 /**

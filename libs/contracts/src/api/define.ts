@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { type Operation, defineOperation } from '../operation.js';
 import type { HttpRoute } from './http.js';
 
-/** What a caller must be permitted to do. `open` needs no credentials. The token of the cluster and its sessions have every scope. */
+/** The permission that a caller needs. `open` needs no credentials. The token of the cluster and its sessions have every scope. */
 export type Scope = 'open' | 'read' | 'submit' | 'admin';
 
 /** One row of the table of the public API. */
@@ -11,7 +11,7 @@ export interface ApiOperation {
   readonly scope: Scope;
   /** Omitted if only NATS offers the operation. */
   readonly http?: HttpRoute;
-  /** The fields of the path, together with those of the query or of the JSON body. Over NATS, all of them are the payload. */
+  /** All fields of the path, the query and the JSON body. Over NATS, all of them are the payload. */
   readonly request: z.ZodType;
   /** The reply, if it is JSON. */
   readonly reply?: z.ZodType;

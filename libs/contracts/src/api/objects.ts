@@ -17,7 +17,7 @@ export const storeObject = defineRoute({
 });
 
 export const findMissingObjects = defineApiOperation('objects.missing', {
-  summary: 'Get those of the objects that are not stored.',
+  summary: 'Find out which of the objects are not stored.',
   http: 'POST /v1/objects/missing',
   scope: 'read',
   request: missingObjectsSchema,

@@ -37,7 +37,7 @@ export const followResults = defineRoute({
 
 export const getRows = defineRoute({
   summary:
-    'Get the result as rows: the fields of each item, then those of its result. If the result belongs to no single items, ' +
+    'Get the result as rows: the fields of each item, then the fields of its result. If the result belongs to no single items, ' +
     'the rows contain only its fields.',
   http: 'GET /v1/jobs/{id}/rows',
   scope: 'read',

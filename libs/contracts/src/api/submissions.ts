@@ -28,7 +28,7 @@ const input = binary.describe(
 );
 const toForm = (parts: z.ZodRawShape) => z.object(parts).partial().describe('the parts must have this order');
 
-/** What the routes that create a job have in common. */
+/** All routes that create a job share these properties. */
 const creation = {
   scope: 'submit',
   headers: z.object({

@@ -29,7 +29,7 @@ export const partialObjectSchema = z.object({ key: storageKeySchema, pages: coun
 export type PartialObject = z.infer<typeof partialObjectSchema>;
 
 /**
- * Returns those of the given objects that are stored completely. The store then keeps them for at least `limits.objectKeptMs`. If `job` is
+ * Returns each given object that is stored completely. The store then keeps them for at least `limits.objectKeptMs`. If `job` is
  * set, the store also keeps them until this job is deleted. With `partial`, the reply also contains the unfinished upload of the first
  * given object.
  */

@@ -116,7 +116,7 @@ export const keepResults = defineOperation(
   z.object({}),
 );
 
-/** What a script requests for a failed item: no retry (`das.Fail`), or a pause before the retry (`das.Retry`). */
+/** The request of a script for a failed item: no retry (`das.Fail`), or a pause before the retry (`das.Retry`). */
 export const retryWishSchema = z
   .union([z.literal([false, 'memory']), z.int().min(0).max(limits.retryAfterMsMax)])
   .describe(

@@ -7,7 +7,7 @@ export interface Needs {
   readonly limits?: ResourceLimits | undefined;
 }
 
-/** What a node offers to all of its attempts together. */
+/** The resources that a node offers to all of its attempts together. */
 export interface Capacity {
   readonly slots: number;
   readonly gpus?: number | undefined;

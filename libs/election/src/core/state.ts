@@ -10,7 +10,7 @@ export type StrategyName = 'bully' | 'raft' | 'lease';
 export interface ElectionConfig {
   readonly self: NodeId;
   /**
-   * Identifies this run of the process, so that its elections and records are not confused with those of an earlier run. At most 40
+   * Identifies this run of the process, so that no node attributes its elections and records to an earlier run. At most 40
    * characters.
    */
   readonly instance: string;

@@ -7,7 +7,7 @@ export interface Address {
   readonly port: number;
 }
 
-/** What a node knows about a member. The object is never changed, only replaced, so that simulated nodes can share it. */
+/** The record that a node keeps about a member. The object is never changed, only replaced, so that simulated nodes can share it. */
 export interface Member extends Address {
   readonly name: string;
   /** The member's own attributes, at most 512 bytes. */

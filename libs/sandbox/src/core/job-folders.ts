@@ -5,7 +5,7 @@ export interface ShownFolder {
   readonly isWritable: boolean;
 }
 
-/** What the workers of one job see of the host, in addition to what all workers see. */
+/** The folders of the host that only the workers of one job see. */
 export interface JobFolders {
   /** Jobs do not share a sandbox, because a folder can be replaced between two jobs. */
   readonly job: string;

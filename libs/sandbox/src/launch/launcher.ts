@@ -37,7 +37,7 @@ export interface LaunchContext {
   readonly folders?: JobFolders | undefined;
 }
 
-/** What a worker gets only if it is started for one job. */
+/** A worker gets this access only if it is started for one job. */
 export type JobAccess = Pick<LaunchContext, 'folders' | 'gpus'>;
 
 /**

@@ -40,7 +40,7 @@ export interface Sandbox {
   readonly readable: readonly string[] | undefined;
   /** The modes that were rejected, with the reasons. */
   readonly refused: readonly string[];
-  /** What a user can change so that a rejected sandbox mode works. Undefined if no suggestion is known. */
+  /** A change that makes a rejected sandbox mode work. Undefined if no suggestion is known. */
   readonly advice: string | undefined;
   /** Stops the fork servers and all remaining workers. */
   readonly close: () => Promise<void>;

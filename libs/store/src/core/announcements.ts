@@ -2,7 +2,7 @@ import type * as contracts from '@das/contracts';
 import { type AttemptRef, type BodyOf, type ReplyOf, type RequestOf, isJobEnded } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 
-/** What the service must announce after a transaction. Announcements may be lost, so their receivers also poll. */
+/** A message that the service must publish after a transaction. Announcements may be lost, so their receivers also poll. */
 export type Announcement =
   /** If `body` contains the created job, the raw bytes of the request are its items. */
   | { readonly kind: 'jobChanged'; readonly body: BodyOf<typeof contracts.jobChanged> }

@@ -4,7 +4,7 @@ import { testNodeLimits } from '@das/sandbox';
 const mib = 1024 * 1024;
 
 describe('the limits of a job on a node', () => {
-  it('are those of the job or else of the node, and their messages name the source', () => {
+  it('come from the job or else from the node, and their messages name the source', () => {
     const low = combineLimits({ memoryBytes: 512 * mib }, testNodeLimits);
     expect([low.memoryBytes, low.processes]).toEqual([512 * mib, 256]);
     expect(low.words.memory.message).toBe('needed more than 512 MiB of memory (limit of the job; raise --memory)');

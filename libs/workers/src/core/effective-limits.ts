@@ -22,7 +22,7 @@ export interface LimitMessage {
   readonly hint: string;
 }
 
-/** Returns the limits of a job on this node. The caller must not run a job whose limits exceed those of the node (`findLimitExcess`). */
+/** Returns the limits of a job on this node. The caller must not run a job that requests more than the node permits (`findLimitExcess`). */
 export function combineLimits(wanted: ResourceLimits, nodeLimits: NodeLimits): EffectiveLimits {
   const effective = {
     memoryBytes: wanted.memoryBytes ?? nodeLimits.memoryBytes,

@@ -1,6 +1,6 @@
 import type { ScriptFailure } from './failures.js';
 
-/** What a worker sees, and what it runs. */
+/** The code that a worker runs, and the files that it sees. */
 export interface FileView {
   /** The text of the script or the command. */
   readonly text: string;

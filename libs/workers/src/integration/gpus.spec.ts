@@ -30,7 +30,7 @@ const canCreateDevices = process.getuid?.() === 0 && existsSync('/sys/devices/sy
       folder = mkdtempSync('/dev/das-gpus-');
       chmodSync(folder, 0o755);
       gpus = ['a', 'b'].map((id) => ({ id, device: join(folder, id), folders: [] }));
-      // The numbers are those of /dev/null.
+      // /dev/null has the same numbers.
       for (const { device } of gpus) execFileSync('mknod', ['-m', '666', device, 'c', '1', '3']);
     });
     afterAll(() => rmSync(folder, { recursive: true }));

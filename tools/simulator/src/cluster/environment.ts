@@ -30,7 +30,7 @@ import type { Act, StoreRequest, OperationName } from './operations.js';
  */
 const faultRate = { latencyMs: [1, 25], duplicates: 0.02, stragglers: 0.02 } as const;
 
-/** What the simulated services can reach: time, the network, the store, the services of other nodes, and the checks of their actions. */
+/** The surroundings of the simulated services: time, the network, the store, the services of other nodes, and the checks of their actions. */
 export abstract class Environment {
   readonly time = new VirtualTime();
   readonly rng: Rng;

@@ -12,7 +12,7 @@ const importPattern = /\b(?:from|import|(?:import|require|resolve)\s*\()\s*['"`]
 /** Lines of comments, and imports that disappear with the types. */
 const skippedPattern = /^[ \t]*(?:\/\/|\* ).*|\b(?:import|export)\s+type\s[\w\s{},*$]+['"][^'"]+['"]/gm;
 const packagePattern = /^(?:@[\w~-][\w.~-]*\/)?[\w~-][\w.~-]*(?=\/|$)/;
-/** What the worker appends to the path of a relative import. */
+/** The worker tries these endings for the path of a relative import. */
 const endings = ['', '.ts', '.mts', '.cts', '.js', '.mjs', '.cjs', '/index.ts', '/index.js'];
 
 /** A package, and the file that imports it. */

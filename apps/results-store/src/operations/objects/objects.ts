@@ -61,7 +61,7 @@ export async function findStored(query: Query, names: readonly string[]): Promis
   }));
 }
 
-/** Returns those of the given objects to which the job refers, or an earlier job that it continues. */
+/** Filters the given objects. The job, or an earlier job that it continues, must refer to them. */
 async function findHeld(query: Query, names: readonly string[], job: JobId): Promise<string[]> {
   const rows = await query<{ sha256: string }>(
     sql`select distinct o.sha256 from jobs j join job_objects o on o.job_no = any(array[j.no, j.input_of] || j.results_of)

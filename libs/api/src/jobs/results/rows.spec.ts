@@ -8,7 +8,7 @@ function formatTable(delimiter: ',' | '\t', ...rows: [item: string | undefined, 
 }
 
 describe('rows', () => {
-  it('have the fields of the item, then those of the result, with all digits', () => {
+  it('have the fields of the item, then the fields of the result, with all digits', () => {
     expect(formatRow({ item: '{"b":1,"2":2}', result: '{"b":1,"2":3,"c":12345678901234567890}' })).toBe(
       '{"b":1,"2":2,"result.2":3,"c":12345678901234567890}\n',
     );

@@ -20,7 +20,7 @@ const config = (change: Partial<ElectionConfig> = {}): ElectionConfig => ({
   ...change,
 });
 
-/** What the node does, in a short form that is easy to compare. Messages are listed without their sender. */
+/** An action of the node, in a short form that is easy to compare. Messages are listed without their sender. */
 type Short =
   | Exclude<ElectionEffect, { kind: 'send' }>
   | { readonly kind: 'sendElection'; readonly to: string; readonly round: string }

@@ -51,7 +51,7 @@ export type RaftMessage = FromVoter &
     | { readonly kind: 'roundReply'; readonly round?: number | undefined }
   );
 
-/** What this node does after its vote has been stored. */
+/** The action of this node after its vote has been stored. */
 export type AfterSave =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'grant'; readonly to: NodeId }
