@@ -4,6 +4,7 @@ import { SystemClock, createId, loadConfig } from '@das/platform';
 import { createTestFolder } from '@das/testing/folder';
 import { executorConfig, getScratchFolder } from './config.js';
 import { ScriptWorkers } from './script-workers.js';
+import { openFolderAccess } from './shared-folders.js';
 import { node, quietLog } from './testing/fixtures.js';
 
 describe('the folders that scripts can read', () => {
@@ -50,4 +51,13 @@ describe('the folders that scripts can read', () => {
 
 it('nodes with the same DAS_SCRATCH have separate folders, because each deletes what it finds at its start', () => {
   expect(getScratchFolder(loadConfig(executorConfig, { DAS_SCRATCH: '/fast' }), 'n1')).toBe('/fast/n1');
+});
+
+describe('the default homes of clusters', () => {
+  it('are hidden below XDG_STATE_HOME too', async () => {
+    const state = createTestFolder();
+    const env = { XDG_STATE_HOME: state, DAS_HOME: createTestFolder(), DAS_ALLOW_OWN: 'true' };
+    const access = await openFolderAccess(loadConfig(executorConfig, env), env, node, 'bwrap');
+    expect((await access.checkRules(join(state, 'das/other-host/token')))?.message).toContain('always hidden');
+  });
 });

@@ -44,11 +44,13 @@ export function openFolderAccess(
   const secrets = listSecrets(config, env, node).map(([, path]) => resolve(path));
   // The home of `das join` is in the home of `das up`, which can contain a token too.
   const outer = basename(dirname(config.DAS_HOME)) === 'hosts' ? [resolve(config.DAS_HOME, '../..')] : [];
+  const states = [join(home, '.local/state'), env['XDG_STATE_HOME'] ?? ''].filter(isAbsolute);
+  const own = [join(home, '.ssh'), join(home, '.config/das'), ...states.map((state) => join(state, 'das'))];
   const rules = {
     permitsOwn: config.DAS_ALLOW_OWN === 'true',
     read: [...config.DAS_ALLOW_READ, ...config.DAS_SCRIPT_READ_PATHS],
     write: [...config.DAS_ALLOW_WRITE, ...config.DAS_SCRIPT_WRITE_PATHS],
-    hidden: [...outer, ...secrets, ...['.ssh', '.config/das', '.local/state/das'].map((name) => join(home, name))],
+    hidden: [...outer, ...secrets, ...own],
     canHide: sandbox === 'bwrap',
     mounted: { readable: [...systemPaths, ...config.DAS_SCRIPT_READ_PATHS], writable: config.DAS_SCRIPT_WRITE_PATHS },
   };
