@@ -7,7 +7,10 @@ export const retryRequestSchema = submissionSchema
   .omit({ input: true, sample: true, preferredVenv: true })
   .partial()
   .extend({
-    params: z.record(z.string(), z.unknown()).optional().describe('parameters that replace the old parameters with the same names'),
+    params: z
+      .record(z.string(), z.unknown())
+      .optional()
+      .describe('parameters that replace the old parameters with the same names'),
     items: retrySchema.shape.items.default('failed'),
   })
   .describe('a retry: the fields of a submission without input, all optional');
