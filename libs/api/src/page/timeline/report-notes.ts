@@ -23,6 +23,7 @@ export function findNotes(timeline: ReportTimeline, report: Facts): ReportNote[]
   const notes = [
     ...describeRunningItem(timeline, report),
     ...describeLostNodes(timeline),
+    ...describeSecondAttempts(timeline),
     ...describeSlowItems(timeline, report),
     ...describeSlowNodes(timeline, report),
     ...describeTail(timeline, report),
@@ -54,6 +55,25 @@ function describeLostNodes({ away, spans, slots, startedAt, now }: StoredTimelin
     const work = parts === 0 ? '' : parts === 1 ? '; its part ran again' : `; its ${parts} parts ran again`;
     return { text: `${node} was unavailable${duration}${work}. No result was lost.`, from, ...(to && { to }) };
   });
+}
+
+/** Counts the parts in which a committed attempt and a discarded one ran at the same time. */
+function describeSecondAttempts({ spans }: StoredTimeline): ReportNote[] {
+  const maps = [...spans.out.keys()]
+    .filter((i) => spans.kind[i] === 'map')
+    .map((i) => ({ item: spans.item[i], out: spans.out[i], from: spans.start[i] ?? 0, ms: spans.ms[i] ?? 0 }));
+  const winners = new Map(maps.filter(({ out }) => out === 'done').map((span) => [span.item, span]));
+  const headStarts = maps.flatMap(({ item, out, from, ms }) => {
+    const winner = out === 'spare' ? winners.get(item) : undefined;
+    return winner !== undefined && winner.from < from + ms && from < winner.from + winner.ms
+      ? [winner.from - from]
+      : [];
+  });
+  if (headStarts.length === 0) return [];
+  const won = headStarts.filter((ms) => ms > 0).length;
+  const items = headStarts.length === 1 ? '1 slow item' : `${headStarts.length} slow items`;
+  const advice = won === 0 ? ' --no-second-attempts saves this work.' : '';
+  return [{ text: `${items} got a second attempt. Second attempts that ended first: ${won}.${advice}` }];
 }
 
 /** A range of items, and the duration of their user code. */

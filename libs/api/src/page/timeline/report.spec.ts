@@ -58,6 +58,22 @@ describe('the notes of a report', () => {
 
   it('are empty for a job without problems', () => expect(toTexts(createJobReport(1_000, even))).toEqual([]));
 
+  it('count the second attempts, whose time is part of the shares', () => {
+    const spare = { item: 0, out: 'spare' as const, phases: [] };
+    const won = createJobReport(12_000, [
+      ran('node-1', 0, 0, 12_000, spare),
+      ran('node-2', 0, 10_000, 12_000, { item: 0 }),
+    ]);
+    expect(toTexts(won)).toContain('1 slow item got a second attempt. Second attempts that ended first: 1.');
+    expect(toShares(won)).toEqual({ code: 2_000, duplicate: 12_000, idle: 10_000 });
+    const first = ran('node-1', 0, 0, 12_000);
+    expect(toTexts(createJobReport(12_000, [first, ran('node-2', 0, 10_000, 12_000, spare)])).join()).toMatch(
+      /first: 0. --no-second/,
+    );
+    const returned = [ran('node-1', 0, 0, 100, spare), ran('node-2', 0, 100, 900, { item: 0 })];
+    expect(toTexts(createJobReport(900, returned)).join()).not.toMatch(/second attempt/);
+  });
+
   it('name a node that was unavailable, and what happened to its parts', () => {
     const report = createJobReport(5_000, [ran('node-2', 0, 0, 1_000, lost), ran('node-2', 0, 4_000, 5_000)]);
     expect(toTexts(report)).toContain('node-2 was unavailable for 3.0 s; its part ran again. No result was lost.');
