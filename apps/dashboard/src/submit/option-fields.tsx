@@ -82,6 +82,15 @@ function Field({ field, text, onChange }: FieldProps) {
           />
           {flag}
         </span>
+      ) : unit === 'toggle' ? (
+        <>
+          <span>{flag}</span>
+          <select className={ui.field} value={text} onChange={({ target }) => onChange(target.value)}>
+            <option value="">default</option>
+            <option>on</option>
+            <option>off</option>
+          </select>
+        </>
       ) : (
         <>
           <span>{flag}</span>

@@ -5,7 +5,6 @@ import {
   type JobCounts,
   type JobRecord,
   type LabelledNode,
-  type NodeAttempt,
   type OpenPart,
   type PartKind,
   toLabelledNode,
@@ -49,6 +48,12 @@ export interface LiveAttempt {
   slot: number | undefined;
   /** Time of the first heartbeat in which the attempt waited for a slot. Undefined if it does not wait. */
   queuedSince: number | undefined;
+}
+
+/** How many items an attempt has finished, and how long its current item has run (ms). */
+export interface ItemProgress {
+  readonly items: number;
+  readonly itemMs: number;
 }
 
 export interface TrackedPart {
@@ -209,7 +214,7 @@ export class AssignerState {
   readonly ending: EndedAttempt[] = [];
   readonly resend: LiveAttempt[] = [];
   /** Slow attempts and second attempts that heartbeats have listed since the last plan. */
-  readonly watched = new Map<LiveAttempt, NodeAttempt>();
+  readonly watched = new Map<LiveAttempt, ItemProgress>();
   readonly loads = new Set<JobId>();
   readonly stops: StopRequest[] = [];
   /** Messages for the clients that follow a job, sent with the next plan. */

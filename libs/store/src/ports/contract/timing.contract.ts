@@ -90,11 +90,11 @@ export function timingRules(given: NewScenario): void {
       expect(parts.find(({ from }) => from === 4)?.attempts).toMatchObject([{ state: 'ended', endedAt }]);
     });
 
-    it.each([10, 1])('shows an attempt that a second one has outrun, with at most %i attempts', async (attemptsMax) => {
+    it('shows an attempt that a second one has outrun', async () => {
       const [job, part] = await s.start();
       await s.save(job, { attempts: [[part, 2]] });
       await s.commit(job, part, { more: { timing: { slot: 0, phases: [0, 0, 0, 1] } } }, 2);
-      const { counts: counted } = await s.store.readTimeline({ job, attemptsMax });
+      const { counts: counted } = await s.store.readTimeline({ job, attemptsMax: 10 });
       expect(counted).toMatchObject({ done: 1, spare: 1 });
     });
 

@@ -59,6 +59,23 @@ describe('a slow item', () => {
     expect(job.report(node1, { itemMs: 11_000 }, { slots: 2 }).attempts).toMatchObject([{ node: 'node-1' }]);
   });
 
+  it('gets the only free slot before a younger one', () => {
+    const job = new SlowJob();
+    job.report(node1, {}, { slots: 2 });
+    job.load({ ...job.record, items: 3, cut: 2 });
+    const attempts = job.listAttempts(node1).map((attempt, n) => ({ ...attempt, itemMs: 20_000 + n }));
+    job.report(node2);
+    expect(job.report(node1, {}, { attempts, slots: 2 }).attempts).toMatchObject([{ part: 'map:2-3' }]);
+  });
+
+  it('leaves a free GPU to a job that waits for more of them', () => {
+    const job = new SlowJob({ gpus: 1, secondAttempts: true });
+    const node = { slots: 4, gpus: 2 };
+    job.report(node1, {}, node);
+    job.load(createJobRecord('other', 1, { spec: { options: { ...defaults, gpus: 2 } } }));
+    expect(job.report(node1, { itemMs: 99_000 }, node).attempts).toEqual([]);
+  });
+
   it('must have run three times as long as the median', () => {
     const job = new SlowJob({}, 8_192);
     expect(job.runFor(24_575).attempts).toEqual([]);

@@ -4,7 +4,7 @@ import { findNextPending, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { findRoom } from '../conditions/room.js';
 import { addAttempt, endAttempt } from '../parts.js';
 import { countAttemptSlots, countOpen } from '../slots.js';
-import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
+import type { AssignerState, ItemProgress, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /*
  * Starts a slow item once more in a slot that nothing else needs. The first attempt continues, and the store accepts the first commit.
@@ -25,9 +25,9 @@ interface Located {
 
 /** Notes an attempt of a heartbeat for the next plan, if it is a second attempt or possibly needs one. */
 export function watchAttempt({ watched }: AssignerState, live: LiveAttempt, reported: NodeAttempt): void {
-  const { phase, itemMs = 0, importing, usesLocks } = reported;
+  const { phase, items, itemMs = 0, importing, usesLocks } = reported;
   const isSlow = phase === 'running' && itemMs >= slowMs && importing !== true && usesLocks !== true;
-  if (isSlow || (live.isSecond && phase === 'running')) watched.set(live, reported);
+  if (isSlow || (live.isSecond && phase === 'running')) watched.set(live, { items, itemMs });
 }
 
 /**
@@ -36,7 +36,7 @@ export function watchAttempt({ watched }: AssignerState, live: LiveAttempt, repo
  */
 export function planSecondAttempts(state: AssignerState, now: number, assign: (second: Located) => void): void {
   if (state.watched.size === 0) return;
-  const oldestFirst = [...state.watched].sort(([, one], [, other]) => (other.itemMs ?? 0) - (one.itemMs ?? 0));
+  const oldestFirst = [...state.watched].sort(([, one], [, other]) => other.itemMs - one.itemMs);
   state.watched.clear();
   for (const [live, reported] of oldestFirst) {
     const job = state.jobs.get(live.ref.job);
@@ -49,7 +49,7 @@ export function planSecondAttempts(state: AssignerState, now: number, assign: (s
   }
 }
 
-function needsSecond({ job, part, node }: Located, { itemMs = 0 }: NodeAttempt, now: number): boolean {
+function needsSecond({ job, part, node }: Located, { itemMs }: ItemProgress, now: number): boolean {
   if (part.kind !== 'map' || part.hadSecond || !mayRunTwice(job, node) || !mayStartAttempt(job, now)) return false;
   const medianMs = job.itemTimes.findMedian();
   // A command that reads many items at a time does not report which of them it is working on.
@@ -66,7 +66,7 @@ function mayRunTwice({ record }: TrackedJob, { isConfined }: TrackedNode): boole
 function startSecond(
   state: AssignerState,
   first: Located,
-  { items, itemMs = 0 }: NodeAttempt,
+  { items, itemMs }: ItemProgress,
   now: number,
   assign: (second: Located) => void,
 ): void {
