@@ -148,7 +148,8 @@ export const folders = {
     command: ['ports'],
     python: ['core', 'ports', 'protocol', 'command'],
     nodejs: ['ports', 'protocol'],
-    pool: ['core', 'ports', 'python'],
+    stacks: ['ports'],
+    pool: ['core', 'ports', 'python', 'stacks'],
     integration: [],
   },
   'libs/api': {
@@ -167,9 +168,10 @@ export const folders = {
   'apps/job-splitter': { api: ['submission'], submission: [], leader: [] },
   'apps/executor': {
     commands: ['output', 'store', 'variables'],
-    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'variables'],
+    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'running', 'variables'],
     folders: [],
     rate: [],
+    running: ['variables'],
     variables: [],
     terms: [],
     files: [],

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { printFailures } from './commands/failures.js';
 import { fetchFiles } from './commands/files.js';
-import { cancel, deleteJob, printEvents, printJob, printJobs, printLogs } from './commands/jobs.js';
+import { cancel, deleteJob, printEvents, printJob, printJobs, printLogs, printStack } from './commands/jobs.js';
 import { printResults } from './commands/results.js';
 import type { Bind } from './context.js';
 import { outputHelp, withItemsHelp } from './job-options.js';
@@ -56,6 +56,10 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .description('print the events of a job')
     .option('-f, --follow', 'continue until the job ends')
     .action(bound(printEvents));
+  program
+    .command('stack <id> [item]')
+    .description('show where a running item is now; by default the oldest')
+    .action(bound(printStack));
   program.command('cancel <id>').description('cancel a job').action(bound(cancel));
   program.command('delete <id>').description('delete an ended job with its results and files').action(bound(deleteJob));
 }

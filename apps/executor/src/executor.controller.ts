@@ -10,7 +10,9 @@ import {
   stopAttempts,
   inspectScript,
   jobEnded,
+  listNodeItems,
   lockReleased,
+  takeStack,
 } from '@das/contracts';
 import { HandlesRequest, HandlesAnnouncement } from '@das/messaging';
 import { Controller } from '@nestjs/common';
@@ -50,6 +52,16 @@ export class ExecutorController {
   @HandlesRequest(inspectScript)
   inspect(request: RequestOf<typeof inspectScript>): Promise<ReplyOf<typeof inspectScript>> {
     return this.executor.inspect(request);
+  }
+
+  @HandlesRequest(listNodeItems)
+  listItems(request: RequestOf<typeof listNodeItems>): Promise<ReplyOf<typeof listNodeItems>> {
+    return this.executor.running.list(request);
+  }
+
+  @HandlesRequest(takeStack)
+  async takeStack(request: RequestOf<typeof takeStack>): Promise<ReplyOf<typeof takeStack>> {
+    return { found: await this.executor.running.takeStack(request) };
   }
 
   @HandlesAnnouncement(coordinator)

@@ -24,6 +24,7 @@ import { createInspectionFault, throwObjectFault } from './inspection-error.js';
 import { MachineMonitor } from './machine-monitor.js';
 import { NodeRecord } from './node-record.js';
 import { OutputSpool } from './output/output-spool.js';
+import { RunningItems } from './running/running-items.js';
 import { describeStartFailures, needsRestart } from './start-watch.js';
 import { TermGuard } from './terms/term-guard.js';
 
@@ -37,6 +38,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   #shell: ExecutorShell | undefined;
   #outputMonitor: PendingOutputMonitor | undefined;
   readonly #machine: MachineMonitor;
+  readonly running: RunningItems;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -51,6 +53,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     private readonly record: NodeRecord,
   ) {
     this.#machine = new MachineMonitor(clock, settings.DAS_HOME);
+    this.running = new RunningItems(bus.node, () => this.#shell?.listWorking() ?? []);
   }
 
   get shell(): ExecutorShell {

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { partKindSchema } from './job.js';
-import { nodeIdSchema, partIdSchema } from './values/ids.js';
+import { defineNodeOperation } from './operation.js';
+import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 
 /** The item or step that one slot runs for a job, according to the latest heartbeat of its node. */
 export const runningItemSchema = z.object({
@@ -11,6 +12,49 @@ export const runningItemSchema = z.object({
   ms: z.number().describe('time for which the item or step has been running (ms), with a tolerance of one second'),
 });
 export type RunningItem = z.infer<typeof runningItemSchema>;
+
+/** Maximum length of a list of running items. Each listed item can cost one request to a node and one to the store. */
+export const runningItemsMax = 100;
+
+/** A running item as its node describes it on request. */
+export const runningDetailSchema = runningItemSchema.extend({
+  job: jobIdSchema,
+  input: z.string().optional().describe('the beginning of the item as JSON'),
+  memoryBytes: z.number().optional().describe('resident memory of the worker and its child processes'),
+});
+export type RunningDetail = z.infer<typeof runningDetailSchema>;
+
+const runningPageSchema = z.object({
+  items: z.array(runningDetailSchema).describe('oldest first'),
+  more: z.boolean().describe('further items are running'),
+});
+export const runningListSchema = runningPageSchema.extend({
+  silent: z.array(nodeIdSchema).describe('nodes that did not reply; their items come from their last heartbeat'),
+});
+export type RunningList = z.infer<typeof runningListSchema>;
+
+export const itemStackSchema = runningDetailSchema.extend({
+  stack: z.string().optional().describe('the calls of the script, in the format of its language'),
+  processes: z.string().optional().describe('the child processes of the worker, as an indented tree'),
+  note: z.string().optional().describe('why the stack is missing or incomplete'),
+});
+export type ItemStack = z.infer<typeof itemStackSchema>;
+
+/** Lists the oldest running items of a node, without their input. */
+export const listNodeItems = defineNodeOperation(
+  'execution',
+  'running',
+  z.object({ job: jobIdSchema.optional(), limit: z.int().min(1).max(runningItemsMax) }),
+  runningPageSchema,
+);
+
+/** Returns the stack of the oldest running item that matches. The reply is empty if none matches. */
+export const takeStack = defineNodeOperation(
+  'execution',
+  'stack',
+  z.object({ job: jobIdSchema, item: z.int().optional(), part: partIdSchema.optional() }),
+  z.object({ found: itemStackSchema.optional() }),
+);
 
 /** Returns the name of a running item for messages: `item 7`, `gather`, `the import of the script`. */
 export function formatRunningItem({ step, item }: RunningItem): string {

@@ -8,8 +8,9 @@ export const messageChars = 2_000;
 const tracebackChars = 7_800;
 export const itemChars = 200;
 const causesMax = 3;
-const ours = /[( ]das:/;
-const internal = /[( ]node:/;
+/** The script calls the module `waits`, so the frames below it still belong to the script. */
+const ours = /[( ]das:(?!waits:)/;
+const internal = /[( ](node|das):/;
 const frame = /^ {4}at /;
 
 /** The script called process.exit. */

@@ -14,6 +14,7 @@ import { replacePrints } from './prints.mjs';
 import { Missing, Script } from './script.mjs';
 import { Sources } from './sources.mjs';
 import { Differs, split } from './splitting.mjs';
+import { serveStacks } from './stacks.mjs';
 import { State } from './state.mjs';
 import { gather, hook, hookName, mainStep, reduceBucket, stepFailure } from './steps.mjs';
 import { WasmProgram } from './wasm.mjs';
@@ -46,6 +47,7 @@ class NodeWorker {
     this.channel = channel;
     this.state = state;
     this.linking = linking;
+    serveStacks(state, this.#sources);
   }
 
   async serve() {

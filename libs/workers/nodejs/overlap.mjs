@@ -73,6 +73,15 @@ export class Overlap {
     return suspects.length > 0;
   }
 
+  /** Returns the running items, oldest first. */
+  listRunning() {
+    return [...this.#running];
+  }
+
+  findActive() {
+    return current.getStore();
+  }
+
   #findSuspects() {
     const item = current.getStore();
     return this.#running.has(item) ? [item] : [...this.#running];
@@ -132,7 +141,7 @@ export class Overlap {
   }
 
   #start() {
-    const item = { ...this.items.prepare(this.next), idleMs: 0 };
+    const item = { ...this.items.prepare(this.next), number: this.next, since: performance.now(), idleMs: 0 };
     this.next += 1;
     this.state.startedUpTo(this.next);
     this.#unreported.push(item);

@@ -24,6 +24,12 @@ export class Sources {
     return frame.replace(`${name}:${line}:${column}`, `${name}:${entry.originalLine + 1}:${entry.originalColumn + 1}`);
   }
 
+  /** Returns the number and the text of the original line at a position. Lines and columns count from 1. */
+  locate(name, compiledLine, column) {
+    const line = (this.#maps.get(name)?.findEntry(compiledLine - 1, column - 1).originalLine ?? compiledLine - 1) + 1;
+    return { line, text: this.#texts.get(name)?.split('\n')[line - 1]?.trim().slice(0, excerptChars) };
+  }
+
   /** Returns the source line of the first frame that belongs to the script, and a mark below the column. */
   excerpt(frames) {
     for (const frame of frames) {

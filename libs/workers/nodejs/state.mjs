@@ -3,6 +3,7 @@
  * read after this process has exited.
  */
 import { openSync, readSync, writeSync } from 'node:fs';
+import { resolve } from 'node:path';
 
 const file = '.das-progress';
 const counterAt = 8;
@@ -17,6 +18,7 @@ const two32 = 2 ** 32;
  * fourth number.
  */
 export class State {
+  path = resolve(file);
   fd = openSync(file, 'r+');
   /** The folder for files that the script writes, if the job returns them. */
   output;
@@ -24,6 +26,8 @@ export class State {
   locks;
   /** Set while several items run at once. It receives the progress and the uncaught errors of the script. */
   overlap;
+  /** The current item, or the oldest one if several run at once. */
+  item;
   #item = new Uint32Array(2);
   #itemBytes = new Uint8Array(this.#item.buffer);
   #counter = new Uint32Array(2);
@@ -33,9 +37,15 @@ export class State {
 
   /** Records the current item, so that a crash is attributed to the right item. This is one write of 8 bytes, which takes 0.9 us. */
   at(item, position = 0) {
+    if (position === 0) this.item = item;
     this.#item[0] = item % two32;
     this.#item[1] = item / two32;
     writeSync(this.fd, this.#itemBytes, 0, 8, position);
+  }
+
+  /** Returns the item whose code runs at the moment, if it is known. */
+  findActiveItem() {
+    return this.overlap === undefined ? this.item : this.overlap.findActive()?.number;
   }
 
   /** Records the end of the items that have started, if several run at once. */

@@ -62,3 +62,5 @@ export { type RuntimePool, type LanguageBinding, WorkerPools } from './pool/work
 export type { StartOptions } from './pool/start-worker.js';
 export { getWorkerModules } from './python/worker-files.js';
 export { GpuAllocator } from './pool/gpu-allocator.js';
+export { type ProcessTable, readProcessTable } from './stacks/processes.js';
+export { measureMemory, takeWorkerStack } from './pool/worker-stack.js';

@@ -10,6 +10,7 @@ import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine } from '../output/event.js';
 import { hasItems, formatJob, shortenDigest } from '../output/job.js';
 import { formatReport } from '../output/report.js';
+import { formatRunningItems, formatStack } from '../output/running-items.js';
 
 export interface JobsOptions extends GlobalOptions {
   readonly state?: string;
@@ -57,8 +58,19 @@ export async function printJob(
     const report = await (await context.createClient()).call(api.getReport, { job: id });
     return context.print(report, formatReport(report));
   }
-  const view = await (await context.createClient()).call(api.getJob, { job: id });
-  await context.print(view, formatJob(view));
+  const client = await context.createClient();
+  const view = await client.call(api.getJob, { job: id });
+  const list = view.running && (await client.call(api.listRunning, { job: view.id }));
+  if (list === undefined || list.items.length === 0) return context.print(view, formatJob(view));
+  const text = `${formatJob({ ...view, running: [] })}\n\n${formatRunningItems(view.id, list)}`;
+  await context.print({ ...view, running: list.items }, text);
+}
+
+/** `das stack ID [ITEM]`: prints where a running item is now. */
+export async function printStack(context: Context, id: string, [, given]: readonly string[]): Promise<void> {
+  const item = given === undefined ? undefined : parseInteger(given, 'ITEM', 0);
+  const found = await (await context.createClient()).call(api.getStack, { job: id, item });
+  await context.print(found, formatStack(found));
 }
 
 /** `das cancel ID`: cancels a job. The request is idempotent. */

@@ -3,6 +3,7 @@ import { type ReactNode, useEffect, useRef } from 'react';
 import { RequestError, useSupport } from '../api.js';
 import { formatAge, formatNumber, formatPercent } from '../format.js';
 import { useNodeTime } from '../live/connection.js';
+import { RunningPanel } from '../running/running-panel.js';
 import type { TimelineChart } from '../timeline/chart.js';
 import { TimelinePanel } from '../timeline/timeline-panel.js';
 import { CopyButton, Failed, Loading } from '../ui/panel.js';
@@ -19,7 +20,7 @@ import { Progress } from './progress.js';
 import { ReportPanel, useReport } from './report-panel.js';
 import { ResultsPanel } from './results-panel.js';
 import { RetryButtons } from './retry-buttons.js';
-import { useJob } from '../live/use-job.js';
+import { hasEnded, useJob } from '../live/use-job.js';
 
 interface Tab {
   readonly path: string;
@@ -102,12 +103,14 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
   const chart = useRef<TimelineChart>(null);
   const hasTimeline = useSupport('GET /v1/jobs/{id}/timeline');
   const hasReport = useSupport('GET /v1/jobs/{id}/report');
+  const hasRunning = useSupport('GET /v1/running');
   const hasFailures = row.failed > 0 || job.failure !== undefined;
   const showPeriod = (from: number, to: number): void =>
     chart.current?.showPeriod({ from: from - row.createdAt, to: to - row.createdAt });
   return (
     <div className={styles.overview}>
       {hasTimeline && <TimelinePanel job={job} row={row} chart={chart} />}
+      {hasRunning && !hasEnded(job) && <RunningPanel job={job.id} />}
       <div className={styles.pair}>
         {hasReport && <ReportPanel job={job} onPeriod={showPeriod} />}
         {hasFailures ? <FailuresPanel job={job} /> : <ResultsPanel job={job} isShort />}

@@ -32,6 +32,7 @@ import {
 } from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
 import { type ServiceContext, createAttemptTraceparent, withParentSpan } from '@das/platform';
+import type { WorkingAttempt } from '../running/running-items.js';
 import { AttemptRun } from './attempt-run.js';
 import type { AttemptContext } from './attempt-context.js';
 import { RefusedError } from '../output/output.js';
@@ -99,6 +100,10 @@ export class ExecutorShell {
     return [...this.#state.attempts.values()].map((attempt) =>
       toNodeAttempt(attempt, this.#runs.get(attempt.key)?.getProgress()),
     );
+  }
+
+  listWorking(): WorkingAttempt[] {
+    return [...this.#runs.values()].flatMap((run) => run.working ?? []);
   }
 
   /** Rejects new attempts, and returns the queued attempts to the leader. */

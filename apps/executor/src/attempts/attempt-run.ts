@@ -24,6 +24,7 @@ import { type OpenedObject, ScriptObjects } from '../files/script-objects.js';
 import { checkJobLimits, competesForMemory, isWidened } from './job-limits.js';
 import { runWithLease } from './lease.js';
 import { StartPermits } from '../rate/start-times.js';
+import type { WorkingAttempt } from '../running/running-items.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
 import { PartFiles } from './part-files.js';
 import { PartRun } from './part-run.js';
@@ -131,6 +132,13 @@ export class AttemptRun {
   getProgress(): AttemptProgress {
     const progress = this.#progress.read(this.#worker, this.context.clock.monotonic());
     return this.#locks.isUsed ? { ...progress, usesLocks: true } : progress;
+  }
+
+  /** Returns undefined while the attempt has no worker. */
+  get working(): WorkingAttempt | undefined {
+    const { spec, assignment } = this;
+    const { itemMs = 0 } = this.getProgress();
+    return this.#worker && { spec, assignment, worker: this.#worker, mask: this.#variables.mask, itemMs };
   }
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */

@@ -17,13 +17,22 @@ import { WaitingReasons } from './waiting-reasons.js';
 import { JobsController } from './jobs.controller.js';
 import { ResultsController } from './results/results.controller.js';
 import { RowsController } from './results/rows.controller.js';
+import { RunningController } from './running/running.controller.js';
 
 const services = [Jobs, JobSignals, WaitingReasons, Results, PartialResults, JobFiles];
 
 /** Existing jobs: their state, results, files, events and logs. */
 @Module({
   imports: [SharedModule, ObjectsModule],
-  controllers: [JobsController, ResultsController, RowsController, FilesController, EventsController, OutputController],
+  controllers: [
+    JobsController,
+    ResultsController,
+    RowsController,
+    FilesController,
+    EventsController,
+    OutputController,
+    RunningController,
+  ],
   providers: [...services, FollowResults, Failures, JobStream, CommandOutput],
   exports: services,
 })

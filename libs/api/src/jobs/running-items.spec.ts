@@ -12,7 +12,7 @@ describe('listRunningItems', () => {
   it('names the current item or step of each attempt, oldest first', () => {
     const first = hear('a', 500, { part: 'map:4-9', items: 3, itemMs: 1_000 }, { part: 'split:0-1', itemMs: 2_000 });
     const second = hear('b', 0, { part: 'map:0-4', itemMs: 90_000, importing: true });
-    expect(listRunningItems(job, [first, second])).toEqual([
+    expect(listRunningItems(job, [first, second])).toMatchObject([
       { step: 'import', part: 'map:0-4', node: 'b', ms: 90_000 },
       { step: 'split', part: 'split:0-1', node: 'a', ms: 2_500 },
       { step: 'map', item: 7, part: 'map:4-9', node: 'a', ms: 1_500 },

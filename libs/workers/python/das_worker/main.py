@@ -25,6 +25,7 @@ from .once import run_once
 from .output_folder import OutputFolder
 from .script import Script, load
 from .splitting import Differs, split
+from .stacks import Stacks
 from .state import State
 from .steps import gather, hook, hook_name, main_step, reduce_bucket, step_failure
 
@@ -41,6 +42,7 @@ class Worker:
         self.cpu_ms = None
         self.channel = channel
         self.state = state
+        self.stacks = Stacks(state)
         self.script = None
         self.left_files = None
         self.left = None
@@ -72,6 +74,8 @@ class Worker:
         if head.get('env'):
             os.environ.update(head['env'])
             time.tzset()
+        if head.get('language') != 'command':
+            self.stacks.start(is_script=True)
         self.left_files = LeftFiles()
         self.script, failure = load(head, self.state)
         self.left = self.left_files.find()
@@ -104,6 +108,7 @@ class Worker:
             # Imported late, because asyncio would delay the start of all other workers.
             from .overlap_items import map_at_once
 
+            self.stacks.start(is_script=False)
             return map_at_once(self.channel, script, self.state, head)
         return self.command(script, head) if isinstance(script, Command) else self.function(script, head)
 

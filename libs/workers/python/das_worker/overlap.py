@@ -41,9 +41,10 @@ class Runner(Protocol):
 
 
 class Started:
-    """An item that has started. `idle_s`: the time since its last progress."""
+    """An item that has started. `idle_s`: the time since its last progress. `thread`: the thread that runs it."""
 
-    def __init__(self) -> None:
+    def __init__(self, number: int) -> None:
+        self.number, self.since, self.thread = number, monotonic(), 0
         self.idle_s = 0.0
         self.outcome: Outcome | None = None
 
@@ -76,6 +77,7 @@ class Overlap:
         """Returns the content of the `X` frame. Raises Closed if the part is cancelled."""
         self._state.view[4] = self._next
         self._state.on_progress = self._record_progress
+        self._state.running = self._running
         try:
             while self._step():
                 self._wait()
@@ -126,7 +128,7 @@ class Overlap:
                 self._start()
 
     def _start(self) -> None:
-        item = Started()
+        item = Started(self._next)
         self._state.view[4] = self._next + 1
         token = current.set(item)
         self._running[item] = future = self._runner.start(self._next)

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from contextvars import copy_context
 from functools import cache, partial
+from threading import get_ident
 
 from . import failures
 from .batches import Hopeless, Whole
@@ -17,7 +18,7 @@ from .command import ITEM_ERRORS, Command, CommandMapper, failed
 from .encode import decode_lines
 from .items import Refused
 from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
-from .overlap import Outcome, Overlap
+from .overlap import Outcome, Overlap, current
 from .script import is_async, wants_params
 
 TYPE_CHECKING = False
@@ -104,6 +105,8 @@ class ScriptItems(Mapper):
         return run_in_thread(self.loop, self._threads, partial(self._call, item))
 
     def _call(self, item: object) -> Outcome:
+        if started := current.get():
+            started.thread = get_ident()
         try:
             value = self._function(item, *self._extra)
             return self._succeed(list(value) if type(value) is GENERATOR else value)

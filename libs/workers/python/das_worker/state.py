@@ -10,10 +10,12 @@ import signal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from asyncio import Future
     from collections.abc import Callable
 
     from .locks import Locks
     from .output_folder import OutputFolder
+    from .overlap import Outcome, Started
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1
@@ -34,6 +36,8 @@ class State:
         self.commands: set[int] = set()
         # Also receives the progress while several items run at once.
         self.on_progress: Callable[[], None] | None = None
+        # The items that run at once, oldest first.
+        self.running: dict[Started, Future[Outcome]] = {}
         self.locks = locks
         # The folder for files that the script writes, if the job returns them.
         self.output: OutputFolder | None = None

@@ -34,9 +34,11 @@ const modules = [
   'sources',
   'splitting',
   'spool',
+  'stacks',
   'state',
   'steps',
   'typescript',
+  'waits',
   'wasm',
   'wasm-run',
 ] as const;

@@ -5,6 +5,7 @@ import type { Clock } from '@das/kernel';
 import type { Exit, NodeLimits, LimitHits, LaunchContext, LaunchedProcess } from '@das/sandbox';
 import type { LimitKind } from '../core/effective-limits.js';
 import type { RuntimeWorker } from '../ports/runtime.js';
+import type { WorkerQuestions } from '../stacks/worker-questions.js';
 
 export type LogStream = 'stdout' | 'stderr';
 export type LogListener = (stream: LogStream, text: string) => void;
@@ -61,6 +62,7 @@ export class PooledWorker {
     readonly network: boolean,
     /** The worker's private folder on disk, and its user. */
     readonly place: Pick<LaunchContext, 'folder' | 'account'>,
+    readonly questions: WorkerQuestions,
   ) {
     void process.exited.then(() => (this.#alive = false));
     this.#listen('stdout', process);

@@ -10,6 +10,7 @@ import {
   NotStartedError,
 } from '@das/sandbox';
 import type { WorkerStateFile, Runtime } from '../ports/runtime.js';
+import { WorkerQuestions } from '../stacks/worker-questions.js';
 import { PooledWorker, type WorkerLimits } from './pooled-worker.js';
 
 export interface StartOptions {
@@ -91,7 +92,9 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
     readLimitHits: () => reaper.limitHits(pid),
     ended,
   };
-  return new PooledWorker(process, runtime.attach(process, place, stateFile), gone, clock, group, place.network, place);
+  const worker = runtime.attach(process, place, stateFile);
+  const questions = new WorkerQuestions(stateFile.mailbox, clock);
+  return new PooledWorker(process, worker, gone, clock, group, place.network, place, questions);
 }
 
 /** Runs all steps of the clean-up after a worker. If a step fails, reports the error and continues with the next step. */

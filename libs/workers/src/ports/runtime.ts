@@ -32,7 +32,16 @@ export interface WorkerStateFile {
   readPosition(): WorkerPosition;
   confirm(): void;
   cancel(): void;
+  readonly mailbox: Mailbox;
   close(): Promise<void>;
+}
+
+/** Carries questions to a thread of the worker, which replies even while the script is busy. */
+export interface Mailbox {
+  /** Replaces the previous question, and deletes the replies. Does nothing after the worker has exited. */
+  post(question: Uint8Array): void;
+  /** Returns the beginning of all that the worker has written since the last question. The script can forge it. */
+  read(): string;
 }
 
 export interface WorkerPosition {

@@ -1,9 +1,9 @@
-import { close, constants, openSync, readSync, writeSync } from 'node:fs';
+import { close, constants, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { LaunchContext } from '@das/sandbox';
-import type { WorkerStateFile, WorkerPosition } from '../ports/runtime.js';
+import type { Mailbox, WorkerStateFile, WorkerPosition } from '../ports/runtime.js';
 
 const closeFile = promisify(close);
 const fileName = '.das-progress';
@@ -12,6 +12,10 @@ const progressBytes = 40;
 const confirmationsAt = 16;
 const cancelledAt = 24;
 const startedAt = 32;
+/** Positions of the question of the mailbox and of its replies (bytes). The file is that long only after the first question. */
+const questionAt = 256;
+const repliesAt = 512;
+const repliesBytesMax = 128 * 1024;
 const noItem = 2n ** 64n - 1n;
 const yes = Buffer.from([1, 0, 0, 0, 0, 0, 0, 0]);
 
@@ -57,6 +61,7 @@ function createStateFile(handle: number): WorkerStateFile {
     readPosition,
     confirm,
     cancel,
+    mailbox: createMailbox(handle, () => open),
     close: async () => {
       if (!open) return;
       // Read the position before the file is closed. The executor may need it later, to name the item at which the worker ended.
@@ -65,6 +70,20 @@ function createStateFile(handle: number): WorkerStateFile {
       // If the file is already deleted, closing it also frees its space on the disk. This takes about 2 ms, so the file is closed
       // asynchronously.
       await closeFile(handle);
+    },
+  };
+}
+
+function createMailbox(handle: number, isOpen: () => boolean): Mailbox {
+  return {
+    post(question) {
+      if (!isOpen()) return;
+      ftruncateSync(handle, repliesAt);
+      writeSync(handle, question, 0, question.length, questionAt);
+    },
+    read() {
+      const replies = Buffer.allocUnsafe(repliesBytesMax);
+      return replies.toString('utf8', 0, isOpen() ? readSync(handle, replies, 0, replies.length, repliesAt) : 0);
     },
   };
 }

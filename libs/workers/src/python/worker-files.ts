@@ -41,6 +41,7 @@ const modules = [
   'overlap',
   'overlap_items',
   'state',
+  'stacks',
   'left_files',
   'main',
 ];

@@ -102,6 +102,7 @@ export const createFakeStateFile = (close: () => void) => async (): Promise<Work
   readPosition: () => ({ item: undefined, counter: 0 }),
   confirm: () => undefined,
   cancel: () => undefined,
+  mailbox: { post: () => undefined, read: () => '' },
   close: async () => close(),
 });
 

@@ -1,0 +1,32 @@
+import { formatBytes } from '@das/kernel';
+import type { ScriptText } from '../ports/runtime.js';
+import { type ProcessTable, findWorker, listDescendants, sumMemory } from '../stacks/processes.js';
+import type { WorkerReply } from '../stacks/worker-questions.js';
+import type { PooledWorker } from './pooled-worker.js';
+
+/** Returns the resident memory of a worker and its child processes (bytes), or undefined if the table lacks the worker. */
+export function measureMemory(worker: PooledWorker, table: ProcessTable): number | undefined {
+  const root = findWorker(table, worker.process);
+  return root && sumMemory(root);
+}
+
+/** Returns where an item of a worker is now, and the child processes of the worker. The texts can contain secrets. */
+export async function takeWorkerStack(
+  worker: PooledWorker,
+  language: ScriptText['language'],
+  table: ProcessTable,
+  item?: number,
+): Promise<WorkerReply & { readonly processes?: string }> {
+  const root = findWorker(table, worker.process);
+  const lines = (root === undefined ? [] : await listDescendants(root)).map(
+    ({ depth, command, state, residentBytes }) =>
+      `${'  '.repeat(depth)}${command}  (${state}, ${formatBytes(residentBytes)})`,
+  );
+  const processes = lines.length > 0 && { processes: lines.join('\n') };
+  if (language === 'command')
+    return { ...processes, note: 'A command has no stack. These are the processes of its slot.' };
+  const reply = await worker.questions.askStack(item, language === 'python' && worker.alive ? root?.pid : undefined);
+  const note =
+    'The worker does not reply. It is probably in a native call that blocks it, such as execSync or an addon.';
+  return { ...(reply ?? { note }), ...processes };
+}

@@ -1,0 +1,76 @@
+import { readFile, readdir } from 'node:fs/promises';
+import type { LaunchedProcess } from '@das/sandbox';
+
+/** Number of files of /proc that are read at the same time. */
+const readsAtOnce = 8;
+const shownMax = 60;
+const commandChars = 2_000;
+const states: Readonly<Record<string, string>> = {
+  R: 'running',
+  S: 'sleeping',
+  D: 'waiting for I/O',
+  T: 'stopped',
+  Z: 'ended',
+};
+
+/** A process of this machine. */
+export interface ProcessNode {
+  readonly pid: number;
+  readonly state: string;
+  readonly residentBytes: number;
+  /** Oldest first, unless the process IDs have wrapped around. */
+  readonly children: ProcessNode[];
+}
+export type ProcessTable = ReadonlyMap<number, ProcessNode>;
+
+/** A process can exit at any time. Its files then count as empty. */
+const readOf = (pid: number, name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '');
+
+/** Reads all visible processes. The table is empty on a machine without /proc. */
+export async function readProcessTable(): Promise<ProcessTable> {
+  const pids = (await readdir('/proc').catch(() => []))
+    .map(Number)
+    .filter(Number.isInteger)
+    .sort((a, b) => a - b);
+  const table = new Map<number, ProcessNode & { readonly parent: number }>();
+  for (let from = 0; from < pids.length; from += readsAtOnce)
+    for (const one of await Promise.all(pids.slice(from, from + readsAtOnce).map(readProcess))) table.set(one.pid, one);
+  for (const one of table.values()) table.get(one.parent)?.children.push(one);
+  return table;
+}
+
+async function readProcess(pid: number): Promise<ProcessNode & { readonly parent: number }> {
+  const status = await readOf(pid, 'status');
+  const get = (name: string): string => new RegExp(`^${name}:\\s*(\\S+)`, 'm').exec(status)?.[1] ?? '';
+  const state = states[get('State')] ?? 'sleeping';
+  return { pid, parent: Number(get('PPid')), state, residentBytes: Number(get('VmRSS')) * 1024, children: [] };
+}
+
+/**
+ * Returns the process of a worker. In a PID namespace, the launched process is the sandbox init. The init also adopts the processes whose
+ * parent has exited, so they count as children of the worker.
+ */
+export function findWorker(table: ProcessTable, { pid, start }: LaunchedProcess): ProcessNode | undefined {
+  const launched = table.get(pid);
+  if (start?.['parent'] !== 1) return launched;
+  const [worker, ...adopted] = launched?.children ?? [];
+  return worker && { ...worker, children: [...worker.children, ...adopted] };
+}
+
+/** Returns the resident memory of a process and its descendants (bytes). Shared pages count for each process. */
+export const sumMemory = ({ residentBytes, children }: ProcessNode): number =>
+  children.reduce((sum, child) => sum + sumMemory(child), residentBytes);
+
+/** Returns the first descendants of a process in the order of a tree, with their command lines. */
+export function listDescendants(root: ProcessNode): Promise<Array<ProcessNode & { depth: number; command: string }>> {
+  const walk = ({ children }: ProcessNode, depth: number): Array<ProcessNode & { depth: number }> =>
+    children.flatMap((child) => [{ ...child, depth }, ...walk(child, depth + 1)]);
+  return Promise.all(
+    walk(root, 0)
+      .slice(0, shownMax)
+      .map(async (one) => {
+        const words = (await readOf(one.pid, 'cmdline')).slice(0, commandChars);
+        return { ...one, command: words.replaceAll('\0', ' ').trim() };
+      }),
+  );
+}

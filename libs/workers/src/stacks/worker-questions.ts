@@ -1,0 +1,122 @@
+import process from 'node:process';
+import type { Clock } from '@das/kernel';
+import { z } from 'zod';
+import type { Mailbox } from '../ports/runtime.js';
+
+/** Interval at which the mailbox is checked for a reply (ms). */
+const checkMs = 40;
+/** The worker looks for a question every 250 ms. These are the numbers of checks after which it counts as silent. */
+const checksMax = { items: 20, stack: 40, dump: 15 };
+const kinds = { items: 1n, stack: 2n };
+const stackChars = 16_000;
+
+const replySchema = z.object({
+  id: z.int(),
+  /** The running items, oldest first, if several run at once. */
+  items: z.array(z.tuple([z.int().min(0), z.number().min(0)])).optional(),
+  /** The item to which the stack belongs. */
+  item: z.int().min(0).optional(),
+  stack: z
+    .string()
+    .transform((text) => text.slice(0, stackChars))
+    .optional(),
+  note: z.string().max(1_000).optional(),
+});
+export type WorkerReply = Omit<z.infer<typeof replySchema>, 'id'>;
+
+/** Asks a worker what it is doing. The questions do not use the channel, because a busy worker does not read it. */
+export class WorkerQuestions {
+  #id = 0;
+  #last: Promise<unknown> = Promise.resolve();
+  readonly #open = new Map<string, Promise<WorkerReply | undefined>>();
+
+  constructor(
+    private readonly mailbox: Mailbox,
+    private readonly clock: Pick<Clock, 'callAfter'>,
+  ) {}
+
+  /** Asks which items run at once, and for how long. Resolves with undefined if the worker does not reply. */
+  askItems(): Promise<WorkerReply | undefined> {
+    return this.#enqueue('items', () => this.#ask('items'));
+  }
+
+  /**
+   * Asks for the stack of an item, or of the oldest one. Resolves with undefined if the worker does not reply.
+   * `pythonPid`: the process of a Python script. It receives a signal if native code keeps it from replying.
+   */
+  askStack(item: number | undefined, pythonPid?: number): Promise<WorkerReply | undefined> {
+    return this.#enqueue(`stack ${item}`, async () => (await this.#ask('stack', item)) ?? this.#dump(pythonPid));
+  }
+
+  /** The mailbox holds one question at a time. Equal questions share one reply, so many viewers do not form a queue. */
+  #enqueue(key: string, ask: () => Promise<WorkerReply | undefined>): Promise<WorkerReply | undefined> {
+    const reply =
+      this.#open.get(key) ??
+      this.#last
+        .then(ask)
+        .catch(() => undefined)
+        .finally(() => this.#open.delete(key));
+    if (!this.#open.has(key)) this.#open.set(key, (this.#last = reply));
+    return reply;
+  }
+
+  /** A question is [u64 ID][u64 kind][u64 item + 1, or 0 for the oldest]. A reply is a line of JSON. */
+  async #ask(kind: keyof typeof kinds, item = -1): Promise<WorkerReply | undefined> {
+    const id = (this.#id += 1);
+    this.mailbox.post(new Uint8Array(BigUint64Array.of(BigInt(id), kinds[kind], BigInt(item + 1)).buffer));
+    return this.#poll(checksMax[kind], (text) =>
+      text
+        .split('\n')
+        .map(parseReply)
+        .find((reply) => reply?.id === id),
+    );
+  }
+
+  async #dump(pid: number | undefined): Promise<WorkerReply | undefined> {
+    if (pid === undefined) return undefined;
+    process.kill(pid, 'SIGWINCH');
+    let previous = '';
+    // The dump has no end mark. It is complete when it no longer grows.
+    const dump = await this.#poll(checksMax.dump, (text) =>
+      text !== '' && text === previous ? text : void (previous = text),
+    );
+    const stack = formatDump(dump ?? '').slice(0, stackChars);
+    return stack === ''
+      ? undefined
+      : { stack, note: 'Native code holds the interpreter lock, so all threads are shown.' };
+  }
+
+  async #poll<T>(checks: number, find: (text: string) => T | undefined): Promise<T | undefined> {
+    for (let done = 0; done < checks; done += 1) {
+      await new Promise<void>((resolve) => this.clock.callAfter(checkMs, resolve));
+      const found = find(this.mailbox.read());
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  }
+}
+
+function parseReply(line: string): z.infer<typeof replySchema> | undefined {
+  try {
+    return replySchema.parse(JSON.parse(line));
+  } catch {
+    // The line is incomplete, or the script has written it.
+    return undefined;
+  }
+}
+
+/** Converts the output of Python's faulthandler: puts the most recent call last, and removes the worker's own frames. */
+function formatDump(dump: string): string {
+  const threads = dump.split('\n\n').map((thread) => {
+    const frames = thread.split('\n').filter((line) => line.startsWith('  File '));
+    const end = frames.findIndex((line) => line.startsWith('  File "<das>/'));
+    return frames
+      .slice(0, end < 0 ? undefined : end)
+      .reverse()
+      .join('\n');
+  });
+  return threads
+    .filter((frames) => frames !== '')
+    .reverse()
+    .join('\n\nAnother thread:\n');
+}
