@@ -109,6 +109,25 @@ describePage('the web page below a path of a proxy', () => {
     expect(await running.node(1).call(api.getSubmission, { job: retried })).toMatchObject({ timeoutMs: 90_000 });
   });
 
+  it('pauses a job, changes its options, and resumes it with them', async () => {
+    const node = running.node(1);
+    const { id } = await node.submit({ code: script(chatty), input: { range: [0, 100_000] }, concurrency: 1 });
+    await page.goto(`${proxy.url}/#/jobs/${id}`);
+    await page.getByRole('button', { name: 'Pause', exact: true }).click();
+    const listWaiting = async () => (await node.call(api.listJobRows, { state: 'waiting' })).rows;
+    await until('the job has no slot', async () => (await listWaiting()).some((row) => row.waiting?.code === 'paused'));
+    await page.getByRole('button', { name: 'Options', exact: true }).click();
+    await page.getByLabel(/^Rate/).fill('50/s');
+    await page.keyboard.press('Enter');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    const paused = await node.view(id);
+    expect(paused).toMatchObject({ waiting: { code: 'paused' }, options: { rate: '50/s', concurrency: 1 } });
+    await page.getByRole('button', { name: 'Resume', exact: true }).click();
+    await until('more items are done', async () => (await node.view(id)).items.committed > paused.items.committed);
+    expect((await node.view(id)).options).toEqual(paused.options);
+    await node.call(api.cancelJob, { job: id });
+  });
+
   it('keeps all digits of a parameter in a clone, also after a reload', async () => {
     const params = '"params":{"seed":12345678901234567891}';
     const body = `{"name":"seeded","code":${JSON.stringify(script(broken))},"input":{"range":[0,1]},${params}}`;

@@ -1,8 +1,18 @@
 import type { Command } from 'commander';
 import { printFailures } from './commands/failures.js';
 import { fetchFiles } from './commands/files.js';
-import { cancel, deleteJob, printEvents, printJob, printJobs, printLogs, printStack } from './commands/jobs.js';
+import {
+  cancel,
+  deleteJob,
+  printEvents,
+  printJob,
+  printJobs,
+  printLogs,
+  printStack,
+  setOptions,
+} from './commands/jobs.js';
 import { printResults } from './commands/results.js';
+import { changesHelp } from './core/changes.js';
 import type { Bind } from './context.js';
 import { outputHelp, withItemsHelp } from './job-options.js';
 
@@ -60,6 +70,11 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .command('stack <id> [item]')
     .description('show where a running item is now; by default the oldest')
     .action(bound(printStack));
+  program
+    .command('set <id> <name=value...>')
+    .description('change options of a running job, pause it or resume it')
+    .addHelpText('after', changesHelp)
+    .action(bound(setOptions));
   program.command('cancel <id>').description('cancel a job').action(bound(cancel));
   program.command('delete <id>').description('delete an ended job with its results and files').action(bound(deleteJob));
 }

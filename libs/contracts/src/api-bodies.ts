@@ -13,7 +13,7 @@ import {
   retrySchema,
   notesSchema,
 } from './job.js';
-import { jobOptionsSchema, venvSchema } from './job-options.js';
+import { changeableOptionsSchema, jobOptionsSchema, venvSchema } from './job-options.js';
 import { listOptionFields } from './values/option.js';
 import { languages } from './values/language.js';
 import { nodeIdentity } from './execution.js';
@@ -161,6 +161,7 @@ export const jobViewSchema = z.object({
   openParts: z.number(),
   running: z.array(runningItemSchema).optional().describe('the oldest running items, oldest first; omitted in lists'),
   waiting: waitingSchema.optional(),
+  options: changeableOptionsSchema.optional().describe('options that `jobs.set` can change; omitted once it cannot'),
   createdAt: z.string().describe('UTC, ISO 8601'),
   deadlineAt: z.string().optional().describe('time at which the job fails if it has not ended; UTC, ISO 8601'),
   finishedAt: z.string().optional(),

@@ -38,6 +38,7 @@ export const storedRowSchema = z.object({
   name: z.string(),
   state: jobStateSchema,
   sealed: z.boolean(),
+  paused: z.boolean().optional(),
   items: count('number of stored items; final if sealed'),
   committed: count('committed items'),
   failed: count('failed items'),

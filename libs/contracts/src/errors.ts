@@ -32,7 +32,11 @@ export const errorCodes = {
   JOB_NOT_FOUND: { status: 404, retryable: false, title: 'Job not found' },
   NODE_NOT_FOUND: { status: 404, retryable: false, title: 'Node not found' },
   JOB_ENDED: { status: 409, retryable: false, title: 'The job has already ended' },
-  JOB_FINALIZING: { status: 409, retryable: false, title: 'The job is finalizing and can no longer be cancelled' },
+  JOB_FINALIZING: {
+    status: 409,
+    retryable: false,
+    title: 'The job is finalizing and can no longer be cancelled or changed',
+  },
   JOB_UNFINISHED: { status: 409, retryable: true, title: 'The job has not ended yet' },
   JOB_IN_USE: { status: 409, retryable: false, title: 'A retry uses the items or results of the job' },
   JOB_RESTARTED: { status: 409, retryable: false, title: 'The job restarted with different items' },

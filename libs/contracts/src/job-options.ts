@@ -268,3 +268,12 @@ export const storedOptionsSchema = jobOptionsSchema.required({
   buckets: true,
 });
 export type StoredOptions = z.infer<typeof storedOptionsSchema>;
+
+/** The options that can change while a job runs. They decide when its items run, and not what the items return. */
+export const changeableOptionsSchema = jobOptionsSchema.pick({
+  priority: true,
+  concurrency: true,
+  rate: true,
+  tolerate: true,
+  deadlineMs: true,
+});

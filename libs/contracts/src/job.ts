@@ -121,7 +121,7 @@ export const notesSchema = z
     'parts of the submission that possibly have no effect, such as a placeholder in single quotes or an unknown node',
   );
 
-/** The properties of a job that never change after its creation. */
+/** The properties of a job. After its creation, only `store.change-job` changes them: some options, `paused` and `revision`. */
 export const jobSpecSchema = z.object({
   job: jobIdSchema,
   name: z.string().max(200).describe('the option `name`, or a name that is derived from the code'),
@@ -140,6 +140,8 @@ export const jobSpecSchema = z.object({
     .optional()
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
+  paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
+  revision: count('number of changes since the creation').optional(),
   sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),
   contact: nodeIdSchema.describe('node that received the submission; steps run there if possible'),
   retry: retrySchema.optional(),

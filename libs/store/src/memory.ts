@@ -6,6 +6,7 @@ export {
   type MemoryContext,
   createEmptyData,
 } from './memory/data.js';
+export * from './memory/change-job.js';
 export * from './memory/input.js';
 export * from './memory/terms.js';
 export * from './memory/views.js';

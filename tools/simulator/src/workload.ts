@@ -22,6 +22,8 @@ export interface JobPlan {
   readonly submitAtMs: number;
   /** Time between the submission and the cancellation of the job (ms). Undefined if the user does not cancel it. */
   readonly cancelAfterMs: number | undefined;
+  /** Time between the submission and a pause of the job (ms). The user later resumes the job with other options. */
+  readonly pauseAfterMs?: number | undefined;
 }
 
 type Shape = Partial<Omit<JobPlan, 'spec'>> & {
@@ -161,13 +163,14 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
   };
   const noFaults = { raises: new Map(), crashes: new Map(), unstableTries: 0, staged: false, cancelAfterMs: undefined };
   const pace = { blockItems: drawBetween(rng, 4, 20), msPerItem: drawBetween(rng, 5, 120) };
+  const pauseAfterMs = functions.map === true && base % 7 === 0 ? 2 * base : undefined;
   const extras = once ? { functions: {} } : drawExtras(rng, contact);
   const mixed = {
     ...spec,
     functions: { ...spec.functions, ...extras.functions },
     options: { ...spec.options, ...extras.options },
   };
-  return { spec: mixed, ...noFaults, ...pace, ...more, items, submitAtMs };
+  return { spec: mixed, ...noFaults, ...pace, ...more, items, submitAtMs, pauseAfterMs };
 }
 
 /**

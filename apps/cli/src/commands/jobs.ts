@@ -4,6 +4,7 @@ import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
+import { formatChangeable, parseChanges } from '../core/changes.js';
 import { formatDuration, formatNumber, formatTable } from '../core/format.js';
 import { parseInteger } from '../core/parse.js';
 import { copyCommandOutput } from '../output/command-output.js';
@@ -71,6 +72,14 @@ export async function printStack(context: Context, id: string, [, given]: readon
   const item = given === undefined ? undefined : parseInteger(given, 'ITEM', 0);
   const found = await (await context.createClient()).call(api.getStack, { job: id, item });
   await context.print(found, formatStack(found));
+}
+
+/** `das set ID NAME=VALUE…`: changes options of a job, and prints the options that the job has now. */
+export async function setOptions(context: Context, id: string, all: readonly string[]): Promise<void> {
+  const changes = parseChanges(id, all.slice(1));
+  const view = await (await context.createClient()).call(api.setJobOptions, { job: id, ...changes });
+  const pause = view.waiting?.code === 'paused' ? `\n${view.waiting.text} Its assigned parts still finish.` : '';
+  await context.print(view, `job ${view.id}: ${formatChangeable(view) ?? view.state}${pause}`);
 }
 
 /** `das cancel ID`: cancels a job. The request is idempotent. */

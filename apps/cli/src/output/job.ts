@@ -1,5 +1,6 @@
 import { type Failure, type JobView, getOption, optionFields, optionUnits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
+import { formatChangeable } from '../core/changes.js';
 import { formatCount, formatDuration, formatNumber, getHookName } from '../core/format.js';
 import { describeRunningItem } from './stall-watch.js';
 
@@ -94,6 +95,7 @@ export function formatJob(job: JobView): string {
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['functions', defined.map(([name]) => name).join(', ')],
+    ['options', formatChangeable(job)],
     ['limits', formatLimits(job.limits)],
     ['sandbox', describeSandboxes(job.sandboxes)],
     ['contact', job.contact],

@@ -11,6 +11,7 @@ import { JobStateMark, stateNames } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import { CancelButton } from './cancel-button.js';
 import { CodeTab } from './code-tab.js';
+import { JobControls } from './controls/job-controls.js';
 import { describeJob } from './describe-job.js';
 import { FailuresPanel } from './failures-panel.js';
 import styles from './job.module.css';
@@ -93,6 +94,7 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
       </div>
       <div className={ui.actions}>
         <RetryButtons job={job} row={row} />
+        <JobControls job={job} row={row} />
         <CancelButton job={job} row={row} />
       </div>
     </div>

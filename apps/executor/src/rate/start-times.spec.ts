@@ -41,3 +41,21 @@ it('lets a permit expire if its reply is late, and then requests a time that it 
   const { waitLeftMs } = setup(0, 300, 300);
   expect([await waitLeftMs(), await waitLeftMs(), await waitLeftMs()]).toEqual([50, -250, 25]);
 });
+
+it('gives up a distant start time when the rate of the job has changed', async () => {
+  const clock = new FakeClock();
+  let reply = { firstAt: clock.now() + 3_600_000, gapMs: 0, rateRevision: 0 };
+  const askUntilReply = async () => ({ body: { ...reply, now: clock.now() } });
+  const times = new StartTimes({ askUntilReply } as never, clock);
+  const permit = jest.fn();
+  void new StartPermits(times, parseJobId('j'), new AbortController().signal).wait().then(permit);
+  const countPermitsLater = async (): Promise<number> => {
+    await flushPromises();
+    await clock.advanceAsync(2_000);
+    await flushPromises();
+    return permit.mock.calls.length;
+  };
+  expect(await countPermitsLater()).toBe(0);
+  reply = { firstAt: clock.now(), gapMs: 0, rateRevision: 1 };
+  expect(await countPermitsLater()).toBe(1);
+});

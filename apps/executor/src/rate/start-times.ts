@@ -4,6 +4,15 @@ import { sleep } from '@das/platform';
 import { StoppedError, type StoreClient } from '@das/store-client';
 import type { StartPermit } from '@das/workers';
 
+/** Interval at which an item that waits for its start time checks whether the rate of its job has changed (ms). */
+const rateCheckMs = 2_000;
+
+interface Reservation {
+  /** Start times on the monotonic clock (ms). */
+  readonly times: readonly number[];
+  readonly rateRevision: number;
+}
+
 /** Reserves start times in the store, and converts them to the clock of this node. */
 export class StartTimes {
   /** The clock of the store minus the monotonic clock of this node (ms). */
@@ -15,8 +24,8 @@ export class StartTimes {
     readonly clock: Clock,
   ) {}
 
-  /** Returns the next start times on the monotonic clock. Waits while the store is unavailable. @throws StoppedError; Fault. */
-  async reserve(job: JobId, count: number, signal: AbortSignal): Promise<number[]> {
+  /** Returns the next start times. Waits while the store is unavailable. @throws StoppedError; Fault. */
+  async reserve(job: JobId, count: number, signal: AbortSignal): Promise<Reservation> {
     // If the store is slow, the times must lie in the future. Otherwise they would always expire before the reply arrives.
     const leadMs = Math.min(startLimits.leadMsMax, Math.max(0, Math.ceil(this.#roundTripMs - startToleranceMs / 2)));
     let sentMs: number = this.clock.monotonic();
@@ -27,13 +36,15 @@ export class StartTimes {
     this.#roundTripMs = receivedMs - sentMs;
     // The store has read its clock between request and reply. An earlier estimate stays if it fits, so a late reply shifts no start.
     this.#offsetMs = Math.min(Math.max(this.#offsetMs, body.now - receivedMs), body.now - sentMs);
-    return Array.from({ length: count }, (_, i) => body.firstAt + i * body.gapMs - this.#offsetMs);
+    const times = Array.from({ length: count }, (_, i) => body.firstAt + i * body.gapMs - this.#offsetMs);
+    return { times, rateRevision: body.rateRevision };
   }
 }
 
 /** Gives the worker of one attempt its permits to start items. Requests that arrive during a reservation share the next one. */
 export class StartPermits {
-  #next: { count: number; readonly times: Promise<number[]> } | undefined;
+  #next: { count: number; readonly reserved: Promise<Reservation> } | undefined;
+  #check: Promise<Reservation> | undefined;
   #last: Promise<unknown> = Promise.resolve();
 
   /** `signal` is aborted when the worker no longer needs permits. */
@@ -47,8 +58,14 @@ export class StartPermits {
   async wait(): Promise<StartPermit> {
     if (this.#next === undefined || this.#next.count === startLimits.countMax) this.#next = this.#reserveNext();
     const index = this.#next.count++;
-    const atMs = (await this.#next.times)[index] ?? 0;
+    const { times, rateRevision } = await this.#next.reserved;
+    const atMs = times[index] ?? 0;
     const { clock } = this.times;
+    // The reply to a check must arrive before the start time, so the last interval has no check.
+    while (atMs - clock.monotonic() > 2 * rateCheckMs && !this.signal.aborted) {
+      await sleep(clock, rateCheckMs, this.signal);
+      if (!this.signal.aborted && (await this.#readRateRevision()) !== rateRevision) return this.wait();
+    }
     // A timer can fire slightly early.
     while (clock.monotonic() < atMs && !this.signal.aborted)
       await sleep(clock, Math.ceil(atMs - clock.monotonic()), this.signal);
@@ -56,13 +73,19 @@ export class StartPermits {
     return { untilMs: clock.now() + atMs - clock.monotonic() + startToleranceMs };
   }
 
-  #reserveNext(): { count: number; readonly times: Promise<number[]> } {
-    const reserve = (): Promise<number[]> => {
+  /** Items that wait at the same time share one request. */
+  async #readRateRevision(): Promise<number> {
+    this.#check ??= this.times.reserve(this.job, 0, this.signal).finally(() => (this.#check = undefined));
+    return (await this.#check).rateRevision;
+  }
+
+  #reserveNext(): { count: number; readonly reserved: Promise<Reservation> } {
+    const reserve = (): Promise<Reservation> => {
       if (this.#next === batch) this.#next = undefined;
       return this.times.reserve(this.job, batch.count, this.signal);
     };
-    const batch = { count: 0, times: this.#last.then(reserve) };
-    this.#last = batch.times;
+    const batch = { count: 0, reserved: this.#last.then(reserve) };
+    this.#last = batch.reserved;
     return batch;
   }
 }

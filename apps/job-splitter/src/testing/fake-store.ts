@@ -8,6 +8,7 @@ import {
   abandonJob,
   appendBlock,
   cancelJob,
+  changeJob,
   checkCredential,
   createJob,
   currentTerm,
@@ -91,6 +92,7 @@ export class FakeStore {
       this.onRead();
       return store.listParts({ ...body, limit: pageRows });
     });
+    await bus.handle(changeJob, (body) => store.changeJob(body));
     await bus.handle(cancelJob, async (body) => {
       const reply = await store.cancelJob(body);
       if (reply.outcome === 'cancelled') bus.publish(jobEnded, { job: body.job, state: 'cancelled' });

@@ -36,8 +36,11 @@ export class JobEntity {
   @Column('text') name!: string;
   /** The first start time that is not reserved, if the job has a rate (ms since 1970). */
   @Column('double precision') next_start_at!: number;
+  /** Number of changes of the rate. */
+  @Column('int') rate_revision!: number;
   /** True for a trial, which runs only the first items of its input. */
   @Column('boolean') is_sample!: boolean;
+  @Column('boolean') is_paused!: boolean;
   /** For a retry: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */
   @Column('int', { nullable: true }) input_of!: number | null;
   @Column('int', { array: true, nullable: true }) results_of!: number[] | null;

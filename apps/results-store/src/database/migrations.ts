@@ -20,8 +20,8 @@ const up = [
     on_success boolean not null default false, on_failure boolean not null default false, decision json, hook_failure text,
     ran_landlock boolean not null default false, ran_none boolean not null default false, gathers boolean not null default false,
     command json, name text not null default '', input_of integer, results_of integer[], kept bigint not null default 0,
-    next_start_at double precision not null default 0,
-    is_sample boolean not null default false
+    next_start_at double precision not null default 0, rate_revision integer not null default 0,
+    is_sample boolean not null default false, is_paused boolean not null default false
   ) with (fillfactor = 50)`,
   // Jobs that are deleted from `jobs`, but still have rows in other tables.
   `create table deleted_jobs (no integer primary key)`,

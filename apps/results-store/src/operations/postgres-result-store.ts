@@ -18,7 +18,8 @@ import { drainOutbox } from '../tables/outbox.js';
 import * as locks from './user-locks.js';
 import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
-import { reserveStarts } from './rate/reserve-starts.js';
+import { changeJob } from './pace/change-job.js';
+import { reserveStarts } from './pace/reserve-starts.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
 import { abandonJob, deleteExpired, deleteJob } from './retention.js';
@@ -39,6 +40,7 @@ const handlers = {
   ...terms,
   ...views,
   abandonJob,
+  changeJob,
   createJob,
   deleteJob,
   readOutput,

@@ -100,6 +100,7 @@ describe('alerts', () => {
         name: 'x',
         state: 'running' as const,
         sealed: true,
+        paused: job === 'j-paused',
         items: 5,
         committed: 0,
         failed: 0,
@@ -155,6 +156,13 @@ describe('alerts', () => {
     expect(await codes()).not.toContain('JOB_WAITS');
     await pass(15, [a]);
     expect(await codes()).toContain('JOB_WAITS');
+  });
+
+  it('does not report a paused job', async () => {
+    waiting = ['j-paused' as JobId];
+    await start(a);
+    await pass(75, [a]);
+    expect(await codes()).not.toContain('JOB_WAITS');
   });
 
   it('publishes alerts as events, which clients can read for a day', async () => {

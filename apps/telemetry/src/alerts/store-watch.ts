@@ -76,14 +76,15 @@ export class StoreWatch {
 
   /**
    * Updates the time since which each job waits. This time starts again whenever an item of the job is committed. An unsealed job does not
-   * count as waiting, because its items are still being created.
+   * count as waiting, because its items are still being created. Neither does a job that a user has paused.
    */
   #watch(rows: readonly StoredRow[], now: EpochMs): void {
     const before = new Map(this.#waiting);
     this.#waiting.clear();
-    for (const { job, name, committed, sealed } of rows) {
+    for (const { job, name, committed, sealed, paused } of rows) {
       const { committed: counted = committed, since } = before.get(job) ?? { committed, since: now };
-      if (sealed) this.#waiting.set(job, { name, committed, since: counted === committed ? since : now });
+      if (sealed && paused !== true)
+        this.#waiting.set(job, { name, committed, since: counted === committed ? since : now });
     }
   }
 }

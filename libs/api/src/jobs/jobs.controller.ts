@@ -26,6 +26,11 @@ export class JobsController {
     return this.jobs.read(job);
   }
 
+  @Serves(api.setJobOptions)
+  set({ job, ...changes }: RequestOf<typeof api.setJobOptions>) {
+    return this.jobs.change(job, changes);
+  }
+
   @Serves(api.cancelJob)
   cancel({ job }: RequestOf<typeof api.cancelJob>) {
     return this.jobs.cancel(job);

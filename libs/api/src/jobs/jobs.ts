@@ -1,11 +1,13 @@
 import { Inject, Injectable } from '@nestjs/common';
 import {
   Fault,
+  type JobChanges,
   type JobRecord,
   type JobState,
   type JobView,
   type PartsPage,
   cancelJob,
+  changeJob,
   deleteJob,
   limits,
   listJobs,
@@ -18,6 +20,7 @@ import { takeFittingJson } from '@das/store';
 import { StoreClient, type JobWithCounts, createUnknownJobFault } from '@das/store-client';
 import { Heartbeats } from '../shared/heartbeats.js';
 import { apiLimits } from '../shared/config.js';
+import { checkChanges } from './check-changes.js';
 import type { JobEndSignal } from './job-end-signals.js';
 import { listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
@@ -31,7 +34,7 @@ export interface JobsQuery {
   readonly cursor?: string | undefined;
 }
 
-/** Queries, cancels and deletes existing jobs. */
+/** Queries, changes, cancels and deletes existing jobs. */
 @Injectable()
 export class Jobs {
   constructor(
@@ -48,7 +51,7 @@ export class Jobs {
     const running = isJobEnded(state) ? [] : listRunningItems(spec.job, this.heartbeats.list());
     return {
       ...toJobView(record, counts),
-      ...this.reasons.find(spec.job, state),
+      ...this.reasons.findForRecord(record),
       ...(running.length > 0 && { running }),
     };
   }
@@ -58,9 +61,26 @@ export class Jobs {
     const { body } = await this.store.ask(listJobs, query);
     const jobs = body.jobs.map((record, i) => ({
       ...toJobView(record, body.counts?.[i]),
-      ...this.reasons.find(record.spec.job, record.state),
+      ...this.reasons.findForRecord(record),
     }));
     return body.next === undefined ? { jobs } : { jobs, next: body.next };
+  }
+
+  /**
+   * Changes options of a job. The request can be repeated.
+   * @throws Fault JOB_FINALIZING; JOB_ENDED; JOB_NOT_FOUND; the faults of {@link checkChanges}.
+   */
+  async change(id: string, changes: JobChanges): Promise<JobView> {
+    const { record } = await this.store.readJob(id);
+    const { job } = record.spec;
+    if (!isJobEnded(record.state)) checkChanges(record, changes, this.clock.now());
+    const { outcome, job: current } = (await this.store.ask(changeJob, { job, changes })).body;
+    if (outcome === 'decided') throw createFinalizingFault(job, current.decision, 'changed');
+    if (outcome === 'ended')
+      throw new Fault('JOB_ENDED', `job ${job} has ended (${current.state}), so its options can no longer be changed`, {
+        hint: `das retry ${job}${current.state === 'succeeded' ? ' --all' : ''} runs it again, and accepts other options`,
+      });
+    return this.read(job);
   }
 
   /**
@@ -71,15 +91,7 @@ export class Jobs {
     const job = await this.store.resolve(id);
     const { body } = await this.store.ask(cancelJob, { job, reason: 'cancelled by its owner' });
     if (body.outcome === 'unknown') throw createUnknownJobFault(job);
-    if (body.outcome === 'decided') {
-      const { decision } = body.job ?? {};
-      throw new Fault(
-        'JOB_FINALIZING',
-        `job ${job} can no longer be cancelled: it has ${decision?.outcome ?? 'ended'}, and ` +
-          `${getHookName(decision?.outcome)} is running`,
-        { hint: 'run das events -f to wait for its end' },
-      );
-    }
+    if (body.outcome === 'decided') throw createFinalizingFault(job, body.job?.decision, 'cancelled');
     if (body.outcome === 'ended') {
       throw new Fault('JOB_ENDED', `job ${job} has ${body.job?.state ?? 'ended'} and can no longer be cancelled`);
     }
@@ -144,3 +156,10 @@ export class Jobs {
     return (await this.waitForEnd(record.spec.job, signal, ms - first)).record;
   }
 }
+
+const createFinalizingFault = (job: JobId, decision: JobRecord['decision'], verb: string): Fault =>
+  new Fault(
+    'JOB_FINALIZING',
+    `job ${job} can no longer be ${verb}: it has ${decision?.outcome ?? 'ended'}, and ${getHookName(decision?.outcome)} is running`,
+    { hint: 'run das events -f to wait for its end' },
+  );

@@ -5,6 +5,8 @@ import {
   type JobRecord,
   type JobView,
   type Outcome,
+  changeableFields,
+  isJobEnded,
 } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 
@@ -37,6 +39,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
       failed: counts?.failed ?? 0,
     },
     openParts: counts?.open ?? 0,
+    ...(record.decision === undefined && !isJobEnded(record.state) && { options: pickChangeable(spec.options) }),
     createdAt: toIsoString(record.createdAt),
     ...(spec.options.deadlineMs && { deadlineAt: toIsoString(record.createdAt + spec.options.deadlineMs) }),
     ...finished,
@@ -47,6 +50,9 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     hookFailure: record.hookFailure,
   };
 }
+
+const pickChangeable = (options: object): NonNullable<JobView['options']> =>
+  Object.fromEntries(Object.entries(options).filter(([key]) => changeableFields.some(({ path }) => path === key)));
 
 /** Converts the state of a command for the API. Returns an empty object if the command has not started. */
 function toCommandView(run: JobRecord['command']): NonNullable<JobView['command']> {

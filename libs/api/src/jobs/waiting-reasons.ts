@@ -1,5 +1,13 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type JobState, type PartState, type Waiting, isJobEnded, jobsWaiting } from '@das/contracts';
+import {
+  type JobRecord,
+  type JobState,
+  type PartState,
+  type Waiting,
+  explainPause,
+  isJobEnded,
+  jobsWaiting,
+} from '@das/contracts';
 import type { Cancel, Clock, JobId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
@@ -43,6 +51,14 @@ export class WaitingReasons implements OnApplicationBootstrap, OnApplicationShut
       return { waiting: { code: 'leader', text: 'The cluster elects a leader.' } };
     const waiting = this.#reasons.get(job);
     return waiting === undefined ? {} : { waiting };
+  }
+
+  /** Like {@link find}, but the record decides whether the job is paused, because the leader reports this a moment later. */
+  findForRecord({ spec, state, decision }: JobRecord): { readonly waiting?: Waiting } {
+    if (spec.paused === true && decision === undefined && !isJobEnded(state))
+      return { waiting: explainPause(spec.job, spec.options.concurrency) };
+    const found = this.find(spec.job, state);
+    return found.waiting?.code === 'paused' ? {} : found;
   }
 
   /** Returns why a part waits, like {@link find} for a job. Only pending parts wait. */

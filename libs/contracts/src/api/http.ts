@@ -1,6 +1,6 @@
 /* Maps requests to HTTP. This file imports no schemas, so that the web page can use it. */
 
-type HttpMethod = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
+type HttpMethod = 'GET' | 'HEAD' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
 /**
  * A method and a path, such as `GET /v1/jobs/{id}`. Each `{name}` is a field of the request, and `{id}` is the field `job`. If operations
@@ -27,7 +27,7 @@ export function parseRoute(route: HttpRoute): ParsedRoute {
     name,
     field: name === 'id' ? 'job' : name,
   }));
-  return { method, path, selector, parameters, hasBody: method === 'POST' || method === 'PUT' };
+  return { method, path, selector, parameters, hasBody: ['POST', 'PUT', 'PATCH'].includes(method) };
 }
 
 /** A request for `fetch`. */

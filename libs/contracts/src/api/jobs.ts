@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { jobViewSchema } from '../api-bodies.js';
 import { jobGroupSchema, jobRowsSchema, jobsSummarySchema, rowLimits } from '../dashboard.js';
 import { jobStateSchema } from '../job.js';
-import { partsPageSchema } from '../store/index.js';
+import { jobChangesSchema, partsPageSchema } from '../store/index.js';
 import { reportSchema, timelineSchema } from '../timeline.js';
 import { jobCursorSchema, jobIdSchema, partIdSchema } from '../values/ids.js';
 import { defineApiOperation } from './define.js';
@@ -61,6 +61,14 @@ export const getJob = defineApiOperation('jobs.get', {
   http: 'GET /v1/jobs/{id}',
   scope: 'read',
   request: ofJob,
+  reply: jobViewSchema,
+});
+
+export const setJobOptions = defineApiOperation('jobs.set', {
+  summary: 'Change options of a job that has not ended, or pause it. Parts that are already assigned finish first.',
+  http: 'PATCH /v1/jobs/{id}',
+  scope: 'submit',
+  request: ofJob.extend(jobChangesSchema.shape),
   reply: jobViewSchema,
 });
 

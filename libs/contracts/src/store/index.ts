@@ -14,6 +14,7 @@ export {
 export * from './command-output.js';
 export * from './credentials.js';
 export * from './input.js';
+export * from './job-changes.js';
 export * from './leader.js';
 export * from './locks.js';
 export * from './objects.js';

@@ -13,12 +13,13 @@ export const reserveStarts = defineOperation(
   'store.reserve-starts',
   z.object({
     job: jobIdSchema,
-    count: z.int().min(1).max(startLimits.countMax).describe('number of start times'),
+    count: z.int().min(0).max(startLimits.countMax).describe('number of start times; 0 only reads `rateRevision`'),
     leadMs: z.int().min(0).max(startLimits.leadMsMax).describe('minimum time until the first start (ms)'),
   }),
   z.object({
     firstAt: z.number().describe('first start time (ms since 1970, database clock)'),
     gapMs: z.number().min(0).describe('time between two start times (ms)'),
+    rateRevision: z.int().describe('number of changes of the rate; a change makes earlier reservations void'),
     now: z.number().describe('time of the reservation (ms since 1970, database clock)'),
   }),
 );

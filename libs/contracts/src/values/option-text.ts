@@ -242,3 +242,6 @@ export function toOptionArguments(fields: readonly OptionField[], texts: Readonl
     return unit === 'labels' ? (text.match(/\S+/g) ?? []).flatMap((label) => [flag, label]) : [flag, text];
   });
 }
+
+/** Returns the name of an option in `das set`, which is its flag without the dashes. */
+export const getOptionName = ({ flag }: Pick<OptionField, 'flag'>): string => flag.slice(2);

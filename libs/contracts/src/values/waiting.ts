@@ -24,3 +24,9 @@ export const waitingSchema = z
   })
   .describe('why the job does not use more slots');
 export type Waiting = z.infer<typeof waitingSchema>;
+
+/** Returns the reason of a paused job. Its command resumes the job with the concurrency that the job had before. */
+export const explainPause = (job: string, concurrency: number | undefined): Waiting => ({
+  code: 'paused',
+  text: `It is paused; das set ${job} concurrency=${concurrency ?? 'all'} resumes it.`,
+});

@@ -60,6 +60,8 @@ describe('the announcements after a transaction', () => {
     ],
     ['advanceJob', 'an earlier leader', { job, to: 'failed' }, { outcome: 'staleTerm' }, []],
     ['cancelJob', 'a repeated cancellation', { job }, { outcome: 'alreadyCancelled' }, [events, endedAs('cancelled')]],
+    ['changeJob', 'a change', { job }, { outcome: 'changed' }, [{ kind: 'jobChanged', body: { job } }, events]],
+    ['changeJob', 'a repeated change', { job }, { outcome: 'same' }, []],
     ['cancelJob', 'an ended job', { job }, { outcome: 'jobEnded' }, []],
     ['appendCommandOutput', 'any output', { job }, {}, [{ kind: 'commandOutputStored', body: { job } }]],
     [

@@ -24,6 +24,7 @@ type Name =
   | 'restartSplit'
   | 'commitPart'
   | 'advanceJob'
+  | 'changeJob'
   | 'cancelJob'
   | 'appendCommandOutput'
   | 'releaseLock';
@@ -69,6 +70,7 @@ const rules: { readonly [N in Name]: Rule<N> } = {
     if (current === undefined || !isJobEnded(current.state)) return [eventsStored];
     return [eventsStored, { kind: 'jobEnded', body: { job, state: current.state } }];
   },
+  changeJob: ({ job }, { outcome }) => (outcome === 'changed' ? [announceChange(job), eventsStored] : []),
   // A repeated cancellation is announced too, because the first announcement may have been lost.
   cancelJob: ({ job }, { outcome }) =>
     outcome === 'cancelled' || outcome === 'alreadyCancelled'

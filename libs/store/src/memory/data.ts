@@ -42,6 +42,8 @@ export interface MemoryJob {
   cut: number;
   /** The first start time that is not reserved, if the job has a rate. */
   nextStartAt: number;
+  /** Number of changes of the rate. */
+  rateRevision: number;
   failure: Failure | undefined;
   decision: Decision | undefined;
   hookFailure: Failure | undefined;

@@ -36,6 +36,7 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
     generation: 1,
     cut: 0,
     nextStartAt: 0,
+    rateRevision: 0,
     failure: undefined,
     decision: undefined,
     hookFailure: undefined,

@@ -1,6 +1,7 @@
 import type { Clock } from '@das/kernel';
 import { type OutboxRow, type ResultStore, StoreAdapter } from '../ports/result-store.js';
 import { type MemoryData, type MemoryContext, createEmptyData } from './data.js';
+import { changeJob } from './change-job.js';
 import * as credentials from './credentials.js';
 import * as input from './input.js';
 import * as terms from './terms.js';
@@ -24,6 +25,7 @@ const handlers = {
   ...terms,
   ...views,
   ...work,
+  changeJob,
   readTimeline,
   reserveStarts,
 };

@@ -57,6 +57,7 @@ function toRow(job: MemoryJob): StoredRow {
     failed,
     createdAt,
     finishedAt,
+    ...(spec.paused === true && { paused: true }),
     ...(failure === undefined ? {} : { failure: toShortFailure(failure) }),
     ...(state === 'succeeded' ? { result: { bytes, complete: true } } : {}),
   };

@@ -8,5 +8,5 @@ export const reserveStarts: MemoryOperation<'reserveStarts'> = (context, { job: 
   const now = context.clock.now();
   const firstAt = Math.max(job.nextStartAt, now + leadMs);
   job.nextStartAt = firstAt + count * gapMs;
-  return { firstAt, gapMs, now };
+  return { firstAt, gapMs, rateRevision: job.rateRevision, now };
 };

@@ -1,6 +1,7 @@
 /// <reference types="jest" />
 import { savePlanRules } from './contract/save-plan.contract.js';
 import { objectRules } from './contract/objects.contract.js';
+import { changeRules } from './contract/changes.contract.js';
 import { commandOutputRules } from './contract/command-output.contract.js';
 import { commitRules } from './contract/commits.contract.js';
 import { credentialRules } from './contract/credentials.contract.js';
@@ -53,6 +54,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       termRules,
       lockRules,
       startRules,
+      changeRules,
       credentialRules,
     ];
     for (const rules of all) rules(setup);

@@ -51,6 +51,7 @@ export const storeOperations = {
   summarizeJobs: { operation: contracts.summarizeJobs },
   listParts: { operation: contracts.listParts },
   readTimeline: { operation: contracts.readTimeline },
+  changeJob: { operation: contracts.changeJob },
   cancelJob: { operation: contracts.cancelJob },
   deleteJob: { operation: contracts.deleteJob },
   acquireLock: { operation: contracts.acquireLock },

@@ -11,6 +11,7 @@ import { type JobPlan, codeText, isOnce } from '../workload.js';
 const timeoutMs = 3_000;
 const retryPauseMs = 250;
 const followMs = 700;
+const pauseMs = 2_000;
 
 /** A user who submits one job to a node and then reads its results. If a node does not reply, the client uses another node. */
 export class Client {
@@ -34,6 +35,7 @@ export class Client {
     this.cluster.say(() => `user: submits ${this.plan.spec.job} (${this.plan.items} items)`);
     this.#create();
     if (this.plan.cancelAfterMs !== undefined) this.cluster.runAfter(this.plan.cancelAfterMs, () => this.#cancel());
+    if (this.plan.pauseAfterMs !== undefined) this.cluster.runAfter(this.plan.pauseAfterMs, () => this.#change(0));
   }
 
   /**
@@ -75,6 +77,13 @@ export class Client {
     }
     const request = { job, generation: 1, block: block.head };
     this.#request('appendBlock', request, () => this.#upload(no + 1), block.raw);
+  }
+
+  /** Sets the concurrency of the job. Then resumes the job until it has ended, because a repeated request for a pause can arrive late. */
+  #change(concurrency: number): void {
+    if (this.state !== undefined) return;
+    const request = { job: this.plan.spec.job, changes: { concurrency, priority: 300 } };
+    this.#request('changeJob', request, () => this.cluster.runAfter(pauseMs, () => this.#change(3)));
   }
 
   #cancel(): void {

@@ -35,6 +35,7 @@ export const operations = {
   stageOutput: withoutBytes(memory.stageOutput),
   commitPart: withoutBytes(memory.commitPart),
   getJob: withoutBytes(memory.getJob),
+  changeJob: withoutBytes(memory.changeJob),
   cancelJob: withoutBytes(memory.cancelJob),
   claimTerm: withoutBytes(memory.claimTerm),
   renewTerm: withoutBytes(memory.renewTerm),

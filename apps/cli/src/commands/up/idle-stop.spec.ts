@@ -3,6 +3,7 @@ import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import {
   cancelIdleStop,
+  countJobs,
   idleCheckMs,
   idleStopMs,
   postponeIdleStop,
@@ -52,6 +53,12 @@ describe('a cluster that stops when it is idle', () => {
     const started = await start();
     await change(started);
     expect(await started.isIdleAfter(3 * idleStopMs)).toBe(false);
+  });
+
+  it('does not count a paused job as open', async () => {
+    const counts = { running: 1, waiting: 3, succeeded: 0, failed: 0, cancelled: 0 };
+    const rows = [{ waiting: { code: 'paused' } }, { waiting: { code: 'slots' } }, {}];
+    expect(await countJobs({ call: async () => ({ counts, rows }) } as never)).toEqual({ open: 3, ended: 0 });
   });
 
   it('is not mistaken for a later cluster of the same home', async () => {

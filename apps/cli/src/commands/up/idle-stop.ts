@@ -26,11 +26,13 @@ export const cancelIdleStop = (home: string): Promise<void> => rm(getMarker(home
 export const postponeIdleStop = (home: string, clock: Clock): Promise<void> =>
   utimes(getMarker(home), clock.now() / 1000, clock.now() / 1000).catch(() => undefined);
 
-/** Returns the numbers of open and of ended jobs. @throws the errors of the client. */
+/** Returns the numbers of open and of ended jobs. A paused job is not open: it stays stored, and `das set` starts the cluster. @throws the errors of the client. */
 export async function countJobs(client: ClusterClient): Promise<{ readonly open: number; readonly ended: number }> {
   const { running, waiting, succeeded, failed, cancelled } = (await client.call(api.summarizeJobs, { hours: 1 }))
     .counts;
-  return { open: running + waiting, ended: succeeded + failed + cancelled };
+  const { rows = [] } = waiting > 0 ? await client.call(api.listJobRows, { state: 'waiting' }) : {};
+  const paused = rows.filter((job) => job.waiting?.code === 'paused').length;
+  return { open: running + waiting - paused, ended: succeeded + failed + cancelled };
 }
 
 interface IdleWatch {

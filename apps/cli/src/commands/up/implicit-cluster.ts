@@ -13,7 +13,20 @@ import { startSupervisor } from './up-detached.js';
 /** Commands that start a cluster if none runs. */
 const submitting = ['run', 'exec', 'sync', 'open'];
 /** Commands that start a cluster only if its home exists, because a new cluster has no jobs. */
-const reading = ['retry', 'jobs', 'job', 'logs', 'failures', 'results', 'files', 'events', 'stack', 'cancel', 'delete'];
+const reading = [
+  'retry',
+  'jobs',
+  'job',
+  'logs',
+  'failures',
+  'results',
+  'files',
+  'events',
+  'stack',
+  'set',
+  'cancel',
+  'delete',
+];
 
 /**
  * Runs a command. If the command needs a client and no cluster runs in the home, starts one in the background first. That cluster stops

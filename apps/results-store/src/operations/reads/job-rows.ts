@@ -26,6 +26,7 @@ interface Row extends SumsRow {
   readonly name: string;
   readonly state: StoredRow['state'];
   readonly sealed: boolean;
+  readonly is_paused: boolean;
   readonly items: number;
   readonly failure: string | null;
   readonly created_at: number;
@@ -34,7 +35,7 @@ interface Row extends SumsRow {
   readonly result_rows: number;
 }
 const foundColumns =
-  'no, id, name, state, generation, sealed, items, cut, reduces, gathers, failure, created_at, finished_at';
+  'no, id, name, state, generation, sealed, is_paused, items, cut, reduces, gathers, failure, created_at, finished_at';
 interface Position {
   readonly createdAt: number;
   readonly job: string;
@@ -75,7 +76,7 @@ const gather = inline(encodeOutputKind('gather'));
 const [map, main] = [inline(encodeOutputKind('map')), inline(encodeOutputKind('main'))];
 /** Adds the counts of the items and the size of the result to the first `count` jobs. */
 const selectRows = (jobs: Builder, count: number, order: Sql): Sql => sql`
-  select j.id, j.name, j.state, j.sealed, j.items, j.cut, j.failure, j.created_at, j.finished_at, ${sumsColumns}, r.*
+  select j.id, j.name, j.state, j.sealed, j.is_paused, j.items, j.cut, j.failure, j.created_at, j.finished_at, ${sumsColumns}, r.*
   from (${toSubquery(jobs)} limit ${count}) as j ${sumsJoin}
   cross join lateral (select coalesce(sum(bytes), 0)::bigint as result_bytes, count(*)::int as result_rows from (
     select bytes from outputs o where j.state = 'succeeded' and o.job_no = j.no and o.generation = j.generation and o.bucket = 0
@@ -162,6 +163,7 @@ function toRow(row: Row): StoredRow {
     committed,
     failed,
     createdAt: row.created_at,
+    ...(row.is_paused && { paused: true }),
     ...(row.finished_at !== null && { finishedAt: row.finished_at }),
     ...(row.failure !== null && { failure: toShortFailure(row.failure) }),
     ...(state === 'succeeded' && { result: { bytes: row.result_bytes, complete: row.result_rows <= sizedOutputsMax } }),

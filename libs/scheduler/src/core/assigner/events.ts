@@ -16,6 +16,7 @@ import {
   onStoreRejected,
   reloadAfterError,
   startReload,
+  takeChangedOptions,
 } from './stored-jobs.js';
 
 interface RefusedAttempts extends StopRequest {
@@ -237,7 +238,8 @@ function onAdvanced(state: AssignerState, event: Extract<AssignerEvent, { kind: 
   job.storeErrors = undefined;
   if (event.record === undefined || event.record.finishedAt !== undefined) return removeJob(state, event.job, now);
   if (isLate) return startReload(state, event.job);
-  job.record = { ...event.record, cut: Math.max(event.record.cut, job.record.cut) };
+  takeChangedOptions(job, event.record, now);
+  job.record = { ...event.record, spec: job.record.spec, cut: Math.max(event.record.cut, job.record.cut) };
   job.progressed = true;
   if (event.record.decision !== undefined) return applyDecision(state, job, now);
   for (const part of event.parts) addPart(state, job, part, now);

@@ -62,7 +62,7 @@ export function onJobLoaded(state: AssignerState, event: JobLoaded, now: number)
   if (record.finishedAt !== undefined) return removeJob(state, id, now);
   if (known !== undefined && known.record.generation > record.generation) return;
   if (known !== undefined && known.reload === undefined && known.record.generation === record.generation) {
-    return refreshJob(state, known, event);
+    return refreshJob(state, known, event, now);
   }
   // The leader needs the parts of the job, but this reply does not contain them. So request the job again, with its parts.
   if (parts === undefined) return void state.loads.add(id);
@@ -78,6 +78,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   const job = new TrackedJob(record, event.counts);
   job.bytesPerItem = event.bytesPerItem;
   setDeadline(job, now);
+  if (known !== undefined) keepChangedOptions(known, job);
   const before = new Map(reloaded === undefined ? [] : known?.parts);
   if (known !== undefined) replaceJob(state, known, job, reloaded !== undefined);
   else if (hasRun(record, event.counts)) job.compatibleAt = now;
@@ -95,6 +96,22 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   for (const child of reloaded?.children ?? []) addPart(state, job, child, now);
 }
 
+const getRevision = ({ spec }: JobRecord): number => spec.revision ?? 0;
+
+/** Takes the options of a record if a user has changed them. Replies can overtake each other, so a record can also have older options. */
+export function takeChangedOptions(job: TrackedJob, record: JobRecord, now: number): void {
+  if (getRevision(record) <= getRevision(job.record)) return;
+  job.record = { ...job.record, spec: record.spec, ageMs: record.ageMs };
+  setDeadline(job, now);
+}
+
+/** Keeps the options of a job if its reloaded version was read before their last change. */
+function keepChangedOptions(before: TrackedJob, after: TrackedJob): void {
+  if (getRevision(before.record) <= getRevision(after.record)) return;
+  after.record = { ...after.record, spec: before.record.spec };
+  after.deadline = before.deadline;
+}
+
 /** The states of a job within one generation, in order. */
 const stages: readonly JobState[] = ['submitted', 'splitting', 'running', 'gathering', 'finalizing'];
 
@@ -102,7 +119,13 @@ const stages: readonly JobState[] = ['submitted', 'splitting', 'running', 'gathe
  * Updates a known job with values from the store: its items, whether it is sealed, and its failures. Its open parts do not change, because
  * this leader has newer data about them.
  */
-function refreshJob(state: AssignerState, job: TrackedJob, { record, counts, bytesPerItem }: JobLoaded): void {
+function refreshJob(
+  state: AssignerState,
+  job: TrackedJob,
+  { record, counts, bytesPerItem }: JobLoaded,
+  now: number,
+): void {
+  takeChangedOptions(job, record, now);
   job.fatal ??= counts.fatal;
   job.firstFailure ??= counts.firstFailure;
   state.changed.add(record.spec.job);
@@ -114,7 +137,7 @@ function refreshJob(state: AssignerState, job: TrackedJob, { record, counts, byt
   if (hasUnknownParts || wasDecided) startReload(state, record.spec.job);
   // Ignore a record that was read before the last change of the job's state.
   if (stages.indexOf(record.state) < stages.indexOf(job.record.state) || record.items < job.record.items) return;
-  job.record = { ...record, cut: Math.max(record.cut, job.record.cut) };
+  job.record = { ...record, spec: job.record.spec, cut: Math.max(record.cut, job.record.cut) };
   job.bytesPerItem = bytesPerItem > 0 ? bytesPerItem : job.bytesPerItem;
   job.progressed = true;
 }

@@ -3,10 +3,10 @@ import { explainWaiting, createWaitingContext } from './waiting.js';
 
 /* Fails jobs that reach their deadline. The store records the age of a job, so a new leader continues with the same deadline. */
 
-/** Sets the deadline of a job that was just created or loaded. */
+/** Sets the deadline of a job that was just created, loaded or changed. */
 export function setDeadline(job: TrackedJob, now: number): void {
-  const { deadlineMs } = job.record.spec.options;
-  if (deadlineMs !== undefined) job.deadline = now + deadlineMs - (job.record.ageMs ?? 0);
+  const { deadlineMs = Number.POSITIVE_INFINITY } = job.record.spec.options;
+  job.deadline = now + deadlineMs - (job.record.ageMs ?? 0);
 }
 
 /**

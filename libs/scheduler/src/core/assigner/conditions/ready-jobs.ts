@@ -63,11 +63,15 @@ function findLevel(state: AssignerState, job: TrackedJob, now: number): number {
 /** Returns the pending part of the job that starts next. */
 export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job.pending.peek(mustRetryFirst(job));
 
+/** Returns how many live attempts the user permits. A pause does not apply to the hook, because nobody can resume a finalizing job. */
+export function getAttemptsMax({ record: { spec, decision } }: TrackedJob): number {
+  return spec.paused === true && decision === undefined ? 0 : (spec.options.concurrency ?? Number.POSITIVE_INFINITY);
+}
+
 /** Returns whether the state of the job and its `concurrency` permit another attempt. */
 export function mayStartAttempt(job: TrackedJob, now: number): boolean {
   if (job.reload !== undefined || job.advancing || isPaused(job, now) || isHalted(job)) return false;
-  const { concurrency } = job.record.spec.options;
-  return concurrency === undefined || job.liveAttempts < concurrency;
+  return job.liveAttempts < getAttemptsMax(job);
 }
 
 /** Returns whether the job has a part that a node could run now. */

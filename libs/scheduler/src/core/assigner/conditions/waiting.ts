@@ -1,9 +1,9 @@
-import type { Waiting } from '@das/contracts';
+import { type Waiting, explainPause } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
 import { awayMs, canAssign, explainNoneSuitable, isStorageAway, isSuitable } from './compatibility.js';
 import { hasRoom } from '../slots.js';
 import { findRoom } from './room.js';
-import { canCut, hasWork, findNextPending } from './ready-jobs.js';
+import { canCut, hasWork, findNextPending, getAttemptsMax } from './ready-jobs.js';
 import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';
@@ -53,9 +53,9 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (isPaused(job, now)) return { code: 'store', text: 'The database does not accept changes to this job.' };
   if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;
   const { record, liveAttempts } = job;
-  const { concurrency } = record.spec.options;
+  if (getAttemptsMax(job) === 0) return explainPause(record.spec.job, record.spec.options.concurrency);
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
-  if (concurrency !== undefined && liveAttempts >= concurrency)
+  if (liveAttempts >= getAttemptsMax(job))
     return {
       code: 'concurrency',
       text: `It uses the ${count(job.liveSlots, 'slot')} that its concurrency allows.`,

@@ -1,0 +1,54 @@
+import {
+  type JobChanges,
+  type JobView,
+  changeableFields,
+  formatOptions,
+  getOptionName,
+  optionFields,
+} from '@das/contracts';
+import { parseOptionText } from './options.js';
+import { UsageError } from './parse.js';
+
+const names = changeableFields.map(getOptionName).join(', ');
+
+/** Parses the words NAME=VALUE of `das set`. The cluster checks the ranges of the values. @throws UsageError. */
+export function parseChanges(job: string, words: readonly string[]): JobChanges {
+  const changes = new Map<string, unknown>();
+  for (const word of words) {
+    const [name = '', text] = word.split(/=(.*)/s);
+    if (text === undefined)
+      throw new UsageError(`${JSON.stringify(word)} has no value`, { expected: 'NAME=VALUE, e.g. priority=200' });
+    const field = changeableFields.find((one) => getOptionName(one) === name);
+    if (field === undefined) throw createNameError(job, name);
+    if (changes.has(field.path)) throw new UsageError(`${name} is given twice`);
+    const isDefault = text === 'none' || text === field.fallback;
+    changes.set(field.path, isDefault ? null : parseOptionText(field, text));
+  }
+  return Object.fromEntries(changes);
+}
+
+function createNameError(job: string, name: string): UsageError {
+  const expected = `one of ${names}`;
+  if (!optionFields.some((field) => getOptionName(field) === name))
+    return new UsageError(`${JSON.stringify(name)} is not an option that das set knows`, { expected });
+  const hint = `das cancel ${job}, and then das retry ${job} with --${name}, keeps the finished items and runs the others with this option`;
+  return new UsageError(`${name} cannot change while a job runs`, { expected, hint });
+}
+
+/** Returns the options of a job that can change, as words for `das set`. Returns undefined if they can no longer change. */
+export function formatChangeable({ options }: JobView): string | undefined {
+  if (options === undefined) return undefined;
+  const texts = formatOptions(changeableFields, { ...options, tolerate: options.tolerate || undefined });
+  const given = changeableFields.filter(({ path }) => path in texts);
+  return given.map((field) => `${getOptionName(field)}=${texts[field.path]}`).join(' ');
+}
+
+/** The help of `das set` that follows its options. */
+export const changesHelp = `
+Names:
+${changeableFields.map((field) => `  ${getOptionName(field).padEnd(12)} ${field.help}`).join('\n')}
+
+The value none removes a limit. concurrency=0 pauses the job, and every other concurrency, such as all, resumes it.
+Parts that are already assigned to a node finish with the old options.
+
+Example: das set last priority=200 concurrency=8 rate=50/s`;

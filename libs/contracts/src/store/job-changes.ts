@@ -1,0 +1,38 @@
+import { z } from 'zod';
+import { changeableOptionsSchema } from '../job-options.js';
+import { jobRecordSchema } from '../job.js';
+import { defineOperation } from '../operation.js';
+import { jobIdSchema } from '../values/ids.js';
+import { listOptionFields } from '../values/option.js';
+
+/** The options that can change while a job runs, with their flags and units. */
+export const changeableFields = listOptionFields(changeableOptionsSchema);
+
+const orDefault = <Value extends z.ZodType>(option: z.ZodOptional<Value>) =>
+  option.unwrap().nullable().optional().describe(`${option.description}; null restores the default`);
+const { priority, concurrency, rate, tolerate, deadlineMs } = changeableOptionsSchema.shape;
+const workersMax = concurrency.unwrap().maxValue ?? Number.MAX_SAFE_INTEGER;
+
+/** New values for options of a job. An omitted option keeps its value. */
+export const jobChangesSchema = z.strictObject({
+  priority: orDefault(priority),
+  concurrency: orDefault(
+    z
+      .int()
+      .min(0)
+      .max(workersMax)
+      .optional()
+      .describe(`${concurrency.description}; 0 pauses the job until the next value`),
+  ),
+  rate: orDefault(rate),
+  tolerate: orDefault(tolerate),
+  deadlineMs: orDefault(deadlineMs),
+});
+export type JobChanges = z.infer<typeof jobChangesSchema>;
+
+/** Changes options of a job whose outcome is open. A repeated request has the outcome `same`. */
+export const changeJob = defineOperation(
+  'store.change-job',
+  z.object({ job: jobIdSchema, changes: jobChangesSchema }),
+  z.object({ outcome: z.enum(['changed', 'same', 'decided', 'ended']), job: jobRecordSchema }),
+);
