@@ -105,7 +105,8 @@ export class BubblewrapSandbox implements Launcher {
     const shown = listSystemFolders([...prefixes, ...mounts]);
     const settings = listSystemSettings(network);
     const plan = { network, users, proc, shown, settings, shared, folders, gpus, scratchRoot, codeRoot };
-    const chosen = listOutermost(listChosenPaths(plan).map(({ path }) => path));
+    // The scratch folder of a worker must not hide these paths. An interpreter can also be in /tmp.
+    const chosen = listOutermost([...shown, ...listChosenPaths(plan)].map(({ path }) => path));
     const opened = folders?.shown.map(({ path }) => path);
     return { file, args: createBwrapArgs(plan), opened, codeRoot, network, users, proc, shared: chosen };
   }
