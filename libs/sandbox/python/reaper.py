@@ -58,10 +58,10 @@ class UserIds:
             self._held[uid] = handle
         return handle is not None
 
-    def adopt(self, uid: int) -> None:
-        """Takes over a user ID that an earlier reaper of the same executor allocated."""
-        if uid not in self._held:
-            self._lock(uid)
+    def adopt(self, uid: int) -> bool:
+        """Takes over a user ID that an earlier reaper of the same executor allocated. Returns False if the reaper of
+        another executor has allocated it in the meantime."""
+        return uid in self._held or self._lock(uid)
 
     def release(self, uid: int) -> None:
         handle = self._held.pop(uid, None)
@@ -109,7 +109,7 @@ class Reaper:
         if worker is None:
             return
         kill_group(pid)
-        if worker['uid'] is not None:
+        if worker['uid'] is not None and self._user_ids.adopt(worker['uid']):
             kill_user(worker['uid'])
         else:
             kill_marked(worker['mark'])
