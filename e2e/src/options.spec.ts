@@ -17,6 +17,7 @@ import { runCli } from '../../apps/cli/src/cli.js';
 import { buildProgram } from '../../apps/cli/src/program.js';
 import type { ProcessIo } from '../../apps/cli/src/process-io.js';
 import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
+import { withoutWaitNotes } from './command-line.js';
 import { clusterForTests, writeFiles } from './harness.js';
 
 /*
@@ -80,7 +81,8 @@ async function das(...words: readonly string[]) {
     err: (line) => void (printed.err += `${line}\n`),
     onInterrupt: () => () => undefined,
   };
-  return { code: await runCli(words, io), ...printed };
+  const code = await runCli(words, io);
+  return { code, out: printed.out, err: withoutWaitNotes(printed.err) };
 }
 
 const retry = (job: string, upload: object): Promise<JobView> =>
@@ -445,7 +447,7 @@ describe('--reuse', () => {
   /** Returns the random token of each result, which shows whether the item has run again. */
   async function run(items: string, ...words: string[]) {
     await writeFiles(folder, { 'reuse.txt': items.replaceAll(' ', '\n') });
-    const flags = ['--retries', '1', '--tolerate', '1', '--output', '-', ...words];
+    const flags = ['--retries', '0', '--tolerate', '1', '--output', '-', ...words];
     const { out, err } = await das('run', 'random.py', '--input', 'reuse.txt', ...flags);
     const lines = out.split('\n').slice(0, -1);
     return { err, lines, id: /^job (j-\w+)/m.exec(err)?.[1] ?? '' };
