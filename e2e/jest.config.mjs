@@ -16,10 +16,15 @@ const fast = [
 ];
 /**
  * Tests that are omitted if each service has its own process (`split`), because their result would be the same. The gossip tests start no
- * services. The fault tests always use separate processes, or affect only the servers and the network. The test of a small machine
- * starts its cluster with `das up`.
+ * services. The fault tests always use separate processes, or affect only the servers and the network. The tests of a small machine
+ * and of the larger recipes start their clusters with `das up`.
  */
-const once = ['interop-', 'small-machine', 'faults/(services|standby|nats-cluster|network|object-storage)'];
+const once = [
+  'interop-',
+  'small-machine',
+  'workloads',
+  'faults/(services|standby|nats-cluster|network|object-storage)',
+];
 const ignored = processes === 'split' ? once : [];
 
 /**

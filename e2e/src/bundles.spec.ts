@@ -1,11 +1,14 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
+import { watch } from 'node:fs';
 import { chmod, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { strToU8, zipSync } from 'fflate';
-import { type JobView, api } from '@das/contracts';
-import { type Ended, runDas, startProgram } from './command-line.js';
-import { dasProgram, clusterForTests, until, writeFiles } from './harness.js';
+import { connect } from '@nats-io/transport-node';
+import { type JobView, api, limits, readObjectPage } from '@das/contracts';
+import { type Ended, runDas, startLine, startProgram } from './command-line.js';
+import { full } from './faults/work.js';
+import { dasProgram, clusterForTests, parseLines, until, writeFiles } from './harness.js';
 import { getRejection } from './rest.js';
 
 const folder = createTestFolder();
@@ -113,6 +116,79 @@ describe('a large file of --include', () => {
     await files('large', { 'held.py': `import das\ndef main():\n    das.object("${sha256}")\n    return 1\n` });
     expect((await inLarge('run', 'held.py', ...include)).stdout).toBe('1\n');
   });
+});
+
+describe('a file of --include for a node without the disk of the store', () => {
+  const pages = full ? 1_024 : 8;
+  const home = join(folder, 'far-home');
+  let joined: ReturnType<typeof startLine>;
+  beforeAll(async () => {
+    const text = [
+      'import das, hashlib, os',
+      'file = open("model.bin", "rb")',
+      'file.seek(-100, os.SEEK_END)',
+      'last = hashlib.sha256(file.read()).hexdigest()',
+      'def map(n): return [das.node, os.stat("model.bin").st_ino, last]',
+    ].join('\n');
+    await files('far', { 'job.py': text, 'edited.py': `${text}\n` });
+    const { natsUrl, tokenFile } = running.cluster;
+    const line = `das join ${natsUrl} --token-file ${tokenFile} --home ${home} --name far`;
+    joined = startLine(running, folder, line, [], { env: { DAS_CODE_CACHE: join(home, 'code'), DAS_SLOTS: '1' } });
+    await until('the node has joined', async () => `${joined.stdout()}${joined.stderr()}`.includes('ready'));
+  });
+  afterAll(async () => {
+    await das('down', '--home', home);
+    await joined.ended;
+  });
+
+  it('is fetched once by each node, and a second job uploads nothing', async () => {
+    const page = randomBytes(limits.pageBytesMax);
+    await writeFile(join(folder, 'far/model.bin'), Array<Buffer>(pages).fill(page));
+    const nats = await connect({ servers: running.cluster.natsUrl, token: running.cluster.token });
+    // The joined node has no storage, so it sends its requests for pages to the other nodes.
+    const reads = nats.subscribe(readObjectPage.subject, { callback: () => undefined });
+    await nats.flush();
+    // Each fetch begins in a new temporary folder of the cache.
+    const fetches = [join(running.home, 'code/node-1'), join(home, 'code/far')].map((cache) => {
+      const names = new Set<string>();
+      return { names, watcher: watch(join(cache, 'objects'), (_, name) => name?.startsWith('t-') && names.add(name)) };
+    });
+    const ended: Ended[] = [];
+    for (const [file, nodes] of [
+      ['job.py', 'node-1,far'],
+      ['edited.py', 'far'],
+      ['job.py', 'node-1'],
+    ] as const)
+      ended.push(
+        await runDas(
+          running,
+          join(folder, 'far'),
+          'run',
+          file,
+          '--include',
+          'model.bin',
+          '--range',
+          '0:200',
+          '--node',
+          nodes,
+        ),
+      );
+    await nats.drain();
+    for (const { watcher } of fetches) watcher.close();
+    expect(ended.map(({ code, stderr }) => [code, stderr.includes('sent 1 included file')])).toEqual([
+      [0, true],
+      [0, false],
+      [0, false],
+    ]);
+    // All items of a node see the same complete file.
+    const last = createHash('sha256').update(page.subarray(-100)).digest('hex');
+    const seen = new Set(ended.flatMap(({ stdout }) => stdout.trim().split('\n')));
+    expect(parseLines([...seen].sort().join('\n'))).toEqual(
+      ['far', 'node-1'].map((node) => [node, expect.any(Number), last]),
+    );
+    expect(fetches.map(({ names }) => names.size)).toEqual([1, 1]);
+    expect(reads.getReceived()).toBeGreaterThanOrEqual(pages);
+  }, 600_000);
 });
 
 describe('a TypeScript script', () => {

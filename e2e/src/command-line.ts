@@ -30,13 +30,24 @@ export const withoutWaitNotes = (stderr: string): string => stderr.replaceAll(/^
 export function startProgram(
   running: TestCluster,
   folder: string,
-  [program = '', ...words]: readonly string[],
+  words: readonly string[],
   { input, env }: StartOptions = {},
 ): Started {
   const urls = running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(',');
+  const variables = { ...process.env, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile, ...env };
+  return startProcess(words, folder, variables, input);
+}
+
+/** Starts a program in `folder` with only the given environment variables, and collects its output. */
+export function startProcess(
+  [program = '', ...words]: readonly string[],
+  folder: string,
+  env: NodeJS.ProcessEnv,
+  input?: string,
+): Started {
   const child = spawn(program, words, {
     cwd: folder,
-    env: { ...process.env, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile, ...env },
+    env,
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   });
   child.stdin?.end(input);

@@ -9,15 +9,19 @@ export interface RecipeStep {
   readonly output: string;
 }
 
-const sections = readFileSync(join(repository, 'docs/recipes.md'), 'utf8').split(/^## /m).slice(1);
+const readSections = (document: string): string[] =>
+  readFileSync(join(repository, 'docs', document), 'utf8')
+    .split(/^## /m)
+    .slice(1);
 
-/** The titles of all recipes, in the order of the document. */
-export const recipeTitles = sections.map((section) => section.slice(0, section.indexOf('\n')));
+/** Returns the titles of all recipes of a file in docs/, in their order. */
+export const listRecipes = (document = 'recipes.md'): string[] =>
+  readSections(document).map((section) => section.slice(0, section.indexOf('\n')));
 
-/** Writes the scripts of a section in docs/recipes.md to `folder`, and returns its commands. */
-export async function readRecipe(title: string, folder: string): Promise<RecipeStep[]> {
-  const section = sections[recipeTitles.indexOf(title)];
-  if (section === undefined) throw new Error(`docs/recipes.md has no recipe "${title}"`);
+/** Writes the scripts of a section of a file in docs/ to `folder`, and returns its commands. */
+export async function readRecipe(title: string, folder: string, document = 'recipes.md'): Promise<RecipeStep[]> {
+  const section = readSections(document).find((text) => text.startsWith(`${title}\n`));
+  if (section === undefined) throw new Error(`docs/${document} has no recipe "${title}"`);
   const steps: RecipeStep[] = [];
   for (const [, code = ''] of section.matchAll(/^```\w*\n(.*?)^```$/gms)) {
     const name = /^(?:#|\/\/) (\S+)\n/.exec(code)?.[1];

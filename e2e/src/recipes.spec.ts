@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { openShell } from './command-line.js';
 import { clusterForTests, repository } from './harness.js';
-import { readRecipe, recipeTitles } from './recipe.js';
+import { listRecipes, readRecipe } from './recipe.js';
 
 const python = '/usr/bin/python3';
 const succeeds = (program: string, ...words: readonly string[]): boolean => spawnSync(program, words).status === 0;
@@ -69,6 +69,6 @@ describe('the recipes', () => {
     }
   }
 
-  for (const title of recipeTitles.filter((one) => !excluded.includes(one)))
+  for (const title of listRecipes().filter((one) => !excluded.includes(one)))
     (canRun[title] === false ? it.skip : it)(title, () => follow(title));
 });

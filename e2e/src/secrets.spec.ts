@@ -1,15 +1,20 @@
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { api, optionFields } from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
 import { startLine } from './command-line.js';
-import { clusterForTests, script, until, writeFiles } from './harness.js';
+import { full } from './faults/work.js';
+import { clusterForTests, lines, script, until, writeFiles } from './harness.js';
+import { readRecipe } from './recipe.js';
 
 const folder = createTestFolder();
-const running = clusterForTests({ nodes: 1 });
+const running = clusterForTests({ nodes: 2 });
 const secret = `sk-${createId()}`;
 const reversed = [...secret].reverse().join('');
 const start = (line: string, env = {}) => startLine(running, folder, line, [], { env });
@@ -42,6 +47,37 @@ function listFilesWithSecret(root: string, paths: readonly string[]): string[] {
       return false;
     }
   });
+}
+
+const listProcessesWithSecret = (): string[] =>
+  listFilesWithSecret(
+    '/proc',
+    readdirSync('/proc').map((pid) => `${pid}/cmdline`),
+  );
+
+/** Starts a service that replies after 0.4 s to requests with the key. It searches the process list during the first request. */
+async function startService() {
+  const [arrivals, processes]: [number[], string[]] = [[], []];
+  const server = createServer(({ headers }, response) => {
+    if (arrivals.push(Date.now()) === 1) processes.push(...listProcessesWithSecret());
+    response.statusCode = headers.authorization === `Bearer ${secret}` ? 200 : 401;
+    setTimeout(() => response.end('{}'), 400);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return { server, arrivals, processes, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+/** Requests every GET route that needs at most the ID of an ended job. Returns the paths whose response contains the value. */
+async function listResponsesWithSecret(job: string): Promise<string[]> {
+  const routes = Object.values<{ summary: string; http?: string }>(api).flatMap(
+    ({ http = '' }) => /^GET ([^{]+)$/.exec(http.replace('/jobs/{id}', `/jobs/${job}`))?.[1] ?? [],
+  );
+  expect(routes).toContain(`/v1/jobs/${job}/submission`);
+  const found: string[] = [];
+  // The stream of the web page never ends.
+  for (const path of routes.filter((route) => route !== '/v1/live'))
+    if ((await (await running.node(2).raw(path)).text()).includes(secret.slice(0, 14))) found.push(path);
+  return found;
 }
 
 describe('the value of a variable', () => {
@@ -118,16 +154,31 @@ describe('the value of a variable', () => {
     }
   });
 
+  it('reaches a service at the rate of the job, and is in no response and no process list', async () => {
+    const count = full ? 2_000 : 150;
+    const { server, arrivals, processes, url } = await startService();
+    await writeFiles(folder, {
+      'rows.csv': `id,url\n${Array.from({ length: count }, (_, n) => `${n},${url}\n`).join('')}`,
+    });
+    const [step] = await readRecipe('Call an API with a key', folder, 'workloads.md');
+    const startedAt = Date.now();
+    const { stdout, stderr } = await run(step!.command).finally(() => server.close());
+    const tookMs = Date.now() - startedAt;
+    expect(stdout).toBe(lines(count, (n) => ({ id: String(n) })));
+    // Load can only delay a request, so it cannot make this check fail.
+    expect(arrivals.filter((at, i) => at < startedAt + i * 10)).toEqual([]);
+    expect([processes, await listResponsesWithSecret(/^job (\S+)/m.exec(stderr)![1]!)]).toEqual([[], []]);
+    if (!full) return;
+    expect(tookMs).toBeLessThanOrEqual(23_000);
+    // No second has more than 100 requests, if each arrives up to 50 ms late.
+    expect(arrivals.filter((at, i) => i >= 100 && at - arrivals[i - 100]! < 950)).toEqual([]);
+  });
+
   it('is in no process list while its job runs, and in no file of a home', async () => {
     const command = { words: ['sh', '-c', 'echo started; sleep 1000'], once: true };
     const { id } = await running.node(1).submit({ command, env: { API_KEY: secret } });
     await until('the command runs', async () => (await running.node(1).view(id)).command?.startedAt);
-    expect(
-      listFilesWithSecret(
-        '/proc',
-        readdirSync('/proc').map((pid) => `${pid}/cmdline`),
-      ),
-    ).toEqual([]);
+    expect(listProcessesWithSecret()).toEqual([]);
     await running.node(1).cancel(id);
     const files = execFileSync('find', [running.home, folder, '-ignore_readdir_race', '-type', 'f']);
     expect(listFilesWithSecret('/', files.toString().split('\n'))).toEqual([]);
