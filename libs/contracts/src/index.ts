@@ -2,6 +2,7 @@ export * from './operation.js';
 export * from './values/ids.js';
 export * from './values/limits.js';
 export * from './command.js';
+export * from './values/job-defaults.js';
 export * from './values/language.js';
 export * from './values/resources.js';
 export * from './values/needs.js';

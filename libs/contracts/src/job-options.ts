@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { nodePathsSchema } from './folders.js';
 import { digestSchema, jobIdSchema } from './values/ids.js';
+import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';
 import { defineOption } from './values/option.js';
 import { originSchema } from './values/origin.js';
-import { placementSchema } from './values/placement.js';
-import { rateSchema } from './values/rate.js';
 import { resourceLimitsSchema } from './values/resources.js';
+import { schedulingOptions } from './values/scheduling-options.js';
 import { variablesSchema } from './values/variables.js';
 
 /**
@@ -25,9 +25,6 @@ const shareSchema = z
     /^(100(\.0{1,15})?|\d{1,2}(\.\d{1,15})?)%$/,
     'expected a number of items or a share of at most 100%, like "5%"',
   );
-
-/** Values that a job gets if its submission omits them. A job without `reduce` has one bucket. */
-export const jobDefaults = { retries: 2, tolerate: 0, priority: 100, buckets: 1 } as const;
 
 /**
  * The options of a job. A submission contains these fields, and the job stores them in `options`. To add an option, declare it here and use
@@ -65,22 +62,6 @@ export const jobOptionsSchema = z.strictObject({
     group: 'code',
     help: 'environment variables of the job; their values are stored encrypted, and hidden in logs',
     fallback: 'none',
-  }),
-  cpus: defineOption(z.int().min(1).max(4096), {
-    flag: '--cpus',
-    unit: 'count',
-    group: 'scheduling',
-    help: 'number of slots that each worker occupies, and the value of OMP_NUM_THREADS',
-    fallback: '1',
-    needs: 'native',
-  }),
-  gpus: defineOption(z.int().min(0).max(64), {
-    flag: '--gpus',
-    unit: 'count',
-    group: 'scheduling',
-    help: 'number of GPUs that each worker has for itself',
-    fallback: '0',
-    needs: 'native',
   }),
   read: defineOption(nodePathsSchema, {
     flag: '--read',
@@ -179,68 +160,7 @@ export const jobOptionsSchema = z.strictObject({
     help: 'time after its creation at which the job fails if it has not ended',
     fallback: 'none',
   }),
-  placement: defineOption(placementSchema, {
-    flag: '--label',
-    unit: 'labels',
-    group: 'scheduling',
-    help: 'labels that a node must have (DAS_LABELS), each with its permitted values, or with none for any value; every node has the labels name and id',
-    fallback: 'all nodes',
-  }),
-  priority: defineOption(z.int().min(1).max(1000), {
-    flag: '--priority',
-    unit: 'count',
-    group: 'scheduling',
-    help: 'weight of the job when jobs share the slots',
-    fallback: String(jobDefaults.priority),
-  }),
-  concurrency: defineOption(z.int().min(1).max(100_000), {
-    flag: '--concurrency',
-    unit: 'count',
-    group: 'scheduling',
-    help: 'maximum number of workers that run parts of the job at the same time',
-    fallback: 'all',
-    needs: 'items',
-  }),
-  itemsPerSlot: defineOption(z.int().min(1).max(limits.itemsPerSlotMax), {
-    flag: '--items-per-slot',
-    unit: 'count',
-    group: 'scheduling',
-    help: 'number of items that each slot runs at the same time, for items that mostly wait',
-    fallback: '1',
-    needs: 'singleItems',
-  }),
-  rate: defineOption(rateSchema, {
-    flag: '--rate',
-    unit: 'rate',
-    group: 'scheduling',
-    help: 'maximum number of items that start in the whole job, retries included, like 100/s, 20/m or 500/h',
-    fallback: 'no limit',
-    needs: 'singleItems',
-  }),
-  secondAttempts: defineOption(z.boolean(), {
-    flag: '--second-attempts',
-    unit: 'toggle',
-    group: 'scheduling',
-    help: 'start an unusually slow item once more if a slot is free; the first result counts',
-    fallback: 'on, unless the job has --network, writable folders, --gpus, --rate or no sandbox',
-    needs: 'items',
-  }),
-  itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {
-    flag: '--items-per-part',
-    unit: 'count',
-    group: 'scheduling',
-    help: 'number of items in a part',
-    fallback: 'adjusted to parts of about 1 s',
-    needs: 'items',
-  }),
-  buckets: defineOption(z.int().min(1).max(1024), {
-    flag: '--buckets',
-    unit: 'count',
-    group: 'scheduling',
-    help: 'number of reduce parts',
-    fallback: 'two per slot, at most 64',
-    needs: 'reduce',
-  }),
+  ...schedulingOptions,
   limits: resourceLimitsSchema.optional(),
   // The following options have no flag.
   sample: z

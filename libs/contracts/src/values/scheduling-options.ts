@@ -1,0 +1,88 @@
+import { z } from 'zod';
+import { jobDefaults } from './job-defaults.js';
+import { limits } from './limits.js';
+import { defineOption } from './option.js';
+import { placementSchema } from './placement.js';
+import { rateSchema } from './rate.js';
+
+/** The options of a job that decide where and when its items run. They are a part of `jobOptionsSchema`. */
+export const schedulingOptions = {
+  cpus: defineOption(z.int().min(1).max(4096), {
+    flag: '--cpus',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of slots that each worker occupies, and the value of OMP_NUM_THREADS',
+    fallback: '1',
+    needs: 'native',
+  }),
+  gpus: defineOption(z.int().min(0).max(64), {
+    flag: '--gpus',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of GPUs that each worker has for itself',
+    fallback: '0',
+    needs: 'native',
+  }),
+  placement: defineOption(placementSchema, {
+    flag: '--label',
+    unit: 'labels',
+    group: 'scheduling',
+    help: 'labels that a node must have (DAS_LABELS), each with its permitted values, or with none for any value; every node has the labels name and id',
+    fallback: 'all nodes',
+  }),
+  priority: defineOption(z.int().min(1).max(1000), {
+    flag: '--priority',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'weight of the job when jobs share the slots',
+    fallback: String(jobDefaults.priority),
+  }),
+  concurrency: defineOption(z.int().min(1).max(100_000), {
+    flag: '--concurrency',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'maximum number of workers that run parts of the job at the same time',
+    fallback: 'all',
+    needs: 'items',
+  }),
+  itemsPerSlot: defineOption(z.int().min(1).max(limits.itemsPerSlotMax), {
+    flag: '--items-per-slot',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of items that each slot runs at the same time, for items that mostly wait',
+    fallback: '1',
+    needs: 'singleItems',
+  }),
+  rate: defineOption(rateSchema, {
+    flag: '--rate',
+    unit: 'rate',
+    group: 'scheduling',
+    help: 'maximum number of items that start in the whole job, retries included, like 100/s, 20/m or 500/h',
+    fallback: 'no limit',
+    needs: 'singleItems',
+  }),
+  secondAttempts: defineOption(z.boolean(), {
+    flag: '--second-attempts',
+    unit: 'toggle',
+    group: 'scheduling',
+    help: 'start an unusually slow item once more if a slot is free; the first result counts',
+    fallback: 'on, unless the job has --network, writable folders, --gpus, --rate or no sandbox',
+    needs: 'items',
+  }),
+  itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {
+    flag: '--items-per-part',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of items in a part',
+    fallback: 'adjusted to parts of about 1 s',
+    needs: 'items',
+  }),
+  buckets: defineOption(z.int().min(1).max(1024), {
+    flag: '--buckets',
+    unit: 'count',
+    group: 'scheduling',
+    help: 'number of reduce parts',
+    fallback: 'two per slot, at most 64',
+    needs: 'reduce',
+  }),
+};
