@@ -104,9 +104,11 @@ class NodeWorker {
   }
 
   async #map(head) {
+    let stopFlushing;
     try {
       if (head.overlap !== undefined) return await mapAtOnce(this.channel, this.#script, this.state, head);
       const mapper = new Mapper(this.channel, this.#script, this.state, head);
+      stopFlushing = mapper.flushInBackground();
       if (head.base !== undefined) await mapper.runRange(head.base);
       while (mapper.at < mapper.to) {
         const { kind, payload } = await this.channel.read();
@@ -117,6 +119,8 @@ class NodeWorker {
     } catch (thrown) {
       if (thrown instanceof Missing) return { fatal: { message: thrown.message } };
       if (!(thrown instanceof Full)) throw thrown;
+    } finally {
+      stopFlushing?.();
     }
     return {};
   }

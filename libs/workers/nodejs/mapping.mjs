@@ -27,8 +27,17 @@ const loopMs = 10;
 /** Too many items failed or the time slice has ended, so the rest of the part is returned to the leader. */
 export class Full extends Error {}
 
-/** Returns the time at which the time slice of the part ends, on the clock of `performance.now`. */
-export const sliceEnd = ({ runMs = Number.POSITIVE_INFINITY }) => performance.now() + runMs;
+/**
+ * Returns the time at which the time slice of the part ends, on the clock of `performance.now`. The progress counter shows the executor that
+ * the slice has begun. The executor relies on the rule that no item starts after the slice.
+ */
+export function beginSlice({ from, runMs }, state) {
+  if (runMs === undefined) return Number.POSITIVE_INFINITY;
+  const end = performance.now() + runMs;
+  state.at(from);
+  state.count();
+  return end;
+}
 
 const nextIteration = () => new Promise((resolve) => setImmediate(resolve));
 
@@ -70,14 +79,20 @@ export class Mapper {
     this.script = script;
     this.state = state;
     this.to = head.to;
-    this.at = head.from;
-    this.sliceEnd = sliceEnd(head);
+    this.at = this.from = head.from;
+    this.sliceEnd = beginSlice(head, state);
     const { output } = state;
     const map = script.caller('map');
     const call = head.startsAhead === undefined ? map : (item) => channel.startWhenPermitted(() => map(item));
     this.call = output === undefined ? call : (item) => (output.enter(this.at, item), call(item));
     this.outcomes = new Outcomes(channel, script.sources, head.from);
     this.pairs = head.buckets ? new Pairs(script, head.buckets) : undefined;
+  }
+
+  /** Sends the finished results while an asynchronous item waits. Returns a function that ends this. */
+  flushInBackground() {
+    const timer = setInterval(() => this.#lines.length > 0 && this.#flushLines(), 3 * flushMs);
+    return () => clearInterval(timer);
   }
 
   runRange(base) {
@@ -123,8 +138,10 @@ export class Mapper {
     if (this.pairs !== undefined) return this.#mapPairs(this.pairs, count, itemAt);
     const { state, call, script } = this;
     for (let i = 0; i < count; i += 1) {
-      const item = itemAt(i);
+      // The position comes before the clock, so that the executor sees every item that can still start.
       state.at(this.at);
+      if (this.#size >= flushChars || performance.now() >= this.#dueAt(flushMs)) await this.#flushOrEnd();
+      const item = itemAt(i);
       try {
         const given = call(item);
         const line = encode(mustSettle(given) ? await script.settled(given) : given);
@@ -133,7 +150,6 @@ export class Mapper {
       } catch (thrown) {
         await this.#fail(thrown, item);
       }
-      if (this.#size >= flushChars || performance.now() >= this.#dueAt(flushMs)) await this.#flushOrEnd();
     }
   }
 
@@ -146,8 +162,9 @@ export class Mapper {
   async #mapPairs(pairs, count, itemAt) {
     const everyMs = pairs.combines ? flushPairsMs : flushMs;
     for (let i = 0; i < count; i += 1) {
-      const item = itemAt(i);
       this.state.at(this.at);
+      if (pairs.full || performance.now() >= this.#dueAt(everyMs)) await this.#flushOrEnd();
+      const item = itemAt(i);
       try {
         const given = this.call(item);
         await pairs.add(mustSettle(given) ? await this.script.settled(given) : given);
@@ -155,7 +172,6 @@ export class Mapper {
       } catch (thrown) {
         await this.#fail(thrown, item);
       }
-      if (pairs.full || performance.now() >= this.#dueAt(everyMs)) await this.#flushOrEnd();
     }
   }
 
@@ -163,10 +179,10 @@ export class Mapper {
     return Math.min(this.#flushedAt + everyMs, this.sliceEnd);
   }
 
-  /** Sends the results that are finished. @throws Full at the end of the time slice. */
+  /** Sends the results that are finished. @throws Full after the time slice, unless no item has run yet. */
   async #flushOrEnd() {
     await this.flush();
-    if (performance.now() >= this.sliceEnd) throw new Full();
+    if (performance.now() >= this.sliceEnd && this.at > this.from) throw new Full();
   }
 
   /** Sends the results that are finished. The executor keeps them even if this process exits. */

@@ -1,7 +1,7 @@
 /** Runs several items of a part at once, and reports them in order. This module decides when items start and when they are given up. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { isValid } from './channel.mjs';
-import { Full, failuresMax, sliceEnd } from './mapping.mjs';
+import { Full, beginSlice, failuresMax } from './mapping.mjs';
 
 /** Maximum time between two checks of the timeouts (ms). */
 const tickMsMax = 250;
@@ -37,7 +37,7 @@ export class Overlap {
     this.to = head.to;
     this.arrived = head.base === undefined ? head.from : head.to;
     this.startsAhead = head.startsAhead ?? 0;
-    this.sliceEnd = sliceEnd(head);
+    this.sliceEnd = beginSlice(head, state);
   }
 
   /** Returns the content of the `X` frame. @throws Closed. */

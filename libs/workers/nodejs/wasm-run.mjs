@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { Closed } from './channel.mjs';
 import { newline, resultBytesMax } from './encode.mjs';
 import { describe } from './failures.mjs';
-import { Full, Outcomes, flushChars, sliceEnd } from './mapping.mjs';
+import { Full, Outcomes, flushChars } from './mapping.mjs';
 import { Sources } from './sources.mjs';
 
 /** Maximum length of the module's stderr output in a failure message (characters). */
@@ -28,7 +28,8 @@ export class WasmRun {
     this.items = items;
     this.at = this.from = head.from;
     this.to = head.to;
-    this.sliceEnd = sliceEnd(head);
+    // A module can read items before it runs them, so the executor is not told about the slice, and never divides the part.
+    this.sliceEnd = performance.now() + (head.runMs ?? Number.POSITIVE_INFINITY);
     this.outcomes = new Outcomes(channel, new Sources(), head.from);
   }
 

@@ -12,17 +12,18 @@ from functools import partial
 from time import monotonic
 
 from . import failures
-from .batches import PIECE, Batches, Hopeless, Whole
+from .batches import PIECE, TICK_MS, Batches, Hopeless, Whole
 from .channel import U32, Channel
 from .encode import check_result, encode, to_bytes
 from .failures import Limit
 from .files import File, open_files
 from .hints import NO_MEMORY, explain_command
 from .items import Items, NotAResult, Refused, result_of
-from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full, slice_end
+from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, BadItem, Program, environment, part_environment
+from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -148,7 +149,7 @@ class CommandMapper:
         self.lines: list[bytes] = []
         self.size = 0
         self.flushed_at = monotonic()
-        self._slice_end = slice_end(head)
+        self._slice_end = begin_slice(head, self.state)
         self._has_rate = bool(head.get('startsAhead'))
 
     def run(self) -> None:
@@ -226,6 +227,8 @@ class CommandMapper:
         try:
             with ExitStack() as cleanup:
                 run, out = self._start(self.at, item, cleanup)
+                if self.lines:
+                    run.tick, run.tick_ms = self.tick, TICK_MS
                 self.command.finish(run)
         except ITEM_ERRORS as fault:
             self.fail(failed(fault))

@@ -89,6 +89,7 @@ class Worker:
         limits.allow_cpu(self.cpu_ms)
         self.state.locks.begin('overlap' in head)
         self.state.view[0] = head['from']
+        self.state.view[4] = 0
         output = self.state.output
         if output:
             output.begin(head)

@@ -3,6 +3,7 @@ failures, or at the end of the time slice, the rest of the part is returned to t
 
 from __future__ import annotations
 
+import threading
 import types
 from time import monotonic
 
@@ -19,6 +20,7 @@ from .encode import (
     why_not_json,
 )
 from .pairs import Pairs, PairsError
+from .time_slice import background_sender, begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -39,20 +41,12 @@ FLUSH_S = 0.05
 FLUSH_PAIRS_S = 1.0
 # A result with at least this length is sent alone, so that it does not delay other results.
 LONG_CHARS = 256 * 1024
-# Maximum number of items between two reads of the clock.
-STRIDE_MAX = 256
 GENERATOR = types.GeneratorType
 ASYNC_GENERATOR = types.AsyncGeneratorType
 
 
 class Full(Exception):
     """Too many items failed, or the time slice or the input has ended, so the rest of the part is returned to the leader."""
-
-
-def slice_end(head: JsonObject) -> float:
-    """Returns the time at which the time slice of the part ends, on the clock of `monotonic`."""
-    run_ms = head.get('runMs')
-    return float('inf') if run_ms is None else monotonic() + run_ms / 1000
 
 
 class Mapper:
@@ -64,7 +58,7 @@ class Mapper:
         self.script = script
         self.view = state.view
         self.to = head['to']
-        self.at = self.sent = head['from']
+        self.first = self.at = self.sent = head['from']
         self.failed = 0
         self.failures_max = FAILURES_MAX
         self.call = script.caller('map', 1)
@@ -79,9 +73,12 @@ class Mapper:
         # A result with fewer characters than this needs no exact check of its size, because a character has at most
         # four bytes.
         self.long = min(LONG_CHARS, most_of_result() // 4)
-        self.stride = 1
-        self.flushed_at = self.checked_at = monotonic()
-        self.slice_end = slice_end(head)
+        self.sending = threading.Lock()
+        self.flush_s = FLUSH_PAIRS_S if self.pairs is not None and self.pairs.combines else FLUSH_S
+        self.slice_end = begin_slice(head, state)
+        self.due_at = min(monotonic() + self.flush_s, self.slice_end)
+        if head.get('runMs') and self.pairs is None and self.to - self.at > 1:
+            background_sender.use(self._send_lines)
 
     def _permitted(self, call: Callable[[object], Any]) -> Callable[[object], Any]:
         def wait_and_call(item: object) -> Any:
@@ -125,15 +122,14 @@ class Mapper:
         if self.pairs is not None:
             return self._map_pairs(self.pairs, items)
         view, call, add, join, encode = self.view, self.call, self.lines.append, ''.join, chunks
-        at, size, left, long = self.at, self.size, self.stride, self.long
+        at, size, due_at, long, now = self.at, self.size, self.due_at, self.long, monotonic
         for item in items:
-            if left <= 0 or size >= FLUSH_BYTES:
-                self.at, self.size = at, size
-                if self._due(FLUSH_S) or size >= FLUSH_BYTES:
-                    self.flush()
-                    size = 0
-                left = self.stride
+            # The position comes before the clock, so that the executor sees every item that can still start.
             view[0] = at
+            if now() >= due_at or size >= FLUSH_BYTES:
+                self.at = at
+                self._flush_or_end()
+                size, due_at = 0, self.due_at
             try:
                 value = call(item)
                 kind = type(value)
@@ -147,7 +143,7 @@ class Mapper:
                 if length > long:
                     self.at, self.size = at, size
                     self._send_long(line)
-                    at, size, left = self.at, 0, 0
+                    at, size = self.at, 0
                     continue
             except BaseException as thrown:
                 self.at, self.size = at, size
@@ -157,58 +153,46 @@ class Mapper:
             add(line)
             at += 1
             size += length
-            left -= 1
         self.at, self.size = at, size
 
     def _map_pairs(self, pairs: Pairs, items: Iterable[object]) -> None:
         call = self.call
-        every = FLUSH_PAIRS_S if pairs.combines else FLUSH_S
-        left = self.stride
         for item in items:
-            if left <= 0 or pairs.full:
-                if self._due(every) or pairs.full:
-                    self.flush()
-                left = self.stride
             self.view[0] = self.at
+            if monotonic() >= self.due_at or pairs.full:
+                self._flush_or_end()
             try:
                 pairs.add(call(item))
             except BaseException as thrown:
                 self._fail(thrown, item)
                 continue
             self.at += 1
-            left -= 1
 
-    def _due(self, every: float) -> bool:
-        """Returns whether `every` seconds have passed since the last flush. Also adjusts the number of items until the
-        next check. At the end of the time slice, sends the finished results and raises Full."""
+    def _flush_or_end(self) -> None:
+        """Sends the finished results. Raises Full after the time slice, unless no item has run yet."""
+        self.flush()
         now = monotonic()
-        if now >= self.slice_end:
-            self.flush()
+        if now >= self.slice_end and self.at > self.first:
             raise Full
-        passed = now - self.checked_at
-        self.checked_at = now
-        if passed < 0.001:
-            self.stride = min(STRIDE_MAX, self.stride * 2)
-        elif passed > 0.02:
-            self.stride = 1
-        if now - self.flushed_at < every:
-            return False
-        self.flushed_at = now
-        return True
+        self.due_at = min(now + self.flush_s, self.slice_end)
 
     def flush(self) -> None:
         """Sends the results that are finished. The executor keeps them even if this process exits."""
-        if self.at == self.sent:
-            return
         if self.pairs is None:
-            self.lines.append('')
-            body = to_bytes('\n'.join(self.lines))
-            self.lines.clear()
-            self.channel.send('O', U32.pack(self.at - self.sent), body)
-        else:
+            self._send_lines()
+        elif self.at > self.sent:
             self._flush_pairs(self.pairs)
         self.size = 0
         self.sent = self.at
+
+    def _send_lines(self) -> None:
+        """May run in another thread while the main thread appends lines."""
+        with self.sending:
+            count = len(self.lines)
+            if count:
+                body = to_bytes('\n'.join(self.lines[:count]))
+                del self.lines[:count]
+                self.channel.send('O', U32.pack(count), body, b'\n')
 
     def _flush_pairs(self, pairs: Pairs) -> None:
         try:

@@ -11,7 +11,8 @@ from time import monotonic
 from typing import NamedTuple, Protocol
 
 from .channel import FD, U32, Channel, Closed, is_valid
-from .mapping import FAILURES_MAX, Full, slice_end
+from .mapping import FAILURES_MAX, Full
+from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -68,7 +69,7 @@ class Overlap:
         self._running: dict[Started, asyncio.Future[Outcome]] = {}
         self._ended = self._failed = self._asked = 0
         self._starts_ahead = head.get('startsAhead', 0)
-        self._slice_end = slice_end(head)
+        self._slice_end = begin_slice(head, state)
         self._checked_at = monotonic()
         self._woken = loop.create_future()
         self._has_given_up = False

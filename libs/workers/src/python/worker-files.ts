@@ -27,6 +27,7 @@ const modules = [
   'output_folder',
   'script',
   'pairs',
+  'time_slice',
   'mapping',
   'spool',
   'steps',
