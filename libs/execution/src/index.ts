@@ -37,6 +37,7 @@ export {
   countDoneItems,
   toPartOutcome,
 } from './core/outcome.js';
+export { blockedMs, findKeptAttempt, toRecallOutcome } from './core/recall.js';
 export { type FilledRow, type Rows, MapRows, PairRows, StepRows, rowBytes } from './core/rows.js';
 export {
   type SpoolBounds,

@@ -12,6 +12,8 @@ export interface JobPlan {
   /** Number of items in a stored block. */
   readonly blockItems: number;
   readonly msPerItem: number;
+  /** The additional time of some items (ms). They block their parts, which are then recalled. */
+  readonly delaysMs?: ReadonlyMap<number, number>;
   readonly raises: InjectedFailures;
   readonly crashes: InjectedFailures;
   /** In its first `unstableTries` tries, `split` returns other items and then crashes. The job must then restart with a new generation. */
@@ -170,7 +172,8 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
     functions: { ...spec.functions, ...extras.functions },
     options: { ...spec.options, ...extras.options },
   };
-  return { spec: mixed, ...noFaults, ...pace, ...more, items, submitAtMs, pauseAfterMs };
+  const delaysMs = new Map(base % 2 === 0 ? [[base % (items + 1), 1_000 + 3 * base]] : []);
+  return { spec: mixed, delaysMs, ...noFaults, ...pace, ...more, items, submitAtMs, pauseAfterMs };
 }
 
 /**

@@ -19,6 +19,7 @@ import {
   type ExecutorState,
   type Verdict,
   type AttemptReport,
+  type CommitResult,
   toAttemptKey,
   countInState,
   createExecutor,
@@ -138,7 +139,7 @@ export class ExecutorShell {
   async #returnAttempt({ key, assignment }: Attempt, reason: string): Promise<void> {
     const run = this.#runs.get(key);
     if (run === undefined && this.spool.has(key)) return;
-    const pending = run?.sender.held;
+    const pending = run?.held;
     if (pending !== undefined && (await this.spool.secure(key, pending))) return;
     this.#handle({ kind: 'returned', key });
     this.#runs.delete(key);
@@ -169,6 +170,8 @@ export class ExecutorShell {
         this.#stop(effect.attempt);
         return this.#refuse(effect.attempt.key, effect.attempt.assignment, run);
       }
+      case 'continue':
+        return this.#continue(effect.divided, effect.attempt);
       case 'repeatReport':
         return this.#reporter.repeat(effect.key);
       case 'saveTerm':
@@ -201,6 +204,18 @@ export class ExecutorShell {
     void running.finally(() => this.#busy.delete(running));
   }
 
+  #continue(divided: AttemptKey, { key }: Attempt): void {
+    const run = this.#runs.get(divided);
+    this.#runs.delete(divided);
+    if (run !== undefined) this.#runs.set(key, run);
+  }
+
+  readonly #onDivided = (divided: Assignment, result: CommitResult, kept: Assignment | undefined): void => {
+    const key = toAttemptKey(divided);
+    this.#reporter.tell(key, divided, toAttemptReport(result));
+    this.#handle({ kind: 'divided', key, kept });
+  };
+
   #stop({ key }: Attempt): void {
     const run = this.#runs.get(key);
     this.#runs.delete(key);
@@ -209,21 +224,24 @@ export class ExecutorShell {
   }
 
   /** Runs an attempt and commits its output. Reports an error to the leader, unless the attempt was stopped. */
-  async #runAttempt({ key, assignment, slot }: Attempt, run: AttemptRun): Promise<void> {
+  async #runAttempt({ slot }: Attempt, run: AttemptRun): Promise<void> {
     try {
-      const ran = await run.run(slot);
+      const ran = await run.run(slot, this.#onDivided);
+      const key = toAttemptKey(run.assignment);
       // The worker has finished, so another attempt can use the slot while the commit is in progress.
       this.#handle({ kind: 'finished', key });
       const result = await run.sender.send(ran, (pending) => this.spool.offer(key, pending));
-      this.#end(key, assignment, 'committed', toAttemptReport(result));
+      this.#end(key, run.assignment, 'committed', toAttemptReport(result));
     } catch (error) {
-      this.#onError(key, assignment, run, error);
+      this.#onError(run, error);
     }
   }
 
-  #onError(key: AttemptKey, assignment: Assignment, run: AttemptRun, error: unknown): void {
+  #onError(run: AttemptRun, error: unknown): void {
+    const { assignment } = run;
+    const key = toAttemptKey(assignment);
     void run.stop();
-    if (error instanceof StoppedError || !this.#runs.has(key)) return;
+    if (error instanceof StoppedError || this.#runs.get(key) !== run) return;
     if (error instanceof RefusedError) {
       return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: error.outcome });
     }

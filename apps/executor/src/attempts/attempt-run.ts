@@ -4,19 +4,17 @@ import {
   type EffectiveLimits,
   type PooledWorker,
   type RunResult,
-  type WorkSink,
   WorkerExitedError,
   combineLimits,
   createImportTimeoutFailure,
 } from '@das/workers';
-import { type AttemptPhase, type Commit, PhaseTimer } from '@das/execution';
+import type { Commit } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
 import { getTraceparent } from '@das/messaging';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
-import { AttemptLocks } from './attempt-locks.js';
 import { AttemptLogs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
-import { CommitSender } from './commit-sender.js';
+import type { CommitSender } from './parts/commit-sender.js';
 import { CommandRun } from '../commands/command-run.js';
 import type { FilePages } from '../files/file-pages.js';
 import { FolderWatch } from '../files/folder-watch.js';
@@ -26,8 +24,8 @@ import { runWithLease } from './lease.js';
 import { StartPermits } from '../rate/start-times.js';
 import type { WorkingAttempt } from '../running/running-items.js';
 import { ItemPages, createObjectPages } from '../store/pages.js';
-import { PartFiles } from './part-files.js';
-import { PartRun } from './part-run.js';
+import { PartAttempt } from './parts/part-attempt.js';
+import { type DivisionListener, PartRecall } from './parts/part-recall.js';
 import { isPermanent } from '../store/store-faults.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
 import type { OpenedVariables } from '../variables/script-variables.js';
@@ -36,7 +34,7 @@ import { toWork, watchFirstPage } from './work.js';
 import { bindScript } from './worker-folders.js';
 import { WorkerStopper } from './worker-stopper.js';
 
-/** One attempt on this node, from reading its items to the reply of the store. */
+/** One attempt on this node, from reading its items to the reply of the store. After a recall, it is the attempt of the kept items. */
 export class AttemptRun {
   readonly #stop = new AbortController();
   /**
@@ -44,54 +42,48 @@ export class AttemptRun {
    */
   readonly #input = new AbortController();
   readonly #pages: ItemPages | undefined;
-  readonly #part: PartRun;
-  readonly #locks: AttemptLocks;
+  readonly #recall: PartRecall;
+  #onDivided: DivisionListener = () => undefined;
   /** The input files. Undefined if the items of the job are not files. */
   #files: FilePages | undefined;
   #worker: PooledWorker | undefined;
-  readonly #progress: ProgressMeter;
-  readonly #phases: PhaseTimer;
-  #slot = 0;
+  readonly #progress = new ProgressMeter();
   #variables: OpenedVariables = { mask: noMask };
   readonly #stopper: WorkerStopper;
   readonly #bounds: EffectiveLimits;
-  readonly sender: CommitSender;
   /** Set if the attempt is a command that runs once. */
   readonly #command: CommandRun | undefined;
 
   constructor(
     private readonly context: AttemptContext,
     readonly spec: JobSpec,
-    readonly assignment: Assignment,
+    assignment: Assignment,
   ) {
     const { node, store, ledger, createId, sandbox } = context;
     this.#command =
       spec.command?.once === true && assignment.kind === 'main'
         ? new CommandRun(context, assignment, spec.options.limits?.partOutputBytes)
         : undefined;
-    this.#progress = new ProgressMeter(assignment);
-    this.#phases = new PhaseTimer(context.clock.monotonic());
     this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
     this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs);
     const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
-    this.#locks = new AttemptLocks(context.locks, node, assignment, this.#input.signal);
     const open = (sha256: string): Promise<OpenedObject> => this.#openObject(sha256);
     const objects = new ScriptObjects(assignment.job, context.objects, open, context.clock, this.#input.signal);
-    this.#part = new PartRun(spec, assignment, {
+    const attempt = new PartAttempt(context, spec, assignment, {
       node,
       run: createId(),
       sandbox,
       store,
       ledger,
-      locks: this.#locks,
       objects,
       starts: new StartPermits(context.starts, assignment.job, this.#input.signal),
       bounds: this.#bounds,
       competesForMemory: competesForMemory(this.#bounds, context.slots),
       hasAllSlots: (assignment.slots ?? 1) >= context.slots,
       signal: this.#stop.signal,
+      inputSignal: this.#input.signal,
       command: this.#command,
       hideSecrets: (failure) => this.#variables.mask.hideInFailure(failure),
       onFinished: (item) => this.#files?.removeFinished(item),
@@ -99,14 +91,24 @@ export class AttemptRun {
       readLimitHits: () => this.#stopper.readLimitHits(),
       onLimitReached: (limit) => this.#stopper.stop(limit),
     });
-    this.sender = new CommitSender(context, {
-      spec,
-      assignment,
-      output: this.#part.output,
-      command: this.#command,
-      signal: this.#stop.signal,
-      reject: (fault) => this.#addTiming(this.#part.toRefusalCommit(fault)),
-    });
+    this.#recall = new PartRecall(attempt, context.clock, this.#stop.signal);
+  }
+
+  get #attempt(): PartAttempt {
+    return this.#recall.current;
+  }
+
+  get assignment(): Assignment {
+    return this.#attempt.assignment;
+  }
+
+  get sender(): CommitSender {
+    return this.#attempt.sender;
+  }
+
+  /** The finished commit in a form for the disk. A commit that divides the part stays in memory, because the worker waits for its reply. */
+  get held(): CommitSender['held'] {
+    return this.#recall.isDividing ? undefined : this.sender.held;
   }
 
   /** Fetches the code and the first items in advance. */
@@ -130,8 +132,8 @@ export class AttemptRun {
 
   /** Returns the progress of the attempt, for heartbeats. */
   getProgress(): AttemptProgress {
-    const progress = this.#progress.read(this.#worker, this.context.clock.monotonic());
-    return this.#locks.isUsed ? { ...progress, usesLocks: true } : progress;
+    const progress = this.#progress.read(this.assignment, this.#worker, this.context.clock.monotonic());
+    return this.#attempt.locks.isUsed ? { ...progress, usesLocks: true } : progress;
   }
 
   /** Returns undefined while the attempt has no worker. */
@@ -144,7 +146,7 @@ export class AttemptRun {
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
   async stop(): Promise<void> {
     this.#stop.abort();
-    this.#part.output.drop();
+    this.#attempt.part.output.drop();
     if (this.#command === undefined) return this.#worker?.cancel();
     await this.#worker?.cancel(this.spec.command?.graceMs ?? graceMsDefault);
     await this.#command.end();
@@ -165,25 +167,17 @@ export class AttemptRun {
    * @throws StoppedError; RefusedError; Fault if the job has ended; NodeIncompatibleError if this node cannot run the job; NotStartedError
    * or WorkerExitedError if this machine cannot start workers.
    */
-  async run(slot = 0): Promise<Commit> {
-    this.#slot = slot;
-    this.#enter('fetch');
+  async run(slot = 0, onDivided = this.#onDivided): Promise<Commit> {
+    this.#attempt.slot = slot;
+    this.#onDivided = onDivided;
+    this.#attempt.enter('fetch');
     try {
-      return this.#addTiming(await this.#locks.guard(this.#runAll()));
+      const commit = await this.#attempt.locks.guard(this.#runAll());
+      return this.#attempt.addTiming(commit);
     } catch (error) {
       if (this.isStopped || !isPermanent(error)) throw error;
-      return this.#addTiming(this.#part.toRefusalCommit(error));
+      return this.#attempt.addTiming(this.#attempt.part.toRefusalCommit(error));
     }
-  }
-
-  #enter(phase?: AttemptPhase): void {
-    this.#phases.enter(phase, this.context.clock.monotonic());
-  }
-
-  #addTiming(commit: Commit): Commit {
-    this.#enter();
-    const timing = { slot: this.#slot, phases: this.#phases.read() };
-    return { ...commit, request: { ...commit.request, timing } };
   }
 
   async #runAll(): Promise<Commit> {
@@ -201,7 +195,7 @@ export class AttemptRun {
     const { language } = this.spec;
     const { network = false, venv, gpus, read, write } = this.spec.options;
     const grantFolders = (read ?? write) && (() => this.context.folders.grant(job, { read, write }));
-    this.#enter('start');
+    this.#attempt.enter('start');
     const worker = await this.context.pools.acquire({ language, job, generation, network, venv, gpus, grantFolders });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#variables.mask);
     worker.onPrint = logs.hear;
@@ -232,18 +226,18 @@ export class AttemptRun {
       const failed = await this.#load(worker);
       if (failed !== undefined) return failed;
     }
-    if (this.#command?.start(worker, this.#variables.mask) === false) return this.#part.toLostCommit();
-    const startedMs = this.context.clock.monotonic();
+    if (this.#command?.start(worker, this.#variables.mask) === false) return this.#attempt.part.toLostCommit();
+    this.#attempt.beganMs = this.context.clock.monotonic();
     const attributes = { pid: worker.process.pid, 'das.part': this.assignment.part };
     const end = await withSpan(`worker.${this.assignment.kind}`, { attributes }, () => this.#work(worker));
-    const busyMs = this.context.clock.monotonic() - startedMs;
+    const busyMs = this.context.clock.monotonic() - this.#attempt.beganMs;
     // Read the position first, because `readLimitHits` waits until the worker's processes have ended. By then, the position may be lost.
     const { startedUpTo, ...position } = worker.runtime.readPosition();
     const item = worker.exceeded?.item ?? position.item;
     if (end.kind === 'ended' && end.isSpent === true) worker.loaded = false;
     const memory = end.kind === 'gone' && (await this.#stopper.readLimitHits()).memory;
     const isCut = this.#files?.isCut === true;
-    const commit = await this.#part.toCommit(end, {
+    const commit = await this.#attempt.part.toCommit(end, {
       busyMs,
       item,
       startedUpTo,
@@ -251,8 +245,7 @@ export class AttemptRun {
       memory,
       isCut,
     });
-    const files = new PartFiles(this.context, this.spec, this.assignment, this.#part, this.#bounds, this.#stop.signal);
-    return files.complete(commit, worker, end.kind === 'ended' ? end.left : undefined);
+    return this.#attempt.addFiles(commit, worker, end.kind === 'ended' ? end.left : undefined);
   }
 
   /** Imports the script. If the import fails, returns a commit that reports the failure. */
@@ -272,14 +265,14 @@ export class AttemptRun {
         limits: this.#bounds,
       });
       worker.loaded = failure === undefined;
-      return failure === undefined ? undefined : this.#part.toImportFailureCommit(failure);
+      return failure === undefined ? undefined : this.#attempt.part.toImportFailureCommit(failure);
     } catch (error) {
       this.#check();
       if (!(error instanceof WorkerExitedError)) throw error;
       const { reason, importMs } = this.#stopper;
       const timeout = reason === 'importing' ? createImportTimeoutFailure(importMs) : undefined;
       const { memory } = await this.#stopper.readLimitHits();
-      return this.#part.toImportCrashCommit(error.exit, timeout, { memory, ended: worker.exceeded?.limit });
+      return this.#attempt.part.toImportCrashCommit(error.exit, timeout, { memory, ended: worker.exceeded?.limit });
     } finally {
       cancel();
     }
@@ -298,20 +291,20 @@ export class AttemptRun {
     const work = toWork(this.spec, this.assignment, {
       store: this.context.store,
       signal: this.#input.signal,
-      pages: watchFirstPage(this.#files?.read ?? pages, (isRead) => this.#enter(isRead ? 'run' : 'fetch')),
+      pages: watchFirstPage(this.#files?.read ?? pages, (isRead) => this.#attempt.enter(isRead ? 'run' : 'fetch')),
       traceparent: getTraceparent() ?? createAttemptTraceparent(this.spec.traceparent, this.assignment),
       stdin: stdin === undefined ? undefined : createObjectPages(this.context.objects.read(stdin)),
     });
     const cancel = this.#stopper.watchRun(worker);
-    this.#enter('run');
+    this.#attempt.enter('run');
     try {
-      const run = (): Promise<RunResult> => worker.runtime.run(work, this.#part satisfies WorkSink);
-      const held = { ...this.context, worker, attempt: this.#part.ref, signal: this.#stop.signal };
+      const run = (): Promise<RunResult> => this.#recall.run(worker, work, this.#onDivided);
+      const held = { ...this.context, worker, attempt: this.#attempt.part.ref, signal: this.#stop.signal };
       const end = await (this.assignment.kind === 'hook' ? runWithLease(held, run) : run());
       this.#check();
       return end;
     } finally {
-      this.#enter();
+      this.#attempt.enter();
       cancel();
       void this.#files?.close();
     }

@@ -12,7 +12,7 @@ import {
 } from '@das/contracts';
 import type { Overlap, Pages, Work } from '@das/workers';
 import { createOutputPages } from '../store/pages.js';
-import { startedItemsMax } from './part-commits.js';
+import { startedItemsMax } from './parts/part-commits.js';
 
 interface Inputs {
   readonly store: StoreClient;

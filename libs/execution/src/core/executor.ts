@@ -26,6 +26,8 @@ export type ExecutorEvent =
   | { readonly kind: 'finished'; readonly key: AttemptKey }
   /** The store has replied to the commit of the attempt, or the attempt is no longer needed. */
   | { readonly kind: 'committed'; readonly key: AttemptKey }
+  /** The store has replied to a commit that divides a running attempt. `kept` is the attempt that continues its worker, if one exists. */
+  | { readonly kind: 'divided'; readonly key: AttemptKey; readonly kept: Assignment | undefined }
   /** This node cannot complete the attempt, and returns it to the leader. */
   | { readonly kind: 'returned'; readonly key: AttemptKey }
   /**
@@ -58,6 +60,8 @@ export type ExecutorEffect =
   /** Fetch the code and the items of the attempt before the attempt starts. */
   | { readonly kind: 'prepare'; readonly attempt: Attempt }
   | { readonly kind: 'start'; readonly attempt: Attempt }
+  /** The worker of the attempt `divided` now belongs to `attempt`. */
+  | { readonly kind: 'continue'; readonly divided: AttemptKey; readonly attempt: Attempt }
   /** Stop the worker and discard the output, without a report to the leader. */
   | { readonly kind: 'stop'; readonly attempt: Attempt }
   /** Report to the leader that the attempt will not start, because the node stops or was drained. */
@@ -105,6 +109,8 @@ export function step(state: ExecutorState, event: ExecutorEvent): Step {
       return startNext(finishRun(state, event.key));
     case 'committed':
       return startNext(endAttempt(state, event.key, 'finished'));
+    case 'divided':
+      return onDivided(state, event.key, event.kept);
     case 'returned':
       return startNext(endAttempt(state, event.key, 'abandoned'));
     case 'jobEnded':
@@ -193,6 +199,20 @@ function onJobEnded(state: ExecutorState, event: Extract<ExecutorEvent, { kind: 
     if (succeeded && phase === 'committing') return false;
     return assignment.job === job && assignment.generation < belowGeneration;
   });
+}
+
+/**
+ * Passes the slot of a divided attempt to the attempt of its kept items. If the reply of the store was late, the leader has possibly
+ * assigned that attempt already. The worker then stops, so that the attempt does not run twice.
+ */
+function onDivided(state: ExecutorState, divided: AttemptKey, kept: Assignment | undefined): Step {
+  const running = state.attempts.get(divided);
+  const attempt = running && kept && { ...running, key: toAttemptKey(kept), assignment: kept };
+  if (attempt === undefined || state.attempts.has(attempt.key) || state.ended.includes(attempt.key))
+    return stopAll(state, ({ key }) => key === divided);
+  const next = endAttempt(finishRun(state, divided), divided, 'finished');
+  const attempts = new Map(next.attempts).set(attempt.key, attempt);
+  return { ...toStep({ ...next, attempts }), effects: [{ kind: 'continue', divided, attempt }] };
 }
 
 function stopAll(state: ExecutorState, concerned: (attempt: Attempt) => boolean): Step {

@@ -1,12 +1,15 @@
 import { type Failure, type ItemFailure, type Range, limits } from '@das/contracts';
 
 /**
- * The result of a part. Each item of the part belongs to exactly one of `done`, `failures` and `unfinished`. All three are in item order.
+ * The result of a part. Each item of the part belongs to exactly one of `done`, `failures`, `unfinished` and `kept`. The lists are in
+ * item order.
  */
 export interface PartOutcome {
   readonly done: readonly Range[];
   readonly failures: readonly ItemFailure[];
   readonly unfinished: readonly Range[];
+  /** The items that the worker continues after the commit. */
+  readonly kept?: Range;
 }
 
 /**

@@ -107,6 +107,12 @@ export class Executor {
     this.#handle({ kind: 'finished', key });
   }
 
+  handleDivision(divided: Attempt['assignment'], report: AttemptReport, kept: Attempt['assignment'] | undefined): void {
+    const key = toAttemptKey(divided);
+    this.#report(key, divided, report);
+    this.#handle({ kind: 'divided', key, kept });
+  }
+
   /** Reports the end of an attempt. */
   end(key: AttemptKey, assignment: Attempt['assignment'], kind: 'committed' | 'returned', report: AttemptReport): void {
     if (!this.runs.delete(key)) return;
@@ -126,12 +132,14 @@ export class Executor {
     switch (effect.kind) {
       case 'prepare':
         if (spec === undefined) return;
-        this.runs.set(effect.attempt.key, new AttemptRun(this.cluster, this, spec, effect.attempt));
+        this.runs.set(effect.attempt.key, new AttemptRun(this.cluster, this, spec, effect.attempt.assignment));
         return;
       case 'start':
         this.cluster.watch.checkStart(this.process, effect.attempt.key);
         this.cluster.watch.checkLoad(this.process, this.#listRunning());
         return this.runs.get(effect.attempt.key)?.start(chooseWork(effect.attempt));
+      case 'continue':
+        return this.#continue(effect.divided, effect.attempt.key);
       case 'stop':
         return this.#stop(effect.attempt.key);
       case 'refuse':
@@ -148,6 +156,13 @@ export class Executor {
 
   #listRunning(): AttemptRun[] {
     return [...this.runs].flatMap(([key, run]) => (this.state.attempts.get(key)?.state === 'running' ? [run] : []));
+  }
+
+  #continue(divided: AttemptKey, key: AttemptKey): void {
+    const run = this.runs.get(divided);
+    this.runs.delete(divided);
+    if (run !== undefined) this.runs.set(key, run);
+    this.cluster.watch.checkStart(this.process, key);
   }
 
   #stop(key: AttemptKey): void {

@@ -1,5 +1,6 @@
 import type { ExecutorEvent, ExecutorState } from '@das/execution';
 import * as directed from './directed.js';
+import { keptAttemptHasEnded } from './directed-recall.js';
 import type { Mutant } from './mutant.js';
 import type { Mutation } from '../cluster/mutation.js';
 
@@ -44,6 +45,17 @@ export const executorMutants: Readonly<Record<string, Mutant>> = {
       },
     },
     directed: directed.endIsAskedAgain,
+  },
+  'the kept items of a divided part run next to their assigned attempt': {
+    mutation: changeInput((state, event) => [event.kind === 'divided' ? { ...state, ended: [] } : state, event]),
+    directed: keptAttemptHasEnded,
+  },
+  'the kept items of a divided part need no slot': {
+    mutation: changeInput((state, event) => [
+      state,
+      event.kind === 'divided' && event.kept ? { ...event, kept: { ...event.kept, slots: 0 } } : event,
+    ]),
+    seedsMax: 40,
   },
   'an executor ignores the end of a job': {
     mutation: {

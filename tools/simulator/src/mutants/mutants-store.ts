@@ -67,6 +67,12 @@ function withFacts<R>(job: MemoryJob | undefined, facts: Partial<JobFacts>, act:
 const hasEnded = (job: MemoryJob | undefined): boolean => job?.finishedAt !== undefined;
 
 export const storeMutants: Readonly<Record<string, Mutant>> = {
+  'the kept items of a commit count as done': {
+    mutation: replaceOperation('commitPart', (real, context, { kept, ...request }, raw) =>
+      real(context, { ...request, done: kept ? [...request.done, kept] : request.done }, raw),
+    ),
+    seedsMax: 40,
+  },
   'a save needs no current term': {
     mutation: replaceOperation('savePlan', (real, context, request, raw) =>
       real(context, { ...request, leaderRef: { ...request.leaderRef, term: context.data.term } }, raw),

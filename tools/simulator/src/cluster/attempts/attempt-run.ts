@@ -1,11 +1,13 @@
 import { type Assignment, type CommitRequest, type Failure, type JobSpec, Fault } from '@das/contracts';
 import {
-  type Attempt,
   type PartOutcome,
   type AttemptKey,
   type AttemptReport,
+  type CommitResult,
   countDoneItems,
   emptyReport,
+  findKeptAttempt,
+  toAttemptKey,
   toAttemptReport,
 } from '@das/execution';
 import type { Environment } from '../environment.js';
@@ -32,12 +34,15 @@ export interface Work {
   crash(): void;
   /** Returns the number of finished items. Steps do not report their progress. */
   countFinished?(): number;
+  /** Called when the kept items of a divided part have their attempt. */
+  continue?(): void;
 }
 
 /** The executor that runs an attempt. */
 interface AttemptOwner {
   readonly process: Process;
   handleWorkerEnd(key: AttemptKey): void;
+  handleDivision(divided: Assignment, report: AttemptReport, kept: Assignment | undefined): void;
   end(key: AttemptKey, assignment: Assignment, kind: 'committed' | 'returned', report: AttemptReport): void;
 }
 
@@ -52,7 +57,6 @@ export class AttemptRun {
   stopped = false;
   readonly plan: JobPlan;
   readonly run: string;
-  readonly assignment: Assignment;
   #startedMs: number | undefined;
   #work: Work | undefined;
   #hasFinished = false;
@@ -61,17 +65,21 @@ export class AttemptRun {
     readonly cluster: Environment,
     readonly executor: AttemptOwner,
     readonly spec: JobSpec,
-    private readonly attempt: Attempt,
+    /** After a recall, this is the attempt of the kept items. */
+    public assignment: Assignment,
   ) {
     this.plan = cluster.requirePlan(spec.job);
     this.run = cluster.createRunId();
-    this.assignment = attempt.assignment;
+  }
+
+  get #key(): AttemptKey {
+    return toAttemptKey(this.assignment);
   }
 
   start(Worker: new (run: AttemptRun) => Work): void {
     this.#startedMs = this.executor.process.readClock();
     if (isOnce(this.spec)) {
-      if (!this.cluster.claim(this.executor.process.name, this.attempt.key))
+      if (!this.cluster.claim(this.executor.process.name, this.#key))
         return this.failPart({ code: 'COMMAND_LOST', message: 'the attempt was claimed before' });
       this.cluster.onCommandStarted(this.spec.job);
     }
@@ -121,7 +129,7 @@ export class AttemptRun {
 
   /** Handles the result of the worker. Commits the output. If `staged` is set in the plan of the job, first stages the output. */
   handleResult({ outcome, output, sealed }: Worked): void {
-    this.#reportFinished();
+    if (outcome.kept === undefined) this.#reportFinished();
     const request: CommitRequest = {
       attempt: this.getRef(),
       node: this.executor.process.name,
@@ -130,6 +138,7 @@ export class AttemptRun {
       done: [...outcome.done],
       failures: [...outcome.failures],
       unfinished: [...outcome.unfinished],
+      kept: outcome.kept,
       busyMs: this.#measureBusyMs(),
       sealed,
       ...(this.assignment.mayEndJob === true ? { mayEndJob: true } : {}),
@@ -165,7 +174,7 @@ export class AttemptRun {
 
   giveBack(outcome: 'abandoned' | 'staleAttempt' | 'jobEnded'): void {
     this.stop();
-    this.executor.end(this.attempt.key, this.assignment, 'returned', { ...emptyReport, outcome });
+    this.executor.end(this.#key, this.assignment, 'returned', { ...emptyReport, outcome });
   }
 
   getRef(): CommitRequest['attempt'] {
@@ -174,17 +183,27 @@ export class AttemptRun {
   }
 
   #reportFinished(): void {
-    if (!this.#hasFinished) this.executor.handleWorkerEnd(this.attempt.key);
+    if (!this.#hasFinished) this.executor.handleWorkerEnd(this.#key);
     this.#hasFinished = true;
   }
 
   #commit(request: CommitRequest, raw: Uint8Array, items: number): void {
     const onReply = ({ reply }: StoreReply<Reply<'commitPart'>>): void => {
+      const result = { commit: { request, items }, reply };
+      if (request.kept !== undefined) return this.#onDivided(result);
       this.stop();
-      const report = toAttemptReport({ commit: { request, items }, reply });
-      this.executor.end(this.attempt.key, this.assignment, 'committed', report);
+      const report = toAttemptReport(result);
+      this.executor.end(this.#key, this.assignment, 'committed', report);
     };
     this.ask('commitPart', request, onReply, raw);
+  }
+
+  #onDivided(result: CommitResult): void {
+    const divided = this.assignment;
+    const kept = findKeptAttempt(divided, result);
+    this.assignment = kept ?? divided;
+    this.executor.handleDivision(divided, toAttemptReport(result), kept);
+    if (!this.stopped) this.#work?.continue?.();
   }
 
   #onRejected(fault: Fault): void {

@@ -1,5 +1,13 @@
 import { type ItemFailure, limits } from '@das/contracts';
-import { MapRows, PairRows, toCrashOutcome, divideRest, toPartOutcome } from '@das/execution';
+import {
+  MapRows,
+  PairRows,
+  blockedMs,
+  toCrashOutcome,
+  divideRest,
+  toPartOutcome,
+  toRecallOutcome,
+} from '@das/execution';
 import type { AttemptRun, Output, Work } from './attempt-run.js';
 import {
   chooseBucket,
@@ -18,9 +26,17 @@ const crashed = { code: 'ITEM_CRASHED', message: 'the worker process was killed 
 /** A worker that runs the items of a map part. */
 export class MapWork implements Work {
   readonly #texts: string[] = [];
+  /** The first item that the worker has received. After a recall, the part begins later. */
+  readonly #first: number;
+  /** For each item that the worker will run, the time from the start of the worker to the end of the item (ms). */
+  readonly #endsMs: number[] = [];
   #beganMs: number | undefined;
+  /** Set while the part is being divided. The end of the worker waits for the division. */
+  #afterDivision: (() => void) | undefined;
 
-  constructor(private readonly run: AttemptRun) {}
+  constructor(private readonly run: AttemptRun) {
+    this.#first = run.assignment.from;
+  }
 
   start(): void {
     const { spec, assignment } = this.run;
@@ -32,16 +48,21 @@ export class MapWork implements Work {
 
   countFinished(): number {
     if (this.#beganMs === undefined) return 0;
-    const { assignment, plan, executor } = this.run;
-    const done = Math.floor((executor.process.readClock() - this.#beganMs) / plan.msPerItem);
-    return Math.min(Math.max(done, 0), assignment.to - assignment.from);
+    const ranMs = this.run.executor.process.readClock() - this.#beganMs;
+    return Math.max(0, this.#first + this.#endsMs.filter((ms) => ms <= ranMs).length - this.run.assignment.from);
+  }
+
+  continue(): void {
+    const end = this.#afterDivision;
+    this.#afterDivision = undefined;
+    end?.();
   }
 
   /** Crashes the worker at its current item. */
   crash(): void {
     if (this.#beganMs === undefined) return;
     const { from, to } = this.run.assignment;
-    this.#end(Math.min(from + this.countFinished(), to - 1), true);
+    if (this.#afterDivision === undefined) this.#end(Math.min(from + this.countFinished(), to - 1), true);
   }
 
   #read(from: number): void {
@@ -57,25 +78,36 @@ export class MapWork implements Work {
 
   #work(): void {
     const { assignment, plan } = this.run;
-    const { from, to, tries } = assignment;
+    const { from, to, tries, timeSlice } = assignment;
+    const runMs = timeSlice?.runMs ?? Number.POSITIVE_INFINITY;
     this.#beganMs = this.run.executor.process.readClock();
-    const stop = Math.min(to, from + this.#countSliceItems());
-    let until = from;
-    while (until < stop && (plan.crashes.get(until) ?? 0) <= tries) until += 1;
-    this.run.runAfter((until - from) * plan.msPerItem, () => this.#end(until, until < stop));
+    let [until, ms] = [from, 0];
+    const mayStart = (): boolean => until < to && ms < runMs;
+    for (; mayStart() && (plan.crashes.get(until) ?? 0) <= tries; until += 1)
+      this.#endsMs.push((ms += plan.msPerItem + (plan.delaysMs?.get(until) ?? 0)));
+    this.run.runAfter(ms, () => this.#end(until, mayStart()));
+    const recallMs = Math.max(runMs, (this.#endsMs.at(-2) ?? 0) + blockedMs);
+    if (recallMs < ms) this.run.runAfter(recallMs, () => this.#recall(until - 1, recallMs));
   }
 
-  /** Returns how many items the worker runs before its time slice ends. It always runs at least one. */
-  #countSliceItems(): number {
-    const { assignment, plan } = this.run;
-    return assignment.timeSlice === undefined
-      ? Number.POSITIVE_INFINITY
-      : Math.max(1, Math.ceil(assignment.timeSlice.runMs / plan.msPerItem));
+  /** Divides the part, because `item` blocks it after the time slice. */
+  #recall(item: number, ranMs: number): void {
+    if (this.#beganMs === undefined) return;
+    const { assignment } = this.run;
+    const { failures, output, end } = this.#createResults(item);
+    const outcome = toRecallOutcome(assignment, { from: item, to: item + 1 }, failures);
+    if (outcome === undefined || end < item || failures.length >= limits.fullFailuresMax) return;
+    this.#afterDivision = () => undefined;
+    this.run.handleResult({
+      outcome: divideRest(outcome, assignment, ranMs, assignment.timeSlice?.partMs ?? ranMs),
+      output,
+    });
   }
 
   /** Reports the results of the items below `upTo`. If the worker has crashed, it was running the item `upTo` at that time. */
   #end(upTo: number, hasCrashed: boolean): void {
     if (this.#beganMs === undefined) return;
+    if (this.#afterDivision !== undefined) return void (this.#afterDivision = () => this.#end(upTo, hasCrashed));
     const busyMs = this.run.executor.process.readClock() - this.#beganMs;
     this.#beganMs = undefined;
     const { assignment } = this.run;
@@ -101,7 +133,7 @@ export class MapWork implements Work {
     const failures: ItemFailure[] = [];
     let item = from;
     for (; item < upTo && failures.length < limits.fullFailuresMax; item += 1) {
-      const text = this.#texts[item - from] ?? '';
+      const text = this.#texts[item - this.#first] ?? '';
       if ((plan.raises.get(item) ?? 0) > tries) {
         failures.push(createFailure(item));
         rows.skip();

@@ -2,9 +2,9 @@ import type { Assignment, JobSpec } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
 import type { EffectiveLimits, PooledWorker } from '@das/workers';
 import type { Commit } from '@das/execution';
-import { OutputFilesError } from '../files/collect-files.js';
-import { type DiscardReason, formatDiscarded } from '../files/discarded-files.js';
-import type { AttemptContext } from './attempt-context.js';
+import { OutputFilesError } from '../../files/collect-files.js';
+import { type DiscardReason, formatDiscarded } from '../../files/discarded-files.js';
+import type { AttemptContext } from '../attempt-context.js';
 import type { PartRun } from './part-run.js';
 
 /** Stores the files that the script has written in one part, and reports files that are not returned. */

@@ -12,8 +12,9 @@ import {
   createTimeoutFailure,
 } from '@das/workers';
 import { MapRows, PairRows, type Rows, StepRows } from '@das/execution';
-import { Output, RefusedError } from '../output/output.js';
-import { PartCommits, type PartContext } from './part-commits.js';
+import { Output, RefusedError } from '../../output/output.js';
+import { PartCommits } from './part-commits.js';
+import type { PartContext } from './part-context.js';
 
 /** Receives the output of a worker for one part. */
 export class PartRun extends PartCommits implements WorkSink {
@@ -29,6 +30,7 @@ export class PartRun extends PartCommits implements WorkSink {
 
   addResults(items: number, lines: Uint8Array): void | Promise<void> {
     if (!(this.#rows instanceof MapRows)) throw new TypeError('results of a part that has none');
+    if (this.next + items > this.part.to) return rejectSurplus();
     const accepted = this.limit.acceptLines(items, lines);
     if (accepted.items === 0) return;
     this.#rows.add(accepted.items, lines.subarray(0, accepted.bytes));
@@ -38,6 +40,7 @@ export class PartRun extends PartCommits implements WorkSink {
 
   addPairs(items: number, buckets: ReadonlyArray<{ bucket: number; lines: Uint8Array }>): void | Promise<void> {
     if (!(this.#rows instanceof PairRows)) throw new TypeError('pairs of a part that has none');
+    if (this.next + items > this.part.to) return rejectSurplus();
     if (!this.limit.accept(buckets.reduce((sum, { lines }) => sum + lines.length, 0))) return;
     this.#rows.add(items, buckets);
     this.#advance(this.next + items);
@@ -46,6 +49,7 @@ export class PartRun extends PartCommits implements WorkSink {
 
   addFailure(item: number, failure: ScriptFailure): void | Promise<void> {
     if (this.#rows instanceof StepRows) throw new TypeError('a failed item of a part that has none');
+    if (item >= this.part.to) return rejectSurplus();
     if (this.limit.over) return;
     this.#rows.skip();
     this.#advance(item + 1);
@@ -67,7 +71,9 @@ export class PartRun extends PartCommits implements WorkSink {
 
   /** Stores the failure of an item. Adds a reason that the worker cannot see, such as a limit of its cgroup. */
   async #addExplained(item: number, failure: ScriptFailure): Promise<void> {
+    this.isExplaining = true;
     const limitHits = await this.context.readLimitHits();
+    this.isExplaining = false;
     const explained = explainFailure(item, failure, limitHits, this.context.bounds.words);
     const wasKilled = limitHits.memory || failure.retry === 'memory';
     this.failures.push({ ...this.withOrigin(this.withMemoryRetry(explained, wasKilled)), item });
@@ -111,6 +117,9 @@ export class PartRun extends PartCommits implements WorkSink {
     return this.context.objects.ask(call);
   }
 }
+
+/** Ends the run, which returns the attempt. The items beyond a kept part belong to other parts, so their output must not be stored. */
+const rejectSurplus = (): Promise<never> => Promise.reject(new Error('the worker has run items that were recalled'));
 
 /** Returns the collector for the output of a part. */
 function createRows(spec: JobSpec, { kind, from }: Assignment): MapRows | PairRows | StepRows {

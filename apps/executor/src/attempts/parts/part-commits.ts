@@ -1,4 +1,3 @@
-import type { StoreClient } from '@das/store-client';
 import {
   type Assignment,
   type CommitRequest,
@@ -7,12 +6,10 @@ import {
   type ItemFailure,
   type JobSpec,
   type Range,
-  type SandboxMode,
   limits,
   restartSplit,
 } from '@das/contracts';
 import {
-  type EffectiveLimits,
   type ExitCause,
   type LimitKind,
   type RunResult,
@@ -31,66 +28,17 @@ import {
   countDoneItems,
   divideRest,
   toPartOutcome,
+  toRecallOutcome,
   createFatalCommit,
 } from '@das/execution';
-import { type NodeId, assertNever } from '@das/kernel';
-import type { AttemptLocks } from './attempt-locks.js';
-import type { OutputFilesError } from '../files/collect-files.js';
-import type { ScriptObjects } from '../files/script-objects.js';
-import type { CommandRun } from '../commands/command-run.js';
-import { createCommandFailure, createLostFailure } from '../commands/command-failures.js';
-import type { OutputBudget } from '../output/output-budget.js';
-import { RefusedError } from '../output/output.js';
-import { OutputLimit } from '../output/output-limit.js';
-import type { StartPermits } from '../rate/start-times.js';
-import { createRefusalFailure } from '../store/store-faults.js';
-import { withWiderRetry } from './job-limits.js';
-import type { StopReason } from './worker-stopper.js';
-
-export interface PartContext {
-  readonly node: NodeId;
-  /**
-   * ID of this run. After a restart of the service, the same attempt can run again, and the store must not mix the output of the two runs.
-   */
-  readonly run: string;
-  /** The sandbox mode of the worker. */
-  readonly sandbox: SandboxMode;
-  readonly store: StoreClient;
-  readonly ledger: OutputBudget;
-  readonly locks: AttemptLocks;
-  readonly objects: ScriptObjects;
-  readonly starts: StartPermits;
-  readonly bounds: EffectiveLimits;
-  /** True if the worker can be killed because other workers use the memory of the node. */
-  readonly competesForMemory: boolean;
-  readonly hasAllSlots: boolean;
-  /** Returns which cgroup limits the worker has hit since the last call. */
-  readonly readLimitHits: () => Promise<{ readonly memory: boolean; readonly processes: boolean }>;
-  /** Stops the worker. Called when the part has reached a limit. */
-  readonly onLimitReached: (limit: LimitKind) => void;
-  /** Called when all items before `item` are finished. */
-  readonly onFinished: (item: number) => void;
-  /** Returns the name of an item if the items are files. */
-  readonly findFileName: (item: number) => string | undefined;
-  readonly signal: AbortSignal;
-  /** Set if the part is a command that runs once. */
-  readonly command: CommandRun | undefined;
-  /** Hides the values of the job's variables. */
-  readonly hideSecrets: <F extends Failure>(failure: F) => F;
-}
-interface RunDetails {
-  readonly busyMs: number;
-  /** The item that the worker processed last. */
-  readonly item: number | undefined;
-  /** Set if the worker runs several items at once: the end of the items that it has started. */
-  readonly startedUpTo: number | undefined;
-  /** Set if the executor stopped the worker. */
-  readonly reason: StopReason | undefined;
-  /** True if the part received only some of its items, because the files of the items are too large. */
-  readonly isCut: boolean;
-  /** True if the kernel killed a process of the worker because the worker had reached its memory limit. */
-  readonly memory: boolean;
-}
+import { assertNever } from '@das/kernel';
+import type { OutputFilesError } from '../../files/collect-files.js';
+import { createCommandFailure, createLostFailure } from '../../commands/command-failures.js';
+import { RefusedError } from '../../output/output.js';
+import { OutputLimit } from '../../output/output-limit.js';
+import { createRefusalFailure } from '../../store/store-faults.js';
+import { withWiderRetry } from '../job-limits.js';
+import type { PartContext, RunDetails } from './part-context.js';
 
 /** Maximum number of items that a worker may have started and not reported. A commit can name each of them. */
 export const startedItemsMax = 900;
@@ -100,6 +48,8 @@ export abstract class PartCommits {
   protected readonly failures: ItemFailure[] = [];
   /** The first item whose result has not been received. */
   protected next: number;
+  /** True while an item before `next` has failed, but is not in `failures` yet. */
+  protected isExplaining = false;
   protected readonly limit: OutputLimit;
 
   constructor(
@@ -136,6 +86,20 @@ export abstract class PartCommits {
       default:
         return assertNever(end);
     }
+  }
+
+  /**
+   * Returns the commit that divides this part while its worker continues the items before `begunUpTo`, or undefined if it cannot be divided
+   * now. `busyMs` is the time of the finished items. `ranMs` also includes the running ones.
+   */
+  toRecallCommit(begunUpTo: number, busyMs: number, ranMs: number): Commit | undefined {
+    const { timeSlice } = this.part;
+    const outcome = toRecallOutcome(this.part, { from: this.next, to: begunUpTo }, this.failures);
+    if (outcome === undefined || timeSlice === undefined || this.limit.over || this.isExplaining) return undefined;
+    return this.#commit(
+      divideRest(outcome, this.part, ranMs, timeSlice.partMs, this.spec.options.itemsPerSlot),
+      busyMs,
+    );
   }
 
   /** Fails the whole part without a retry, because the script would fail on every node. */
@@ -234,6 +198,8 @@ export abstract class PartCommits {
   }
 
   #toMapOutcome(range: Range, { busyMs, isCut }: RunDetails): PartOutcome {
+    if (this.context.isKept === true && this.next === range.from)
+      throw new Error('the worker did not run the items that it had kept');
     const outcome = toPartOutcome(range, this.next, this.failures);
     const { timeSlice } = this.part;
     const { itemsPerSlot } = this.spec.options;
@@ -276,6 +242,7 @@ export abstract class PartCommits {
         return i < limits.fullFailuresMax ? named : shorten(named);
       }),
       unfinished: [...outcome.unfinished],
+      ...(outcome.kept && { kept: outcome.kept }),
       busyMs,
       ...(this.context.locks.isUsed && { usesLocks: true }),
       ...(this.part.mayEndJob === true ? { mayEndJob: true } : {}),

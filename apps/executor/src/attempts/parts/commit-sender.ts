@@ -2,11 +2,11 @@ import { type Assignment, type CommitReply, type Fault, type JobSpec, commitPart
 import { waitUnlessStopped } from '@das/store-client';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
 import type { Commit, CommitResult } from '@das/execution';
-import type { CommandRun } from '../commands/command-run.js';
-import type { Output } from '../output/output.js';
-import type { PendingCommit } from '../output/pending-commit.js';
-import { isPermanent } from '../store/store-faults.js';
-import type { AttemptContext } from './attempt-context.js';
+import type { CommandRun } from '../../commands/command-run.js';
+import type { Output } from '../../output/output.js';
+import type { PendingCommit } from '../../output/pending-commit.js';
+import { isPermanent } from '../../store/store-faults.js';
+import type { AttemptContext } from '../attempt-context.js';
 
 /**
  * Time to wait for the store's reply to a commit (ms). After this time, the commit is added to the output spool, which writes it to disk if

@@ -1,0 +1,68 @@
+import type { Assignment, Fault, JobSpec } from '@das/contracts';
+import { type AttemptPhase, type Commit, PhaseTimer } from '@das/execution';
+import type { PooledWorker } from '@das/workers';
+import type { AttemptContext } from '../attempt-context.js';
+import { AttemptLocks } from '../attempt-locks.js';
+import { CommitSender } from './commit-sender.js';
+import type { PartContext } from './part-context.js';
+import { PartFiles } from './part-files.js';
+import { PartRun } from './part-run.js';
+
+/** The properties of a run that stay the same if its part is divided. */
+export interface RunContext extends Omit<PartContext, 'locks'> {
+  /** Aborted when the worker no longer waits for replies. */
+  readonly inputSignal: AbortSignal;
+}
+
+/** The state that belongs to one attempt in the store: its output, locks, durations and commit. */
+export class PartAttempt {
+  readonly part: PartRun;
+  readonly locks: AttemptLocks;
+  readonly sender: CommitSender;
+  slot = 0;
+  /** The time at which the worker began the first item. */
+  beganMs = 0;
+  readonly #phases: PhaseTimer;
+
+  constructor(
+    private readonly context: AttemptContext,
+    private readonly spec: JobSpec,
+    readonly assignment: Assignment,
+    private readonly run: RunContext,
+  ) {
+    const { command, signal } = run;
+    this.#phases = new PhaseTimer(context.clock.monotonic());
+    this.locks = new AttemptLocks(context.locks, context.node, assignment, run.inputSignal);
+    this.part = new PartRun(spec, assignment, { ...run, locks: this.locks });
+    const reject = (fault: Fault): Commit => this.addTiming(this.part.toRefusalCommit(fault));
+    this.sender = new CommitSender(context, { spec, assignment, output: this.part.output, command, signal, reject });
+  }
+
+  /** Returns the attempt of the kept items. It runs in the same slot. */
+  continueWith(kept: Assignment, beganMs: number): PartAttempt {
+    const next = new PartAttempt(this.context, this.spec, kept, { ...this.run, isKept: true });
+    next.slot = this.slot;
+    next.beganMs = beganMs;
+    next.enter('run');
+    return next;
+  }
+
+  /** Begins the next phase. Without `phase`, ends the measurement. */
+  enter(phase?: AttemptPhase): void {
+    this.#phases.enter(phase, this.context.clock.monotonic());
+  }
+
+  /** Ends the measurement of the phases, and adds their durations to the commit. */
+  addTiming(commit: Commit): Commit {
+    this.enter();
+    const timing = { slot: this.slot, phases: this.#phases.read() };
+    return { ...commit, request: { ...commit.request, timing } };
+  }
+
+  /** Adds the files of the finished items to the output, see {@link PartFiles.complete}. */
+  addFiles(commit: Commit, worker: PooledWorker, left?: string): Promise<Commit> {
+    const { bounds, signal } = this.run;
+    const files = new PartFiles(this.context, this.spec, this.assignment, this.part, bounds, signal);
+    return files.complete(commit, worker, left);
+  }
+}

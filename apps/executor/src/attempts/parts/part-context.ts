@@ -1,0 +1,60 @@
+import type { Failure, SandboxMode } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { StoreClient } from '@das/store-client';
+import type { EffectiveLimits, LimitKind } from '@das/workers';
+import type { CommandRun } from '../../commands/command-run.js';
+import type { ScriptObjects } from '../../files/script-objects.js';
+import type { OutputBudget } from '../../output/output-budget.js';
+import type { StartPermits } from '../../rate/start-times.js';
+import type { AttemptLocks } from '../attempt-locks.js';
+import type { StopReason } from '../worker-stopper.js';
+
+/** The dependencies of the output and the commit of a part. */
+export interface PartContext {
+  readonly node: NodeId;
+  /**
+   * ID of this run. After a restart of the service, the same attempt can run again, and the store must not mix the output of the two runs.
+   */
+  readonly run: string;
+  /** The sandbox mode of the worker. */
+  readonly sandbox: SandboxMode;
+  readonly store: StoreClient;
+  readonly ledger: OutputBudget;
+  readonly locks: AttemptLocks;
+  readonly objects: ScriptObjects;
+  readonly starts: StartPermits;
+  readonly bounds: EffectiveLimits;
+  /** True if the worker can be killed because other workers use the memory of the node. */
+  readonly competesForMemory: boolean;
+  readonly hasAllSlots: boolean;
+  /** True if the part contains the kept items of a divided part. The worker still knows the range of the divided part. */
+  readonly isKept?: boolean;
+  /** Returns which cgroup limits the worker has hit since the last call. */
+  readonly readLimitHits: () => Promise<{ readonly memory: boolean; readonly processes: boolean }>;
+  /** Stops the worker. Called when the part has reached a limit. */
+  readonly onLimitReached: (limit: LimitKind) => void;
+  /** Called when all items before `item` are finished. */
+  readonly onFinished: (item: number) => void;
+  /** Returns the name of an item if the items are files. */
+  readonly findFileName: (item: number) => string | undefined;
+  readonly signal: AbortSignal;
+  /** Set if the part is a command that runs once. */
+  readonly command: CommandRun | undefined;
+  /** Hides the values of the job's variables. */
+  readonly hideSecrets: <F extends Failure>(failure: F) => F;
+}
+
+/** What the executor knows about the end of a run. */
+export interface RunDetails {
+  readonly busyMs: number;
+  /** The item that the worker processed last. */
+  readonly item: number | undefined;
+  /** Set if the worker runs several items at once: the end of the items that it has started. */
+  readonly startedUpTo: number | undefined;
+  /** Set if the executor stopped the worker. */
+  readonly reason: StopReason | undefined;
+  /** True if the part received only some of its items, because the files of the items are too large. */
+  readonly isCut: boolean;
+  /** True if the kernel killed a process of the worker because the worker had reached its memory limit. */
+  readonly memory: boolean;
+}

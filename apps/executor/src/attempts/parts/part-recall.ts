@@ -1,0 +1,80 @@
+import type { Assignment } from '@das/contracts';
+import { type Commit, type CommitResult, findKeptAttempt } from '@das/execution';
+import type { Clock } from '@das/kernel';
+import { StoppedError } from '@das/store-client';
+import type { PooledWorker, RunResult, Work, WorkSink } from '@das/workers';
+import type { PartAttempt } from './part-attempt.js';
+import type { PartRun } from './part-run.js';
+import { type Blockage, watchSlice } from './slice-watch.js';
+
+/** Receives the reply to a commit that divides a running part. Without `kept`, no attempt continues, and the run must be stopped. */
+export type DivisionListener = (divided: Assignment, result: CommitResult, kept: Assignment | undefined) => void;
+
+/** Runs the work of a part, and divides the part if an item blocks it. The worker does not notice that its attempt changes. */
+export class PartRecall {
+  /** Set from the start of a division until the kept items have their attempt. Stays set if the division fails. */
+  #dividing: Promise<void> | undefined;
+
+  constructor(
+    /** The attempt to which the output of the worker belongs now. */
+    public current: PartAttempt,
+    private readonly clock: Clock,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  get isDividing(): boolean {
+    return this.#dividing !== undefined;
+  }
+
+  /** Resolves when the worker has finished, and no division is in progress. Also rejects with the errors of a dividing commit. */
+  async run(worker: PooledWorker, work: Work, onDivided: DivisionListener): Promise<RunResult> {
+    const { timeSlice, from, to } = this.current.assignment;
+    if (timeSlice === undefined || to - from === 1) return worker.runtime.run(work, this.current.part);
+    const cancel = watchSlice(worker.runtime, this.clock, timeSlice.runMs, (blockage) =>
+      this.#onBlocked(worker, blockage, onDivided),
+    );
+    const end = await worker.runtime.run(work, this.#createSink()).finally(cancel);
+    await this.#dividing;
+    return end;
+  }
+
+  #onBlocked(worker: PooledWorker, { begunUpTo, sinceMs }: Blockage, onDivided: DivisionListener): void {
+    const { part, locks, beganMs } = this.current;
+    // The locks of an attempt end with its commit, although the item that holds them would continue.
+    if (this.isDividing || locks.isUsed) return;
+    const commit = part.toRecallCommit(begunUpTo, Math.max(0, sinceMs - beganMs), this.clock.monotonic() - beganMs);
+    if (commit === undefined) return;
+    this.#dividing = this.#divide(commit, worker, sinceMs, onDivided);
+    this.#dividing.catch(() => worker.kill());
+  }
+
+  async #divide(commit: Commit, worker: PooledWorker, sinceMs: number, onDivided: DivisionListener): Promise<void> {
+    const divided = this.current;
+    const result = await divided.sender.send(divided.addTiming(await divided.addFiles(commit, worker)));
+    if (this.signal.aborted) throw new StoppedError();
+    const kept = findKeptAttempt(divided.assignment, result);
+    if (kept !== undefined) {
+      this.current = divided.continueWith(kept, sinceMs);
+      this.#dividing = undefined;
+    }
+    onDivided(divided.assignment, result, kept);
+    if (kept === undefined) throw new StoppedError();
+  }
+
+  /** Returns a sink that passes everything to the current attempt. During a division, the worker waits until the next attempt exists. */
+  #createSink(): WorkSink {
+    const pass = <T>(call: (part: PartRun) => T | Promise<T>): T | Promise<T> =>
+      this.#dividing === undefined ? call(this.current.part) : this.#dividing.then(() => call(this.current.part));
+    return {
+      addResults: (items, lines) => pass((part) => part.addResults(items, lines)),
+      addPairs: (items, buckets) => pass((part) => part.addPairs(items, buckets)),
+      addFailure: (item, failure) => pass((part) => part.addFailure(item, failure)),
+      lock: async (call) => pass((part) => part.lock(call)),
+      addLines: (lines) => this.current.part.addLines(lines),
+      addBlock: (head, lines) => this.current.part.addBlock(head, lines),
+      waitForStart: () => this.current.part.waitForStart(),
+      addBytes: (bytes) => this.current.part.addBytes(bytes),
+      requestObject: (call) => this.current.part.requestObject(call),
+    };
+  }
+}
