@@ -211,6 +211,46 @@ describe('the executor over NATS', () => {
     });
   });
 
+  describe('a part that an item blocks after its time slice', () => {
+    /** Assigns the items 0 to 99, and waits for the first commit. In all scripts, item 1 ends only after `open`. */
+    async function block(code: (gate: string) => string, more: Partial<JobSpec> = {}, options = {}) {
+      const gate = join(gates, `recall-${jobs}`);
+      const spec = { ...createSpec(code(gate), { options }), ...more };
+      await send(spec, [{ ...toAssignment(spec, { to: 100 }), timeSlice: { runMs: 1_000, partMs: 1_000 } }]);
+      return { job: spec.job, open: () => writeFile(gate, ''), first: await waitForCommit(spec.job) };
+    }
+    const python = (gate: string): string =>
+      `import os, time\ndef map(n):\n    while n == 1 and not os.path.exists('${gate}'): time.sleep(0.01)\n    return n\n`;
+    const javascript = (gate: string): string => `import { existsSync } from 'node:fs';
+      export async function map(n) {
+        while (n === 1 && !existsSync('${gate}')) await new Promise((wake) => setTimeout(wake, 10));
+        return n;
+      }`;
+    const shell = (gate: string): string => `while [ {} = 1 -a ! -e ${gate} ]; do sleep 0.05; done; echo {}`;
+    const command = { run: 'shell', once: false, perItem: true, items: 'text', results: 'json' } as const;
+
+    it.each([
+      ['Python', python, {}, {}, 2],
+      ['JavaScript', javascript, { language: 'javascript', filename: 'job.mjs' }, {}, 2],
+      ['a command', shell, { language: 'command', command }, {}, 2],
+      ['several items per slot', python, {}, { itemsPerSlot: 2 }, 17],
+    ] as const)('is divided, and the item continues: %s', async (_, code, more, options, to) => {
+      let blocked = await block(code, more, options);
+      // On a busy machine, the slice can end before the worker has started the expected items.
+      for (; blocked.first.kept?.to !== to; blocked = await block(code, more, options)) await blocked.open();
+      const { job, open, first } = blocked;
+      expect(first).toMatchObject({ done: [{ from: 0, to: 1 }], kept: { from: 1, to } });
+      expect([getOutput(first), first.unfinished[0]?.from, first.unfinished.at(-1)?.to]).toEqual(['0\n', to, 100]);
+      const part = `map:1-${to}`;
+      expect((await waitForEnd(job)).children).toMatchObject([{ part }]);
+      await heartbeats.first(({ attempts }) => attempts.some((one) => one.job === job && one.part === part));
+      await open();
+      const second = await waitForCommit(job, part);
+      expect(second).toMatchObject({ done: [{ from: 1, to }], unfinished: [] });
+      expect(getOutput(second)).toBe(Array.from({ length: to - 1 }, (_, i) => `${i + 1}\n`).join(''));
+    });
+  });
+
   describe('a lock', () => {
     const locking = 'import das\ndef map(item):\n    with das.lock("stock") as lock: return lock.fence\n';
     const holder = (job: string) => ({ kind: 'attempt', job, generation: 1, part: 'map:0-1', attempt: 1, node });

@@ -24,6 +24,8 @@ import {
   restartSplit,
   sealObject,
   stageOutput,
+  type OpenPart,
+  formatPartId,
 } from '@das/contracts';
 import type { TypedReply, ServiceBus } from '@das/messaging';
 import { EventRecorder } from './event-recorder.js';
@@ -160,7 +162,7 @@ export class FakeStore {
       const staged = this.#staged.get(JSON.stringify([request.attempt, request.runId])) ?? [];
       this.commits.add({ ...request, output: [...staged, ...splitRows(request.rows, raw)] });
       const failed = request.fatal === undefined || !this.takesFatal ? [] : [request.fatal];
-      return { outcome: this.outcome, children: [], failed };
+      return { outcome: this.outcome, children: this.outcome === 'committed' ? listKept(request) : [], failed };
     });
     await handle(acquireLock, () => this.lock());
     await handle(releaseLock, (request) => {
@@ -206,4 +208,10 @@ export class FakeStore {
 function splitRows(rows: readonly OutputRow[], raw: Uint8Array): Array<OutputRow & { text: string }> {
   let at = 0;
   return rows.map((row) => ({ ...row, text: Buffer.from(raw.subarray(at, (at += row.bytes))).toString() }));
+}
+
+function listKept({ kept, node }: CommitRequest): OpenPart[] {
+  if (kept === undefined) return [];
+  const attempts = { state: 'assigned' as const, lastAttempt: 1, live: [{ attempt: 1, node }] };
+  return [{ part: formatPartId('map', kept.from, kept.to, 0), kind: 'map', ...kept, tries: 0, ...attempts }];
 }

@@ -34,6 +34,15 @@ describe.each([
   });
 });
 
+it.each([
+  ['python', 'import time\ndef map(n):\n    if n >= 700: time.sleep(0.06)\n    return n'],
+  ['javascript', 'export const map = (n) => (n < 700 ? n : new Promise((end) => setTimeout(end, 60, n)));'],
+] as const)('a %s worker starts no item after its time slice, even after many quick items', async (language, text) => {
+  const { received } = await runPart(await load(language, text), mapRange(0, 720, 0, 50));
+  expect(received).toBeGreaterThan(0);
+  expect(received).toBeLessThanOrEqual(701);
+});
+
 /*
  * The scripts have the same behavior. The items 0 to 2 end in reverse order, each after the next one, so they must run at once. Item 3
  * succeeds only after one of them has ended. Item 4 fails, item 5 never ends, item 7 crashes, and the items from 100 on fail.
