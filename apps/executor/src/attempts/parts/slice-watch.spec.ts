@@ -9,30 +9,30 @@ function watch() {
   const worker = { readPosition: () => position, waitsForUs: false };
   let begunUpTo: number | undefined;
   watchSlice(worker, clock, 1_000, (blockage) => (begunUpTo = blockage.begunUpTo));
-  return async (ms: number, moved: Partial<typeof position> = {}, waitsForUs = false) => {
+  return (ms: number, moved: Partial<typeof position> = {}, waitsForUs = false) => {
     position = { ...position, ...moved };
     worker.waitsForUs = waitsForUs;
-    await clock.advance(ms);
+    clock.advance(ms);
     return begunUpTo;
   };
 }
 
-it('counts the slice from the time at which the worker has begun it', async () => {
+it('counts the slice from the time at which the worker has begun it', () => {
   const pass = watch();
-  expect(await pass(5_000)).toBeUndefined();
-  expect(await pass(1_000, { counter: 8 })).toBeUndefined();
-  expect(await pass(100)).toBe(1);
+  expect(pass(5_000)).toBeUndefined();
+  expect(pass(1_000, { counter: 8 })).toBeUndefined();
+  expect(pass(100)).toBe(1);
 });
 
-it('waits until one item has blocked the worker for some time', async () => {
+it('waits until one item has blocked the worker for some time', () => {
   const pass = watch();
-  await pass(1_000, { counter: 8 });
-  expect(await pass(400, { item: 5 })).toBeUndefined();
-  expect(await pass(100)).toBe(6);
+  pass(1_000, { counter: 8 });
+  expect(pass(400, { item: 5 })).toBeUndefined();
+  expect(pass(100)).toBe(6);
 });
 
-it('waits while a worker with several items can still get input or a permit', async () => {
+it('waits while a worker with several items can still get input or a permit', () => {
   const pass = watch();
-  expect(await pass(5_000, { counter: 8, startedUpTo: 3 }, true)).toBeUndefined();
-  expect(await pass(500, { startedUpTo: 4 })).toBe(4);
+  expect(pass(5_000, { counter: 8, startedUpTo: 3 }, true)).toBeUndefined();
+  expect(pass(500, { startedUpTo: 4 })).toBe(4);
 });
