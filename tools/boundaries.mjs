@@ -80,7 +80,7 @@ export const projects = {
  */
 export const page = {
   project: 'apps/dashboard',
-  npm: ['react', 'react-dom', '@tanstack/*', 'ansi-sequence-parser', '@codemirror/*', '@lezer/highlight'],
+  npm: ['react', 'react-dom', '@tanstack/*', 'ansi-sequence-parser', '@codemirror/*', '@lezer/highlight', 'fflate'],
 };
 
 /** Additional imports that tests may use: test fixtures, and the libraries whose contract suites they run. */

@@ -1,6 +1,7 @@
+import { readFile } from 'node:fs/promises';
 import { api } from '@das/contracts';
 import type { Browser, Page } from 'playwright-core';
-import { activate, describePage, findViolations, signIn, startBrowser, tabTo } from './browser.js';
+import { activate, checkState, describePage, findViolations, signIn, startBrowser, tabTo } from './browser.js';
 import { clusterForTests, script, until } from './harness.js';
 import { type Proxy, interrupt, readLog, startProxy } from './page-probe.mjs';
 
@@ -8,6 +9,15 @@ import { type Proxy, interrupt, readLog, startProxy } from './page-probe.mjs';
 const firstPageBytesMax = 350_000;
 const chatty = 'import time\ndef map(n):\n    print("line", n)\n    time.sleep(0.03)\n';
 const broken = 'def map(n):\n    if n == 4: raise ValueError("no four")\n    return n\n';
+const writer = `import base64, os
+def map(n):
+    run = '<script>document.title = "ran"</script>'
+    os.mkdir("d")
+    open("a.gif", "wb").write(base64.b64decode("R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7"))
+    open("b.svg", "w").write(f'<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9">{run}</svg>')
+    open("c.html", "w").write(run)
+    open("d/%2e #?é.txt", "w").write(str(n))
+`;
 
 describePage('the web page below a path of a proxy', () => {
   let browser: Browser;
@@ -162,6 +172,56 @@ describePage('the web page below a path of a proxy', () => {
     await page.getByText('101+5.5').waitFor();
   });
 
+  it('sends included files, and the files that the columns of a table name', async () => {
+    const add = async (group: string, name: string, text: string): Promise<void> => {
+      const chooser = page.waitForEvent('filechooser');
+      await page.getByRole('group', { name: group }).getByRole('button', { name: 'Add files' }).click();
+      await (await chooser).setFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });
+    };
+    await type('def map(row):\n    return open("réf.txt").read() + open(row["data"]).read()\n');
+    await page.getByRole('textbox', { name: 'Lines' }).fill('id,data\n1,./a.bin');
+    await page.getByRole('combobox', { name: 'First row' }).selectOption('header');
+    await page.locator('summary', { hasText: 'Input' }).click();
+    await page.getByLabel('--file-columns').fill('data');
+    await add('Included files', 'réf.txt', 'shared+');
+    await page.getByRole('button', { name: 'Try 10 items' }).click();
+    await page.getByText('names "./a.bin", but no file with this path was sent').waitFor();
+    await add('Files that the table names', 'a.bin', 'own');
+    await page.getByRole('button', { name: 'Try 10 items' }).click();
+    await page.getByText('shared+own').waitFor();
+  });
+
+  it('shows the files of a job under the security policy, and runs none of them', async () => {
+    const { id } = await running.node(1).submit({ code: script(writer), input: { range: [0, 16] }, outputFiles: true });
+    await running.waitForEnd(id);
+    const strict = await (await browser.newContext()).newPage();
+    await strict.goto(`${proxy.url}/#/jobs/${id}/files`);
+    await signIn(strict, running.cluster.token);
+    await strict.getByText('Files 1 to 60; more follow.').waitFor();
+    await strict.getByRole('button', { name: 'Next page' }).click();
+    await strict.getByText('Files 61 to 64.').waitFor();
+    const preview = strict.getByRole('dialog');
+    await strict.getByRole('button', { name: 'a.gif' }).click();
+    for (const name of ['a.gif', 'b.svg']) {
+      await preview.getByRole('img', { name }).evaluate((image: { decode(): Promise<void> }) => image.decode());
+      await preview.getByRole('button', { name: 'Next' }).click();
+    }
+    await preview.getByText('<script>document.title').waitFor();
+    await strict.keyboard.press('Escape');
+    await strict.getByLabel('Filter the files: name').fill('#?');
+    await strict.getByText('Files 1 to 16.').waitFor();
+    const download = strict.waitForEvent('download');
+    await strict.getByRole('link', { name: 'Download d/%2e #?é.txt of item 7' }).click();
+    expect(await readFile(await (await download).path(), 'utf8')).toBe('7');
+    expect(await strict.title()).not.toBe('ran');
+    await strict.context().close();
+    expect(await findViolations(page, proxy.url, [[`/jobs/${id}/files?item=15`, 'Files 1 to 4.']])).toEqual([]);
+    await page.getByRole('button', { name: 'c.html' }).click();
+    await page.getByText('<script>document.title').waitFor();
+    expect(await checkState(page, 'preview')).toEqual([]);
+    await page.goto(`${proxy.url}/#/`);
+  });
+
   it('runs a command on each node and stops it; its output survives a reload', async () => {
     await page.getByRole('link', { name: 'Commands' }).click();
     await page.getByLabel('Where it runs').selectOption('On each node (2)');
@@ -184,6 +244,8 @@ describePage('the web page below a path of a proxy', () => {
   it('drains and resumes a node with the keyboard alone', async () => {
     await page.goto(`${proxy.url}/#/`);
     await activate(page, 'Drain node-2');
+    await page.getByRole('link', { name: 'node-2', exact: true }).press('Enter');
+    await page.getByRole('log', { name: 'Log of node-2' }).getByText('the node was drained').waitFor();
     await activate(page, 'Resume node-2');
     await page.getByRole('button', { name: 'Drain node-2' }).waitFor();
   });
@@ -221,6 +283,7 @@ describePage('the web page below a path of a proxy', () => {
     const pages = [
       ['/submit', 'The script has no syntax errors.'],
       ['/commands', 'this is node-1'],
+      ['/nodes/node-2', 'executor is up'],
       ['/jobs/j-none', 'There is no job j-none'],
     ] as const;
     expect(await findViolations(page, proxy.url, pages)).toEqual([]);

@@ -92,6 +92,11 @@ export const submissionSchema = z
               .describe(
                 'for csv and auto: whether the first row of a table contains the names; without names, each item is an array (default: true, unless the row looks like data)',
               ),
+            columnFiles: z
+              .array(fileItemSchema)
+              .max(limits.blockItemsMax)
+              .optional()
+              .describe('stored files that the columns in `fileColumns` can name with a text'),
           })
           .describe(
             'the items are in the `input` parts of a multipart request, one for each file. auto: detects the format; ndjson: a JSON value on each line; json: one array; csv: rows with the names of the first row; lines: text; files: a tar archive of the files, or a JSON value for each file, as in `files`',

@@ -6,17 +6,16 @@ import { machineLoadSchema } from './values/machine-load.js';
 import { defineAnnouncement, defineNodeOperation, defineOperation } from './operation.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
 
+export const serviceLogLineSchema = z.object({
+  service: z.string().max(40),
+  level: z.enum(['info', 'warn', 'error']),
+  message: z.string().max(4000),
+  at: z.number().describe('ms since 1970'),
+});
+export type ServiceLogLine = z.infer<typeof serviceLogLineSchema>;
+
 /** A log line of a service, usually a warning or an error. All telemetry services receive it. */
-export const serviceLog = defineAnnouncement(
-  'telemetry.log',
-  z.object({
-    node: nodeIdSchema,
-    service: z.string().max(40),
-    level: z.enum(['info', 'warn', 'error']),
-    message: z.string().max(4000),
-    at: z.number(),
-  }),
-);
+export const serviceLog = defineAnnouncement('telemetry.log', serviceLogLineSchema.extend({ node: nodeIdSchema }));
 
 /**
  * Announces that the telemetry service of a node can report alerts and traces for the cluster. The two nodes whose names come first in the
@@ -136,3 +135,10 @@ export const defineHealth = (service: string) =>
       startedAt: z.number(),
     }),
   );
+
+/** Number of log lines that each service keeps in memory. */
+export const recentLogLinesMax = 100;
+
+/** Defines the request for the newest lines of the log of a service, oldest first. */
+export const defineRecentLog = (service: string) =>
+  defineNodeOperation(service, 'recent-log', z.object({}), z.object({ lines: z.array(serviceLogLineSchema) }));

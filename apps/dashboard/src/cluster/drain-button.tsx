@@ -4,8 +4,14 @@ import { client, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { Button } from '../ui/panel.js';
 
+interface Props {
+  readonly node: NodeView;
+  /** For the head of a page, instead of a row of a table. */
+  readonly isLarge?: boolean;
+}
+
 /** Drains or resumes a node. The button is hidden if the node that serves the page does not support these requests. */
-export function DrainButton({ node: { name, drained, state } }: { readonly node: NodeView }) {
+export function DrainButton({ node: { name, drained, state }, isLarge = false }: Props) {
   const verb = drained === true ? 'resume' : 'drain';
   const route = `POST /v1/nodes/{node}/${verb}` as const;
   const isSupported = useSupport(route);
@@ -17,8 +23,8 @@ export function DrainButton({ node: { name, drained, state } }: { readonly node:
   const text = verb === 'drain' ? 'Drain' : 'Resume';
   return (
     <Button
-      small
-      plain
+      small={!isLarge}
+      plain={!isLarge}
       aria-label={`${text} ${name}`}
       title={error?.message}
       disabled={isPending || isLost}

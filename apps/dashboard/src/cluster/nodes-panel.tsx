@@ -1,9 +1,8 @@
 import type { NodeView } from '@das/contracts';
-import { Fragment, useState } from 'react';
+import { useState } from 'react';
 import { formatBytes } from '@das/kernel';
 import { formatAge, formatCount, formatNumber } from '../format.js';
 import { useLive, useNodeTime } from '../live/connection.js';
-import { type Fact, Facts } from '../ui/facts.js';
 import { Loading, Panel } from '../ui/panel.js';
 import { StateShape } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
@@ -16,7 +15,7 @@ const listedMax = 50;
 /** Maximum number of slots that are shown as separate cells. For a node with more slots, a bar replaces the cells. */
 const cellsMax = 32;
 
-/** The nodes and their load. A click on the name of a node shows its details. */
+/** The nodes and their load. The name of a node leads to its page. */
 export function NodesPanel() {
   const cluster = useLive('cluster');
   const [filter, setFilter] = useState('');
@@ -47,7 +46,6 @@ export function NodesPanel() {
 }
 
 function NodesTable({ nodes }: { readonly nodes: readonly NodeView[] }) {
-  const [open, setOpen] = useState<string>();
   return (
     <table className={styles.table}>
       <thead>
@@ -76,39 +74,26 @@ function NodesTable({ nodes }: { readonly nodes: readonly NodeView[] }) {
       </thead>
       <tbody>
         {nodes.map((node) => (
-          <Fragment key={node.name}>
-            <NodeRow
-              node={node}
-              isOpen={node.name === open}
-              onToggle={() => setOpen(node.name === open ? undefined : node.name)}
-            />
-            {node.name === open && <NodeDetails node={node} />}
-          </Fragment>
+          <NodeRow key={node.name} node={node} />
         ))}
       </tbody>
     </table>
   );
 }
 
-interface RowProps {
-  readonly node: NodeView;
-  readonly isOpen: boolean;
-  readonly onToggle: () => void;
-}
-
-function NodeRow({ node, isOpen, onToggle }: RowProps) {
+function NodeRow({ node }: { readonly node: NodeView }) {
   const { name, state, memoryBytes, memoryAllBytes, partsPerSecond, rttMs, startedAt } = node;
   const now = useNodeTime();
   const isHere = state === 'alive';
   return (
     <tr data-away={!isHere || undefined}>
       <td>
-        <button type="button" className={styles.name} aria-expanded={isOpen} onClick={onToggle}>
+        <a className={styles.name} href={`#/nodes/${name}`}>
           <span className={isHere ? ui.alive : ui.failed}>
             <StateShape state={isHere ? 'alive' : 'failed'} />
           </span>
           {name}
-        </button>
+        </a>
         <span className={styles.role}>{describeRole(node)}</span>
       </td>
       <td>
@@ -133,9 +118,6 @@ function NodeRow({ node, isOpen, onToggle }: RowProps) {
     </tr>
   );
 }
-
-const describeHardware = ({ cores, gpus }: NodeView): string =>
-  [cores && formatCount(cores, 'core'), gpus && formatCount(gpus, 'GPU')].filter(Boolean).join(', ');
 
 function describeRole({ leader, state, drained }: NodeView): string {
   if (state === 'left') return 'stopped';
@@ -184,32 +166,5 @@ function Load({ node: { name, cpu } }: { readonly node: NodeView }) {
       </svg>
       {cpu !== undefined && `${Math.round(100 * cpu)} %`}
     </div>
-  );
-}
-
-function NodeDetails({ node }: { readonly node: NodeView }) {
-  const { version, labels = {}, sandbox, restUrl, queued, committing = 0, state, warning } = node;
-  const facts: readonly Fact[] = [
-    ['Version', version],
-    ['Hardware', describeHardware(node) || 'unknown'],
-    ['Memory for jobs', node.workerMemoryBytes === undefined ? 'unknown' : formatBytes(node.workerMemoryBytes)],
-    ['Gossip', state],
-    ['Sandbox', sandbox ?? 'unknown'],
-    [
-      'Labels',
-      Object.entries(labels)
-        .map(([key, value]) => `${key}=${value}`)
-        .join(', ') || 'none',
-    ],
-    ['Attempts', `${node.running} running, ${queued} queued, ${committing} committing`],
-    ['Address', restUrl ?? 'unknown'],
-    ...(warning === undefined ? [] : [['Warning', warning] as const]),
-  ];
-  return (
-    <tr className={styles.details}>
-      <td colSpan={8}>
-        <Facts facts={facts} />
-      </td>
-    </tr>
   );
 }

@@ -5,6 +5,7 @@ import { CommandsPage } from '../commands/commands-page.js';
 import { JobPage } from '../job/job-page.js';
 import { JobsPage } from '../jobs/jobs-page.js';
 import { openStream } from '../live/connection.js';
+import { NodePage } from '../node/node-page.js';
 import { type Route, useRoute } from '../route.js';
 import { SubmitPage } from '../submit/submit-page.js';
 import { ErrorBoundary } from '../ui/error-boundary.js';
@@ -50,7 +51,7 @@ function Page({ problem }: { readonly problem: string | undefined }) {
       <a className={styles.skip} href="#main" onClick={skipToMain}>
         Skip to the page
       </a>
-      <Bar page={route.path[0] ?? ''} />
+      <Bar page={route.path[0] === 'nodes' ? '' : (route.path[0] ?? '')} />
       <Banner />
       <main id="main" className={styles.main} tabIndex={-1}>
         <ErrorBoundary what="This page" heading="h1" resetKey={route.path.join('/')}>
@@ -72,6 +73,7 @@ function Content({ route }: { readonly route: Route }) {
   if (page === undefined) return <ClusterPage />;
   if (page === 'submit') return <SubmitPage query={route.query} />;
   if (page === 'commands') return <CommandsPage id={id} />;
+  if (page === 'nodes' && id !== undefined) return <NodePage key={id} name={id} />;
   if (page === 'jobs' && id === undefined) return <JobsPage query={route.query} />;
   if (page === 'jobs' && id !== undefined) return <JobPage key={id} id={id} path={tab} />;
   return (

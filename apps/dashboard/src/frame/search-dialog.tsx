@@ -77,7 +77,9 @@ function useResults(text: string) {
   });
   const found = text === '' ? [] : nodes.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
   return [
-    ...found.slice(0, 4).map(({ name, state }) => ({ href: '#/', mark: null, name, note: `node, ${state}` })),
+    ...found
+      .slice(0, 4)
+      .map(({ name, state }) => ({ href: `#/nodes/${name}`, mark: null, name, note: `node, ${state}` })),
     ...(data?.rows ?? []).map(({ id, name, state }) => ({
       href: `#/jobs/${id}`,
       mark: <JobStateMark state={state} isShort />,

@@ -1,6 +1,7 @@
 import type { JobRow, JobView } from '@das/contracts';
 import { type ReactNode, useEffect, useRef } from 'react';
 import { RequestError, useSupport } from '../api.js';
+import { FilesPanel } from '../files/files-panel.js';
 import { formatAge, formatNumber, formatPercent } from '../format.js';
 import { useNodeTime } from '../live/connection.js';
 import { RunningPanel } from '../running/running-panel.js';
@@ -33,6 +34,7 @@ const tabs: readonly Tab[] = [
   { path: '', name: 'Overview', render: (job, row) => <Overview job={job} row={row} /> },
   { path: 'logs', name: 'Logs', render: (job) => <LogsPanel job={job} /> },
   { path: 'results', name: 'Results', render: (job) => <ResultsPanel job={job} /> },
+  { path: 'files', name: 'Files', render: (job) => <FilesPanel job={job} /> },
   { path: 'failures', name: 'Failures', render: (job) => <FailuresPanel job={job} /> },
   { path: 'parts', name: 'Parts', render: (job) => <PartsTab job={job} /> },
   { path: 'code', name: 'Code and input', render: (job) => <CodeTab job={job} /> },

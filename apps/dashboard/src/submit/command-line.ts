@@ -8,21 +8,24 @@ export function toCommandLine(
   fields: readonly OptionField[],
   input: InputKind,
   files: readonly string[],
+  included: readonly string[] = [],
 ): string {
   const old = input === 'job' ? draft.source?.id : undefined;
-  const [first, last] = old === undefined ? toRunWords(draft) : [['retry', old, ...toRetryWords(draft)], []];
+  const [first, last] =
+    old === undefined ? toRunWords(draft, included.length > 0) : [['retry', old, ...toRetryWords(draft)], []];
   const params = Object.entries(draft.params).flatMap(([name, value]) => ['--param', `${name}=${toParamText(value)}`]);
-  const options = toOptionArguments(selectFields(fields, draft), draft.options);
+  const include = included.flatMap((path) => ['--include', path]);
+  const options = [...include, ...toOptionArguments(selectFields(fields, draft), draft.options)];
   return ['das', ...first, ...toInputWords(draft, input, files), ...params, ...options, ...last].map(quote).join(' ');
 }
 
 /** Returns the words before the options, and the words after them. */
-function toRunWords(draft: Draft): [string[], string[]] {
+function toRunWords(draft: Draft, hasNewFiles: boolean): [string[], string[]] {
   const { code, command } = toCode(draft);
   const { filename, text } = draft;
   if (command === undefined)
     return [['run', filename, ...(code.entry === undefined ? [] : ['--entry', code.entry])], []];
-  const include = code.bundle === undefined ? [] : ['--include', 'FILE…'];
+  const include = code.bundle === undefined || hasNewFiles ? [] : ['--include', 'FILE…'];
   const rest = command.words.length === 0 ? [] : ['--', ...command.words];
   if (command.run === 'file') return [['run', `./${filename}`, ...include], rest];
   return command.run === 'words'

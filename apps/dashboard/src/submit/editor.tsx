@@ -95,7 +95,8 @@ export default function Editor({ text, kind, marked, onChange }: Props) {
         closeBrackets(),
         placeholder('Write a script, choose an example, or drop a file'),
         EditorState.tabSize.of(4),
-        EditorView.contentAttributes.of({ 'aria-label': 'Script', 'aria-describedby': 'editor-help' }),
+        // Without `tabindex`, accessibility checks report that the keyboard cannot scroll long lines.
+        EditorView.contentAttributes.of({ tabindex: '0', 'aria-label': 'Script', 'aria-describedby': 'editor-help' }),
         // The page submits the job when the user presses Ctrl+Enter. Without this entry, the editor would also insert a new line.
         Prec.highest(keymap.of([{ key: 'Mod-Enter', run: () => true }])),
         keymap.of([...closeBracketsKeymap, ...defaultKeymap, ...historyKeymap, indentWithTab]),

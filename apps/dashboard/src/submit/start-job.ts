@@ -1,7 +1,8 @@
 import type { JobView, OptionField } from '@das/contracts';
 import { client } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
-import { type Draft, type InputKind, listGridLines, toSpec } from './draft.js';
+import { type Attached, getFilePath, packIncluded } from './attached-files.js';
+import { type Draft, type InputKind, listGridLines, toCode, toSpec } from './draft.js';
 import { toInputFormat } from './input-format.js';
 
 /** Number of items that a trial runs. */
@@ -11,44 +12,53 @@ const trialWaitMs = 3_000;
 /** Number of files that are uploaded at the same time. */
 const uploadsMax = 4;
 
-/** Submits a job with its input. If the call is repeated after an error, the cluster still creates only one job. @throws RequestError. */
-export function startJob(
-  draft: Draft,
-  fields: readonly OptionField[],
-  input: InputKind,
-  files: readonly File[],
-): Promise<JobView> {
-  return submitOnce(describeContent('job', draft, input, files), async (header) => {
-    const spec = toSpec(draft, fields);
-    if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header });
-    const retry = draft.isOnlyFailed ? 'failed' : 'all';
-    return sendJob({ ...spec, input: { job: draft.source.id, retry } }, header);
+/** Everything that the user has entered and selected. */
+interface Form {
+  readonly draft: Draft;
+  readonly fields: readonly OptionField[];
+  readonly input: InputKind;
+  readonly files: readonly File[];
+  readonly attached: Attached;
+}
+
+/** The field `input` of a submission, and the files whose lines or rows are the items. */
+interface Items {
+  readonly input?: object;
+  readonly parts?: readonly File[];
+}
+
+/**
+ * Submits a job with its input. If the call is repeated after an error, the cluster still creates only one job.
+ * @throws RequestError; Error if the files cannot be included.
+ */
+export function startJob(form: Form): Promise<JobView> {
+  const { source, isOnlyFailed } = form.draft;
+  return submitOnce(describeContent('job', form), async (header) => {
+    if (form.input !== 'job' || source === undefined) return send(form, await prepareItems(form), header);
+    return send(form, { input: { job: source.id, retry: isOnlyFailed ? 'failed' : 'all' } }, header);
   });
 }
 
 /**
  * Runs the first items as a trial. Resolves when the trial has ended, or after {@link trialWaitMs} if it is still running.
- * @throws RequestError.
+ * @throws the errors of {@link startJob}.
  */
-export function startTrial(
-  draft: Draft,
-  fields: readonly OptionField[],
-  input: InputKind,
-  files: readonly File[],
-): Promise<JobView> {
-  return submitOnce(describeContent('trial', draft, input, files), async (header) => {
-    const spec = { ...toSpec(draft, fields), sample: trialItems };
-    const wait = `${trialWaitMs}ms`;
-    if (input !== 'job' || draft.source === undefined) return submit({ spec, draft, input, files, header, wait });
-    const items = new File([await readItems(draft.source, draft.isOnlyFailed)], 'items.ndjson');
-    const { inputFiles } = await client.call('GET /v1/jobs/{id}', { job: draft.source.id });
-    return sendFiles({ ...spec, input: { format: inputFiles === true ? 'files' : 'ndjson' } }, [items], header, wait);
+export function startTrial(form: Form): Promise<JobView> {
+  const { source, isOnlyFailed } = form.draft;
+  return submitOnce(describeContent('trial', form), async (header) => {
+    if (form.input !== 'job' || source === undefined) return send(form, await prepareItems(form), header, true);
+    const parts = [new File([await readItems(source, isOnlyFailed)], 'items.ndjson')];
+    const { inputFiles } = await client.call('GET /v1/jobs/{id}', { job: source.id });
+    return send(form, { input: { format: inputFiles === true ? 'files' : 'ndjson' }, parts }, header, true);
   });
 }
 
 /** Returns a text that identifies the content of a submission. A repeated submission has the same text. */
-const describeContent = (what: string, draft: Draft, input: InputKind, files: readonly File[]): string =>
-  JSON.stringify([what, draft, input, files.map(({ name, size, lastModified }) => [name, size, lastModified])]);
+function describeContent(what: string, { draft, input, files, attached }: Form): string {
+  const lists = [files, attached.included, attached.named];
+  const described = lists.map((list) => list.map((file) => [getFilePath(file), file.size, file.lastModified]));
+  return JSON.stringify([what, draft, input, described]);
+}
 
 /** Returns the first items of a job, or the first items that failed. */
 async function readItems({ id }: NonNullable<Draft['source']>, isOnlyFailed: boolean): Promise<string> {
@@ -62,41 +72,35 @@ async function readItems({ id }: NonNullable<Draft['source']>, isOnlyFailed: boo
   return (await Promise.all(numbers.map((item) => read(item, 1)))).join('');
 }
 
-interface Submission {
-  readonly spec: object;
-  readonly draft: Draft;
-  readonly input: InputKind;
-  readonly files: readonly File[];
-  readonly header: KeyHeader;
-  readonly wait?: string;
+/** Uploads the files that are items, or that the columns of a table name. */
+async function prepareItems({ draft, input, files, attached }: Form): Promise<Items> {
+  if (input === 'grid') return { input: { grid: listGridLines(draft) } };
+  if (input === 'numbers') return { input: { range: [Number(draft.from), Number(draft.to)] } };
+  if (input !== 'lines' && input !== 'files') return {};
+  if (input === 'files' && draft.isEachFile) return { input: { files: await storeFiles(files) } };
+  const columnFiles = 'fileColumns' in draft.options ? await storeFiles(attached.named) : undefined;
+  const parts = input === 'lines' ? [new File([draft.lines], 'items.txt')] : files;
+  return { input: { ...toInputFormat(draft.format), columnFiles }, parts };
 }
 
-async function submit({ spec, draft, input, files, header, wait }: Submission): Promise<JobView> {
-  const withFormat = { ...spec, input: toInputFormat(draft.format) };
-  if (input === 'lines') return sendFiles(withFormat, [new File([draft.lines], 'items.txt')], header, wait);
-  if (input === 'files' && !draft.isEachFile) return sendFiles(withFormat, files, header, wait);
-  if (input === 'grid') return sendJob({ ...spec, input: { grid: listGridLines(draft) } }, header, wait);
-  const given =
-    input === 'numbers'
-      ? { input: { range: [Number(draft.from), Number(draft.to)] } }
-      : input === 'files'
-        ? { input: { files: await storeFiles(files) } }
-        : {};
-  return sendJob({ ...spec, ...given }, header, wait);
-}
-
-const sendJob = (upload: object, headers: KeyHeader, wait?: string): Promise<JobView> =>
-  client.call('POST /v1/jobs', { wait }, { upload, headers });
-
-/** Submits a job together with files. The lines or rows of the files are the items. */
-async function sendFiles(spec: object, files: readonly File[], header: KeyHeader, wait?: string): Promise<JobView> {
+async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isTrial = false): Promise<JobView> {
+  const { draft, fields, attached } = form;
+  const packed = attached.included.length > 0 && (await packIncluded(draft, toCode(draft).code, attached.included));
+  const spec = {
+    ...toSpec(draft, fields),
+    ...(packed && { code: packed.code }),
+    ...(isTrial && { sample: trialItems }),
+    input,
+  };
   const body = new FormData();
   body.append('spec', JSON.stringify(spec));
-  for (const file of files) body.append('input', file, file.name);
-  return sendJob(body, header, wait);
+  if (packed) body.append('code', packed.archive, draft.filename);
+  for (const file of parts ?? []) body.append('input', file, file.name);
+  const upload = packed || parts !== undefined ? body : spec;
+  return client.call('POST /v1/jobs', { wait: isTrial ? `${trialWaitMs}ms` : undefined }, { upload, headers });
 }
 
-/** Uploads files that are items. Returns references to the stored files. */
+/** Uploads files. Returns references to the stored files. */
 async function storeFiles(files: readonly File[]): Promise<object[]> {
   const stored: object[] = [];
   let next = 0;
@@ -104,7 +108,7 @@ async function storeFiles(files: readonly File[]): Promise<object[]> {
     for (let at = next++; at < files.length; at = next++) {
       const file = files[at] as File;
       const { sha256 } = await client.call('POST /v1/objects', {}, { upload: file });
-      stored[at] = { name: file.name, modifiedMs: file.lastModified, object: sha256 };
+      stored[at] = { name: getFilePath(file), modifiedMs: file.lastModified, object: sha256 };
     }
   };
   await Promise.all(Array.from({ length: uploadsMax }, storeNext));

@@ -37,15 +37,15 @@ interface FormProps {
 }
 
 function SubmitForm({ draft, fields, change }: FormProps) {
-  const { files, setFiles, notice, take, drop } = useFiles(change);
+  const { files, setFiles, attached, setAttached, notice, take, drop } = useFiles(change);
   const inspection = useInspection(draft);
   const input = toInputKind(draft, inspection.data?.functions);
   const form = useRef<HTMLFormElement>(null);
   const submission = useMutation({
-    mutationFn: () => startJob(draft, fields, input, files),
+    mutationFn: () => startJob({ draft, fields, input, files, attached }),
     onSuccess: ({ id }) => (window.location.hash = `/jobs/${id}`),
   });
-  const started = useMutation({ mutationFn: () => startTrial(draft, fields, input, files) });
+  const started = useMutation({ mutationFn: () => startTrial({ draft, fields, input, files, attached }) });
   const trial = useTrial(started.data);
   const { reset } = started;
   // When the user opens another script, the results of the last trial are removed, because they belong to the previous script.
@@ -91,6 +91,8 @@ function SubmitForm({ draft, fields, change }: FormProps) {
           input={input}
           files={files}
           setFiles={setFiles}
+          attached={attached}
+          setAttached={setAttached}
           fields={fields}
           schema={inspection.data?.params}
         />

@@ -29,10 +29,11 @@ export function cutBlocks(
   objects: ObjectClient,
   clock: Clock,
 ): InputBlocks {
-  const { fileColumns } = submission;
+  const { fileColumns, input } = submission;
   if (fileColumns === undefined) return cutItems(submission, source, objects, clock);
   source.summary?.addList(`rows with the files ${fileColumns.join(', ')}`);
-  return cutFileRows(cutItems(submission, { ...source, summary: undefined }, objects, clock), fileColumns, objects);
+  const rows = cutItems(submission, { ...source, summary: undefined }, objects, clock);
+  return cutFileRows(rows, fileColumns, objects, input !== undefined && 'format' in input ? input.columnFiles : []);
 }
 
 function cutItems(

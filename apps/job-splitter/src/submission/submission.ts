@@ -44,7 +44,7 @@ export function parseSubmission(value: unknown, archive = false): CheckedSubmiss
   if (submission.command !== undefined || (!archive && submission.code.bundle === undefined))
     checkText(submission.code);
   checkParams(submission.params);
-  checkInputFormat(submission.input);
+  checkInputFormat(submission);
   if (submission.input !== undefined && 'range' in submission.input) checkRange(submission.input.range);
   return submission;
 }

@@ -29,6 +29,11 @@ export class ClusterController {
     return this.nodes.setDrained(node, false);
   }
 
+  @Serves(api.getNodeLog)
+  async getLog({ node }: RequestOf<typeof api.getNodeLog>) {
+    return { lines: await this.nodes.readLog(node) };
+  }
+
   @Serves(api.getLeader)
   getLeader() {
     return this.cluster.readLeader();

@@ -5,25 +5,28 @@ import {
   type JobOptions,
   type NodeView,
   type Placement,
+  type ServiceLogLine,
   checkFolders,
+  defineRecentLog,
   drainNode,
   explainNoneFits,
   isPermitted,
   listSkipped,
   toLabelledNode,
 } from '@das/contracts';
-import { BUS } from '@das/platform';
+import { BUS, serviceNames } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { Cluster, isAvailable } from './cluster.js';
 import { checkPermittedFolders } from './permitted-folders.js';
 import { checkPermittedLimits } from './permitted-limits.js';
 
 const drainMs = 5_000;
+const logMs = 3_000;
 const checkFoldersMs = 3_000;
 /** Maximum number of nodes that an error message lists. */
 const listedMax = 20;
 
-/** Drains nodes, and checks whether a node fits the placement and the limits of a job. */
+/** Drains nodes, reads their logs, and checks whether a node fits the placement and the limits of a job. */
 @Injectable()
 export class Nodes {
   constructor(
@@ -36,12 +39,34 @@ export class Nodes {
    * @throws Fault NODE_NOT_FOUND; SERVICE_UNAVAILABLE or a similar fault if the node does not reply.
    */
   async setDrained(word: string, drained: boolean): Promise<DrainedNode> {
-    const { nodes } = await this.cluster.readNodes();
-    const node = nodes.find(({ name, id }) => name === word || id === word);
-    if (node === undefined) throw createUnknownNodeFault(word, nodes);
+    const node = await this.find(word);
     await this.bus.request(drainNode, { drained }, { node: node.name, timeoutMs: drainMs });
     const { name, id, labels } = node;
     return { name, id, labels, drained };
+  }
+
+  /** @throws Fault NODE_NOT_FOUND. */
+  private async find(word: string): Promise<NodeView> {
+    const { nodes } = await this.cluster.readNodes();
+    const node = nodes.find(({ name, id }) => name === word || id === word);
+    if (node === undefined) throw createUnknownNodeFault(word, nodes);
+    return node;
+  }
+
+  /**
+   * Returns the newest log lines of the services that reply, oldest first. A node need not run all services.
+   * @throws Fault NODE_NOT_FOUND; SERVICE_UNAVAILABLE if no service of the node replies.
+   */
+  async readLog(word: string): Promise<ServiceLogLine[]> {
+    const { name: node } = await this.find(word);
+    const replies = await Promise.allSettled(
+      serviceNames.map((service) => this.bus.request(defineRecentLog(service), {}, { node, timeoutMs: logMs })),
+    );
+    const logs = replies.flatMap((reply) => (reply.status === 'fulfilled' ? [reply.value.body.lines] : []));
+    if (logs.length > 0) return logs.flat().sort((a, b) => a.at - b.at);
+    throw new Fault('SERVICE_UNAVAILABLE', `${node} does not respond`, {
+      hint: `read log/${node}.log in the home on its machine`,
+    });
   }
 
   /**

@@ -3,7 +3,7 @@ import { drainedNodeSchema, nodeViewSchema } from '../api-bodies.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';
-import { alertsViewSchema } from '../telemetry.js';
+import { alertsViewSchema, recentLogLinesMax, serviceLogLineSchema } from '../telemetry.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { anyQuery, noFields, text } from './fields.js';
 
@@ -33,6 +33,14 @@ export const resumeNode = defineApiOperation('nodes.resume', {
   scope: 'admin',
   request: ofNode,
   reply: drainedNodeSchema,
+});
+
+export const getNodeLog = defineApiOperation('nodes.log', {
+  summary: `Get the newest lines of the log of a node, oldest first: at most ${recentLogLinesMax} of each service since its start.`,
+  http: 'GET /v1/nodes/{node}/log',
+  scope: 'admin',
+  request: ofNode,
+  reply: z.object({ lines: z.array(serviceLogLineSchema) }),
 });
 
 export const getLeader = defineApiOperation('cluster.leader', {

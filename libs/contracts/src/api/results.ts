@@ -68,6 +68,11 @@ export const listFiles = defineApiOperation('jobs.files', {
   request: ofJob.extend({
     limit: limit(1_000),
     after: text.max(60).optional().describe('`next` of the previous page'),
+    fromItem: wholeNumber.optional().describe('omit the files of earlier items'),
+    search: text
+      .max(200)
+      .optional()
+      .describe('text that the path must contain, in any case; a page can be empty although it has `next`'),
   }),
   reply: fileListSchema,
 });

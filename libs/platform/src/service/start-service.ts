@@ -1,4 +1,4 @@
-import { defineHealth, serviceLog } from '@das/contracts';
+import { defineHealth, defineRecentLog, serviceLog } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { InProcessBus, LocalHandlers, type EventLog, type MessageBus, TypedServiceBus } from '@das/messaging';
 import { ModulesContainer } from '@nestjs/core';
@@ -21,6 +21,7 @@ import { type ServiceApplication, startApplication } from './service-application
 import { StartError } from '../start-error.js';
 import { findOtlpTarget } from '../telemetry/otlp-target.js';
 import { type Tracing, startTracing } from '../telemetry/tracing.js';
+import { RecentLog } from './recent-log.js';
 import { WarningRelay } from './warning-relay.js';
 
 /**
@@ -74,6 +75,7 @@ export async function startService(
   const config = loadCommonConfig(env);
   const identity = { node: config.DAS_NODE, service: definition.name };
   const relay = new WarningRelay();
+  const recent = new RecentLog(definition.name, options.clock ?? new SystemClock());
   const target = findOtlpTarget(env, 'logs');
   // Load the module only if logs are exported, because loading it takes time and memory.
   const exported = target && (await (await import('../telemetry/log-exporter.js')).startLogExport(identity, target));
@@ -83,14 +85,17 @@ export async function startService(
       ...identity,
       level: config.DAS_LOG_LEVEL,
       onWarning: (level, text) => relay.pass(level, text),
-      onLine: exported?.write,
+      onLine: (...line) => {
+        recent.add(...line);
+        exported?.write(...line);
+      },
     });
   const tracing = await startTracing(identity, env);
   const closers = new Closers(log);
   closers.add(() => exported?.close());
   closers.add(() => tracing.shutdown());
   try {
-    return await tracing.run(() => start({ definition, env, config, log, tracing, closers, relay, options }));
+    return await tracing.run(() => start({ definition, env, config, log, tracing, closers, relay, recent, options }));
   } catch (error) {
     await closers.close();
     throw error;
@@ -105,6 +110,7 @@ interface StartContext {
   readonly tracing: Tracing;
   readonly closers: Closers;
   readonly relay: WarningRelay;
+  readonly recent: RecentLog;
   readonly options: StartOptions;
 }
 
@@ -134,6 +140,7 @@ async function start(input: StartContext): Promise<RunningService> {
     const { ready, reasons } = await readHealth();
     return { service: definition.name, ready, reasons: [...reasons], pid: process.pid, startedAt };
   });
+  await context.bus.handle(defineRecentLog(definition.name), () => Promise.resolve({ lines: input.recent.lines }));
   if (config.DAS_HEALTH_PORT !== undefined) {
     const listener = await listenForHealth(config.DAS_BIND, config.DAS_HEALTH_PORT, readHealth);
     closers.add(() => listener.close());

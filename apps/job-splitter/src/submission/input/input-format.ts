@@ -1,8 +1,14 @@
 import { Fault, type Submission } from '@das/contracts';
 
 /** Checks that the options for tables can take effect. @throws Fault REQUEST_INVALID. */
-export function checkInputFormat(input: Submission['input']): void {
-  if (input === undefined || !('format' in input) || input.format === 'auto' || input.format === 'csv') return;
+export function checkInputFormat({ input, fileColumns }: Pick<Submission, 'input' | 'fileColumns'>): void {
+  if (input === undefined || !('format' in input)) return;
+  if (input.columnFiles !== undefined && fileColumns === undefined)
+    throw new Fault('REQUEST_INVALID', 'the input has files for columns, but no column names files', {
+      field: 'input.columnFiles',
+      hint: 'list the columns in fileColumns',
+    });
+  if (input.format === 'auto' || input.format === 'csv') return;
   const option = (['delimiter', 'header'] as const).find((name) => input[name] !== undefined);
   if (option === undefined) return;
   throw new Fault('REQUEST_INVALID', `the ${option} applies only to tables, but the format is ${input.format}`, {

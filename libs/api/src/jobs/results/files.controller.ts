@@ -21,8 +21,8 @@ export class FilesController {
   ) {}
 
   @Serves(api.listFiles)
-  async list({ job, limit, after }: RequestOf<typeof api.listFiles>) {
-    return this.files.readPage(await this.store.resolve(job), limit, after);
+  async list({ job, limit, after, ...filter }: RequestOf<typeof api.listFiles>) {
+    return this.files.readPage(await this.store.resolve(job), limit, after, filter);
   }
 
   @Serves(api.getFilesAsTar)

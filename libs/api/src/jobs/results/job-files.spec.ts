@@ -53,6 +53,21 @@ describe('the files of a job', () => {
     expect(page.next).toBeDefined();
   });
 
+  it('are listed from an item, and by a part of their path', async () => {
+    const list = async (filter: object) =>
+      (await files.readPage(job, 9, undefined, filter)).files.map(({ item, path }) => `${item ?? ''}${path}`);
+    expect(await list({ fromItem: 300 })).toEqual(['300a', '300b', 'sum']);
+    expect(await list({ search: 'B' })).toEqual(['300b']);
+  });
+
+  it('are searched in steps, so that one request does not read millions of files', async () => {
+    const { files: none, next } = await files.readPage(job, 9, undefined, { search: 'b' }, 4);
+    expect(none).toEqual([]);
+    expect(await files.readPage(job, 9, next, { search: 'b' }, 4)).toEqual({
+      files: [expect.objectContaining({ path: 'b' })],
+    });
+  });
+
   it('are listed in pages', async () => {
     const pages: number[] = [];
     for (let after: string | undefined, more = true; more;) {

@@ -27,6 +27,16 @@ interface ListedFile {
 }
 
 const start: FilePosition = { bucket: 0, from: -1, seq: 0, line: -1 };
+/** Returns the position before the row that lists the files of an item. */
+const findStartOf = (item: number): FilePosition => ({ ...start, from: findFileRowStart(item), seq: -1 });
+
+/** Maximum number of files that one request searches. */
+const searchedMax = 100_000;
+
+interface FileFilter {
+  readonly fromItem?: number | undefined;
+  readonly search?: string | undefined;
+}
 
 /** Lists the files that the parts of a job have written. Only files of committed parts are visible. */
 @Injectable()
@@ -38,16 +48,26 @@ export class JobFiles {
    * fewer than `limit` files, so that it fits into a NATS message.
    * @throws Fault REQUEST_INVALID.
    */
-  async readPage(job: JobId, limit: number, after: string | undefined): Promise<FileList> {
+  async readPage(
+    job: JobId,
+    limit: number,
+    after: string | undefined,
+    { fromItem = 0, search = '' }: FileFilter = {},
+    readMax = searchedMax,
+  ): Promise<FileList> {
     const files: OutputFile[] = [];
+    const text = search.toLowerCase();
     let last: FilePosition | undefined;
-    let bytes = 0;
-    for await (const { file, position } of this.list(job, after === undefined ? start : parsePosition(after))) {
-      bytes += Buffer.byteLength(JSON.stringify(file));
-      if (last !== undefined && (files.length >= limit || bytes > limits.pageBytesMax))
-        return { files, next: formatPosition(last) };
-      files.push(file);
+    let [bytes, read] = [0, 0];
+    const first = after === undefined ? findStartOf(fromItem) : parsePosition(after);
+    for await (const { file, position } of this.list(job, first)) {
+      const matches = (file.item ?? Infinity) >= fromItem && file.path.toLowerCase().includes(text);
+      if (matches) bytes += Buffer.byteLength(JSON.stringify(file));
+      const isFull = matches && (files.length >= limit || bytes > limits.pageBytesMax);
+      if (last !== undefined && (isFull || read >= readMax)) return { files, next: formatPosition(last) };
+      if (matches) files.push(file);
       last = position;
+      read += 1;
     }
     return { files };
   }
@@ -57,7 +77,7 @@ export class JobFiles {
    * @throws Fault NOT_FOUND.
    */
   async find(job: JobId, path: string, item: number | undefined): Promise<OutputFile> {
-    const after = item === undefined ? start : { ...start, from: findFileRowStart(item), seq: -1 };
+    const after = item === undefined ? start : findStartOf(item);
     for await (const { file } of this.list(job, after)) {
       // The list is ordered by item, and the files of steps come last. So stop at the first file of a later item or of a step.
       if (item !== undefined && (file.item === undefined || file.item > item)) break;
