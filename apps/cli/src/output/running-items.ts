@@ -7,8 +7,9 @@ const inputChars = 40;
 
 /** Returns the running items of a job as a table, with the command that shows a stack. */
 export function formatRunningItems(job: string, { items, more, silent }: RunningList): string {
-  const rows = items.map(({ item, step, input = '', node, ms, memoryBytes }) => [
-    item === undefined ? step : String(item),
+  const rows = items.map(({ item, step, part, input = '', node, ms, memoryBytes }, at) => [
+    // The list begins with the oldest item, so an earlier row with the same item is its first attempt.
+    `${item ?? step}${items.findIndex((one) => one.part === part && one.item === item) < at ? ' (second attempt)' : ''}`,
     input.length > inputChars ? `${input.slice(0, inputChars - 3)}...` : input,
     node,
     formatDuration(ms),
