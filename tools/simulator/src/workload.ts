@@ -172,8 +172,17 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
     functions: { ...spec.functions, ...extras.functions },
     options: { ...spec.options, ...extras.options },
   };
-  const delaysMs = new Map(base % 2 === 0 ? [[base % (items + 1), 1_000 + 3 * base]] : []);
-  return { spec: mixed, delaysMs, ...noFaults, ...pace, ...more, items, submitAtMs, pauseAfterMs };
+  return withSlowItem(rng, { spec: mixed, ...noFaults, ...pace, ...more, items, submitAtMs, pauseAfterMs });
+}
+
+/** Gives half of the jobs a slow item. It is often slow enough for a second attempt, and it then sometimes fails in its first try. */
+function withSlowItem(rng: Rng, plan: JobPlan): JobPlan {
+  if (rng() < 0.5) return plan;
+  const item = Math.floor(rng() * plan.items);
+  const isLong = rng() < 0.5;
+  const delaysMs = new Map([[item, isLong ? drawBetween(rng, 11_000, 20_000) : drawBetween(rng, 1_000, 4_000)]]);
+  const fails = isLong && canCrashWorkers(plan) && rng() < 0.4;
+  return { ...plan, delaysMs, raises: fails ? new Map([...plan.raises, [item, 1]]) : plan.raises };
 }
 
 /**

@@ -34,6 +34,8 @@ export interface Work {
   crash(): void;
   /** Returns the number of finished items. Steps do not report their progress. */
   countFinished?(): number;
+  /** Returns the time since the start of the current item (ms). */
+  measureItemMs?(): number;
   /** Called when the kept items of a divided part have their attempt. */
   continue?(): void;
 }
@@ -93,10 +95,11 @@ export class AttemptRun {
   crash(): void {
     if (!this.stopped) this.#work?.crash();
   }
-  getProgress(): { items: number; runningMs: number } {
+  getProgress(): { items: number; runningMs: number; itemMs?: number } {
     if (this.#startedMs === undefined) return { items: 0, runningMs: 0 };
     const items = this.#work?.countFinished?.() ?? 0;
-    return { items, runningMs: this.#measureBusyMs() };
+    const runningMs = this.#measureBusyMs();
+    return { items, runningMs, itemMs: this.#work?.measureItemMs?.() ?? runningMs };
   }
 
   /** Calls `run` after `ms`, unless the attempt was stopped. */

@@ -52,6 +52,12 @@ export class MapWork implements Work {
     return Math.max(0, this.#first + this.#endsMs.filter((ms) => ms <= ranMs).length - this.run.assignment.from);
   }
 
+  measureItemMs(): number {
+    if (this.#beganMs === undefined) return 0;
+    const ranMs = this.run.executor.process.readClock() - this.#beganMs;
+    return ranMs - (this.#endsMs.findLast((ms) => ms <= ranMs) ?? 0);
+  }
+
   continue(): void {
     const end = this.#afterDivision;
     this.#afterDivision = undefined;
@@ -84,10 +90,16 @@ export class MapWork implements Work {
     let [until, ms] = [from, 0];
     const mayStart = (): boolean => until < to && ms < runMs;
     for (; mayStart() && (plan.crashes.get(until) ?? 0) <= tries; until += 1)
-      this.#endsMs.push((ms += plan.msPerItem + (plan.delaysMs?.get(until) ?? 0)));
+      this.#endsMs.push((ms += plan.msPerItem + this.#findDelayMs(until)));
     this.run.runAfter(ms, () => this.#end(until, mayStart()));
     const recallMs = Math.max(runMs, (this.#endsMs.at(-2) ?? 0) + blockedMs);
     if (recallMs < ms) this.run.runAfter(recallMs, () => this.#recall(until - 1, recallMs));
+  }
+
+  /** An item is slow only in its first try. An odd item is quick in a second attempt, so that each of the two attempts can win. */
+  #findDelayMs(item: number): number {
+    const { tries, second } = this.run.assignment;
+    return tries > 0 || (second === true && item % 2 === 1) ? 0 : (this.run.plan.delaysMs?.get(item) ?? 0);
   }
 
   /** Divides the part, because `item` blocks it after the time slice. */
