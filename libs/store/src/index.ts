@@ -1,5 +1,5 @@
 export { getResultKind } from '@das/contracts';
-export { decideChange } from './core/change-job.js';
+export { decideChange } from './ports/change-job.js';
 export { takeContiguousRows, type ReadPosition, type RowPosition } from './core/contiguous-rows.js';
 export {
   type OutboxRow,
