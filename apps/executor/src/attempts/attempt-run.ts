@@ -169,7 +169,10 @@ export class AttemptRun {
    */
   async run(slot = 0, onDivided = this.#onDivided): Promise<Commit> {
     this.#attempt.slot = slot;
-    this.#onDivided = onDivided;
+    this.#onDivided = (...division) => {
+      this.#progress.restart(this.context.clock.monotonic());
+      onDivided(...division);
+    };
     this.#attempt.enter('fetch');
     try {
       const commit = await this.#attempt.locks.guard(this.#runAll());

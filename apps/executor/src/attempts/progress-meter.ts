@@ -13,7 +13,11 @@ export class ProgressMeter {
     this.#startedMs = this.#current.sinceMs = nowMs;
   }
 
-  /** `part` changes if a recall divides the part. The time of the current item continues. */
+  /** Records that a recall has made the running items a new attempt. The time of the current item continues. */
+  restart(nowMs: number): void {
+    this.#startedMs = nowMs;
+  }
+
   read(
     part: Pick<Assignment, 'kind' | 'from' | 'to'>,
     worker: PooledWorker | undefined,

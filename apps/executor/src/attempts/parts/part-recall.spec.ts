@@ -1,0 +1,65 @@
+import type { Assignment } from '@das/contracts';
+import { StoppedError } from '@das/store-client';
+import { FakeClock, flushPromises } from '@das/testing';
+import type { PooledWorker, RunResult, Work, WorkSink } from '@das/workers';
+import { createAssignment, node } from '../../testing/fixtures.js';
+import type { PartAttempt } from './part-attempt.js';
+import { PartRecall } from './part-recall.js';
+
+const timeSlice = { runMs: 100, partMs: 100 };
+const keptPart = { part: 'map:0-1', live: [{ attempt: 1, node }] };
+
+/** Blocks a worker at item 0 of 9 until its slice has ended. `calls` lists the requests that reach the store, with their parts. */
+function block({ usesLocks = false } = {}) {
+  const calls: string[] = [];
+  const control = { reply: (_children: object[]): void => undefined, sink: {} as WorkSink, isKilled: false };
+  const createAttempt = (assignment: Assignment): unknown => ({
+    assignment,
+    locks: { isUsed: usesLocks },
+    part: {
+      toRecallCommit: () => ({ request: { node, kept: { from: 0, to: 1 } } }),
+      lock: () => calls.push(`lock ${assignment.part}`),
+    },
+    addFiles: (commit: object) => commit,
+    addTiming: (commit: object) => commit,
+    continueWith: createAttempt,
+    sender: {
+      send: (commit: object) => {
+        calls.push(`commit ${assignment.part}`);
+        return new Promise((resolve) => (control.reply = (children) => resolve({ commit, reply: { children } })));
+      },
+    },
+  });
+  const clock = new FakeClock();
+  let counter = 0;
+  const run = (_: Work, sink: WorkSink) => ((control.sink = sink), new Promise<RunResult>(() => undefined));
+  const runtime = { run, readPosition: () => ({ item: 0, counter: counter++ }) };
+  const worker = { runtime, kill: () => (control.isKilled = true) } as unknown as PooledWorker;
+  const first = createAttempt({ ...createAssignment({ from: 0, to: 9 }), timeSlice }) as PartAttempt;
+  void new PartRecall(first, clock, new AbortController().signal).run(worker, {} as Work, () => undefined);
+  clock.advance(5_000);
+  return { calls, control, lock: () => control.sink.lock({ op: 'release', name: 'a' }) };
+}
+
+it('does not divide a part that has requested a lock', async () => {
+  const { calls } = block({ usesLocks: true });
+  await flushPromises();
+  expect(calls).toEqual([]);
+});
+
+it('passes a request during the division to the attempt of the kept items', async () => {
+  const { calls, control, lock } = block();
+  const locking = lock();
+  await flushPromises();
+  control.reply([keptPart]);
+  await locking;
+  expect(calls).toEqual(['commit map:0-9', 'lock map:0-1']);
+});
+
+it('stops the worker if the store has no attempt for the kept items', async () => {
+  const { control, lock } = block();
+  await flushPromises();
+  control.reply([]);
+  await expect(lock()).rejects.toThrow(StoppedError);
+  expect(control.isKilled).toBe(true);
+});
