@@ -20,7 +20,7 @@ from .encode import (
     why_not_json,
 )
 from .pairs import Pairs, PairsError
-from .time_slice import background_sender, begin_slice
+from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -77,8 +77,7 @@ class Mapper:
         self.flush_s = FLUSH_PAIRS_S if self.pairs is not None and self.pairs.combines else FLUSH_S
         self.slice_end = begin_slice(head, state)
         self.due_at = min(monotonic() + self.flush_s, self.slice_end)
-        if head.get('runMs') and self.pairs is None and self.to - self.at > 1:
-            background_sender.use(self._send_lines)
+        state.send_finished = self._send_lines
 
     def _permitted(self, call: Callable[[object], Any]) -> Callable[[object], Any]:
         def wait_and_call(item: object) -> Any:

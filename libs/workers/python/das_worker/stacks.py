@@ -28,6 +28,7 @@ if TYPE_CHECKING:
 
     from .state import State
 
+# Must be shorter than the time after which the executor divides a blocked part (seconds).
 LOOK_S = 0.25
 QUESTION, QUESTION_AT, ITEMS = struct.Struct('=QQQ'), 256, 1
 # The stack of a thread counts toward the memory limit of the job.
@@ -70,6 +71,7 @@ class Stacks:
             sleep(LOOK_S)
             # No error of this thread may appear in the log of the job.
             with contextlib.suppress(Exception):
+                self._state.send_finished()
                 question = os.pread(self._file, QUESTION.size, QUESTION_AT)
                 number, kind, item = QUESTION.unpack(question.ljust(QUESTION.size, b'\0'))
                 if number != answered:
@@ -97,7 +99,11 @@ class Stacks:
 
 def to_reply(item: int, stack: str) -> JsonObject:
     text = stack.strip('\n')[:STACK_CHARS]
-    reply = {'stack': text} if text else {'note': 'No code of the script runs at the moment: the worker waits for the node.'}
+    reply = (
+        {'stack': text}
+        if text
+        else {'note': 'No code of the script runs at the moment: the worker waits for the node.'}
+    )
     return reply if item == NO_ITEM else {**reply, 'item': item}
 
 
