@@ -15,6 +15,12 @@ const expectRejection = (value: unknown): Fault => catchFault(() => parseSubmiss
 const parseScript = (extra: object = {}): CheckedSubmission => parseSubmission({ ...script, ...extra });
 
 describe('a submission', () => {
+  it('has files for columns only if columns name files', () => {
+    const input = { format: 'csv', columnFiles: [] };
+    expect(expectRejection({ ...script, input })).toMatchObject({ details: { field: 'input.columnFiles' } });
+    expect(parseScript({ input, fileColumns: ['a'] }).input).toEqual(input);
+  });
+
   it.each([
     [
       'no script',
