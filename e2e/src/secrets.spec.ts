@@ -34,6 +34,8 @@ beforeAll(() =>
   writeFiles(folder, {
     'job.py': careless,
     'job.mjs': 'export const map = () => [...process.env.API_KEY].reverse().join("")',
+    'slow.py':
+      'import os, subprocess\ndef map(item):\n    subprocess.run(["sh", "-c", "sleep 999; true", os.environ["API_KEY"]])\n',
     'import.py': 'import os\nraise ValueError(os.environ["API_KEY"])\ndef map(item): pass\n',
   }),
 );
@@ -114,6 +116,21 @@ describe('the value of a variable', () => {
     const draft = createDraft(submission, optionFields, { id, name: '', failed: 0 });
     const clone = await running.runJob({ ...toSpec(draft, optionFields), input: { range: [0, 1] } });
     expect(await node.results(clone.id)).toBe(`"${reversed}"\n`);
+  });
+
+  it('is hidden in the stack of a running item', async () => {
+    const id = (await run('das run slow.py --range 7:8 --env API_KEY --detach')).stdout.trim();
+    const wait = `until das stack ${id} 0 >stack.txt && grep -q sleep stack.txt; do :; done`;
+    const { stdout } = await run(`${wait}; cat stack.txt; das job ${id}`);
+    const other = await running
+      .node(1)
+      .call(api.getStack, { job: id, item: 5 })
+      .catch((error: unknown) => error);
+    await running.node(1).call(api.cancelJob, { job: id });
+    expect(stdout).toMatch(/^item 0 has been running on [^]*input: 7\n.*"slow.py", line 3, in map[^]*true \*\*\* /);
+    expect(stdout).toMatch(/ITEM +INPUT +NODE +AGE +MEMORY\n0 +7 +node-1 .*iB\n/);
+    expect(stdout).not.toContain(secret);
+    expect(other).toMatchObject({ problem: { code: 'ITEM_NOT_RUNNING' } });
   });
 
   it('must be equal for the reuse of results', async () => {

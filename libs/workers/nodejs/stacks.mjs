@@ -84,7 +84,7 @@ function formatCalls(error, sources) {
   Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   const lines = (Array.isArray(calls) ? calls : []).flatMap((call) => {
     const file = call.getFileName();
-    if (!file || file.startsWith('das:') || file.startsWith('node:')) return [];
+    if (!file || file === '[eval]' || file.startsWith('das:') || file.startsWith('node:')) return [];
     const { line, text } = sources.locate(file, call.getLineNumber(), call.getColumnNumber());
     return [`  at ${call.getFunctionName() ?? '<anonymous>'} (${file}:${line})`, ...(text ? [`    ${text}`] : [])];
   });

@@ -1,7 +1,7 @@
 import process from 'node:process';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
 import { measureMemory, takeWorkerStack } from '../pool/worker-stack.js';
-import type { ScriptText, Work } from '../ports/runtime.js';
+import type { ScriptText } from '../ports/runtime.js';
 import { readProcessTable } from '../stacks/processes.js';
 import { plainCommand } from '../testing/limited.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
@@ -28,7 +28,7 @@ async function look(language: ScriptText['language'], text: string, item?: numbe
   const isHere = new Promise<void>(
     (resolve) => (worker.onPrint = (_, printed) => printed.includes('here') && resolve()),
   );
-  const ended = runPart(worker.runtime, { ...mapRange(0, 3), ...(item !== undefined && { overlap }) } as Work);
+  const ended = runPart(worker.runtime, { ...mapRange(0, 3), ...(item !== undefined && { overlap }) });
   await isHere;
   const table = await readProcessTable();
   const ask = () => takeWorkerStack(worker, language, table, item);

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { formatBytes } from '@das/kernel';
 import type { ScriptText } from '../ports/runtime.js';
 import { type ProcessTable, findWorker, listDescendants, sumMemory } from '../stacks/processes.js';
@@ -25,8 +26,13 @@ export async function takeWorkerStack(
   const processes = lines.length > 0 && { processes: lines.join('\n') };
   if (language === 'command')
     return { ...processes, note: 'A command has no stack. These are the processes of its slot.' };
-  const reply = await worker.questions.askStack(item, language === 'python' && worker.alive ? root?.pid : undefined);
+  const before = worker.runtime.readPosition();
+  // The handler of the signal reads the frames without a lock. That is safe only while the interpreter stands still.
+  const isStuck = (): boolean => worker.alive && isDeepStrictEqual(before, worker.runtime.readPosition());
+  const reply = await worker.questions.askStack(item, () =>
+    language === 'python' && isStuck() ? root?.pid : undefined,
+  );
   const note =
-    'The worker does not reply. It is probably in a native call that blocks it, such as execSync or an addon.';
+    'The worker does not reply. It is very busy, or a native call blocks it, such as execSync in JavaScript.';
   return { ...(reply ?? { note }), ...processes };
 }

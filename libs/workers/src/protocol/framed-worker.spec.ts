@@ -26,6 +26,7 @@ function worker(): {
     readPosition: () => ({ item: undefined, counter: 0 }),
     confirm: () => undefined,
     cancel: () => undefined,
+    mailbox: { post: () => undefined, read: () => '' },
     close: async () => undefined,
   };
   const made = new FramedWorker(process, stateFile, { modules: [] }, () => tool);

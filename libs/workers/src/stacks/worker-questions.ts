@@ -42,10 +42,13 @@ export class WorkerQuestions {
 
   /**
    * Asks for the stack of an item, or of the oldest one. Resolves with undefined if the worker does not reply.
-   * `pythonPid`: the process of a Python script. It receives a signal if native code keeps it from replying.
+   * `findStuckPython` is then called. If it returns a process ID, that process is asked by a signal.
    */
-  askStack(item: number | undefined, pythonPid?: number): Promise<WorkerReply | undefined> {
-    return this.#enqueue(`stack ${item}`, async () => (await this.#ask('stack', item)) ?? this.#dump(pythonPid));
+  askStack(item: number | undefined, findStuckPython: () => number | undefined): Promise<WorkerReply | undefined> {
+    return this.#enqueue(
+      `stack ${item}`,
+      async () => (await this.#ask('stack', item)) ?? this.#dump(findStuckPython()),
+    );
   }
 
   /** The mailbox holds one question at a time. Equal questions share one reply, so many viewers do not form a queue. */
