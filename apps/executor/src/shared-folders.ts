@@ -1,7 +1,9 @@
+import { execFile } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { ConfigError, type InvalidSetting, type Env } from '@das/platform';
+import { getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import type { SandboxMode } from '@das/contracts';
 import { isInsideFolder, listSystemSettings, systemPaths } from '@das/sandbox';
 import { type ExecutorConfig, getCodeCacheFolder, getScratchFolder, getSpoolFolder } from './config.js';
@@ -34,28 +36,33 @@ export function checkSharedFolders(config: ExecutorConfig, env: Env, node: strin
 }
 
 /** Returns the rules for `--read` and `--write` on this node. */
-export function openFolderAccess(
+export async function openFolderAccess(
   config: ExecutorConfig,
   env: Env,
   node: string,
   sandbox: SandboxMode,
 ): Promise<FolderAccess> {
-  const home = resolve(env['HOME'] || homedir());
   const secrets = listSecrets(config, env, node).map(([, path]) => resolve(path));
   // The home of `das join` is in the home of `das up`, which can contain a token too.
   const outer = basename(dirname(config.DAS_HOME)) === 'hosts' ? [resolve(config.DAS_HOME, '../..')] : [];
-  const states = [join(home, '.local/state'), env['XDG_STATE_HOME'] ?? ''].filter(isAbsolute);
-  const own = [join(home, '.ssh'), join(home, '.config/das'), ...states.map((state) => join(state, 'das'))];
   const rules = {
     permitsOwn: config.DAS_ALLOW_OWN === 'true',
     read: [...config.DAS_ALLOW_READ, ...config.DAS_SCRIPT_READ_PATHS],
     write: [...config.DAS_ALLOW_WRITE, ...config.DAS_SCRIPT_WRITE_PATHS],
-    hidden: [...outer, ...secrets, ...own],
+    hidden: [...outer, ...secrets],
+    canShow: sandbox !== 'bwrap' || (await canBindHandles(env)),
     canHide: sandbox === 'bwrap',
     mounted: { readable: [...systemPaths, ...config.DAS_SCRIPT_READ_PATHS], writable: config.DAS_SCRIPT_WRITE_PATHS },
   };
-  return FolderAccess.open(rules, home);
+  return FolderAccess.open(rules, getUserFolder(env), () => listPrivatePlaces(env));
 }
+
+/** Returns false if bubblewrap is known to lack the option with which it mounts an open folder. */
+const canBindHandles = (env: Env): Promise<boolean> =>
+  promisify(execFile)('bwrap', ['--help'], { env }).then(
+    ({ stdout }) => stdout.includes('--bind-fd'),
+    () => true,
+  );
 
 /** Returns the places with the token, the keys, and the data of all jobs. */
 const listSecrets = (config: ExecutorConfig, env: Env, node: string): Setting[] =>

@@ -9,6 +9,7 @@ export { ConfigError, type InvalidSetting, type Env, loadConfig } from './config
 export { readEnvironment } from './environment.js';
 export { findProgram } from './find-program.js';
 export { type Gpu, findGpus } from './gpus.js';
+export { getUserFolder, listPrivatePlaces, recordHome } from './private-places.js';
 export { replaceFile } from './replace-file.js';
 export { sleep } from './sleep.js';
 export { StartError } from './start-error.js';

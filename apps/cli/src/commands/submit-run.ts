@@ -14,10 +14,12 @@ import { createCodeParts } from '../input/code.js';
 import { openFileRows } from '../input/file-rows.js';
 import { formatSkipped } from '../input/find-files.js';
 import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
+import { openFileScope } from '../input/named-files.js';
+import type { FolderOptions } from '../input/node-paths.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { RunInterrupt } from './run-interrupt.js';
 
-export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions {
+export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions, FolderOptions {
   readonly input?: readonly string[];
   readonly files?: readonly string[];
   readonly range?: string;
@@ -52,7 +54,8 @@ export function checkFormatFlags(
 export async function openRunInput(context: Context<InputOptions>, program: Program): Promise<Upload | undefined> {
   const { fileColumns } = parseJobOptions(context.options) as Pick<JobOptions, 'fileColumns'>;
   if (fileColumns === undefined) return openItems(context, isCommand(program));
-  return openFileRows(await openItems(context, true), fileColumns, context.io.cwd);
+  const scope = await openFileScope(context.options, context.io);
+  return openFileRows(await openItems(context, true), fileColumns, context.io.cwd, scope);
 }
 
 async function openItems(context: Context<InputOptions>, needsItems: boolean): Promise<Upload | undefined> {

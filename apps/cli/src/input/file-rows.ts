@@ -1,4 +1,4 @@
-import { stat } from 'node:fs/promises';
+import { realpath, stat } from 'node:fs/promises';
 import { dirname, normalize, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -9,6 +9,7 @@ import { UsageError } from '../core/parse.js';
 import { JobFiles } from './file-items.js';
 import type { FileItem } from './find-files.js';
 import type { Upload } from './input.js';
+import { type FileScope, checkNamedFile, withFolder } from './named-files.js';
 
 interface Row {
   /** The JSON text of each field. */
@@ -20,26 +21,24 @@ const field = '--file-columns';
 
 /**
  * Reads the tables of an input, and finds the files that their `columns` name. Returns an input in which these columns describe the files.
- * @throws UsageError if a column or a file does not exist.
+ * @throws UsageError if a column or a file does not exist, or if a file is outside of `scope` and of the table's folder.
  */
 export async function openFileRows(
   upload: Upload | undefined,
   columns: readonly string[],
   cwd: string,
+  scope: FileScope,
 ): Promise<Upload> {
   if (upload === undefined || upload.input.format === 'files')
     throw new UsageError(`${field} requires a table`, { field, expected: '--input FILE…, or - for standard input' });
   const known = new Map<string, FileItem>();
   const rows: Row[] = [];
-  for (const part of upload.parts)
+  for (const part of upload.parts) {
+    const folder = dirname(resolve(cwd, part.name));
+    const table = { folder, known, scope: await withFolder(scope, folder) };
     for (const [at, line] of (await readTable(part, upload.input)).entries())
-      rows.push(
-        await toRow(line, columns, {
-          place: `item ${at + 1} of ${part.name}`,
-          folder: dirname(resolve(cwd, part.name)),
-          known,
-        }),
-      );
+      rows.push(await toRow(line, columns, { ...table, place: `item ${at + 1} of ${part.name}` }));
+  }
   const files = new JobFiles([...known.values()], field);
   async function* open(): AsyncGenerator<Uint8Array, void> {
     for (const row of rows) {
@@ -73,6 +72,7 @@ async function readTable({ name, open }: InputPart, format: FormatOptions): Prom
 interface Source {
   readonly place: string;
   readonly folder: string;
+  readonly scope: FileScope;
   /** The files of earlier rows. Many rows can name the same file, which is read only once. */
   readonly known: Map<string, FileItem>;
 }
@@ -104,17 +104,21 @@ function parseFields(line: string, place: string): Map<string, string> {
   throw new UsageError(`${place} has no named columns`, { field, expected: 'a table with a header, or JSON objects' });
 }
 
-async function findFile(given: string, { place, folder, known }: Source): Promise<FileItem> {
+async function findFile(given: string, { place, folder, scope, known }: Source): Promise<FileItem> {
   const path = resolve(folder, given);
   // A name is a path below the folder of the item on the node.
   const name = normalize(given).replace(/^(\/|\.\.\/)+/, '');
   const key = `${path}\0${name}`;
-  if (!known.has(key) && (await stat(path).catch(() => undefined))?.isFile() !== true)
-    throw new UsageError(`${place} names ${JSON.stringify(given)}, but ${path} is not a file`, {
+  const earlier = known.get(key);
+  if (earlier !== undefined) return earlier;
+  const subject = `${place} names ${JSON.stringify(given)}`;
+  if ((await stat(path).catch(() => undefined))?.isFile() !== true)
+    throw new UsageError(`${subject}, but ${path} is not a file`, {
       field,
       expected: 'paths of files, relative to the table',
     });
-  const file = known.get(key) ?? { path, name };
+  const file = { path: await realpath(path), name };
+  checkNamedFile(file.path, scope, subject);
   known.set(key, file);
   return file;
 }

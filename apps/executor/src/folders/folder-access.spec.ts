@@ -15,11 +15,11 @@ beforeAll(() => {
   symlinkSync(at('me/.ssh'), at('linked/.ssh'));
 });
 
-const open = (rules: Partial<FolderRules> = {}): Promise<FolderAccess> => {
+const open = (rules: Partial<FolderRules> = {}, homes: string[] = []): Promise<FolderAccess> => {
   const hidden = ['me/.ssh', 'me/.config/das', 'linked/.ssh'].map(at);
-  const base = { permitsOwn: false, read: [at('in')], write: [at('out')], hidden, canHide: true };
+  const base = { permitsOwn: false, read: [at('in')], write: [at('out')], hidden, canHide: true, canShow: true };
   const mounted = { readable: [], writable: [] };
-  return FolderAccess.open({ ...base, mounted, ...rules }, at('me'));
+  return FolderAccess.open({ ...base, mounted, ...rules }, at('me'), async () => homes);
 };
 const own = { permitsOwn: true };
 
@@ -46,6 +46,7 @@ describe('the folders of a job', () => {
     ['read', 'in/keys', own, 'always hidden'],
     ['write', 'me/.config/das/new', own, 'always hidden'],
     ['read', 'me', { ...own, canHide: false }, 'only the sandbox bwrap'],
+    ['read', 'in/a', { canShow: false }, 'bubblewrap of the node is too old'],
     ['write', 'linked', own, 'contains the link'],
   ])('cannot be --%s %s with the rules %j', async (field, path, rules, reason) => {
     const [access, request] = [await open(rules), { [field]: [at(path)] }];
@@ -56,6 +57,20 @@ describe('the folders of a job', () => {
   it.each(['/tmp', '/proc/1/root', '/dev', '/code'])('cannot be %s', async (path) =>
     expect((await (await open(own)).check({ read: [path] }))?.message).toContain('has its own'),
   );
+
+  it('are in /run only if the operator permits it, or on a removable disk', async () => {
+    const [access, permitting] = [await open(own), await open({ read: ['/run/db'] })];
+    for (const path of ['/run', '/run/user/1']) expect((await access.checkRules(path))?.message).toContain('sockets');
+    expect(await access.checkRules('/run/media/me/disk')).toBeUndefined();
+    expect(await permitting.checkRules('/run/db')).toBeUndefined();
+  });
+
+  it('hide the home of a cluster that has started after the node', async () => {
+    const homes: string[] = [];
+    const access = await open({}, homes);
+    homes.push(at('in/a'));
+    expect((await access.grant('j', { read: [at('in')] })).hidden).toEqual([{ path: at('in/a'), isFolder: true }]);
+  });
 
   it('do not follow a permitted folder that became a link', async () => {
     const access = await open({ read: [at('swap')] });

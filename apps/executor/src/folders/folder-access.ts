@@ -14,22 +14,30 @@ import {
   resolveLinks,
 } from '@das/sandbox';
 import { NodeIncompatibleError } from '@das/workers';
-import { type FolderRules, type WantedFolder, findRefusal, findUnsafeMount, isMounted } from './folder-rules.js';
+import {
+  type FolderRules,
+  type WantedFolder,
+  findOldSandbox,
+  findRefusal,
+  findUnsafeMount,
+  isMounted,
+} from './folder-rules.js';
 
 /** Decides which folders of this node a job gets for `--read` and `--write`. */
 export class FolderAccess {
   private constructor(
     private readonly rules: FolderRules,
     private readonly home: string,
+    private readonly listPrivate: () => Promise<string[]>,
   ) {}
 
   /**
    * The paths of `rules` may contain links. Links to permitted folders are followed only now, so that no job can redirect them.
-   * `home` is the home folder of the node's user.
+   * `home` is the home folder of the node's user. `listPrivate` returns more hidden places, which can change while the node runs.
    */
-  static async open(rules: FolderRules, home: string): Promise<FolderAccess> {
+  static async open(rules: FolderRules, home: string, listPrivate: () => Promise<string[]>): Promise<FolderAccess> {
     const [read, write] = await Promise.all([resolveAll(rules.read), resolveAll(rules.write)]);
-    return new FolderAccess({ ...rules, read, write }, home);
+    return new FolderAccess({ ...rules, read, write }, home, listPrivate);
   }
 
   /** Returns why this node refuses the request, or undefined if it permits it. Changes nothing. @throws NotStartedError. */
@@ -39,7 +47,7 @@ export class FolderAccess {
 
   /** Like {@link check} for one path to read, which does not have to exist. */
   async checkRules(as: string): Promise<FolderRefusal | undefined> {
-    const hidden = await resolveAll(this.rules.hidden);
+    const hidden = await resolveAll(await this.#listHidden());
     return findRefusal({ field: 'read', as, path: await resolveLinks(as) }, { ...this.rules, hidden });
   }
 
@@ -76,19 +84,27 @@ export class FolderAccess {
   async #examine(request: FolderRequest) {
     const given = (['read', 'write'] as const).flatMap((field) => (request[field] ?? []).map((as) => ({ field, as })));
     const wanted = await Promise.all(given.map(async (one) => ({ ...one, path: await resolveLinks(one.as) })));
-    const hidden = await resolveAll(this.rules.hidden);
+    const places = await this.#listHidden();
+    const hidden = await resolveAll(places);
     for (const one of wanted) {
       const refusal =
-        findRefusal(one, { ...this.rules, hidden }) ?? (await checkAccess(one)) ?? (await this.#checkLinks(one));
+        findRefusal(one, { ...this.rules, hidden }) ??
+        findOldSandbox(one, this.rules) ??
+        (await checkAccess(one)) ??
+        (await this.#checkLinks(one, places));
       if (refusal !== undefined) return { wanted, hidden, refusal };
     }
     return { wanted, hidden, refusal: findUnsafeMount(wanted, this.rules) };
   }
 
+  async #listHidden(): Promise<string[]> {
+    return [...this.rules.hidden, ...(await this.listPrivate())];
+  }
+
   /** A job that replaces a link to a hidden place would reveal the target to the next job. */
-  async #checkLinks({ field, as, path }: WantedFolder): Promise<FolderRefusal | undefined> {
+  async #checkLinks({ field, as, path }: WantedFolder, places: readonly string[]): Promise<FolderRefusal | undefined> {
     if (field === 'read') return undefined;
-    for (const part of this.rules.hidden.flatMap((place) => [place, ...listParents(place)])) {
+    for (const part of places.flatMap((place) => [place, ...listParents(place)])) {
       const isLink = (await lstat(part).catch(() => undefined))?.isSymbolicLink() === true;
       if (!isLink || !isInsideFolder(await resolveLinks(dirname(part)), path)) continue;
       const message = `${as} contains the link ${part}, which leads to files that are always hidden`;

@@ -9,6 +9,8 @@ export interface FolderRules {
   readonly write: readonly string[];
   /** Places that no job may see. */
   readonly hidden: readonly string[];
+  /** False for an old bubblewrap, which cannot mount a folder safely. */
+  readonly canShow: boolean;
   /** The sandbox can hide a place within a folder that it shows. */
   readonly canHide: boolean;
   /** The folders that every worker has without a request, at the paths at which it sees them. */
@@ -32,6 +34,11 @@ export function findRefusal({ field, as, path }: WantedFolder, rules: FolderRule
       'name another folder, or a folder or file below /tmp',
     );
   const permitted = field === 'read' ? [...rules.read, ...rules.write] : rules.write;
+  if (hasSockets(path) && !isIn(permitted))
+    return refuse(
+      'can contain the sockets of services, through which a job could leave its sandbox',
+      `if the job must use them, start the node again, and add --allow-${field} ${as} to \`das up\` or \`das join\``,
+    );
   if (!rules.permitsOwn && !isIn(permitted)) {
     const isLink = permitted.some((folder) => isInsideFolder(as, folder));
     return isLink
@@ -50,6 +57,16 @@ export function findRefusal({ field, as, path }: WantedFolder, rules: FolderRule
     `name the folders or files in ${as} that the job needs`,
   );
 }
+
+/** Refuses all folders if the sandbox cannot show them. */
+export const findOldSandbox = ({ field, as }: WantedFolder, { canShow }: FolderRules): FolderRefusal | undefined =>
+  canShow
+    ? undefined
+    : {
+        field,
+        message: `${as} cannot be shown, because the bubblewrap of the node is too old: it has no option --bind-fd`,
+        hint: 'install bubblewrap 0.10 or newer and start the node again, or start it with DAS_SANDBOX=landlock',
+      };
 
 /** Returns true if every worker already has a path with this access. */
 export const isMounted = ({ mounted }: FolderRules, path: string, isWritable: boolean): boolean =>
@@ -78,3 +95,6 @@ export function findUnsafeMount(wanted: readonly WantedFolder[], rules: FolderRu
 
 const isReserved = (path: string): boolean =>
   path === '/' || path === workerHome || ownPaths.some((folder) => isInsideFolder(path, folder));
+
+/** A read-only mount does not prevent connections to a socket. Desktops mount removable disks in /run/media. */
+const hasSockets = (path: string): boolean => isInsideFolder(path, '/run') && !isInsideFolder(path, '/run/media');

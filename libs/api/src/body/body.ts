@@ -89,7 +89,10 @@ export function parseJson(text: string, what: string): unknown {
   try {
     return withExactItems(parseExactJson(text), text);
   } catch (error) {
-    throw new Fault('REQUEST_INVALID', `${what} is not JSON: ${getErrorMessage(error).slice(0, 200)}`, {
+    // Some messages of the parser quote the text, which can contain the values of variables.
+    const message = getErrorMessage(error);
+    const reason = message.includes('"') ? 'it has an unexpected character' : message.slice(0, 200);
+    throw new Fault('REQUEST_INVALID', `${what} is not JSON: ${reason}`, {
       field: what,
       expected: 'a JSON object like {"code":{"text":"def map(item): …"},"input":{"items":[1,2]}}',
     });

@@ -7,11 +7,11 @@ export const variableLimits = { count: 200, nameChars: 200, bytes: 32 * 1024 } a
 export const variableNameSchema = z
   .string()
   .max(variableLimits.nameChars)
-  .regex(/^(?!DAS_|TRACEPARENT$|__proto__$)[A-Za-z_]\w*$/);
+  .regex(/^(?!DAS_|TRACEPARENT$|CUDA_VISIBLE_DEVICES$|__proto__$)[A-Za-z_]\w*$/);
 
 /** Describes the names that {@link variableNameSchema} accepts. Errors never show an invalid name, because it may be a misplaced value. */
 export const variableNameRule =
-  'names of letters, digits and _ that are not TRACEPARENT and do not begin with a digit or DAS_';
+  'names of letters, digits and _ that do not begin with a digit or DAS_, except TRACEPARENT and CUDA_VISIBLE_DEVICES (use --gpus)';
 
 /** The variables of a submission. A name with null stands for the value of another job. */
 export const variablesSchema = z

@@ -15,6 +15,9 @@ def map(item, params):
     return {
         "variable": os.environ.get("CUDA_VISIBLE_DEVICES"),
         "devices": [can(lambda: os.write(os.open(path, os.O_RDWR), b"x")) for path in params["devices"]],
+        "created": can(lambda: os.mknod("device", 0o20666, os.makedev(1, 3))) or any(
+            can(lambda: os.link(path, "link")) or can(lambda: open("/proc/1/root" + path).close()) and not can(lambda: open(path).close())
+            for path in params["devices"]),
         "sys": [can(lambda: os.listdir(path)) for path in ("/sys/devices/system/cpu", "/sys/class", "/sys/kernel")],
     }
 `;
@@ -43,9 +46,9 @@ const canCreateDevices = process.getuid?.() === 0 && existsSync('/sys/devices/sy
     it('are each visible to one worker only', async () => {
       const workers = await Promise.all([acquire('one', 1), acquire('one', 1), acquire('one', 0)]);
       expect(await Promise.all(workers.map(look))).toEqual([
-        { variable: 'a', devices: [true, false], sys: [true, false, false] },
-        { variable: 'b', devices: [false, true], sys: [true, false, false] },
-        { variable: null, devices: [false, false], sys: [false, false, false] },
+        { variable: 'a', devices: [true, false], created: false, sys: [true, false, false] },
+        { variable: 'b', devices: [false, true], created: false, sys: [true, false, false] },
+        { variable: null, devices: [false, false], created: false, sys: [false, false, false] },
       ]);
       await expect(acquire('many', 3)).rejects.toMatchObject({ failure: 'NODE_NONE_FITS' });
     }, 60_000);
