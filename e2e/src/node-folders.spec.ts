@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
@@ -103,5 +103,11 @@ describe('the folders of the nodes', () => {
     const command = "--command 'echo {} > ~/.cache/new/{}' --range 0:4 --items-per-part 1";
     expect(await das(`run ${command} --write ~/.cache/new`)).toMatchObject({ code: 0 });
     expect(readFileSync(join(home, '.cache/new/3'), 'utf8')).toBe('3\n');
+    expect(statSync(join(home, '.cache/new/3')).mode).toBe(statSync(join(folder, 'a.txt')).mode);
+  });
+
+  it('get files with the umask of the node from JavaScript too', async () => {
+    expect(await das(`run write.js ${once} --node node-1 --write $ROOT/out`)).toMatchObject({ code: 0 });
+    expect(statSync(join(root, 'out/js')).mode).toBe(statSync(join(folder, 'a.txt')).mode);
   });
 });

@@ -372,6 +372,12 @@ describe('the files of --file-columns', () => {
     expect((await das('run', 'size.py', ...table, 'data,index', '--reuse', 'last')).err).toContain('2 of 3 items');
   });
 
+  it('are named by the hint if the option is missing, and appear in the row of a failure', async () => {
+    const command = ['--retries', '0', '--command', 'cat {data}; false'];
+    expect((await das('run', ...table.slice(0, 2), ...command)).err).toContain('--file-columns data');
+    expect((await das('run', ...table, 'data', ...command)).err).toMatch(/\{"id":"\w+","data":"[\w/.]+","index"/);
+  });
+
   it('must exist, like their columns', async () => {
     expect((await das('run', 'size.py', ...table, 'date')).err).toContain('id, data, index');
     expect((await das('run', 'size.py', ...table, 'id')).err).toContain('lab/one is not a file');
@@ -430,6 +436,9 @@ describe('a retry of the failed items', () => {
     const { out, err } = await das('retry', 'last', '--command', 'echo {}', '--json');
     expect([out, err]).toEqual(['0\n1\n', expect.stringContaining('1 item come from other code or other parameters')]);
     expect((await das('retry', 'last', '--all')).err).not.toContain('come from');
+    await das('run', ...failSecond, '--env', 'A=1');
+    expect((await das('retry', 'last')).err).not.toContain('come from');
+    expect((await das('retry', 'last', '--env', 'A=2')).err).toContain('come from other variables;');
   });
 });
 

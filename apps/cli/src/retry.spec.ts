@@ -1,4 +1,5 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { createHash } from 'node:crypto';
 import type { Origin, Submission } from '@das/contracts';
@@ -156,5 +157,22 @@ describe('das retry of a job that das run submitted', () => {
     expect(await listChanged()).toEqual(['job.py', 'ref.txt', 'items.txt']);
     expect(await listChanged('--script', 'job.py')).toEqual(['items.txt']);
     expect(stub.uploads.at(-1)).toContain('"entry":"job.py"');
+  });
+});
+
+describe('das retry of a JavaScript program with packages', () => {
+  const stub = StubCluster.forTests();
+
+  it('sends the included files again, because the packages replace the old bundle', async () => {
+    mkdirSync(join(stub.cwd, 'node_modules/a'), { recursive: true });
+    writeFileSync(join(stub.cwd, 'node_modules/a/package.json'), '{}');
+    writeFileSync(join(stub.cwd, 'tool.mjs'), "#!/usr/bin/env node\nimport 'a';\n");
+    const sources = [{ role: 'include', folder: stub.cwd, path: 'job.py', readAt: 0 }];
+    const origin = { client: `${process.getuid?.()}@${hostname()}`, sources };
+    const old = { code: { bundle: '0' }, command: { run: 'file' }, origin };
+    stub.routes['GET /v1/jobs/j-1/submission'] = (_, response) => response.end(JSON.stringify(old));
+    stub.routes['POST /v1/jobs/j-1/retry'] = stub.routes['POST /v1/jobs']!;
+    await stub.das(['retry', 'j-1', '--script', 'tool.mjs']);
+    expect(stub.uploads[0]).toContain('"path":"job.py"');
   });
 });

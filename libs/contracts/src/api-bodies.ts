@@ -131,7 +131,9 @@ export const jobViewSchema = z.object({
     .object({ of: z.string().describe('the earlier job'), items: z.int() })
     .optional()
     .describe('items whose results come from the job in the option `reuse`'),
-  mixedResults: mixedResultsSchema.optional().describe('kept results that come from other code or other parameters'),
+  mixedResults: mixedResultsSchema
+    .optional()
+    .describe('kept results that come from other code, parameters or variables'),
   notes: notesSchema.optional(),
   outputFiles: z.boolean().optional().describe('whether the files that the script writes are kept'),
   state: jobStateSchema,

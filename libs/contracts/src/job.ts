@@ -94,10 +94,10 @@ export const bundleSchema = z.object({
   objects: count('number of files that are stored as separate objects; omitted if there are none').optional(),
 });
 
-/** Results that a retry has kept, although other code or other parameters produced them. */
+/** Results that a retry has kept, although other code, parameters or variables produced them. */
 export const mixedResultsSchema = z.object({
   items: count('number of items with such results'),
-  causes: z.array(z.enum(['code', 'parameters'])).describe('what was different'),
+  causes: z.array(z.enum(['code', 'parameters', 'variables'])).describe('what was different'),
 });
 
 /**

@@ -69,6 +69,7 @@ class NodeWorker {
       for (const folder of [head.folder, head.files, head.output]) if (folder !== undefined) checkAccess(folder);
       if (head.output !== undefined) this.state.output = new OutputFolder(head.output, head.folder);
       Object.assign(process.env, head.env);
+      if (head.umask !== undefined) process.umask(head.umask);
       linkFiles(listBundle(head.folder));
       this.#leftFiles = new LeftFiles();
       setPackageFolder(head.folder);

@@ -1,12 +1,14 @@
-import { resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
 import type { ClusterClient } from '@das/client';
-import { type JobView, type Origin, type Submission, api } from '@das/contracts';
+import { type JobView, type Origin, type Submission, api, detectLanguage } from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import { submitJob } from '../client/submit.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts, isArchive, isFolder } from '../input/code.js';
+import { importsPackages } from '../input/npm/packages.js';
 import { createOrigin, describeChanges, isOwn, recallOutputs } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand, resolveProgram } from '../input/program.js';
 import { checkOutput } from '../output/destination.js';
@@ -96,15 +98,21 @@ function recallCommand(
   return { command: text, include: [...new Set([...paths, ...include])] };
 }
 
-/** A corrected script gets the `--include` of the old script. For a corrected command, the cluster keeps the included files. */
+/**
+ * A corrected script gets the `--include` of the old script. For a corrected command, the cluster keeps the included files, unless the
+ * packages of a program replace them.
+ */
 async function recallIncludes(
   { options, io }: Context<RetryOptions>,
   old: Submission,
 ): Promise<Pick<RetryOptions, 'include'>> {
   const { script, include } = options;
-  if (script === undefined || include !== undefined || old.command !== undefined) return {};
-  const paths = listIncludes(old).map(({ path }) => path);
-  return paths.length === 0 || isArchive(script) || (await isFolder(resolve(io.cwd, script))) ? {} : { include: paths };
+  if (script === undefined || include !== undefined) return {};
+  const [paths, full] = [listIncludes(old).map(({ path }) => path), resolve(io.cwd, script)];
+  if (paths.length === 0 || isArchive(script) || (await isFolder(full))) return {};
+  const hasPackages = async (): Promise<boolean> =>
+    detectLanguage(script) === 'javascript' && existsSync(full) && importsPackages({ path: basename(full), full });
+  return old.command === undefined || (await hasPackages()) ? { include: paths } : {};
 }
 
 async function resolveNewCode(context: Context<RetryOptions>, old: Submission): Promise<Program | undefined> {

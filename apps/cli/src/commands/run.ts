@@ -10,7 +10,7 @@ import type { PlacementOptions } from '../core/placement.js';
 import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { createOrigin } from '../input/origin.js';
-import { type CommandOptions, resolveProgram } from '../input/program.js';
+import { type CommandOptions, isCommand, resolveProgram } from '../input/program.js';
 import { parseFormat } from '../input/input.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { separateScript } from '../input/separate-script.js';
@@ -18,7 +18,7 @@ import { readFileText } from '../input/text.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { findActiveVenv, resolveVenv } from '../input/venv.js';
 import { formatMixedResults, formatOutcome } from '../output/job.js';
-import { withModuleHint } from '../output/module-hint.js';
+import { listVariableNotes, withLocalHint } from '../output/local-hints.js';
 import { createProgressView } from '../output/progress.js';
 import { StallWatch } from '../output/stall-watch.js';
 import { checkOutput } from '../output/destination.js';
@@ -52,8 +52,11 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const program = await resolveProgram(words, options, io);
   for (const remark of program.code.remarks ?? []) context.note(remark);
   const script = options.command === undefined ? words[0] : undefined;
+  const fields = await createSpec(context);
+  const commandText = isCommand(program) ? new TextDecoder().decode(program.code.bytes) : '';
+  for (const note of listVariableNotes(commandText, fields['env'] ?? {}, io.env)) context.note(note);
   const spec = {
-    ...(await createSpec(context)),
+    ...fields,
     preferredVenv: findActiveVenv(io),
     origin: createOrigin(context, script),
   };
@@ -170,7 +173,7 @@ async function finish(
 ): Promise<void> {
   const { io, options } = context;
   if (options.json === true) io.err(JSON.stringify(job));
-  else for (const line of formatOutcome(withModuleHint(job, options.script, io.cwd))) io.err(line);
+  else for (const line of formatOutcome(withLocalHint(job, options, io.cwd))) io.err(line);
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);

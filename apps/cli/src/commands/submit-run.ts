@@ -3,6 +3,7 @@ import { type ClusterClient, ProblemError } from '@das/client';
 import type { JobOptions, JobView } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
+import { checkCapacity } from '../client/check-capacity.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
@@ -101,6 +102,8 @@ export async function submitRun(run: Run, program: Program, upload: Upload | und
 }
 
 async function submit({ context, client, interrupt, spec }: Run, program: Program, upload?: Upload): Promise<JobView> {
+  if ((program.code.bundle ?? upload?.files) !== undefined)
+    await interrupt.waitFor(checkCapacity(client, spec as JobOptions, interrupt.signal));
   const sent = await interrupt.waitFor(createCodeParts(client, program.code, interrupt.signal));
   if (upload?.files !== undefined) {
     const { files, bytes } = await interrupt.waitFor(upload.files.send(client, interrupt.signal));

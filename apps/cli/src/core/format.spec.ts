@@ -41,7 +41,7 @@ describe('the progress of a job', () => {
     expect(formatProgress({ ...progress, final: false, etaMs: undefined })).toBe('1,200/5,000+ items, 8 running');
   });
   it('contains the number of failed items', () =>
-    expect(formatProgress({ ...progress, failed: 3 })).toContain('3 failed'));
+    expect(formatProgress({ ...progress, failed: 3800 })).toContain('5,000/5,000 items (100 %), 3,800 failed'));
   it('contains the reason if nothing runs', () => {
     const waiting = 'The nodes that fit are drained: node-2.';
     expect(formatProgress({ ...progress, waiting })).not.toContain(waiting);

@@ -33,12 +33,12 @@ export interface JobProgress {
 }
 
 /**
- * Formats the progress of a job: `1,200/5,000 items (24 %), 3 failed, 8 running, ETA 12 s`. If the job has no items, their number is
+ * Formats the progress of a job: `1,200/5,000 items (24 %), 3 failed, 8 running, ETA 12 s`. The first number includes the failed items. If the job has no items, their number is
  * omitted. If no part is running, the text ends with the reason.
  */
 export function formatProgress({ done, failed, total, final, running, waiting, etaMs }: JobProgress): string {
   const share = final && total > 0 ? ` (${Math.floor((100 * (done + failed)) / total)} %)` : '';
-  const parts = final && total === 0 ? [] : [`${formatNumber(done)}/${formatTotal(total, final)}${share}`];
+  const parts = final && total === 0 ? [] : [`${formatNumber(done + failed)}/${formatTotal(total, final)}${share}`];
   if (failed > 0) parts.push(`${formatNumber(failed)} failed`);
   parts.push(`${formatNumber(running)} running`);
   if (etaMs !== undefined) parts.push(`ETA ${formatDuration(etaMs)}`);

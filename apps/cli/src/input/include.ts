@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import { posix, relative, resolve, sep } from 'node:path';
 import { type FoundFile, isOutside, listFolder } from '@das/bundles';
 import { glob, isDynamicPattern } from 'tinyglobby';
+import { formatShellWords } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import { escapeParentheses } from './match-pattern.js';
 
@@ -52,7 +53,7 @@ function resolveBelow(root: string, given: string): string {
   throw new UsageError(`${given} is outside the folder ${root}`, {
     field: '--include',
     expected: 'a path below that folder',
-    hint: 'copy it into that folder; for a script, you can also run a folder that contains both: das run FOLDER --entry SCRIPT',
+    hint: `copy it into that folder; or, if the nodes have it, use --read ${formatShellWords([resolve(root, given)])} and open it by this path; for a script, you can also run a folder that contains both: das run FOLDER --entry SCRIPT`,
   });
 }
 

@@ -36,6 +36,7 @@ describe('--env and --env-file', () => {
     ['A="secret\n', [], 'line 1 of .env is not valid'],
     ['DAS_TOKEN=secret', [], '--env-file has a name that is not permitted'],
     ['', ['sk-secret'], '--env has a name that is not permitted'],
+    ['', ['CUDA_VISIBLE_DEVICES=0'], '--env has a name that is not permitted'],
     ['', ['MISSING'], 'the variable MISSING is not set'],
   ])('refuse %j %j without showing a secret', (text, env, message) =>
     expect(read(text, ...env)).rejects.toMatchObject({ message }),

@@ -33,6 +33,14 @@ const large = (bytes: number) => ({ name: 'a', bytes, object });
 const read = async (pages: FilePages) => (await pages.read())?.raw.toString();
 
 describe('FilePages', () => {
+  it('shows a row with the names of its files', async () => {
+    const given = [{ count: 1, source: 0, raw: Buffer.from(`${JSON.stringify({ id: 7, r1: large(1) })}\n`) }];
+    const files = { addAll: async () => undefined } as unknown as WorkerFiles;
+    const pages = new FilePages(async () => given.shift(), files, 0, ['r1']);
+    await pages.read();
+    expect(pages.findName(0)).toBe('{"id":7,"r1":"a"}');
+  });
+
   it('passes an item to the worker when its file has arrived, and fetches the next files at the same time', async () => {
     const { events, arrive, pages } = setUp([large(mib), large(mib)]);
     const first = pages.read();

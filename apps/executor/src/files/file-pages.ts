@@ -25,7 +25,7 @@ export class FilePages {
   readonly #waiting: Waiting[] = [];
   /** The files of the items that were sent to the worker, in order. */
   #given: Waiting[] = [];
-  /** The names of the items from the first one of the part. */
+  /** The names or rows of the items from the first one of the part. */
   readonly #names: string[] = [];
   #unread: Buffer[] = [];
   #bytes = 0;
@@ -108,7 +108,7 @@ export class FilePages {
       const ready = this.#fetch(files);
       ready?.catch(() => undefined);
       this.#waiting.push({ number: this.next, line, ready });
-      this.#names.push(files.map(({ name }) => name).join(', '));
+      this.#names.push(this.columns === undefined ? (files[0]?.name ?? '') : formatRow(line, files));
       this.next += 1;
     }
   }
@@ -133,6 +133,13 @@ const parseItem = (line: Buffer): Item => JSON.parse(line.toString('utf8')) as I
 
 const listFiles = (item: Item, columns: readonly string[] | undefined): FileItem[] =>
   columns === undefined ? [item as FileItem] : listRowFiles(item, columns);
+
+/** Returns the beginning of a row, with each file replaced by its name. It edits the text, so that long numbers keep their digits. */
+function formatRow(line: Buffer, files: readonly FileItem[]): string {
+  let text = line.toString('utf8').trim();
+  for (const file of files) text = text.replace(JSON.stringify(file), () => JSON.stringify(file.name));
+  return [...text.slice(0, 2 * shownCharsMax)].slice(0, shownCharsMax).join('');
+}
 
 const sumBytes = (files: readonly FileItem[]): number => files.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
 

@@ -76,7 +76,11 @@ export function checkFunctions(old: Functions, now: Functions, filename: string)
  * Returns how a new job continues the earlier job.
  * @throws Fault REQUEST_INVALID if the results that the new job keeps do not fit its options.
  */
-export function toRetry({ record: { spec: old }, counts, items }: EarlierJob, spec: JobSpec): Retry {
+export function toRetry(
+  { record: { spec: old }, counts, items }: EarlierJob,
+  spec: JobSpec,
+  hasSameVariables: boolean,
+): Retry {
   if (spec.options.sample !== undefined && spec.options.sample !== old.options.sample)
     throw new Fault('REQUEST_INVALID', 'sample: a trial cannot use the stored items of another job', {
       field: 'sample',
@@ -94,8 +98,8 @@ export function toRetry({ record: { spec: old }, counts, items }: EarlierJob, sp
   const kept = items === 'failed' ? (counts?.committed ?? 0) : 0;
   if (kept === 0) return { of: old.job, items };
   checkKeptResults(old, spec);
-  const causes = (['code', 'parameters'] as const).filter(
-    (name) => !isDeepStrictEqual(pick[name](old), pick[name](spec)),
+  const causes = (['code', 'parameters', 'variables'] as const).filter((name) =>
+    name === 'variables' ? !hasSameVariables : !isDeepStrictEqual(pick[name](old), pick[name](spec)),
   );
   const before = old.retry?.mixed;
   const mixed =

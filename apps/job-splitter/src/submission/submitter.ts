@@ -130,7 +130,10 @@ export class Submitter {
         ...(await this.explainConcurrency(submission)),
       ],
     };
-    const spec = earlier === undefined ? own : { ...own, retry: toRetry(earlier, own) };
+    const spec =
+      earlier === undefined
+        ? own
+        : { ...own, retry: toRetry(earlier, own, this.variables.haveEqualValues(earlier.record.spec, own)) };
     const codeText = code.bundle === undefined ? submission.code.text : '';
     const objects = [...listObjects(submission), ...inspected.objects];
     const planned = await this.reuser.plan({ spec, codeText, objects, keyed });

@@ -13,6 +13,7 @@ import {
   getLeader,
   listMembers,
   membershipStats,
+  isAvailable,
 } from '@das/contracts';
 import { type NodeId, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS } from '@das/platform';
@@ -146,9 +147,6 @@ export function withReachableRest(member: Member, self: Member | undefined): Mem
   const isLocal = self === undefined || getGossipHost(member) === getGossipHost(self);
   return isLocal || !loopbackUrl.test(member.restUrl ?? '') ? member : { ...member, restUrl: undefined };
 }
-
-/** Returns false if a node has failed or left the cluster. */
-export const isAvailable = ({ state }: Pick<Member, 'state'>): boolean => state === 'alive' || state === 'suspect';
 
 /** Combines a member with the latest heartbeat of its executor. After a node has failed or left, this heartbeat no longer shows its load. */
 function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId | undefined): NodeView {

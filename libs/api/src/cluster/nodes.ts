@@ -13,12 +13,13 @@ import {
   isPermitted,
   listSkipped,
   toLabelledNode,
+  checkPermittedLimits,
+  isAvailable,
 } from '@das/contracts';
 import { BUS, serviceNames } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
-import { Cluster, isAvailable } from './cluster.js';
+import { Cluster } from './cluster.js';
 import { checkPermittedFolders } from './permitted-folders.js';
-import { checkPermittedLimits } from './permitted-limits.js';
 
 const drainMs = 5_000;
 const logMs = 3_000;

@@ -71,6 +71,8 @@ class Worker:
             limits.allow(job_limits, self.own_account)
         if head.get('output'):
             self.state.output = OutputFolder(head['output'], head.get('folder'), self.state.view)
+        if head.get('umask') is not None:
+            os.umask(head['umask'])
         if head.get('env'):
             os.environ.update(head['env'])
             time.tzset()

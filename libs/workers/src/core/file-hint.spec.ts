@@ -10,6 +10,12 @@ describe('the hint for a path', () => {
     [missing('data/a.csv'), '', '--include data/a.csv'],
     ["Error: ENOENT: no such file or directory, open '/code/a.csv'", '', '--include a.csv'],
     ["OSError: [Errno 30] Read-only file system: 'data/new'", '', 'write to a path that is not among them'],
+    [missing('out/a'), 'open("out/a", "w")', 'create the folder out first; --output-dir DIR returns the files'],
+    ['bash: line 1: out/0: No such file or directory', 'echo > out/{}', 'returns the files'],
+    ['sort: open failed: out/0: No such file or directory', 'sort -o out/{} a', 'returns the files'],
+    ['cat: data/0: No such file or directory', 'cat data/{} > out/{}', '--include data/0'],
+    [missing('./me/in/a'), '', 'use the full path: /home/me/in/a'],
+    ['bash: line 1: in/0: No such file or directory', 'echo > in/{}', 'use the full path: /home/me/in/0'],
     [missing('/srv/my data/a.csv'), '', "--read '/srv/my data'"],
     [missing('/srv/data'), 'os.listdir(folder)', '--read /srv/data'],
     [missing('/home/me/a.csv'), '', '--read /home/me/a.csv'],
@@ -36,8 +42,13 @@ describe('the hint for a path', () => {
     expect(findHint(message, text)?.slice(-end.length)).toBe(end),
   );
 
+  it('names all columns with such files if the path is a field of the item', () => {
+    const failure = { message: missing('a_1.fq'), itemText: '{"id":"a","r1":"a_1.fq","r2":"a_2.fq","bam":"a.bam"}' };
+    const { hint } = addFileHint(failure, { text: '', shown, own: '/tmp', fileColumns: ['bam'] });
+    expect(hint).toMatch(/--file-columns bam,r1,r2$/);
+  });
+
   it.each([
-    [missing('out/a'), 'open("out/a", "w")'],
     [missing('/tmp/tmpa1b2/a'), ''],
     [missing('/proc/cpuinfo'), ''],
     ['ValueError: /srv/a', ''],

@@ -10,6 +10,7 @@ export interface FileView {
   readonly own: string;
   /** The folder with the code of the job, if it has one. */
   readonly code?: string | undefined;
+  readonly fileColumns?: readonly string[] | undefined;
 }
 
 const reason = '(no such file or directory|directory nonexistent|permission denied|read-only file system)';
@@ -43,7 +44,11 @@ export function addFileHint(failure: ScriptFailure, view: FileView): ScriptFailu
   if (!path || why === undefined || path.length > 300) return failure;
   const said = `${failure.message}\n${failure.traceback ?? ''}`;
   const isWrite = /read-only/i.test(why) || writing.test(said) || isRedirectedTo(path, view.text);
-  const hint = explainPath(path, { isMissing: /^(no such|directory)/i.test(why), isWrite, said }, view);
+  const hint = explainPath(
+    path,
+    { isMissing: /^(no such|directory)/i.test(why), isWrite, said, item: failure.itemText },
+    view,
+  );
   return hint === undefined ? failure : { ...failure, hint };
 }
 
@@ -57,10 +62,14 @@ function findLastPath(text: string): string {
   return rest.slice((rest.includes(' /') ? rest.indexOf(' /') : rest.lastIndexOf(' ')) + 1);
 }
 
-/** Returns true if shell text redirects output to the folder of `path`. */
+/** Returns true if shell text sends output to the folder of `path`, with `>`, `-o` or `--output`. */
 function isRedirectedTo(path: string, text: string): boolean {
-  const targets = [...text.matchAll(/(?<![=-])>\s*['"]?(?:~|\$HOME)?(\/[^\s'"{$]*)/g)];
-  return targets.some(([, start = '']) => start.length > 1 && path.includes(start));
+  const targets = [
+    ...text.matchAll(/(?:(?<![=-])>|\s--out(?:put)?[\s=]|\s-o\s)\s*['"]?(?:~|\$HOME)?([^\s'"{$]*\/[^\s'"{$]*)/g),
+  ];
+  return targets.some(
+    ([, start = '']) => start.length > 1 && (start.startsWith('/') ? path.includes(start) : path.startsWith(start)),
+  );
 }
 
 interface Access {
@@ -68,6 +77,8 @@ interface Access {
   readonly isWrite: boolean;
   /** The message and the traceback. */
   readonly said: string;
+  /** The JSON text of the item. Its end can be missing. */
+  readonly item: string | undefined;
 }
 
 function explainPath(given: string, access: Access, view: FileView): string | undefined {
@@ -75,10 +86,9 @@ function explainPath(given: string, access: Access, view: FileView): string | un
   const isInCode = view.code !== undefined && isInside(given, view.code);
   if (isInCode || !given.startsWith('/')) {
     const name = isInCode ? given.slice(`${view.code}/`.length) : given;
-    if (!isMissing && isWrite && view.code !== undefined)
-      return 'included files and folders are read-only: write to a path that is not among them';
-    return isMissing && !isWrite
-      ? `the job has only the files that are sent with it: --include ${quote(name)}`
+    if (isMissing) return explainRelativePath(name, access, view);
+    return isWrite && view.code !== undefined
+      ? 'included files and folders are read-only: write to a path that is not among them'
       : undefined;
   }
   if (view.shown === undefined) return undefined;
@@ -90,6 +100,30 @@ function explainPath(given: string, access: Access, view: FileView): string | un
   if (isWrite && !holders.some(({ isWritable }) => isWritable))
     return `the job may only read this folder: --write ${quote(holder.as)}`;
   return `the user of the script lacks the permission; on a node that runs as root, this is not root: chmod -R o+${isWrite ? 'rwX' : 'rX'} ${quote(holder.as)}`;
+}
+
+function explainRelativePath(name: string, { isWrite, item }: Access, view: FileView): string {
+  const parts = name.replace(/^\.\//, '').split('/');
+  for (const { as } of view.shown ?? []) {
+    const end = parts.findLastIndex((_, at) => as.endsWith(`/${parts.slice(0, at + 1).join('/')}`));
+    if (end >= 0)
+      return `each worker has its own working directory, so use the full path: ${quote([as, ...parts.slice(end + 1)].join('/'))}`;
+  }
+  if (isWrite)
+    return `each worker has its own working directory, so the job must create the folder ${quote(parts.slice(0, -1).join('/') || name)} first; --output-dir DIR returns the files`;
+  const columns = findFileColumns(name, item, view);
+  return columns === undefined
+    ? `the job has only the files that are sent with it: --include ${quote(name)}`
+    : `the item names a file that was not sent: use --include ${quote(name)}, or for the files of a table --file-columns ${quote(columns.join(','))}`;
+}
+
+/** Returns the fields of an item that seem to name files, if one of them is `name`. Paired files have the same ending. */
+function findFileColumns(name: string, item: string | undefined, { fileColumns = [] }: FileView): string[] | undefined {
+  const fields = [...(item ?? '').matchAll(/"([^"]+)":\s*"([^"]*)"/g)];
+  if (!fields.some(([, , value]) => value === name)) return undefined;
+  const ending = /\.\w+$/.exec(name)?.[0] ?? name;
+  const similar = fields.flatMap(([, column = '', value = '']) => (value.endsWith(ending) ? [column] : []));
+  return [...new Set([...fileColumns, ...similar])];
 }
 
 /** Returns true if a path like `~/a/b` is in a folder like `/home/me/a`. */

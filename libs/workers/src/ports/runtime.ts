@@ -80,6 +80,8 @@ export interface ScriptJob extends ScriptText {
   readonly params: Readonly<Record<string, unknown>>;
   /** Variables that the worker sets before it loads the script. They travel over its channel, so no other process sees them. */
   readonly env?: Readonly<Record<string, string>> | undefined;
+  /** Replaces the umask of the worker, with which new files are private. */
+  readonly umask?: number | undefined;
   /** If true, an item whose result contains NaN or infinite numbers fails. By default, these numbers are replaced by null. */
   readonly strictJson?: boolean | undefined;
   /**

@@ -88,7 +88,7 @@ export class FramedWorker implements RuntimeWorker {
 
   async load(script: ScriptJob): Promise<ScriptFailure | undefined> {
     const { own = '', shown } = this.process.view ?? {};
-    this.#view = { text: script.text, code: script.folder, own, shown };
+    this.#view = { text: script.text, code: script.folder, fileColumns: script.fileColumns, own, shown };
     this.#send(createJsonFrame('L', script));
     const { failure } = await this.#receiveReply('L', loadedSchema);
     return failure ? this.#explain(failure) : undefined;

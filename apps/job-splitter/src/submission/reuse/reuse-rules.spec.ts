@@ -29,3 +29,9 @@ it('compares positions for {n}, unless it is a field', () => {
   };
   expect([ignoresPosition([]), ignoresPosition(['n'])]).toEqual([false, true]);
 });
+
+it('ignores the order of the fields of an item', () => {
+  const toKey = createItemKey({ input: { kind: 'blocks' }, options: {} } as JobSpec, '');
+  const others = ['{"b":2,"a":1}', '{"b":1,"a":2}', '[["a","1"],["b","2"]]'];
+  expect(others.map((item) => toKey(item, 0) === toKey('{"a":1,"b":2}', 0))).toEqual([true, false, false]);
+});

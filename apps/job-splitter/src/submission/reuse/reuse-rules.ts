@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { Fault, type JobRecord, type JobSpec, type Range, type StoredOptions, optionFields } from '@das/contracts';
-import { listMembers } from '@das/input';
+import { formatMembers, listMembers } from '@das/input';
 
 /** Maximum number of items of a job that reuses results. The node keeps about 100 bytes in memory for each item. */
 export const reuseItemsMax = 1_000_000;
@@ -69,12 +69,17 @@ export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }
 
-function omitFileTimes(spec: JobSpec, item: string): string {
+/** Removes the times of files, and sorts the fields of an object. */
+function normalizeItem(spec: JobSpec, item: string): string {
   const omitTime = (file: string): string => file.replace(/,"modifiedMs":-?\d+/, '');
   const { fileColumns } = spec.options;
-  if (fileColumns === undefined) return hasFiles(spec) ? omitTime(item) : item;
-  const fields = [...(listMembers(item) ?? [])];
-  return JSON.stringify(fields.map(([name, text]) => [name, fileColumns.includes(name) ? omitTime(text) : text]));
+  if (fileColumns === undefined && hasFiles(spec)) return omitTime(item);
+  const members = listMembers(item);
+  if (members === undefined) return item;
+  const fields = [...members].sort(([one], [other]) => (one < other ? -1 : 1));
+  return formatMembers(
+    fields.map(([name, text]) => [name, fileColumns?.includes(name) === true ? omitTime(text) : text]),
+  );
 }
 
 /**
@@ -86,7 +91,7 @@ export function createItemKey(spec: JobSpec, codeText: string): (text: string, i
   const position = spec.fields?.includes('n') === true ? /DAS_ITEM_NUMBER/ : /\{n[}/.]|DAS_ITEM_NUMBER/;
   const usesPosition = texts.some((text) => position.test(text));
   return (text, item) => {
-    const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${omitFileTimes(spec, text)}`);
+    const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${normalizeItem(spec, text)}`);
     return hash.digest().toString('latin1', 0, 16);
   };
 }

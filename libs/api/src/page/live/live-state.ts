@@ -17,11 +17,12 @@ import {
   listJobRows,
   rowLimits,
   summarizeJobs,
+  isAvailable,
 } from '@das/contracts';
 import type { Clock, JobId } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
-import { Cluster, type LeaderView, isAvailable } from '../../cluster/cluster.js';
+import { Cluster, type LeaderView } from '../../cluster/cluster.js';
 import { Heartbeats } from '../../shared/heartbeats.js';
 import { listRunningItems } from '../../jobs/running-items.js';
 import { WaitingReasons } from '../../jobs/waiting-reasons.js';

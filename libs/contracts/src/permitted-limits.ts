@@ -1,13 +1,11 @@
-import {
-  Fault,
-  type Needs,
-  type NodeView,
-  type Placement,
-  findLimitExcess,
-  isPermitted,
-  toLabelledNode,
-} from '@das/contracts';
-import { isAvailable } from './cluster.js';
+import type { NodeView } from './api-bodies.js';
+import { Fault } from './errors.js';
+import type { Needs } from './values/needs.js';
+import { findLimitExcess } from './values/node-limits.js';
+import { type Placement, isPermitted, toLabelledNode } from './values/placement.js';
+
+/** Returns whether a node can get work. A suspected node usually still runs. */
+export const isAvailable = ({ state }: Pick<NodeView, 'state'>): boolean => state === 'alive' || state === 'suspect';
 
 /**
  * Checks that a node of the job's placement permits all of its limits, and has its slots and GPUs. Accepts the job if the limits of such a node are not known yet.
