@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
@@ -107,6 +107,7 @@ describe('the folders of the nodes', () => {
   });
 
   it('get files with the umask of the node from JavaScript too', async () => {
+    rmSync(join(root, 'out/js'), { force: true });
     expect(await das(`run write.js ${once} --node node-1 --write $ROOT/out`)).toMatchObject({ code: 0 });
     expect(statSync(join(root, 'out/js')).mode).toBe(statSync(join(folder, 'a.txt')).mode);
   });

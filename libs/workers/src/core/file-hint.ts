@@ -65,7 +65,7 @@ function findLastPath(text: string): string {
 /** Returns true if shell text sends output to the folder of `path`, with `>`, `-o` or `--output`. */
 function isRedirectedTo(path: string, text: string): boolean {
   const targets = [
-    ...text.matchAll(/(?:(?<![=-])>|\s--out(?:put)?[\s=]|\s-o\s)\s*['"]?(?:~|\$HOME)?([^\s'"{$]*\/[^\s'"{$]*)/g),
+    ...text.matchAll(/(?:(?<![=-])>|\s--out(?:put)?[\s=]|\s-o\s)\s*['"]?(?:~|\$HOME)?([^\s'"{$>/=]*\/[^\s'"{$]*)/g),
   ];
   return targets.some(
     ([, start = '']) => start.length > 1 && (start.startsWith('/') ? path.includes(start) : path.startsWith(start)),
