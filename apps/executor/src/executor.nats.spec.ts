@@ -227,7 +227,7 @@ describe('the executor over NATS', () => {
         return n;
       }`;
     const shell = (gate: string): string => `while [ {} = 1 -a ! -e ${gate} ]; do sleep 0.05; done; echo {}`;
-    const command = { run: 'shell', once: false, perItem: true, items: 'text', results: 'json' } as const;
+    const command = { run: 'shell', words: [], perItem: true, items: 'text', results: 'json' } as const;
 
     it.each([
       ['Python', python, {}, {}, 2],
