@@ -14,7 +14,7 @@ import type { SecretMask } from '../variables/secret-mask.js';
 
 /** An attempt that has a worker. */
 export interface WorkingAttempt {
-  readonly spec: Pick<JobSpec, 'language'>;
+  readonly spec: Pick<JobSpec, 'language' | 'options'>;
   readonly assignment: Pick<Assignment, 'job' | 'part' | 'kind' | 'from' | 'to'>;
   readonly worker: PooledWorker;
   readonly mask: SecretMask;
@@ -77,16 +77,17 @@ export class RunningItems {
     return (await Promise.all(lists)).flat().sort(([a], [b]) => b.ms - a.ms);
   }
 
-  async #listItemsOf({ assignment, worker, itemMs }: WorkingAttempt, wanted?: number): Promise<RunningDetail[]> {
+  async #listItemsOf({ spec, assignment, worker, itemMs }: WorkingAttempt, wanted?: number): Promise<RunningDetail[]> {
     const { job, part, kind, from, to } = assignment;
     const shared = { job, part, node: this.node, ms: Math.round(itemMs) };
     if (!worker.loaded || kind !== 'map') return [{ ...shared, step: worker.loaded ? kind : 'import' }];
     const { item = from, startedUpTo } = worker.runtime.readPosition();
     const oldest = Math.min(Math.max(item, from), to - 1);
     if (startedUpTo === undefined) return [{ ...shared, step: kind, item: oldest }];
-    // Only the worker knows which of its started items have ended. If it is silent, the wanted item counts as running.
+    // Only the worker knows which of its started items have ended. If it is silent or runs a batch, the wanted item counts as running.
     const assumed = wanted !== undefined && oldest <= wanted && wanted < startedUpTo ? wanted : oldest;
-    const items = (await worker.questions.askItems())?.items ?? [[assumed, itemMs] as const];
+    const reply = (spec.options.itemsPerSlot ?? 1) > 1 ? await worker.questions.askItems() : undefined;
+    const items = reply?.items ?? [[assumed, itemMs] as const];
     return items
       .filter(([number]) => from <= number && number < to)
       .map(([number, ms]) => ({ ...shared, step: kind, item: number, ms: Math.round(ms) }));

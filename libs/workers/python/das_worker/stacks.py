@@ -88,7 +88,8 @@ class Stacks:
         frames = sys._current_frames()
         del frames[_thread.get_ident()]
         if not running:
-            others = [format_thread(frame) for thread, frame in frames.items() if thread != self._main]
+            # The main thread and the worker's own threads contain frames of the worker.
+            others = [format_thread(one) for one in frames.values() if not any(map(is_ours, list_frames(one)))]
             texts = [format_thread(frames[self._main]), *['Another thread:\n' + one for one in others if one]]
             return to_reply(item, '\n'.join(texts[: OTHERS_MAX + 1]))
         one, future = next((pair for pair in running if pair[0].number == wanted), running[0])
@@ -105,6 +106,10 @@ def to_reply(item: int, stack: str) -> JsonObject:
         else {'note': 'No code of the script runs at the moment: the worker waits for the node.'}
     )
     return reply if item == NO_ITEM else {**reply, 'item': item}
+
+
+def is_ours(frame: FrameType) -> bool:
+    return frame.f_code.co_filename.startswith(OURS)
 
 
 def list_frames(frame: FrameType | None) -> list[FrameType]:
@@ -137,10 +142,6 @@ def follow_awaits(awaited: Any) -> Iterator[FrameType]:
 
 def format_frames(frames: list[FrameType]) -> str:
     """Omits the worker's own frames, and the frames that have called the worker."""
-
-    def is_ours(frame: FrameType) -> bool:
-        return frame.f_code.co_filename.startswith(OURS)
-
     if any(map(is_ours, frames)):
         frames = [one for one in dropwhile(lambda one: not is_ours(one), frames) if not is_ours(one)]
     places = [(one.f_code.co_filename, one.f_lineno or 0, one.f_code.co_name) for one in frames[-FRAMES_MAX:]]
