@@ -19,6 +19,7 @@ import {
   jobDefaults,
   nodeAttributes,
 } from '@das/contracts';
+import { blockedMs } from '@das/execution';
 import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
 import { JetStreamEventLog, connectNats } from '@das/messaging';
@@ -248,6 +249,16 @@ describe('the executor over NATS', () => {
       const second = await waitForCommit(job, part);
       expect(second).toMatchObject({ done: [{ from: 1, to }], unfinished: [] });
       expect(getOutput(second)).toBe(Array.from({ length: to - 1 }, (_, i) => `${i + 1}\n`).join(''));
+      // The time for which item 1 has blocked the part belongs to its own attempt.
+      expect(second.timing?.phases[3]).toBeGreaterThanOrEqual(blockedMs);
+    });
+
+    it('leaves all durations to the first item if that item blocks it', async () => {
+      const { job, open, first } = await block((gate) => python(gate).replace('n == 1', 'n == 0'));
+      expect([first.kept, first.timing]).toEqual([{ from: 0, to: 1 }, undefined]);
+      await open();
+      const [, startMs] = (await waitForCommit(job, 'map:0-1')).timing?.phases ?? [];
+      expect(startMs).toBeGreaterThan(0);
     });
   });
 

@@ -170,7 +170,7 @@ export class AttemptRun {
   async run(slot = 0, onDivided = this.#onDivided): Promise<Commit> {
     this.#attempt.slot = slot;
     this.#onDivided = (...division) => {
-      this.#progress.restart(this.context.clock.monotonic());
+      this.#progress.restart(this.#attempt.beganMs);
       onDivided(...division);
     };
     this.#attempt.enter('fetch');

@@ -14,8 +14,8 @@ export class ProgressMeter {
   }
 
   /** Records that a recall has made the running items a new attempt. The time of the current item continues. */
-  restart(nowMs: number): void {
-    this.#startedMs = nowMs;
+  restart(beganMs: number): void {
+    this.#startedMs = beganMs;
   }
 
   read(

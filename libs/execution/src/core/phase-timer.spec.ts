@@ -14,4 +14,12 @@ describe('the timer of an attempt', () => {
     const [queued, start, fetch, run] = [10, 85, 5 + 30, 100 + 770];
     expect(timer.read()).toEqual([queued, start, fetch, run]);
   });
+
+  it('can begin in any phase, and counts no negative time', () => {
+    const timer = new PhaseTimer(1_000, 'run');
+    timer.enter('fetch', 1_010);
+    expect(timer.hasEnded).toBe(false);
+    timer.enter(undefined, 1_005);
+    expect([timer.hasEnded, timer.read()]).toEqual([true, [0, 0, 0, 10]]);
+  });
 });

@@ -7,14 +7,23 @@ export type AttemptPhase = (typeof phases)[number];
 /** Measures how long an attempt is in each phase. Phases do not overlap and may repeat. Times are monotonic (ms). */
 export class PhaseTimer {
   readonly #spent = { queued: 0, start: 0, fetch: 0, run: 0 };
-  #phase: AttemptPhase | undefined = 'queued';
+  #phase: AttemptPhase | undefined;
 
-  constructor(private since: number) {}
+  constructor(
+    private since: number,
+    first: AttemptPhase = 'queued',
+  ) {
+    this.#phase = first;
+  }
+
+  get hasEnded(): boolean {
+    return this.#phase === undefined;
+  }
 
   /** Ends the current phase and begins the next one. Without `next`, the measurement ends, and later calls change nothing. */
   enter(next: AttemptPhase | undefined, now: number): void {
     if (this.#phase === undefined) return;
-    this.#spent[this.#phase] += now - this.since;
+    this.#spent[this.#phase] += Math.max(0, now - this.since);
     this.#phase = next;
     this.since = now;
   }

@@ -251,3 +251,30 @@ describe('part ids', () => {
       expect(parsePartId(text)).toBeUndefined();
   });
 });
+
+it.each([
+  ['the end of its phases', [5, 10, 0, 85], 1_100],
+  ['its start, if it has no phases', undefined, 1_000],
+  ['the time of the commit at the latest', [0, 0, 0, 9_000], 3_000],
+])('a recall divides the time of an attempt at %s', (_, phases, at) => {
+  const table = new Table();
+  const part = formatPartId('map', 0, 2, 0);
+  table.cutNext(2);
+  table.now = 1_000;
+  table.save({ attempts: [[part, 1, 0]] });
+  const attempt = { job, generation: 1, part, attempt: 1 };
+  const outcome = { done: [{ from: 0, to: 1 }], kept: { from: 1, to: 2 }, failures: [], unfinished: [], rows: [] };
+  const timing = phases && { slot: 0, phases };
+  const request: CommitRequest = {
+    attempt,
+    node: nodes[0]!,
+    runId: 'run',
+    sandbox: 'none',
+    busyMs: 0,
+    timing,
+    ...outcome,
+  };
+  const decision = decideCommit({ job: table.facts, part: table.parts.get(part), request, now: 3_000 });
+  expect(decision).toHaveProperty('settled.0.attempts.0.endedAt', at);
+  expect(decision).toHaveProperty('children.0.attempts.0.startedAt', at);
+});

@@ -79,9 +79,10 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   checkCommit(part, request);
   if (attempt.state === 'live' && mustGiveWay(part, request)) return { outcome: 'staleAttempt' };
   if (request.sealed && request.sealed.items !== job.items) return judgeItems(job.items, request.sealed.items);
-  const committed = settle(job, part, endAttempts(part, number, now), request);
+  const endedAt = findEnd(attempt, request, now);
+  const committed = settle(job, part, endAttempts(part, number, endedAt, now), request);
   if (request.kept === undefined) return committed;
-  const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: now } as const;
+  const successor = { attempt: 1, node: attempt.node, term: attempt.term, state: 'live', startedAt: endedAt } as const;
   const kept = withAttempts(createPart(part.kind, request.kept.from, request.kept.to, part.tries), [successor]);
   return { ...committed, children: [kept, ...committed.children] };
 }
@@ -120,11 +121,18 @@ function judgeItems(stored: number, yielded: number): CommitDecision {
   };
 }
 
+/** Returns the end of a committed attempt. After a recall, the time that its phases do not cover belongs to the kept items. */
+function findEnd({ startedAt }: StoredAttempt, { kept, timing }: CommitRequest, now: number): number {
+  if (kept === undefined) return now;
+  const phasesMs = (timing?.phases ?? []).reduce((sum, ms) => sum + ms, 0);
+  return Math.min(now, startedAt + Math.round(phasesMs));
+}
+
 /** Marks the attempt `winner` as committed, and ends the other live attempts of the part. */
-function endAttempts(part: StoredPart, winner: number, now: number): readonly StoredAttempt[] {
+function endAttempts(part: StoredPart, winner: number, endedAt: number, now: number): readonly StoredAttempt[] {
   return part.attempts.map((a) => {
     const { attempt, node, term, startedAt } = a;
-    if (attempt === winner) return { attempt, node, term, startedAt, state: 'committed', endedAt: now };
+    if (attempt === winner) return { attempt, node, term, startedAt, state: 'committed', endedAt };
     return a.state === 'live' ? { ...a, state: 'ended', endedAt: now, reason: outrunReason } : a;
   });
 }

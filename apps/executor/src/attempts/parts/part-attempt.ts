@@ -22,7 +22,7 @@ export class PartAttempt {
   slot = 0;
   /** The time at which the worker began the first item. */
   beganMs = 0;
-  readonly #phases: PhaseTimer;
+  #phases: PhaseTimer;
 
   constructor(
     private readonly context: AttemptContext,
@@ -38,12 +38,12 @@ export class PartAttempt {
     this.sender = new CommitSender(context, { spec, assignment, output: this.part.output, command, signal, reject });
   }
 
-  /** Returns the attempt of the kept items. It runs in the same slot. */
-  continueWith(kept: Assignment, beganMs: number): PartAttempt {
+  /** Returns the attempt of the kept items. It runs in the same slot, and gets the time that {@link addRecallTiming} has left to it. */
+  continueWith(kept: Assignment, sinceMs: number): PartAttempt {
     const next = new PartAttempt(this.context, this.spec, kept, { ...this.run, isKept: true });
     next.slot = this.slot;
-    next.beganMs = beganMs;
-    next.enter('run');
+    next.beganMs = this.#phases.hasEnded ? sinceMs : this.beganMs;
+    next.#phases = this.#phases.hasEnded ? new PhaseTimer(sinceMs, 'run') : this.#phases;
     return next;
   }
 
@@ -57,6 +57,17 @@ export class PartAttempt {
     this.enter();
     const timing = { slot: this.slot, phases: this.#phases.read() };
     return { ...commit, request: { ...commit.request, timing } };
+  }
+
+  /**
+   * Adds the durations until `sinceMs`, when the kept items began. If no item has ended, the commit gets no durations. The measurement then
+   * continues for the kept items, and a timeline shows one attempt.
+   */
+  addRecallTiming(commit: Commit, sinceMs: number): Commit {
+    const { done, failures } = commit.request;
+    if (done.length + failures.length === 0) return commit;
+    this.#phases.enter(undefined, sinceMs);
+    return this.addTiming(commit);
   }
 
   /** Adds the files of the finished items to the output, see {@link PartFiles.complete}. */

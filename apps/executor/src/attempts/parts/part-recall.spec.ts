@@ -21,7 +21,7 @@ function block({ usesLocks = false } = {}) {
       lock: () => calls.push(`lock ${assignment.part}`),
     },
     addFiles: (commit: object) => commit,
-    addTiming: (commit: object) => commit,
+    addRecallTiming: (commit: object) => commit,
     continueWith: createAttempt,
     sender: {
       send: (commit: object) => {

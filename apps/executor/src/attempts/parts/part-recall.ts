@@ -38,11 +38,12 @@ export class PartRecall {
     return end;
   }
 
-  #onBlocked(worker: PooledWorker, { begunUpTo, sinceMs }: Blockage, onDivided: DivisionListener): void {
+  #onBlocked(worker: PooledWorker, blockage: Blockage, onDivided: DivisionListener): void {
     const { part, locks, beganMs } = this.current;
     // The locks of an attempt end with its commit, although the item that holds them would continue.
     if (this.isDividing || locks.isUsed) return;
-    const commit = part.toRecallCommit(begunUpTo, Math.max(0, sinceMs - beganMs), this.clock.monotonic() - beganMs);
+    const sinceMs = Math.max(beganMs, blockage.sinceMs);
+    const commit = part.toRecallCommit(blockage.begunUpTo, sinceMs - beganMs, this.clock.monotonic() - beganMs);
     if (commit === undefined) return;
     this.#dividing = this.#divide(commit, worker, sinceMs, onDivided);
     this.#dividing.catch(() => worker.kill());
@@ -50,7 +51,7 @@ export class PartRecall {
 
   async #divide(commit: Commit, worker: PooledWorker, sinceMs: number, onDivided: DivisionListener): Promise<void> {
     const divided = this.current;
-    const result = await divided.sender.send(divided.addTiming(await divided.addFiles(commit, worker)));
+    const result = await divided.sender.send(divided.addRecallTiming(await divided.addFiles(commit, worker), sinceMs));
     if (this.signal.aborted) throw new StoppedError();
     const kept = findKeptAttempt(divided.assignment, result);
     if (kept !== undefined) {

@@ -8,7 +8,7 @@ const checkMs = 100;
 export interface Blockage {
   /** The end of the items that the worker has begun. */
   readonly begunUpTo: number;
-  /** The time since which the worker has not moved. */
+  /** The time of the last check before the worker's last move. So no time of the blocking item counts for the items before it. */
   readonly sinceMs: number;
 }
 
@@ -36,6 +36,7 @@ export function watchSlice(
     const mayStart = startedUpTo !== undefined && worker.waitsForUs;
     if (mayStart || item !== last?.item || startedUpTo !== last.startedUpTo) sinceMs = nowMs;
     last = position;
-    if (nowMs >= sliceEndMs && nowMs - sinceMs >= blockedMs) onBlocked({ begunUpTo: startedUpTo ?? item + 1, sinceMs });
+    if (nowMs >= sliceEndMs && nowMs - sinceMs >= blockedMs)
+      onBlocked({ begunUpTo: startedUpTo ?? item + 1, sinceMs: sinceMs - checkMs });
   });
 }

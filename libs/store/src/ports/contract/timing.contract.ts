@@ -69,6 +69,21 @@ export function timingRules(given: NewScenario): void {
       expect(use.map(({ items }) => items)).toEqual([2, 4, 2]);
     });
 
+    it.each([
+      ['after the finished items', 3, { timing: { slot: 0, phases: [0, 0, 0, 0] } }, [3, 1]],
+      ['alone if no item had ended', 0, {}, [1]],
+    ])('shows a recalled item from its start, %s', async (_, from, timing, items) => {
+      const [job, part] = await s.start();
+      const { parts: assigned } = await s.store.listParts({ job, limit: 10 });
+      const more = { kept: { from, to: from + 1 }, ...timing };
+      const done = from === 0 ? [] : [[0, from] as const];
+      const { children } = await s.commit(job, part, { done, unfinished: [[from + 1, 10]], more });
+      await s.commit(job, children[0]!.part, { more: { timing: { slot: 0, phases: [0, 0, 0, 20] } } });
+      const { spans, startedAt } = await s.store.readTimeline({ job, attemptsMax: 10 });
+      expect(spans.items.toSorted().reverse()).toEqual(items);
+      expect(spans.start.map((ms) => startedAt + ms)).toEqual(items.map(() => assigned[0]?.attempts[0]?.startedAt));
+    });
+
     it('shows only the attempts of a lost node as lost, and omits those that never had a slot', async () => {
       const job = await s.create();
       const [lost, returned, , done, queued] = await s.assign(job, [0, 2, 4, 6, 8, 9]);
