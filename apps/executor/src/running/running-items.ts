@@ -86,10 +86,12 @@ export class RunningItems {
     if (startedUpTo === undefined) return [{ ...shared, step: kind, item: oldest }];
     // Only the worker knows which of its started items have ended. If it is silent or runs a batch, the wanted item counts as running.
     const assumed = wanted !== undefined && oldest <= wanted && wanted < startedUpTo ? wanted : oldest;
-    const reply = (spec.options.itemsPerSlot ?? 1) > 1 ? await worker.questions.askItems() : undefined;
+    const { itemsPerSlot = 1 } = spec.options;
+    const reply = itemsPerSlot > 1 ? await worker.questions.askItems() : undefined;
     const items = reply?.items ?? [[assumed, itemMs] as const];
     return items
       .filter(([number]) => from <= number && number < to)
+      .slice(0, itemsPerSlot)
       .map(([number, ms]) => ({ ...shared, step: kind, item: number, ms: Math.round(ms) }));
   }
 }

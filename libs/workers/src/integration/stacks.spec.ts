@@ -116,3 +116,9 @@ it('a command is shown as a tree of processes', async () => {
   const { processes } = await look('command', "sh -c 'echo here >&2; sleep 999; true'; true");
   expect(processes).toMatch(/^\S*sh -c .*\n {2}sh -c echo here.*\(\w+, .*B\)/);
 });
+
+it('a process cannot forge its parent or its memory through its name', async () => {
+  const rename = "ctypes.CDLL(None).prctl(15, b'\\rVmRSS:x\\rPPid:1', 0, 0, 0)";
+  const found = await look('python', `${pythonScript('time.sleep(999)')}\n${rename}`);
+  expect(found.memoryBytes).toBeGreaterThan(1e6);
+});

@@ -1,10 +1,13 @@
+import { createReadStream } from 'node:fs';
 import { readFile, readdir } from 'node:fs/promises';
+import { text } from 'node:stream/consumers';
 import type { LaunchedProcess } from '@das/sandbox';
 
 /** Number of files of /proc that are read at the same time. */
 const readsAtOnce = 8;
 const shownMax = 60;
-const commandChars = 2_000;
+/** A command line can have several megabytes, so only its beginning is read. */
+const commandBytes = 2_000;
 const states: Readonly<Record<string, string>> = {
   R: 'running',
   S: 'sleeping',
@@ -23,8 +26,10 @@ export interface ProcessNode {
 }
 export type ProcessTable = ReadonlyMap<number, ProcessNode>;
 
-/** A process can exit at any time. Its files then count as empty. */
-const readOf = (pid: number, name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, 'utf8').catch(() => '');
+// A process can exit at any time. Its files then count as empty.
+const readStatus = (pid: number): Promise<string> => readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
+const readCommand = (pid: number): Promise<string> =>
+  text(createReadStream(`/proc/${pid}/cmdline`, { end: commandBytes - 1 })).catch(() => '');
 
 /** Reads all visible processes. The table is empty on a machine without /proc. */
 export async function readProcessTable(): Promise<ProcessTable> {
@@ -40,8 +45,9 @@ export async function readProcessTable(): Promise<ProcessTable> {
 }
 
 async function readProcess(pid: number): Promise<ProcessNode & { readonly parent: number }> {
-  const status = await readOf(pid, 'status');
-  const get = (name: string): string => new RegExp(`^${name}:\\s*(\\S+)`, 'm').exec(status)?.[1] ?? '';
+  const status = await readStatus(pid);
+  // A process chooses its name, in which the kernel escapes only `\n`. `^` would also match after a `\r` in the name.
+  const get = (name: string): string => new RegExp(`\\n${name}:\\s*(\\S+)`).exec(status)?.[1] ?? '';
   const state = states[get('State')] ?? 'sleeping';
   return { pid, parent: Number(get('PPid')), state, residentBytes: Number(get('VmRSS')) * 1024, children: [] };
 }
@@ -69,7 +75,7 @@ export function listDescendants(root: ProcessNode): Promise<Array<ProcessNode & 
     walk(root, 0)
       .slice(0, shownMax)
       .map(async (one) => {
-        const words = (await readOf(one.pid, 'cmdline')).slice(0, commandChars);
+        const words = await readCommand(one.pid);
         return { ...one, command: words.replaceAll('\0', ' ').trim() };
       }),
   );

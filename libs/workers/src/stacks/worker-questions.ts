@@ -11,7 +11,6 @@ const kinds = { items: 1n, stack: 2n };
 const stackChars = 16_000;
 
 const replySchema = z.object({
-  id: z.int(),
   /** The running items, oldest first, if several run at once. */
   items: z.array(z.tuple([z.int().min(0), z.number().min(0)])).optional(),
   /** The item to which the stack belongs. */
@@ -22,22 +21,30 @@ const replySchema = z.object({
     .optional(),
   note: z.string().max(1_000).optional(),
 });
-export type WorkerReply = Omit<z.infer<typeof replySchema>, 'id'>;
+export type WorkerReply = z.infer<typeof replySchema>;
 
 /** Asks a worker what it is doing. The questions do not use the channel, because a busy worker does not read it. */
 export class WorkerQuestions {
   #id = 0;
   #last: Promise<unknown> = Promise.resolve();
   readonly #open = new Map<string, Promise<WorkerReply | undefined>>();
+  readonly #startedMs: number;
 
   constructor(
     private readonly mailbox: Mailbox,
-    private readonly clock: Pick<Clock, 'callAfter'>,
-  ) {}
+    private readonly clock: Pick<Clock, 'callAfter' | 'monotonic'>,
+  ) {
+    this.#startedMs = clock.monotonic();
+  }
 
   /** Asks which items run at once, and for how long. Resolves with undefined if the worker does not reply. */
   askItems(): Promise<WorkerReply | undefined> {
-    return this.#enqueue('items', () => this.#ask('items'));
+    return this.#enqueue('items', async () => {
+      const reply = await this.#ask('items');
+      // The script can forge the reply. Repeated or very old items would push other jobs out of the list of the cluster.
+      const ageMs = this.clock.monotonic() - this.#startedMs;
+      return reply?.items && { items: [...new Map(reply.items)].map(([item, ms]) => [item, Math.min(ms, ageMs)]) };
+    });
   }
 
   /**
@@ -63,16 +70,18 @@ export class WorkerQuestions {
     return reply;
   }
 
-  /** A question is [u64 ID][u64 kind][u64 item + 1, or 0 for the oldest]. A reply is a line of JSON. */
+  /** A question is [u64 ID][u64 kind][u64 item + 1, or 0 for the oldest]. A reply is a line of JSON that begins with the ID. */
   async #ask(kind: keyof typeof kinds, item = -1): Promise<WorkerReply | undefined> {
     const id = (this.#id += 1);
     this.mailbox.post(new Uint8Array(BigUint64Array.of(BigInt(id), kinds[kind], BigInt(item + 1)).buffer));
-    return this.#poll(checksMax[kind], (text) =>
-      text
-        .split('\n')
-        .map(parseReply)
-        .find((reply) => reply?.id === id),
-    );
+    // Only one line is parsed. A script can fill the mailbox with invalid lines, and their errors would block the executor for seconds.
+    const start = new RegExp(`\\n\\{"id": ?${id},`);
+    const line = await this.#poll(checksMax[kind], (text) => {
+      const from = text.search(start);
+      const to = from < 0 ? -1 : text.indexOf('\n', from + 1);
+      return to < 0 ? undefined : text.slice(from, to);
+    });
+    return line === undefined ? undefined : parseReply(line);
   }
 
   async #dump(pid: number | undefined): Promise<WorkerReply | undefined> {
@@ -99,11 +108,11 @@ export class WorkerQuestions {
   }
 }
 
-function parseReply(line: string): z.infer<typeof replySchema> | undefined {
+function parseReply(line: string): WorkerReply | undefined {
   try {
     return replySchema.parse(JSON.parse(line));
   } catch {
-    // The line is incomplete, or the script has written it.
+    // The script has written the line.
     return undefined;
   }
 }

@@ -1,0 +1,38 @@
+import { WorkerQuestions } from './worker-questions.js';
+
+/** Returns questions to a worker whose mailbox always contains `text`. Each wait advances the clock at once. */
+function createQuestions(text: string): WorkerQuestions {
+  let nowMs = 0;
+  const callAfter = (ms: number, call: () => void) => {
+    nowMs += ms;
+    call();
+    return () => undefined;
+  };
+  return new WorkerQuestions({ post: () => undefined, read: () => text }, { callAfter, monotonic: () => nowMs });
+}
+
+afterEach(() => jest.restoreAllMocks());
+
+describe('a script that writes into the mailbox', () => {
+  it.each([
+    ['empty lines', '\n', 0],
+    ['invalid replies', '{"id":1,\n', 1],
+  ])('cannot keep the executor busy with %s', async (_, line, parsed) => {
+    const parse = jest.spyOn(JSON, 'parse');
+    expect(await createQuestions(line.repeat(100)).askStack(undefined, () => undefined)).toBeUndefined();
+    expect(parse.mock.calls.length).toBe(parsed);
+  });
+
+  it('cannot list an item twice, or as older than its worker', async () => {
+    const reply = await createQuestions('\n{"id":1,"items":[[3,1e308],[3,1e308],[4,7]]}\n').askItems();
+    expect(reply?.items).toEqual([
+      [3, 40],
+      [4, 7],
+    ]);
+  });
+});
+
+it('skips a late reply to another question', async () => {
+  const questions = createQuestions('\n{"id": 10, "stack": "old"}\n\n{"id": 1, "stack": "a\u2028b"}\n');
+  expect(await questions.askStack(undefined, () => undefined)).toMatchObject({ stack: 'a\u2028b' });
+});
