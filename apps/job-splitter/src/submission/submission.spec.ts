@@ -21,6 +21,12 @@ describe('a submission', () => {
     expect(parseScript({ input, fileColumns: ['a'] }).input).toEqual(input);
   });
 
+  it('has each path only once among the files for columns', () => {
+    const columnFiles = ['a', 'b'].map((digit) => ({ name: 'x.jpg', object: digit.repeat(64) }));
+    const fault = expectRejection({ ...script, input: { format: 'csv', columnFiles }, fileColumns: ['a'] });
+    expect(fault.message).toContain('several files with the path "x.jpg"');
+  });
+
   it.each([
     [
       'no script',
