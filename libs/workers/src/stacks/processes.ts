@@ -63,20 +63,26 @@ export function findWorker(table: ProcessTable, { pid, start }: LaunchedProcess)
   return worker && { ...worker, children: [...worker.children, ...adopted] };
 }
 
+/** Returns the descendants of a process in the order of a tree. Uses no recursion, because a script can nest thousands of processes. */
+function flattenTree(root: ProcessNode): Array<ProcessNode & { depth: number }> {
+  const found = [];
+  const open = [{ ...root, depth: -1 }];
+  for (let one = open.pop(); one !== undefined; one = open.pop()) {
+    found.push(one);
+    for (const child of [...one.children].reverse()) open.push({ ...child, depth: one.depth + 1 });
+  }
+  return found.slice(1);
+}
+
 /** Returns the resident memory of a process and its descendants (bytes). Shared pages count for each process. */
-export const sumMemory = ({ residentBytes, children }: ProcessNode): number =>
-  children.reduce((sum, child) => sum + sumMemory(child), residentBytes);
+export const sumMemory = (root: ProcessNode): number =>
+  flattenTree(root).reduce((sum, { residentBytes }) => sum + residentBytes, root.residentBytes);
 
 /** Returns the first descendants of a process in the order of a tree, with their command lines. */
 export function listDescendants(root: ProcessNode): Promise<Array<ProcessNode & { depth: number; command: string }>> {
-  const walk = ({ children }: ProcessNode, depth: number): Array<ProcessNode & { depth: number }> =>
-    children.flatMap((child) => [{ ...child, depth }, ...walk(child, depth + 1)]);
   return Promise.all(
-    walk(root, 0)
+    flattenTree(root)
       .slice(0, shownMax)
-      .map(async (one) => {
-        const words = await readCommand(one.pid);
-        return { ...one, command: words.replaceAll('\0', ' ').trim() };
-      }),
+      .map(async (one) => ({ ...one, command: (await readCommand(one.pid)).replaceAll('\0', ' ').trim() })),
   );
 }

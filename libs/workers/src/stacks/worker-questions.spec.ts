@@ -1,3 +1,4 @@
+import type { DurationMs } from '@das/kernel';
 import { WorkerQuestions } from './worker-questions.js';
 
 /** Returns questions to a worker whose mailbox always contains `text`. Each wait advances the clock at once. */
@@ -8,7 +9,10 @@ function createQuestions(text: string): WorkerQuestions {
     call();
     return () => undefined;
   };
-  return new WorkerQuestions({ post: () => undefined, read: () => text }, { callAfter, monotonic: () => nowMs });
+  return new WorkerQuestions(
+    { post: () => undefined, read: () => text },
+    { callAfter, monotonic: () => nowMs as DurationMs },
+  );
 }
 
 afterEach(() => jest.restoreAllMocks());
