@@ -119,7 +119,7 @@ export const folders = {
     nats: ['ports'],
     nest: ['ports'],
   },
-  'libs/platform': { service: ['telemetry'], telemetry: [] },
+  'libs/platform': { machine: [], service: ['telemetry'], telemetry: [] },
   'libs/input': { core: [] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': { ports: [], folder: ['ports'], s3: ['ports'], client: [], cache: ['client'] },

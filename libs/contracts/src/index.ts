@@ -9,7 +9,7 @@ export * from './values/needs.js';
 export * from './values/node-limits.js';
 export * from './values/placeholders.js';
 export * from './values/placement.js';
-export * from './permitted-limits.js';
+export * from './api/permitted-limits.js';
 export * from './values/output-frames.js';
 export * from './values/rate.js';
 export * from './values/waiting.js';

@@ -6,7 +6,7 @@ import { formatCount, formatShellWords, formatTable } from '../core/format.js';
 import { downloadFiles, listFiles } from '../client/download-files.js';
 import { formatOrigin } from '../client/download-plan.js';
 import { ExitError, exitCodes } from '../errors.js';
-import { checkOutputFolder } from '../output/output-folder.js';
+import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { OutputError } from '../process-io.js';
 
 interface FilesOptions extends GlobalOptions {

@@ -7,7 +7,7 @@ import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { FollowedResult } from '../output/followed-result.js';
-import { type Destination, openDestination } from '../output/destination.js';
+import { type Destination, openDestination } from '../output/destination/destination.js';
 import { formatOutcome } from '../output/job.js';
 import { NullResults } from '../output/null-results.js';
 import { OutputError } from '../process-io.js';

@@ -11,8 +11,8 @@ import { createCodeParts, isArchive, isFolder } from '../input/code.js';
 import { importsPackages } from '../input/npm/packages.js';
 import { createOrigin, describeChanges, isOwn, recallOutputs } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand, resolveProgram } from '../input/program.js';
-import { checkOutput } from '../output/destination.js';
-import { checkOutputFolder } from '../output/output-folder.js';
+import { checkOutput } from '../output/destination/destination.js';
+import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { type RunOptions, createSpec, runJob } from './run.js';
 
 export interface RetryOptions extends RunOptions {

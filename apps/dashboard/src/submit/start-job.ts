@@ -86,7 +86,8 @@ async function prepareItems({ draft, input, files, attached }: Form): Promise<It
 async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isTrial = false): Promise<JobView> {
   const { draft, fields, attached } = form;
   const packed = attached.included.length > 0 && (await packIncluded(draft, toCode(draft).code, attached.included));
-  const spec = {
+  // The node validates the submission.
+  const spec: object = {
     ...toSpec(draft, fields),
     ...(packed && { code: packed.code }),
     ...(isTrial && { sample: trialItems }),

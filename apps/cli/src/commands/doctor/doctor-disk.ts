@@ -1,6 +1,6 @@
 import { formatBytes } from '@das/kernel';
 import { checkDiskSpace, diskNeededBytes, freeDiskBytes } from '@das/supervisor';
-import { findExisting } from '../../output/output-folder.js';
+import { findExisting } from '../../output/destination/output-folder.js';
 import type { Finding } from './finding.js';
 
 /** Checks the disk space for the home folder of a cluster. The folder does not have to exist yet. */

@@ -105,7 +105,8 @@ describe('a slow item', () => {
 
   it.each([{ secondAttempts: false }, { concurrency: 1 }])('has no second attempt with %j', (options) => {
     const job = new SlowJob();
-    job.load({ ...job.record, cut: 2, spec: { ...job.record.spec, options: { ...defaults, ...options } } });
+    const spec = { ...job.record.spec, revision: 1, options: { ...defaults, ...options } };
+    job.load({ ...job.record, cut: 2, spec });
     expect(job.runFor(99_000).attempts).toEqual([]);
   });
 

@@ -1,4 +1,4 @@
-import type { NodeView } from './api-bodies.js';
+import type { NodeView } from '../api-bodies.js';
 import { checkPermittedLimits } from './permitted-limits.js';
 
 const createNode = (name: string, processes?: number, state = 'alive'): NodeView =>

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
-import { ConfigError, type Env } from './config.js';
+import { ConfigError, type Env } from '../config.js';
 import { findProgram } from './find-program.js';
 
 /** An NVIDIA GPU of this machine. */

@@ -14,7 +14,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createTestFolder } from '@das/testing/folder';
-import { OutputClosedError, OutputError } from '../process-io.js';
+import { OutputClosedError, OutputError } from '../../process-io.js';
 import { checkOutput, openDestination } from './destination.js';
 
 describe('the destination of a result', () => {

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { mkdtemp, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { UsageError } from '../core/parse.js';
-import { OutputError, type ProcessIo, toOutputError } from '../process-io.js';
+import { UsageError } from '../../core/parse.js';
+import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
 
 /**
  * Checks the folder for the files of a job before the job starts. The folder need not exist yet.

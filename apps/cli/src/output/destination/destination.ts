@@ -2,7 +2,7 @@ import { type Stats, createReadStream, createWriteStream } from 'node:fs';
 import { type FileHandle, access, constants, open, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { OutputError, type ProcessIo, toOutputError } from '../process-io.js';
+import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
 import { type FreshFile, discard, createFreshFile, cannotReplaceFile } from './fresh-file.js';
 
 /** The destination of a result. */

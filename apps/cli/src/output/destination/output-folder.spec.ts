@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { OutputError } from '../process-io.js';
+import { OutputError } from '../../process-io.js';
 import { checkOutputFolder } from './output-folder.js';
 
 describe('the check of the folder for output files', () => {

@@ -1,8 +1,8 @@
-import type { NodeView } from './api-bodies.js';
-import { Fault } from './errors.js';
-import type { Needs } from './values/needs.js';
-import { findLimitExcess } from './values/node-limits.js';
-import { type Placement, isPermitted, toLabelledNode } from './values/placement.js';
+import type { NodeView } from '../api-bodies.js';
+import { Fault } from '../errors.js';
+import type { Needs } from '../values/needs.js';
+import { findLimitExcess } from '../values/node-limits.js';
+import { type Placement, isPermitted, toLabelledNode } from '../values/placement.js';
 
 /** Returns whether a node can get work. A suspected node usually still runs. */
 export const isAvailable = ({ state }: Pick<NodeView, 'state'>): boolean => state === 'alive' || state === 'suspect';
