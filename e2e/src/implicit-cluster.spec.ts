@@ -62,6 +62,8 @@ describe('commands without a running cluster', () => {
   it('leave an idle cluster to das up, which restarts it', async () => {
     await das('jobs');
     const before = await findSupervisor(home);
+    expect(await das('up --nodes abc')).toMatchObject({ code: 2 });
+    expect(await findSupervisor(home)).toEqual(before);
     expect(await das('up --detach --bind 127.0.0.1')).toMatchObject({ code: 0 });
     expect([undefined, before]).not.toContainEqual(await findSupervisor(home));
     await das('down');

@@ -144,6 +144,7 @@ describe('das', () => {
     [['run', 'job.py', '--range', '0:1', '--no-header'], /--no-header requires --input/],
     [['run', 'job.py', '--what'], /unknown option '--what'/],
     [['run'], /no script or command specified/],
+    [['set', 'last', 'rate=5'], /field: rate/],
     [['fly'], /unknown command/],
     [['up', '--nodes', '0'], /--nodes/],
     [['up', '--detach', '--nodes', '0'], /--nodes/],

@@ -1,18 +1,25 @@
 import { readFileSync } from 'node:fs';
 import { CommanderError } from 'commander';
+import { changeNames } from './core/changes.js';
+import type { FieldFlag } from './core/cli-errors.js';
 import { formatError, toExitCode, exitCodes } from './errors.js';
 import { buildProgram } from './program.js';
 import type { ProcessIo } from './process-io.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
 export async function runCli(args: readonly string[], io: ProcessIo): Promise<number> {
+  let ownFields: readonly FieldFlag[] = [];
   try {
-    await buildProgram(io, readVersion()).parseAsync(args, { from: 'user' });
+    await buildProgram(io, readVersion())
+      .hook('preAction', (_, command) => {
+        if (command.name() === 'set') ownFields = changeNames;
+      })
+      .parseAsync(args, { from: 'user' });
     return exitCodes.succeeded;
   } catch (thrown) {
     // The parser also throws after `--help` and `--version`, with exit code 0.
     if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? exitCodes.succeeded : exitCodes.usage;
-    for (const line of formatError(thrown, args.includes('--json'))) io.err(line);
+    for (const line of formatError(thrown, args.includes('--json'), ownFields)) io.err(line);
     return toExitCode(thrown);
   }
 }

@@ -6,10 +6,16 @@ import {
   getOptionName,
   optionFields,
 } from '@das/contracts';
+import type { FieldFlag } from './cli-errors.js';
 import { parseOptionText } from './options.js';
 import { UsageError } from './parse.js';
 
-const names = changeableFields.map(getOptionName).join(', ');
+/** The names that `das set` uses for the fields of the REST API. */
+export const changeNames: readonly FieldFlag[] = changeableFields.map((field) => ({
+  path: field.path,
+  flag: getOptionName(field),
+}));
+const names = changeNames.map(({ flag }) => flag).join(', ');
 
 /** Parses the words NAME=VALUE of `das set`. The cluster checks the ranges of the values. @throws UsageError. */
 export function parseChanges(job: string, words: readonly string[]): JobChanges {
@@ -22,7 +28,7 @@ export function parseChanges(job: string, words: readonly string[]): JobChanges 
     if (field === undefined) throw createNameError(job, name);
     if (changes.has(field.path)) throw new UsageError(`${name} is given twice`);
     const isDefault = text === 'none' || text === field.fallback;
-    changes.set(field.path, isDefault ? null : parseOptionText(field, text));
+    changes.set(field.path, isDefault ? null : parseOptionText(field, text, name));
   }
   return Object.fromEntries(changes);
 }

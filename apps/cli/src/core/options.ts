@@ -11,11 +11,10 @@ import { type PlacementOptions, parsePlacement } from './placement.js';
 
 type Field = Pick<OptionField, 'path' | 'flag' | 'unit' | 'choices'>;
 
-/** Parses the text of an option. @throws UsageError. */
-export function parseOptionText(field: Omit<Field, 'path'>, text: string): unknown {
+/** Parses the text of an option. Errors call the option `name`. @throws UsageError. */
+export function parseOptionText(field: Omit<Field, 'path'>, text: string, name: string = field.flag): unknown {
   const value = parseOption(field, text);
-  if (value === undefined)
-    throw createValueError(text, optionUnits[field.unit].noun, field.flag, describeOptionText(field));
+  if (value === undefined) throw createValueError(text, optionUnits[field.unit].noun, name, describeOptionText(field));
   return value;
 }
 

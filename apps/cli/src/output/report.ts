@@ -12,6 +12,11 @@ const shareNames: Readonly<Record<ShareKind, string>> = {
   tail: 'waiting for the last parts',
 };
 
+function formatItemTime(ms: number): string {
+  if (ms === 0) return '';
+  return Math.round(ms) < 1_000 ? `${ms.toPrecision(3)} ms` : formatDuration(ms);
+}
+
 /** Returns the report of a job as tables, with the notes at the end. */
 export function formatReport({ slots, wallMs, slotMs, speedUp, shares, nodes, notes }: Report): string {
   if (slots === 0) return 'no attempt has used a slot yet';
@@ -20,14 +25,12 @@ export function formatReport({ slots, wallMs, slotMs, speedUp, shares, nodes, no
   const rows = shares
     .filter(({ ms }) => ms >= 0.5)
     .map(({ kind, ms }) => [shareNames[kind], formatDuration(ms), formatPercent(ms)]);
-  const formatItemTime = ({ itemMs }: Report['nodes'][number]): string =>
-    itemMs === 0 ? '' : `${itemMs.toPrecision(3)} ms`;
   const byNode = nodes.map((node) => [
     node.name,
     node.slots,
     formatNumber(node.attempts),
     formatNumber(node.items),
-    formatItemTime(node),
+    formatItemTime(node.itemMs),
   ]);
   return [
     `${formatCount(slots, 'slot')} for ${formatDuration(wallMs)}; ${speedUp.toFixed(1)} times as fast as one slot`,

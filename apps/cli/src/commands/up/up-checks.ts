@@ -14,11 +14,15 @@ export interface WantedPort {
 
 /** Checks the home, the address and the ports before any server is started. @throws HomeInUseError, UsageError. */
 export async function checkStart(home: string, bind: string | undefined, wanted: readonly WantedPort[]): Promise<void> {
-  const ports = wanted.flatMap((range) => listPorts(range).map((port) => ({ port, option: range.option })));
-  checkDistinct(ports);
+  await checkValues(bind, wanted);
   await checkHomeIsFree(home);
+  for (const range of wanted) for (const port of listPorts(range)) await checkPort(port, range.option, bind);
+}
+
+/** Makes the checks that also work while a cluster runs in the home. @throws UsageError. */
+export async function checkValues(bind: string | undefined, wanted: readonly WantedPort[]): Promise<void> {
+  checkDistinct(wanted.flatMap((range) => listPorts(range).map((port) => ({ port, option: range.option }))));
   await checkBind(bind);
-  for (const { port, option } of ports) await checkPort(port, option, bind);
 }
 
 /** Parses the number of a port. @throws UsageError if it is invalid. */

@@ -13,7 +13,7 @@ import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { withNodeSettings } from './node-settings.js';
 import { prepareFirstStart, recallStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
-import { checkStart, parsePort } from './up-checks.js';
+import { type WantedPort, checkStart, checkValues, parsePort } from './up-checks.js';
 import { runSupervised, startDetached } from './up-detached.js';
 import type { UpOptions, JoinOptions } from './up-options.js';
 
@@ -23,19 +23,13 @@ const nodesMax = 64;
 export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   const given = withNodeSettings(typed);
   const { up: home, join: joinHome } = resolveHomes(given.options, given.io);
+  // The takeover stops an idle cluster, so invalid values are refused before it.
+  await checkValues(given.options.bind, listWantedPorts(given.options));
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
   const context = await recallStart(given, 'up', home);
   const { options } = context;
-  const count = parseInteger(options.nodes ?? '1', '--nodes', 1);
-  if (count > nodesMax)
-    throw new UsageError(`${count} nodes are too many for one machine`, {
-      field: '--nodes',
-      expected: `at most ${nodesMax}`,
-    });
-  await checkStart(home, options.bind, [
-    { option: '--port', text: options.port, count },
-    { option: '--nats-port', text: options.natsPort, count: 1 },
-  ]);
+  const count = parseNodeCount(options);
+  await checkStart(home, options.bind, listWantedPorts(options));
   if (joinHome !== home) {
     // Clients prefer the node of `das join`, so its state would hide the new cluster.
     await checkHomeIsFree(joinHome);
@@ -46,6 +40,20 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   if (options.supervised === true) return runSupervised(context, (stamped) => serveNodes(stamped, home, count));
   await serveNodes(context, home, count);
 }
+
+function parseNodeCount({ nodes = '1' }: UpOptions): number {
+  const count = parseInteger(nodes, '--nodes', 1);
+  if (count <= nodesMax) return count;
+  throw new UsageError(`${count} nodes are too many for one machine`, {
+    field: '--nodes',
+    expected: `at most ${nodesMax}`,
+  });
+}
+
+const listWantedPorts = (options: UpOptions): WantedPort[] => [
+  { option: '--port', text: options.port, count: parseNodeCount(options) },
+  { option: '--nats-port', text: options.natsPort, count: 1 },
+];
 
 function serveNodes(context: Context<UpOptions>, home: string, count: number): Promise<void> {
   const { options, io } = context;

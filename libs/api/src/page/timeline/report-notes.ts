@@ -63,15 +63,18 @@ function describeSecondAttempts({ spans }: StoredTimeline): ReportNote[] {
     .filter((i) => spans.kind[i] === 'map')
     .map((i) => ({ item: spans.item[i], out: spans.out[i], from: spans.start[i] ?? 0, ms: spans.ms[i] ?? 0 }));
   const winners = new Map(maps.filter(({ out }) => out === 'done').map((span) => [span.item, span]));
-  const headStarts = maps.flatMap(({ item, out, from, ms }) => {
+  const pairs = maps.flatMap(({ item, out, from, ms }) => {
     const winner = out === 'spare' ? winners.get(item) : undefined;
     return winner !== undefined && winner.from < from + ms && from < winner.from + winner.ms
-      ? [winner.from - from]
+      ? [{ item, hasWon: winner.from > from }]
       : [];
   });
-  if (headStarts.length === 0) return [];
-  const won = headStarts.filter((ms) => ms > 0).length;
-  const items = headStarts.length === 1 ? '1 slow item' : `${headStarts.length} slow items`;
+  // An item gets another second attempt if the previous one had to give up its slot.
+  const countItems = (some: typeof pairs): number => new Set(some.map(({ item }) => item)).size;
+  const slow = countItems(pairs);
+  if (slow === 0) return [];
+  const won = countItems(pairs.filter(({ hasWon }) => hasWon));
+  const items = slow === 1 ? '1 slow item' : `${slow} slow items`;
   const advice = won === 0 ? ' --no-second-attempts saves this work.' : '';
   return [{ text: `${items} got a second attempt. Second attempts that ended first: ${won}.${advice}` }];
 }

@@ -58,6 +58,14 @@ describe('the notes of a report', () => {
 
   it('are empty for a job without problems', () => expect(toTexts(createJobReport(1_000, even))).toEqual([]));
 
+  it('count an item once if it got several second attempts', () => {
+    const spare = { item: 0, out: 'spare' as const, phases: [] };
+    const seconds = [10_000, 20_000].map((from) => ran('node-2', 0, from, from + 5_000, spare));
+    expect(toTexts(createJobReport(30_000, [ran('node-1', 0, 0, 30_000), ...seconds]))[0]).toMatch(/^1 slow item got/);
+    const late = [ran('node-1', 0, 0, 30_000, spare), seconds[0]!, ran('node-2', 0, 20_000, 30_000, { item: 0 })];
+    expect(toTexts(createJobReport(30_000, late))[0]).toMatch(/^1 slow item got.*first: 1\.$/);
+  });
+
   it('count the second attempts, whose time is part of the shares', () => {
     const spare = { item: 0, out: 'spare' as const, phases: [] };
     const won = createJobReport(12_000, [

@@ -1,5 +1,6 @@
 import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
+import { disprovesEstimate } from './progress.js';
 import { type AssignerState, type LiveAttempt, type TrackedNode, toAttemptKey, trackNode } from './state.js';
 import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { watchAttempt } from './second-attempts/second-attempts.js';
@@ -55,6 +56,7 @@ function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeA
     live.absent = 0;
     live.committing = reported.phase === 'committing';
     live.slot = reported.slot;
+    live.itemMs = reported.itemMs ?? 0;
     resizeAttempt(state, live, reported.slots ?? 1);
     live.queuedSince = reported.phase === 'queued' ? (live.queuedSince ?? now) : undefined;
     useRunningAttempt(state, live, reported, now);
@@ -76,6 +78,7 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   const job = state.jobs.get(reported.job);
   if (job === undefined) return;
   if (showsCompatibility(job, live.node, reported)) markCompatible(job, live.node, live.ref, now);
+  if (job.etaMs !== undefined && disprovesEstimate(live, job.etaMs)) job.progressed = true;
   if (reported.items === 0 || !reported.part.startsWith('map:')) return;
   job.msPerItem ??= reported.runningMs / reported.items;
 }

@@ -86,7 +86,7 @@ export function addAttempt(
   const isSecond = part.live.size > 0;
   const isTypical = part.kind === 'map' && !isSecond;
   const endsAt = isTypical ? estimateEnd(tracked, job, items, size.slots, now) : Number.POSITIVE_INFINITY;
-  const unreported = { absent: 0, committing: false, slot: undefined, queuedSince: undefined };
+  const unreported = { absent: 0, committing: false, slot: undefined, queuedSince: undefined, itemMs: 0 };
   const live: LiveAttempt = { ref, node, isSecond, endsAt, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.hadSecond ||= isSecond;

@@ -1,5 +1,5 @@
 import { toEpochMs } from '@das/kernel';
-import { Scenario, createJobRecord } from './assigner.scenario.js';
+import { Scenario, createHeartbeat, createJobRecord } from './assigner.scenario.js';
 import { collectProgress } from './progress.js';
 
 const at = toEpochMs(5);
@@ -14,6 +14,18 @@ describe('collectProgress', () => {
     expect(collectProgress(cluster.state, at, cluster.now)).toEqual([]);
     cluster.finish(attempt!, { items: 16, busyMs: 160 });
     expect(collectProgress(cluster.state, at, cluster.now)).toMatchObject([{ committed: 16, etaMs: (84 * 10) / 2 }]);
+  });
+
+  it('withdraws the estimate once, when an item has run for longer than the estimate and than 5 s', () => {
+    const cluster = Scenario.withNode(2);
+    const [attempt] = cluster.load(createJobRecord('j', 100)).attempts;
+    cluster.finish(attempt!, { items: 16, busyMs: 160 });
+    const collectAfter = (itemMs: number) => {
+      const attempts = cluster.listAttempts(attempt!.node).map((one) => ({ ...one, itemMs }));
+      cluster.do({ kind: 'heartbeat', heartbeat: createHeartbeat(attempt!.node, 2, attempts) });
+      return collectProgress(cluster.state, at, cluster.now).map(({ etaMs }) => etaMs ?? 'none');
+    };
+    expect([0, 5_000, 5_001, 9_000].map(collectAfter)).toEqual([[420], [], ['none'], []]);
   });
 
   it('gives no estimate while `split` still adds items', () => {

@@ -1,10 +1,17 @@
 import type { JobEvent, Waiting } from '@das/contracts';
 import type { EpochMs } from '@das/kernel';
-import { type AssignerState, type TrackedJob, countFailedItems } from './state.js';
+import { type AssignerState, type LiveAttempt, type TrackedJob, countFailedItems } from './state.js';
 import { countPlaces } from './conditions/room.js';
 import { type WaitingContext, explainWaiting, createWaitingContext } from './conditions/waiting.js';
 
 type ProgressEvent = Extract<JobEvent, { event: 'progress' }>;
+
+/** An item that has run for at most this time does not disprove an estimate (ms). */
+const slowItemMs = 5_000;
+
+/** Returns whether the item of an attempt has run for longer than the estimate. The speed of the other items does not predict its end. */
+export const disprovesEstimate = ({ itemMs }: LiveAttempt, etaMs: number): boolean =>
+  itemMs > Math.max(etaMs, slowItemMs);
 
 /** Returns a progress event for each job that changed since the last call. */
 export function collectProgress(state: AssignerState, at: EpochMs, now: number): ProgressEvent[] {
@@ -14,26 +21,34 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
     if (!job.progressed) continue;
     job.progressed = false;
     context ??= createWaitingContext(state, now, at);
-    events.push(toProgressEvent(job, countPlaces(state, job), at, explainWaiting(state, job, context)));
+    job.etaMs = estimateLeftMs(job, countPlaces(state, job));
+    events.push(toProgressEvent(job, at, explainWaiting(state, job, context)));
   }
   return events;
 }
 
-function toProgressEvent(job: TrackedJob, slots: number, at: EpochMs, waiting?: Waiting): ProgressEvent {
-  const { record, counts } = job;
-  const failed = countFailedItems(job);
-  const remaining = record.items - counts.committed - failed;
-  const canEstimate = job.msPerItem !== undefined && record.sealed && slots > 0;
+function estimateLeftMs(job: TrackedJob, slots: number): number | undefined {
+  const { record, counts, msPerItem, parts } = job;
+  if (msPerItem === undefined || !record.sealed || slots === 0) return undefined;
+  const remaining = Math.max(0, record.items - counts.committed - countFailedItems(job));
+  const etaMs = Math.round((remaining * msPerItem) / slots);
+  for (const part of parts.values())
+    for (const live of part.live.values()) if (disprovesEstimate(live, etaMs)) return undefined;
+  return etaMs;
+}
+
+function toProgressEvent(job: TrackedJob, at: EpochMs, waiting?: Waiting): ProgressEvent {
+  const { record, counts, etaMs } = job;
   return {
     event: 'progress',
     job: record.spec.job,
     at,
     committed: counts.committed,
-    failed,
+    failed: countFailedItems(job),
     items: record.items,
     sealed: record.sealed,
     running: job.liveAttempts,
     waiting,
-    ...(canEstimate ? { etaMs: Math.round((Math.max(0, remaining) * (job.msPerItem ?? 0)) / slots) } : {}),
+    ...(etaMs === undefined ? {} : { etaMs }),
   };
 }

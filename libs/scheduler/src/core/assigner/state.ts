@@ -48,6 +48,8 @@ export interface LiveAttempt {
   slot: number | undefined;
   /** Time of the first heartbeat in which the attempt waited for a slot. Undefined if it does not wait. */
   queuedSince: number | undefined;
+  /** Time for which its current item had run at the latest heartbeat (ms). */
+  itemMs: number;
 }
 
 /** How many items an attempt has finished, and how long its current item has run (ms). */
@@ -160,6 +162,8 @@ export class TrackedJob {
   /** Set during a reload of the job. Contains the results that arrive during the reload. */
   reload: { readonly finished: Set<PartId>; readonly children: OpenPart[] } | undefined;
   progressed = true;
+  /** The estimate in the latest progress event (ms). */
+  etaMs: number | undefined;
   /** Set while requests to the store for this job fail. */
   storeErrors: StoreErrors | undefined;
 

@@ -18,6 +18,12 @@ describe('the reason why a job waits', () => {
     expect(find(cluster)).toEqual({ code: 'slots', text });
   });
 
+  it('names the rate of a job, because its items wait for their start in their slots', () => {
+    const cluster = Scenario.withNode(2);
+    cluster.load(createJobRecord('j', 100, { spec: { options: { ...options, rate: '2/s' } } }));
+    expect(find(cluster)?.text).toMatch(/2 of 2\. Its rate is 2\/s, and items wait for their start in a slot\.$/);
+  });
+
   it('is that the store does not accept changes', () => {
     const cluster = new Scenario();
     cluster.load(createJobRecord('j', 10, { spec: { options } }));

@@ -83,7 +83,11 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
 function explainSlots({ record, liveSlots }: TrackedJob, { slots, priorities }: WaitingContext): Waiting {
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
   const all = slots === 1 ? 'The only slot is' : `All ${slots} slots are`;
-  const text = `${all} busy. This job has ${liveSlots}; its priority gives it ${share} of ${slots}.`;
+  // Attempts that wait for a slot or for their commit are live too.
+  const used = Math.min(liveSlots, slots);
+  const { rate } = record.spec.options;
+  const pace = rate === undefined ? '' : ` Its rate is ${rate}, and items wait for their start in a slot.`;
+  const text = `${all} busy. This job has ${used}; its priority gives it ${share} of ${slots}.${pace}`;
   return { code: 'slots', text };
 }
 
