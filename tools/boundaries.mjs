@@ -16,7 +16,7 @@ const services = ['kernel', 'contracts', 'messaging', 'platform'];
 export const projects = {
   'libs/kernel': { das: [], npm: [], node: false },
   'libs/contracts': { das: ['kernel'], npm: ['zod'], node: false },
-  'libs/messaging': { das: ['kernel', 'contracts'], npm: [...common, ...bus, ...tracing], node: true },
+  'libs/messaging': { das: ['kernel', 'contracts'], npm: [...common, ...bus, 'mqtt', ...tracing], node: true },
   'libs/platform': { das: ['kernel', 'contracts', 'messaging'], npm: [...common, ...tracing, 'pino'], node: true },
   'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   // This library also runs in browsers.
@@ -98,6 +98,7 @@ export const inTests = {
     'tar',
     'fflate',
     'wabt',
+    'mqtt',
   ],
   node: true,
 };
@@ -117,6 +118,7 @@ export const folders = {
     typed: ['core', 'ports'],
     memory: ['core', 'ports'],
     nats: ['ports'],
+    mqtt: ['ports'],
     nest: ['ports'],
   },
   'libs/platform': { machine: [], service: ['telemetry'], telemetry: [] },

@@ -17,14 +17,15 @@ const envelopeHeaders = Object.entries({
 } satisfies Record<keyof Envelope, string>) as [keyof Envelope, string][];
 const envelopeFields = new Map(envelopeHeaders.map(([field, name]) => [name, field]));
 
-const lineBreaks = /[\r\n]+/g;
+/** A line break would start another NATS header. An MQTT broker closes the connection after any of these characters. */
+const forbidden = /[\p{Cc}\p{Noncharacter_Code_Point}]+/gu;
 
-/** Encodes the headers of a message. Line breaks in values become spaces. */
+/** Encodes the headers of a message. Control characters in values become spaces. */
 export function encodeHeaders(message: Pick<BusMessage, 'envelope' | 'bodyBytes' | 'headers'>): HeaderList {
   const list: HeaderList = [];
   for (const [field, name] of envelopeHeaders) {
     const value = message.envelope[field];
-    if (value !== undefined) list.push([name, String(value)]);
+    if (value !== undefined) list.push([name, String(value).replace(forbidden, ' ')]);
   }
   return addReplyHeaders(list, message);
 }
@@ -38,7 +39,7 @@ function addReplyHeaders(list: HeaderList, reply: Pick<Reply, 'bodyBytes' | 'hea
   if (reply.bodyBytes !== undefined) list.push(['das-body', String(reply.bodyBytes)]);
   if (reply.headers === undefined) return list;
   for (const [name, value] of Object.entries(reply.headers)) {
-    list.push([name.toLowerCase(), value.replace(lineBreaks, ' ')]);
+    list.push([name.toLowerCase(), value.replace(forbidden, ' ')]);
   }
   return list;
 }

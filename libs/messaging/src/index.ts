@@ -6,6 +6,8 @@ export { type NatsOptions, connectNats } from './nats/connect.js';
 export { NatsMessageBus } from './nats/nats-message-bus.js';
 export { streamReplicas } from './nats/event-stream.js';
 export { JetStreamEventLog } from './nats/jetstream-event-log.js';
+export { connectMqtt } from './mqtt/mqtt-message-bus.js';
+export { MqttConnectError, type MqttOptions } from './mqtt/open-client.js';
 export { InProcessBus, LocalHandlers } from './in-process-bus.js';
 export { MemoryHub } from './memory/hub.js';
 export { MemoryBus } from './memory/bus.js';

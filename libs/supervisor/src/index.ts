@@ -2,7 +2,7 @@ export { type PostgresOptions, type PostgresServer, startPostgres } from './post
 export { type NatsServer, type NatsServerOptions, startNatsServer } from './nats/nats.js';
 export { getKeyringFile } from './home/gossip-keyring.js';
 export { findNatsServer } from './nats/binary.js';
-export { freePort } from './nats/probe.js';
+export { findStablePort, freePort } from './nats/probe.js';
 export { type Cluster, StartAbortedError, startCluster } from './cluster.js';
 export { type ClusterOptions } from './cluster-options.js';
 export {

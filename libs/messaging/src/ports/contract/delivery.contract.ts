@@ -83,6 +83,19 @@ export function orderContract(bench: Bench): void {
     expect((await seen.until(texts.length)).map(decodePayload)).toEqual(texts);
   });
 
+  it('keeps the subscriptions of one connection to the same subject apart', async () => {
+    const bus = await bench().connect();
+    const [closed, kept, one, two] = [collector(), collector(), collector(), collector()];
+    const first = await bus.subscribe('o.same', {}, closed.handler);
+    await bus.subscribe('o.same', {}, kept.handler);
+    for (const member of [one, two]) await bus.subscribe('o.same', { queue: 'q' }, member.handler);
+    await first.close();
+    for (let sent = 0; sent < 100; sent += 1) await bus.publish(message('o.same', ''));
+    await Promise.all([kept.until(100), one.until(1), two.until(1)]);
+    await bus.close();
+    expect([closed.got.length, kept.got.length, one.got.length + two.got.length]).toEqual([0, 100, 100]);
+  });
+
   it('runs no handler before publish has returned to the sender', async () => {
     const bus = await bench().connect();
     const seen = collector();

@@ -32,6 +32,18 @@ export function payloadsContract(bench: Bench): void {
     expect(await getFaultCode(caller.publish({ ...fits, envelope: { id: 'i' } }))).toBe('PAYLOAD_TOO_LARGE');
   });
 
+  it('replaces control characters in the headers of requests and replies', async () => {
+    const [caller, responder] = [await bench().connect(), await bench().connect()];
+    const hostile = 'a\r\nb\u0000c\u001bd\u0085e\uffff€';
+    await responder.subscribe('r.control', {}, async ({ envelope, headers }) => ({
+      payload: Buffer.from(`${envelope.causedBy}|${headers?.['x-note']}`),
+      headers: { 'x-note': hostile },
+    }));
+    const sent = { ...message('r.control', '', { causedBy: hostile }), headers: { 'x-note': hostile } };
+    const reply = await caller.request(sent, { timeoutMs: 5_000 });
+    expect([decodePayload(reply), reply.headers]).toEqual(['a b c d e €|a b c d e €', { 'x-note': 'a b c d e €' }]);
+  });
+
   it('transfers a mebibyte with all byte values in both directions', async () => {
     const [caller, responder] = [await bench().connect(), await bench().connect()];
     await responder.subscribe('r.raw', {}, async (received) => ({ payload: received.payload }));
