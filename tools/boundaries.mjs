@@ -28,7 +28,7 @@ export const projects = {
   'libs/store': { das: ['kernel', 'contracts'], npm: [], node: true },
   // This library can be published separately, so it imports no other library of this repository.
   'libs/memberlist': { das: [], npm: [], node: true },
-  'libs/election': { das: ['kernel', 'contracts'], npm: bus, node: true },
+  'libs/election': { das: ['kernel', 'contracts'], npm: [], node: true },
   'libs/execution': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },

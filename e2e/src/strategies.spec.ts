@@ -83,10 +83,10 @@ whenFull('raft without a majority', () => {
 
 whenFull('a cluster with leases whose leader is killed', () => {
   /**
-   * Limits for the time from the kill of a leader until another node leads: `usualMs` for the median, `worstMs` for the maximum. In
-   * simulations, the median was 5.9 s. The maximum was 14.4 s, when NATS, which stores the leader's record, replied late.
+   * Limits for the time from the kill of a leader until another node leads: `usualMs` for the median, `worstMs` for the maximum. The
+   * term expires at most 3 s after the kill.
    */
-  const [trials, usualMs, worstMs] = [6, 9_000, 20_000];
+  const [trials, usualMs, worstMs] = [6, 4_500, 10_000];
 
   it(`usually has a new leader within ${usualMs / 1_000} s`, async () => {
     await using running = await testCluster({ env: { DAS_ELECTION: 'lease' } });

@@ -4,7 +4,6 @@ import {
   checkTimings,
   checkVoters,
   defaultTimings,
-  createLeaseTimings,
   createRaftTimings,
 } from '@das/election';
 import { type NodeId, parseNodeId } from '@das/kernel';
@@ -58,7 +57,7 @@ export const electionConfig = z.object({
     .enum(['bully', 'raft', 'lease'])
     .default('bully')
     .describe(
-      'Strategy that chooses the node that campaigns for leadership; the store then grants the term. bully: the live node with the highest rank. raft: the node elected by a majority of DAS_ELECTION_VOTERS. lease: the node that holds a record in NATS. Must be the same on all nodes.',
+      'Strategy that chooses the node that campaigns for leadership; the store then grants the term. bully: the live node with the highest rank. raft: the node elected by a majority of DAS_ELECTION_VOTERS. lease: any node, as soon as the leader has not renewed its term for 3 s. Must be the same on all nodes.',
     ),
   DAS_ELECTION_PRIORITY: priorities
     .default({})
@@ -79,10 +78,6 @@ export const electionConfig = z.object({
   DAS_ELECTION_TIMEOUT_MS: integerSetting(
     { min: 400, max: 60_000, default: defaultTimings.leaderTimeoutMs },
     'Time without a message from the leader after which an election starts (ms). The leader sends four messages in this time. Increase it on slow machines.',
-  ),
-  DAS_ELECTION_LEASE_MS: integerSetting(
-    { min: 3_000, max: 120_000, default: 6_000 },
-    'With lease: time after which the record of an unresponsive leader expires (ms). Other nodes wait 10 % longer. The holder renews the record three times in this period.',
   ),
 });
 /** Injectable {@link electionConfig}. */
@@ -119,7 +114,6 @@ function toTimings(settings: ElectionSettings): Timings {
     heartbeatMs: Math.floor(leaderTimeoutMs / 4),
     leaderFreshMs: Math.floor((leaderTimeoutMs * 3) / 4),
     raft: createRaftTimings(leaderTimeoutMs),
-    lease: createLeaseTimings(settings.DAS_ELECTION_LEASE_MS),
   };
 }
 

@@ -6,7 +6,6 @@ import {
   electionCall,
   electionOk,
   getLeader,
-  leaseHandOver,
   memberDead,
   memberJoined,
   memberLeft,
@@ -50,11 +49,6 @@ export class ElectionController {
   @HandlesAnnouncement(raftMessage)
   onRaftMessage(message: BodyOf<typeof raftMessage>): void {
     if (message.to === this.node) this.election.handleMessage(parseRaftMessage(message));
-  }
-
-  @HandlesAnnouncement(leaseHandOver)
-  onHandOver({ from, to, nonce, round }: BodyOf<typeof leaseHandOver>): void {
-    if (to === this.node) this.election.handleMessage({ kind: 'handOver', from, nonce, round });
   }
 
   @HandlesAnnouncement(splitterHeartbeat)

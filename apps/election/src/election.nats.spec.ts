@@ -1,5 +1,4 @@
 import { getLeader } from '@das/contracts';
-import { JetStreamKvLease } from '@das/election';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, SystemClock, createId, startService } from '@das/platform';
@@ -15,7 +14,7 @@ const log = createTestLog();
 /** `npm test` starts only the default strategy, because each one takes several seconds. */
 const strategies = process.env['DAS_TEST_TIER'] === 'test' ? ['bully'] : ['bully', 'raft', 'lease'];
 
-/** Uses a real NATS server with a key-value bucket, and real files. In other tests, these are simulated. */
+/** Uses a real NATS server and real files. In other tests, these are simulated. */
 describe.each(strategies)('the election service over NATS with the strategy %s', (strategy) => {
   const nats = natsServer();
   const nodes = ['node-1', 'node-2', 'node-3'].map(parseNodeId);
@@ -31,11 +30,8 @@ describe.each(strategies)('the election service over NATS with the strategy %s',
   const start = async (node: NodeId): Promise<void> => {
     const { url, token } = nats();
     const own = { DAS_NODE: node, DAS_NATS_URL: url, DAS_NATS_TOKEN: token, DAS_HOME: home };
-    // Use the shortest allowed lease, so that the test does not take long. If the leader stops without naming a successor, the next leader
-    // must wait until the lease expires.
-    const more = { DAS_ELECTION: strategy, DAS_ELECTION_LEASE_MS: '3000' };
     const voters = strategy === 'raft' ? { DAS_ELECTION_VOTERS: nodes.join(',') } : {};
-    services.set(node, await startService(service, { ...own, ...more, ...voters }, { log }));
+    services.set(node, await startService(service, { ...own, DAS_ELECTION: strategy, ...voters }, { log }));
   };
 
   beforeAll(async () => {
@@ -88,13 +84,12 @@ describe.each(strategies)('the election service over NATS with the strategy %s',
       const leaders = coordinators.all.filter((message) => message.term === term).map((message) => message.leader);
       expect(new Set(leaders).size).toBe(1);
     }, 20_000);
-    return;
   }
 
-  it('stores its vote or record at the documented location', async () => {
-    const votes = join(home, 'election', nodes[0] as string, 'vote-a');
-    const kv = new JetStreamKvLease(connection.connection, 'das-election');
-    const kept = strategy === 'raft' ? await readFile(votes, 'utf8') : (await kv.get('record'))?.value;
-    expect(kept).toMatch(strategy === 'raft' ? /^das-vote-1 \d+ \d+ / : /"state":"held"/);
-  });
+  if (strategy === 'raft') {
+    it('stores its vote at the documented location', async () => {
+      const vote = await readFile(join(home, 'election', nodes[0] as string, 'vote-a'), 'utf8');
+      expect(vote).toMatch(/^das-vote-1 \d+ \d+ /);
+    });
+  }
 });

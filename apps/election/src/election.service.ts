@@ -4,7 +4,7 @@ import {
   type ElectionMessage,
   type ElectionStrategy,
   type ElectorState,
-  type StrategyName,
+  type VoteStore,
   strategies,
   membersPollMs,
 } from '@das/election';
@@ -14,11 +14,10 @@ import { BUS, CLOCK, type CommonConfig, CommonSettings, LOGGER, type Logger, NEW
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { ElectionSettings, createStrategyConfig } from './config.js';
 import { StrategyEffects } from './strategy-effects.js';
-import type { StrategyPorts } from './strategy-ports.js';
 
-/** Opens the storage that the strategy needs. Tests pass their own function. */
-export type OpenPorts = (strategy: StrategyName, common: CommonConfig) => Promise<StrategyPorts>;
-export const OPEN_PORTS = Symbol('OpenPorts');
+/** Returns the storage of this node's vote. Tests pass their own function. */
+export type OpenVotes = (common: CommonConfig) => VoteStore;
+export const OPEN_VOTES = Symbol('OpenVotes');
 
 /**
  * Runs the election strategy that the settings select. The strategy decides what to do. This class reports events to it, such as changes
@@ -39,9 +38,9 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) log: Logger,
     @Inject(NEW_ID) createId: () => string,
-    private readonly common: CommonSettings,
-    private readonly settings: ElectionSettings,
-    @Inject(OPEN_PORTS) private readonly open: OpenPorts,
+    common: CommonSettings,
+    settings: ElectionSettings,
+    @Inject(OPEN_VOTES) openVotes: OpenVotes,
   ) {
     const { config, warnings } = createStrategyConfig(settings, node, createId());
     for (const warning of warnings) log.warn({}, warning);
@@ -49,19 +48,18 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
     this.#strategy = strategies[settings.DAS_ELECTION];
     this.#state = this.#strategy.createState(config);
     const voters = this.#strategy.name === 'raft' ? config.voters : undefined;
-    this.#effects = new StrategyEffects({ node, clock, bus, log }, voters, (event) => this.handle(event));
+    this.#effects = new StrategyEffects({ node, clock, bus, log }, voters, openVotes(common), (event) =>
+      this.handle(event),
+    );
   }
 
   /**
    * Starts as a follower. If no leader sends messages, an election starts.
    * Also reads the current term from the store, because the store rejects a claim that does not name this term.
    */
-  async onApplicationBootstrap(): Promise<void> {
-    const ports = await this.open(this.settings.DAS_ELECTION, this.common);
-    this.#effects.ports = ports;
+  onApplicationBootstrap(): void {
     this.#cancels.push(this.bus.onConnection((up) => this.handle({ kind: up ? 'connected' : 'disconnected' })));
     this.#cancels.push(this.clock.callEvery(membersPollMs, () => void this.readMembers()));
-    if (ports.kv !== undefined) this.#cancels.push(ports.kv.watch(() => this.handle({ kind: 'kvChanged' })));
     this.#cancels.push(this.#watchLoop());
     this.handle({ kind: 'started' });
     this.#effects.readTerm();
@@ -72,11 +70,10 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
    * Resigns if this node leads, and ignores all later events. Runs before the bus closes, so that the other nodes receive the resignation and
    * do not have to wait for a timeout.
    */
-  async onModuleDestroy(): Promise<void> {
+  onModuleDestroy(): void {
     this.handle({ kind: 'stop' });
     for (const cancel of this.#cancels.splice(0)) cancel();
     this.#effects.stop();
-    await this.#effects.ports.close?.();
   }
 
   handle(event: ElectionEvent): void {

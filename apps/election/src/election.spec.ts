@@ -180,7 +180,6 @@ describe('the election service', () => {
     [{ DAS_ELECTION: 'raft' }, 'raft needs a list of voters'],
     [{ DAS_ELECTION: 'raft', DAS_ELECTION_VOTERS: 'node-a,node-b,node-a' }, 'node-a is listed more than once'],
     [{ DAS_ELECTION_VOTERS: 'node.a' }, 'node names separated by commas'],
-    [{ DAS_ELECTION_LEASE_MS: '1000' }, '3000'],
   ])('rejects invalid settings: %j', async (env, expected) => {
     const refusal = await start(a, env).catch((error: unknown) => error);
     expect(refusal).toBeInstanceOf(ConfigError);

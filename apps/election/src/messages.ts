@@ -1,4 +1,4 @@
-import { type BodyOf, electionCall, electionOk, leaseHandOver, raftMessage } from '@das/contracts';
+import { type BodyOf, electionCall, electionOk, raftMessage } from '@das/contracts';
 import type { AddressedMessage, RaftMessage } from '@das/election';
 import type { NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -13,10 +13,6 @@ export function sendToNode(bus: ServiceBus, to: NodeId, message: AddressedMessag
     case 'ok': {
       const { from, round, leader } = message;
       return bus.publish(electionOk, { from, to, round, leader });
-    }
-    case 'handOver': {
-      const { from, nonce, round } = message;
-      return bus.publish(leaseHandOver, { from, to, nonce, round });
     }
     default: {
       const { from, voters, list, ...content } = message;

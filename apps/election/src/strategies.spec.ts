@@ -1,11 +1,11 @@
-import { type Member, getLeader, memberJoined, membershipMetrics } from '@das/contracts';
-import { MemoryBucket, MemoryKvLease, type Vote, type VoteStore } from '@das/election';
+import { type Member, claimTerm, getLeader, memberJoined, membershipMetrics } from '@das/contracts';
+import { type Vote, type VoteStore } from '@das/election';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
 import { type RunningService, startService } from '@das/platform';
 import { FakeClock, createTestLog } from '@das/testing';
 import { ElectionModule } from './election.module.js';
-import type { OpenPorts } from './election.service.js';
+import type { OpenVotes } from './election.service.js';
 import { CoordinatorLog, FakeTermStore, sendSplitterHeartbeats } from './testing/fakes.js';
 
 /** Stores the vote in memory, and keeps it when the service restarts. */
@@ -44,7 +44,6 @@ describe('the election service with other strategies', () => {
   let store: FakeTermStore;
   let coordinators: CoordinatorLog;
   let lines: string[];
-  let bucket: MemoryBucket;
   const disks = new Map<NodeId, MemoryVotes>();
   const running = new Map<NodeId, RunningService>();
 
@@ -55,10 +54,7 @@ describe('the election service with other strategies', () => {
     disks.set(node, disk);
     return disk;
   };
-  const open: OpenPorts = async (_, { DAS_NODE: node }) => {
-    const kv = new MemoryKvLease(bucket);
-    return { votes: getDisk(node), kv, close: () => kv.close() };
-  };
+  const open: OpenVotes = ({ DAS_NODE }) => getDisk(DAS_NODE);
 
   async function start(node: NodeId, env: Record<string, string>): Promise<void> {
     const transport = { bus: hub.connect(), events: new MemoryEventLog() };
@@ -83,7 +79,6 @@ describe('the election service with other strategies', () => {
     clock = new FakeClock();
     hub = new MemoryHub(clock);
     lines = [];
-    bucket = new MemoryBucket();
     disks.clear();
     const identity = { node: parseNodeId('test'), service: 'results-store' };
     bus = new TypedServiceBus(hub.connect(), identity, clock, () => `id-${(ids += 1)}`);
@@ -164,15 +159,14 @@ describe('the election service with other strategies', () => {
     expect((await askLeader(c)).noLeaderReason).toContain(configMismatch);
   });
 
-  it('lease has no leader while the bucket is unavailable, and elects one when it is available again', async () => {
-    await startAll({ DAS_ELECTION: 'lease' });
-    bucket.away = true;
-    await clock.advanceAsync(6_000);
-    for (const node of nodes) expect((await askLeader(node)).leader).toBeUndefined();
-    bucket.away = false;
-    await clock.advanceAsync(9_000);
-    expect((await askLeader(a)).leader).toBe(coordinators.all.at(-1)?.leader);
-    expect(store.term).toBe(2);
+  it('lease waits until the term of an unknown leader has expired', async () => {
+    await bus.request(claimTerm, { node: parseNodeId('other'), above: 0 });
+    await start(a, { DAS_ELECTION: 'lease' });
+    sendSplitterHeartbeats(bus, clock, nodes);
+    await clock.advanceAsync(2_900);
+    expect(store.term).toBe(1);
+    await clock.advanceAsync(1_100);
+    expect(await askLeader(a)).toMatchObject({ leader: a, term: 2 });
   });
 
   it('warns about voters that the strategy does not use', async () => {

@@ -2,10 +2,9 @@ import { claimTerm, coordinator, currentTerm, renewTerm } from '@das/contracts';
 import {
   type ElectionEffect,
   type ElectionEvent,
-  type KvRequest,
   type TimerKind,
   type Vote,
-  performKvRequest,
+  type VoteStore,
   claimOptions,
   readTermAgainMs,
   renewOptions,
@@ -14,20 +13,18 @@ import {
 import { type Cancel, type NodeId, assertNever, getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { sendToNode } from './messages.js';
-import type { StrategyPorts } from './strategy-ports.js';
 
 /** Performs the effects of an election strategy: sends its messages and requests, and sets its timers. The replies return as events. */
 export class StrategyEffects {
   readonly #timers = new Map<TimerKind | 'readTerm', Cancel>();
   #isStoreUnavailable = false;
   #stopped = false;
-  /** Storage of the strategy. Empty until the service has started. Messages may arrive earlier. */
-  ports: Partial<StrategyPorts> = {};
 
-  /** `voters`: the nodes that vote, if the strategy is `raft`. */
+  /** `voters`: the nodes that vote, if the strategy is `raft`. Only this strategy uses `votes`. */
   constructor(
     private readonly context: Pick<ServiceContext, 'node' | 'bus' | 'clock' | 'log'>,
     private readonly voters: readonly NodeId[] | undefined,
+    private readonly votes: VoteStore,
     private readonly handle: (event: ElectionEvent) => void,
   ) {}
 
@@ -46,15 +43,13 @@ export class StrategyEffects {
       case 'announce':
         return bus.publish(coordinator, toCoordinatorBody(effect, node, clock.monotonic(), this.voters));
       case 'claimTerm':
-        return void this.#claim(effect.above);
+        return void this.#claim(effect);
       case 'renewTerm':
         return void this.#renew(effect.term);
       case 'loadVote':
         return void this.#loadVote();
       case 'saveVote':
         return void this.#saveVote(effect.vote);
-      case 'performKvRequest':
-        return void this.#askKv(effect.id, effect.ask);
       case 'setTimer':
         return this.#setTimer(effect.timer, effect.afterMs, () => this.handle({ kind: 'timer', timer: effect.timer }));
       case 'steppedUp':
@@ -74,10 +69,10 @@ export class StrategyEffects {
    * Requests the next term from the store. If the reply to a successful claim is lost, the request is repeated. The store rejects the
    * repeated claim, and names this node as leader. The strategy then claims the next term.
    */
-  async #claim(above: number): Promise<void> {
+  async #claim({ above, ifExpired }: Extract<ElectionEffect, { kind: 'claimTerm' }>): Promise<void> {
     const { bus, node } = this.context;
     try {
-      const { body } = await bus.request(claimTerm, { node, above }, claimOptions);
+      const { body } = await bus.request(claimTerm, { node, above, ifExpired }, claimOptions);
       this.#reportStore(true);
       this.handle({ kind: 'termClaimed', above, ...body });
     } catch (error) {
@@ -121,24 +116,18 @@ export class StrategyEffects {
   }
 
   async #loadVote(): Promise<void> {
-    const vote = await (this.ports.votes?.load() ?? 'empty');
+    const vote = await this.votes.load();
     this.handle({ kind: 'voteLoaded', vote });
   }
 
   async #saveVote(vote: Vote): Promise<void> {
-    const failed = await this.ports.votes?.save(vote).then(() => undefined, getErrorMessage);
+    const failed = await this.votes.save(vote).then(() => undefined, getErrorMessage);
     if (failed !== undefined)
       this.context.log.error(
         { error: failed },
         'this node cannot store its vote, so it does not vote; check the disk and the permissions of DAS_HOME',
       );
     this.handle({ kind: 'voteSaved', vote, ok: failed === undefined });
-  }
-
-  async #askKv(id: number, ask: KvRequest): Promise<void> {
-    const { kv } = this.ports;
-    const result = kv === undefined ? ({ kind: 'failed' } as const) : await performKvRequest(kv, ask);
-    this.handle({ kind: 'kvReplied', id, result });
   }
 
   #setTimer(timer: TimerKind | 'readTerm', afterMs: number, fire: () => void): void {

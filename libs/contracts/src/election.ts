@@ -97,14 +97,6 @@ export const raftMessage = defineNodeAnnouncement(
   }),
 );
 /**
- * Used with `DAS_ELECTION=lease`, where the node that holds a record in NATS leads. The sender of this message has stopped leading, and the
- * node `to` may take over the sender's record immediately.
- */
-export const leaseHandOver = defineAnnouncement(
-  'election.hand-over',
-  z.object({ from: nodeIdSchema, to: nodeIdSchema, nonce: z.string().max(64), round }),
-);
-/**
  * Notifies the election service of the same node that the job-splitter can lead. Sent every 500 ms. The epoch identifies one run of the
  * job-splitter. If the epoch changes while the node leads, the node claims a new term.
  */

@@ -9,7 +9,7 @@ export {
   toCoordinatorMessage,
 } from './core/messages.js';
 export { outranks } from './core/rank.js';
-export { type Timings, checkTimings, defaultTimings, createLeaseTimings, createRaftTimings } from './core/timings.js';
+export { type Timings, checkTimings, defaultTimings, createRaftTimings } from './core/timings.js';
 export type {
   AddressedMessage,
   CoordinatorMessage,
@@ -20,11 +20,7 @@ export type {
 } from './core/types.js';
 export type { ElectionConfig, ElectorState, StrategyName, TimerKind } from './core/state.js';
 export type { BullyMessage } from './core/bully/types.js';
-export type { KvRequest, KvResult, LeaseMessage } from './core/lease/types.js';
 export type { RaftMessage, Vote } from './core/raft/types.js';
-export { MemoryBucket, MemoryKvLease } from './adapters/memory-kv-lease.js';
-export { JetStreamKvLease } from './adapters/jetstream-kv-lease.js';
 export { FileVoteStore, VoteStoreError } from './adapters/file-vote-store.js';
 export type { ElectionStrategy } from './core/election-strategy.js';
-export { type KvLease, performKvRequest } from './ports/kv-lease.js';
 export type { VoteStore } from './ports/vote-store.js';

@@ -1,7 +1,5 @@
 /** The inner parts that the simulator checks and changes. Not for production code. */
 export type { BullyState } from './core/bully/types.js';
-export { lease } from './core/lease/lease.js';
-export type { LeaseRecord, LeaseState } from './core/lease/types.js';
 export { raft } from './core/raft/raft.js';
 export type { RaftState } from './core/raft/types.js';
 export { encodeSlot, mayFollow, readSlots } from './core/raft/vote-slots.js';

@@ -106,7 +106,7 @@ function summarizeWall(runs: readonly SeededRun[]): { faultsMs: number; baseline
  * Upper bounds for the results of the runs. `newLeaderMs` and `reassignedMs` limit the 95th percentile (ms). `extra` limits the median of
  * the additional wall time, as a share of the wall time without faults.
  */
-export const bounds = { newLeaderMs: { bully: 2_500, raft: 2_500, lease: 9_000 }, reassignedMs: 3_000, extra: 0.1 };
+export const bounds = { newLeaderMs: { bully: 2_500, raft: 2_500, lease: 4_500 }, reassignedMs: 3_000, extra: 0.1 };
 
 /** Returns a message for each exceeded bound. */
 export function findMissedBounds(results: Summary, strategy: keyof typeof bounds.newLeaderMs): string[] {

@@ -14,7 +14,6 @@ export const settingNames: readonly string[] = [
   'DAS_DATABASE_POOL',
   'DAS_DATABASE_URL',
   'DAS_ELECTION',
-  'DAS_ELECTION_LEASE_MS',
   'DAS_ELECTION_PREEMPT',
   'DAS_ELECTION_PRIORITY',
   'DAS_ELECTION_TIMEOUT_MS',

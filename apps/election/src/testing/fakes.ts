@@ -1,4 +1,13 @@
-import { type BodyOf, Fault, claimTerm, coordinator, currentTerm, renewTerm, splitterHeartbeat } from '@das/contracts';
+import {
+  type BodyOf,
+  Fault,
+  claimTerm,
+  coordinator,
+  currentTerm,
+  limits,
+  renewTerm,
+  splitterHeartbeat,
+} from '@das/contracts';
 import type { Cancel, Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { sleep } from '@das/platform';
@@ -9,6 +18,7 @@ export type Coordinator = BodyOf<typeof coordinator>;
 export class FakeTermStore {
   term = 0;
   leader: NodeId | undefined;
+  #renewedAt = -Infinity;
   #away = false;
   readonly #blocked: (() => void)[] = [];
   /** Delay of each reply (ms). */
@@ -20,16 +30,19 @@ export class FakeTermStore {
   ) {}
 
   async start(): Promise<this> {
-    await this.bus.handle(claimTerm, async ({ node, above }) => {
+    await this.bus.handle(claimTerm, async ({ node, above, ifExpired }) => {
       await this.#waitUntilAvailable();
-      const granted = above === this.term;
-      if (granted) [this.term, this.leader] = [above + 1, node];
+      const now = this.clock.monotonic();
+      const granted = above === this.term && (ifExpired !== true || now - this.#renewedAt >= limits.termLeaseMs);
+      if (granted) [this.term, this.leader, this.#renewedAt] = [above + 1, node, now];
       return { granted, term: this.term, leader: this.leader };
     });
     await this.bus.handle(renewTerm, async ({ node, term }) => {
       this.renewals += 1;
       await this.#waitUntilAvailable();
-      return { held: term === this.term && node === this.leader, term: this.term, leader: this.leader };
+      const held = term === this.term && node === this.leader;
+      if (held) this.#renewedAt = this.clock.monotonic();
+      return { held, term: this.term, leader: this.leader };
     });
     await this.bus.handle(currentTerm, async () => {
       await this.#waitUntilAvailable();

@@ -66,6 +66,13 @@ describe('the locks of the store', () => {
     expect(await behindRival(s.assign(job, [0, 10]).then(() => s.open(job)))).toEqual([]);
   });
 
+  it('reject the claim of an expired term if a concurrent renewal commits first', async () => {
+    await observer.query('update leadership_renewal set renewed_at = 0');
+    await rival.query('update leadership_renewal set renewed_at = extract(epoch from clock_timestamp()) * 1000 + 2000');
+    const claimed = store.claimTerm({ node: s.leaderRef().leader, above: s.term, ifExpired: true });
+    expect(await behindRival(claimed)).toMatchObject({ granted: false, term: s.term });
+  });
+
   it('delay the claim of a newer term until an earlier write is committed', async () => {
     const job = await s.create();
     const [part] = await s.assign(job, [0, 10]);

@@ -32,7 +32,10 @@ resultStoreContract('postgres', async () => {
   const [store, other] = stores;
   if (!store || !other) throw new Error('the stores did not open');
   const locks = {
-    pass: async (ms: number) => void (await admin.query('update user_locks set until = until - $1', [ms])),
+    pass: async (ms: number) => {
+      await admin.query('update user_locks set until = until - $1', [ms]);
+      await admin.query('update leadership_renewal set renewed_at = renewed_at - $1', [ms]);
+    },
     forget: async () => {
       await admin.query('update user_locks set until = 1 where holder is null');
       await store.deleteOld(3_600_000);

@@ -1,3 +1,4 @@
+import { limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { Query } from '../database/database.js';
 import { nowMs, sql } from '../database/sql.js';
@@ -12,12 +13,17 @@ const toTerm = ({ term, leader }: TermRow) => ({ term, ...(leader !== null && { 
 /**
  * Grants a new term if the current term is still `above` (compare and set). Waits for running writes of the previous leader, which hold a
  * share lock. Later writes of that leader are rejected.
+ * The expiry is checked again after this wait, so a concurrent renewal prevents the grant. A renewal far in the future also counts as expired.
+ * Otherwise no node could lead for a long time after the clock of the database was set back.
  */
-export const claimTerm: StoreOperation<'claimTerm'> = async (db, { node, above }) => {
+export const claimTerm: StoreOperation<'claimTerm'> = async (db, { node, above, ifExpired = false }) => {
+  const waitMs = ifExpired && above > 0 ? limits.termLeaseMs : 0;
+  const hasExpired = sql`abs(${nowMs} - renewed_at) >= ${waitMs}`;
   const [granted] = await db.query<TermRow>(
-    sql`with renewed as (update leadership_renewal set renewed_at = ${nowMs}
-       where exists (select 1 from leadership_term where id = 1 and term = ${above}))
-     update leadership_term set term = term + 1, leader = ${node} where id = 1 and term = ${above} returning term, leader`,
+    sql`with locked as (select from leadership_term
+       where id = 1 and term = ${above} and exists (select from leadership_renewal where ${hasExpired}) for update),
+     renewed as (update leadership_renewal set renewed_at = ${nowMs} where exists (select from locked) and ${hasExpired} returning id)
+     update leadership_term set term = term + 1, leader = ${node} where id = 1 and exists (select from renewed) returning term, leader`,
   );
   if (granted) return { ...toTerm(granted), granted: true };
   // Unlike a single statement, a transaction waits until the standby has the term.

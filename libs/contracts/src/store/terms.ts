@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { nodeIdSchema } from '../values/ids.js';
+import { limits } from '../values/limits.js';
 import { defineOperation } from '../operation.js';
 
 /* Requests about terms. A term is a number that the store grants to one leader. */
@@ -7,10 +8,17 @@ import { defineOperation } from '../operation.js';
 export const termSchema = z.object({ term: z.int().min(0), leader: nodeIdSchema.optional() });
 export type Term = z.infer<typeof termSchema>;
 
-/** Grants the next term to the node if `above` is still the current term. */
+/** Grants the next term to the node if `above` is still the current term. With `ifExpired`, that term must also have expired. */
 export const claimTerm = defineOperation(
   'store.claim-term',
-  z.object({ node: nodeIdSchema, above: z.int().min(0) }),
+  z.object({
+    node: nodeIdSchema,
+    above: z.int().min(0),
+    ifExpired: z
+      .boolean()
+      .optional()
+      .describe(`grant only if the current term was not renewed for ${limits.termLeaseMs} ms, by the database clock`),
+  }),
   termSchema.extend({ granted: z.boolean() }),
 );
 /** Renews the term of a leader. `held` is false if the term is no longer current or belongs to another node. */

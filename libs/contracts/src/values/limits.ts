@@ -70,6 +70,8 @@ export const limits = {
   uploadTouchMs: 60_000,
   /** Maximum number of voters of an election. With more voters, an election takes longer and is not safer. */
   votersMax: 15,
+  /** Time after its last renewal at which a term expires (ms). */
+  termLeaseMs: 3_000,
   /**
    * Time for which a submission key (the client's name for a submission) is stored (ms). Clients do not retry a submission for longer than
    * that.

@@ -10,7 +10,7 @@ export type StrategyName = 'bully' | 'raft' | 'lease';
 export interface ElectionConfig {
   readonly self: NodeId;
   /**
-   * Identifies this run of the process, so that no node attributes its elections and records to an earlier run. At most 40
+   * Identifies this run of the process, so that no node attributes its elections to an earlier run. At most 40
    * characters.
    */
   readonly instance: string;
@@ -26,8 +26,7 @@ export interface ElectionConfig {
 /**
  * - `following`: follows a leader, or waits to campaign. Ends when the election timer fires, or when another node calls an election. Every
  *   phase except `stopped` can return to it.
- * - `calling`: prepares its campaign. bully: the message Election was sent; raft: pre-vote; lease: the claim is being written to the
- *   bucket.
+ * - `calling`: prepares its campaign. bully: the message Election was sent; raft: pre-vote.
  * - `awaiting`: bully: another node objected; raft: votes were requested. Ends with a Coordinator message, a victory or a timeout.
  * - `claiming`: the next term was requested from the store. Ends with the reply.
  * - `leading`: this node leads, and `tenure` is set. Ends when a lease expires, the store rejects the renewal, a higher term is received,
@@ -37,17 +36,7 @@ export interface ElectionConfig {
 type Phase = 'following' | 'calling' | 'awaiting' | 'claiming' | 'leading' | 'stopped';
 
 type ElectorTimer = 'election' | 'heartbeat' | 'renew' | 'lease' | 'splitter';
-export type TimerKind =
-  | ElectorTimer
-  | 'ok'
-  | 'coordinator'
-  | 'askAgain'
-  | 'handOver'
-  | 'ballot'
-  | 'quorum'
-  | 'recover'
-  | 'poll'
-  | 'renewRecord';
+export type TimerKind = ElectorTimer | 'ok' | 'coordinator' | 'askAgain' | 'handOver' | 'ballot' | 'quorum' | 'recover';
 
 /** State that all strategies share. Each strategy adds its own fields. */
 export interface ElectorState {

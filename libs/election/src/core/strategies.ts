@@ -1,6 +1,6 @@
 import { bully } from './bully/bully.js';
 import type { ElectionStrategy } from './election-strategy.js';
-import { lease } from './lease/lease.js';
+import { lease } from './lease.js';
 import { raft } from './raft/raft.js';
 import type { StrategyName } from './state.js';
 

@@ -1,3 +1,5 @@
+import { limits } from '@das/contracts';
+
 /** The times and limits of elections (ms unless stated otherwise). {@link checkTimings} checks that they fit together. */
 export interface Timings {
   /** Interval between two Coordinator messages of a leader. */
@@ -40,7 +42,6 @@ export interface Timings {
   readonly lateMs: number;
   readonly damping: DampingTimings;
   readonly raft: RaftTimings;
-  readonly lease: LeaseTimings;
 }
 
 /** Limits how often the leader changes if a node restarts often or is unhealthy. */
@@ -87,21 +88,6 @@ export interface RaftTimings {
   readonly recoverEveryMs: number;
 }
 
-export interface LeaseTimings {
-  /**
-   * Time for which a leader relies on its record in the bucket. It counts from the moment when the leader sent the write. It is shorter
-   * than `takeoverMs`, so that the leader stops before another node takes over the record.
-   */
-  readonly holdMs: number;
-  /**
-   * If the leader's record has not changed for this time, another node may take it over. Each node measures the time with its own clock.
-   */
-  readonly takeoverMs: number;
-  readonly renewEveryMs: number;
-  readonly renewRetryMs: number;
-  readonly pollMs: number;
-}
-
 /** The clock rates of two machines may differ by this share. The timings below have margins for such a difference. */
 const clockRateError = 0.05;
 
@@ -122,20 +108,6 @@ export function createRaftTimings(leaderTimeoutMs: number): RaftTimings {
   };
 }
 
-/**
- * Returns the timings of `lease` for a record that is valid for `durationMs`. The holder relies on the record for 85 % of this time. Other
- * nodes take it over after 110 % and another 300 ms. So the holder stops first, even if the clock rates of the machines differ.
- */
-export function createLeaseTimings(durationMs: number): LeaseTimings {
-  return {
-    holdMs: Math.round(durationMs * 0.85),
-    takeoverMs: Math.round(durationMs * (1 + 2 * clockRateError)) + 300,
-    renewEveryMs: Math.round(durationMs / 3),
-    renewRetryMs: Math.round(durationMs / 120),
-    pollMs: Math.round(durationMs / 4),
-  };
-}
-
 export const defaultTimings: Timings = {
   heartbeatMs: 250,
   leaderTimeoutMs: 1_000,
@@ -146,7 +118,7 @@ export const defaultTimings: Timings = {
   ignoreMs: 5_000,
   renewEveryMs: 1_000,
   renewRetryMs: 250,
-  leaseMs: 3_000,
+  leaseMs: limits.termLeaseMs,
   splitterHeartbeatMs: 500,
   splitterMissesMax: 3,
   backoffMs: 300,
@@ -163,7 +135,6 @@ export const defaultTimings: Timings = {
     loopLagMs: 250,
   },
   raft: createRaftTimings(1_000),
-  lease: createLeaseTimings(6_000),
 };
 
 type Rule = readonly [holds: (t: Timings) => boolean, text: string];
@@ -191,8 +162,6 @@ const rules: readonly Rule[] = [
     ({ raft, heartbeatMs }) => heartbeatMs * 3 <= raft.quorumLeaseMs,
     'heartbeatMs must be at most a third of raft.quorumLeaseMs',
   ],
-  [({ lease }) => outlasts(lease.takeoverMs, lease.holdMs), 'lease.takeoverMs must outlast lease.holdMs by 10 %'],
-  [({ lease }) => lease.renewEveryMs * 2 < lease.holdMs, 'lease.renewEveryMs must be below half of lease.holdMs'],
 ];
 
 /** Returns whether `longer` ends after `shorter`, even if a fast clock measures `longer` and a slow clock measures `shorter`. */
@@ -201,8 +170,8 @@ const outlasts = (longer: number, shorter: number): boolean =>
 
 /** Returns a message for each rule that the timings violate. */
 export function checkTimings(t: Timings): string[] {
-  const { damping, raft, lease, ...own } = t;
-  const all = [own, damping, raft, lease].flatMap((group) => Object.values(group) as number[]);
+  const { damping, raft, ...own } = t;
+  const all = [own, damping, raft].flatMap((group) => Object.values(group) as number[]);
   if (!all.every((value) => Number.isFinite(value) && value > 0)) return ['every timing must be above 0'];
   return rules.filter(([holds]) => !holds(t)).map(([, text]) => text);
 }

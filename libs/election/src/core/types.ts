@@ -1,6 +1,5 @@
 import type { NodeId, Rng } from '@das/kernel';
 import type { BullyMessage } from './bully/types.js';
-import type { KvRequest, KvResult, LeaseMessage } from './lease/types.js';
 import type { RaftMessage, Vote } from './raft/types.js';
 import type { Mono, TimerKind } from './state.js';
 
@@ -25,7 +24,7 @@ export interface CoordinatorMessage {
   readonly voters?: readonly NodeId[] | undefined;
 }
 /** Messages to one node. */
-export type AddressedMessage = BullyMessage | RaftMessage | LeaseMessage;
+export type AddressedMessage = BullyMessage | RaftMessage;
 export type ElectionMessage = CoordinatorMessage | AddressedMessage;
 
 export type ElectionEvent =
@@ -66,14 +65,11 @@ export type ElectionEvent =
   | { readonly kind: 'resign'; readonly to?: NodeId | undefined }
   /** raft: `voteLoaded` is the content of the vote store, sent once after the start. `voteSaved` is the result of saving a vote. */
   | { readonly kind: 'voteLoaded'; readonly vote: Vote | 'empty' | 'corrupt' }
-  | { readonly kind: 'voteSaved'; readonly vote: Vote; readonly ok: boolean }
-  /** lease: `kvReplied` is the reply of the key-value bucket to one request. `kvChanged` means that the bucket has changed. */
-  | { readonly kind: 'kvReplied'; readonly id: number; readonly result: KvResult }
-  | { readonly kind: 'kvChanged' };
+  | { readonly kind: 'voteSaved'; readonly vote: Vote; readonly ok: boolean };
 
 export type StepDownReason =
   | 'leaseLost'
-  /** raft: no majority replied in time, or a higher round was received. lease: the record was not renewed, or another node has it. */
+  /** raft: no majority replied in time, or a higher round was received. */
   | 'quorumLost'
   | 'notHeld'
   | 'higherTerm'
@@ -96,7 +92,7 @@ export type ElectionEffect =
       readonly to?: NodeId | undefined;
     }
   /** Sends a request about a term to the store. The caller returns exactly one event: the store's reply, or the failure of the request. */
-  | { readonly kind: 'claimTerm'; readonly above: number }
+  | { readonly kind: 'claimTerm'; readonly above: number; readonly ifExpired?: boolean }
   | { readonly kind: 'renewTerm'; readonly term: number }
   /**
    * Reads or writes the vote store. The caller returns exactly one event. After a write, the caller returns the event when the vote is on
@@ -104,8 +100,6 @@ export type ElectionEffect =
    */
   | { readonly kind: 'loadVote' }
   | { readonly kind: 'saveVote'; readonly vote: Vote }
-  /** Sends a request to the key-value bucket. The caller returns exactly one `kvReplied` event with this ID. */
-  | { readonly kind: 'performKvRequest'; readonly id: number; readonly ask: KvRequest }
   /** Sets a timer. It replaces a running timer of the same kind. */
   | { readonly kind: 'setTimer'; readonly timer: TimerKind; readonly afterMs: number }
   | { readonly kind: 'steppedUp'; readonly term: number }

@@ -1,7 +1,9 @@
+import { limits } from '@das/contracts';
 import type { MemoryOperation } from './data.js';
 
 export const claimTerm: MemoryOperation<'claimTerm'> = ({ data, clock }, request) => {
-  if (data.term === request.above) {
+  const hasExpired = data.term === 0 || Math.abs(clock.now() - data.renewedAt) >= limits.termLeaseMs;
+  if (data.term === request.above && (request.ifExpired !== true || hasExpired)) {
     data.term++;
     data.leader = request.node;
     data.renewedAt = clock.now();

@@ -32,10 +32,6 @@ export class Election {
     readonly strategy: ElectionStrategy,
     private readonly disk: SimDisk,
     instance: string,
-    /**
-     * Number of this process, unique in the cluster. The simulated key-value store sends a reply only to the process that sent the request.
-     */
-    readonly life: number,
   ) {
     this.state = strategy.createState({
       self: process.name,
@@ -78,7 +74,7 @@ export class Election {
       case 'announce':
         return this.#announce(effect);
       case 'claimTerm':
-        return this.#claim(effect.above);
+        return this.#claim(effect);
       case 'renewTerm':
         return this.#renew(effect.term);
       case 'loadVote':
@@ -87,12 +83,6 @@ export class Election {
         );
       case 'saveVote':
         return this.#save(effect);
-      case 'performKvRequest':
-        return cluster.kv.ask(
-          { name: process.name, life: this.life, readClock: () => process.readClock() },
-          effect.id,
-          effect.ask,
-        );
       case 'setTimer':
         return process.runAfter(effect.afterMs, () => this.handle({ kind: 'timer', timer: effect.timer }));
       case 'steppedUp':
@@ -114,9 +104,9 @@ export class Election {
     cluster.sendCoordinator(process, toCoordinatorBody(effect, process.name, process.readClock(), voters));
   }
 
-  #claim(above: number): void {
+  #claim({ above, ifExpired }: Of<'claimTerm'>): void {
     const node = this.process.name;
-    this.cluster.store.ask(this.process, 'claimTerm', { node, above }, claimOptions, (outcome) => {
+    this.cluster.store.ask(this.process, 'claimTerm', { node, above, ifExpired }, claimOptions, (outcome) => {
       if (outcome === undefined || outcome instanceof Fault) return this.handle({ kind: 'claimFailed', above });
       this.handle({ kind: 'termClaimed', above, ...outcome.reply });
     });

@@ -10,9 +10,8 @@ import {
 } from '@das/scheduler';
 import { type JobId, type NodeId, type Rng, createRng, parseNodeId } from '@das/kernel';
 import { Links } from '../election/links.js';
-import { SimKv } from '../election/sim-kv.js';
 import { VirtualTime } from '../election/virtual-time.js';
-import { Bus, store as storePlace } from './bus.js';
+import { Bus } from './bus.js';
 import { InvariantChecker } from './invariant-checker.js';
 import type { Machine, Process } from './machine.js';
 import { shortenEffect } from './log-text.js';
@@ -37,7 +36,6 @@ export abstract class Environment {
   readonly bus: Bus;
   readonly gossip: Links;
   readonly store: SimStore;
-  readonly kv: SimKv;
   readonly checker: InvariantChecker;
   readonly watch: Watch;
   readonly strategy: ElectionStrategy;
@@ -48,7 +46,6 @@ export abstract class Environment {
   readonly executorStep: ExecutorStep;
   readonly coordinatorStep: CoordinatorStep;
   readonly mutation;
-  #processCount = 0;
   #runs = 0;
   readonly #startedCommands = new Set<JobId>();
 
@@ -64,13 +61,6 @@ export abstract class Environment {
       () => this.time.now,
       this.log,
       () => this.store.data,
-    );
-    this.kv = new SimKv(
-      this.time,
-      this.bus.links,
-      {},
-      (asker, event) => this.#toProcess(asker.name, asker.life, event),
-      () => this.#notifyBucketChange(),
     );
     this.watch = new Watch(this.time, this.store.data, this.checker);
     this.strategy = strategies[strategy];
@@ -94,9 +84,6 @@ export abstract class Environment {
   }
   runAfter(ms: number, run: () => void): void {
     this.time.runAfter(ms, run);
-  }
-  takeNextLife(): number {
-    return (this.#processCount += 1);
   }
   createRunId(): string {
     return `run-${(this.#runs += 1)}`;
@@ -129,18 +116,6 @@ export abstract class Environment {
   sendMessage(from: NodeId, to: NodeId, event: ElectionEvent): void {
     const machine = this.machines.get(to);
     if (machine !== undefined) this.bus.tell(from, [machine], () => this.getNode(to).election?.handle(event));
-  }
-  #toProcess(name: NodeId, life: number, event: ElectionEvent): void {
-    const { election } = this.getNode(name);
-    if (election?.life === life) election.process.deliver(() => election.handle(event));
-  }
-  #notifyBucketChange(): void {
-    for (const name of this.names) {
-      this.bus.carry(storePlace, name, () => {
-        const { election } = this.getNode(name);
-        election?.process.deliver(() => election.handle({ kind: 'kvChanged' }));
-      });
-    }
   }
 
   /* ── the leader's job-splitter ────────────────────────────────────────────────────────────────── */

@@ -4,8 +4,6 @@ import type { SchedulerEvent, SchedulerState } from '@das/scheduler';
 import type { Machine, Process } from './machine.js';
 
 interface ElectionInbox {
-  readonly process: Process;
-  readonly life: number;
   handle(event: ElectionEvent): void;
 }
 interface SplitterInbox {

@@ -62,14 +62,7 @@ export class SimNode {
     const process = machine.spawn();
     this.#processCount += 1;
     const instance = `${this.name}/${this.#processCount}`;
-    const election = new Election(
-      cluster,
-      process,
-      cluster.strategy,
-      this.disk.votes,
-      instance,
-      cluster.takeNextLife(),
-    );
+    const election = new Election(cluster, process, cluster.strategy, this.disk.votes, instance);
     this.election = election;
     election.start();
     process.runEvery(membersPollMs, () => this.#readMembers());

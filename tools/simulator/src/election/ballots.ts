@@ -1,28 +1,16 @@
 import type { NodeId } from '@das/kernel';
 import type { RaftMessage, ElectorState } from '@das/election';
-import type { BullyState, LeaseState, RaftState } from '@das/election/internal';
+import type { BullyState, RaftState } from '@das/election/internal';
 import type { SimNode } from './sim-node.js';
 
-type AnyState = Partial<BullyState & RaftState & LeaseState> & ElectorState;
+type AnyState = Partial<BullyState & RaftState> & ElectorState;
 
-/** Returns the quorum lease (`raft`) or the record (`lease`) that a leader needs in addition to its term. Undefined for `bully`. */
-const findQuorumLease = (state: AnyState): { readonly round: number; readonly until: number } | undefined =>
-  state.quorumLease ?? state.holding;
-
-const toLeaseName = (node: SimNode, round: number): string => `${node.name}/${node.life}/${round}`;
-
-/** Checks votes (`raft`), quorum leases (`raft`) and records (`lease`) by their rounds. `InvariantChecker` checks the terms. */
+/** Checks the votes and quorum leases of `raft` by their rounds. `InvariantChecker` checks the terms. */
 export class Ballots {
   readonly #votes = new Map<string, NodeId>();
   readonly #won = new Map<number, string>();
   readonly #stored = new Map<NodeId, number>();
   #highest = 0;
-  /**
-   * Records of leaders that the bucket lost while these nodes still led. In this case, a second leader is permitted, because the store's
-   * terms still prevent conflicting writes.
-   */
-  readonly #forgotten = new Set<string>();
-  #forgetful = false;
 
   constructor(
     private readonly votersCount: number,
@@ -48,18 +36,6 @@ export class Ballots {
   recordDiskLoss(node: NodeId): void {
     this.#stored.delete(node);
   }
-  /**
-   * Records that the bucket lost data. After that, the bucket may assign the same round twice, so the order of rounds is no longer checked.
-   */
-  recordBucketLoss(nodes: readonly SimNode[]): void {
-    this.#forgetful = true;
-    for (const node of nodes) {
-      const { taking } = node.state as AnyState;
-      for (const lease of [findQuorumLease(node.state), taking]) {
-        if (lease !== undefined) this.#forgotten.add(toLeaseName(node, lease.round));
-      }
-    }
-  }
 
   checkStep(node: SimNode, state: AnyState, others: readonly SimNode[], now: number): void {
     if (state.phase === 'calling' && state.election !== undefined && state.deadlines.ok === undefined)
@@ -68,19 +44,18 @@ export class Ballots {
       this.fail(`${node.name} awaits forever`);
     if (state.ballot !== undefined && state.deadlines.ballot === undefined)
       this.fail(`${node.name} waits for votes without a timer`);
-    const own = findQuorumLease(state);
+    const own = state.quorumLease;
     if (own === undefined) return;
-    if (!this.#forgetful) this.#checkWin(node, own.round, state.quorumLease !== undefined);
-    if (now >= node.clock.toTrueTime(own.until) || this.#forgotten.has(toLeaseName(node, own.round))) return;
+    this.#checkWin(node, own.round);
+    if (now >= node.clock.toTrueTime(own.until)) return;
     for (const other of others) {
-      const theirs = findQuorumLease(other.state);
+      const theirs = (other.state as AnyState).quorumLease;
       if (theirs === undefined || now >= other.clock.toTrueTime(theirs.until)) continue;
-      if (this.#forgotten.has(toLeaseName(other, theirs.round))) continue;
       this.fail(`${node.name} (round ${own.round}) and ${other.name} (round ${theirs.round}) both hold a valid lease`);
     }
   }
 
-  #checkWin(node: SimNode, round: number, byVotes: boolean): void {
+  #checkWin(node: SimNode, round: number): void {
     const winner = `${node.name}/${node.life}`;
     const before = this.#won.get(round);
     if (before === winner) return;
@@ -88,7 +63,7 @@ export class Ballots {
     if (round < this.#highest) this.fail(`${winner} won round ${round} after round ${this.#highest}`);
     this.#won.set(round, winner);
     this.#highest = round;
-    if (byVotes) this.#countVotes(node.name, round);
+    this.#countVotes(node.name, round);
   }
 
   #countVotes(winner: NodeId, round: number): void {

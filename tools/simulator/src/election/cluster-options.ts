@@ -27,7 +27,7 @@ export interface ClusterOptions {
 
 /**
  * A change that removes one safety rule of elections. The invariant checker must detect the consequences. The change affects the strategy,
- * its timings or the simulated stores.
+ * its timings or the simulated store.
  */
 export interface Mutation {
   readonly wrapStrategy?: (real: ElectionStrategy) => ElectionStrategy;
@@ -36,6 +36,4 @@ export interface Mutation {
   readonly noFence?: boolean;
   /** Votes are confirmed but not stored. */
   readonly noPersistence?: boolean;
-  /** The bucket accepts every write, whatever its revision. */
-  readonly putInsteadOfCas?: boolean;
 }

@@ -1,5 +1,5 @@
-import { createLeaseTimings, type ElectionEffect, type ElectorState, type ElectionStrategy } from '@das/election';
-import { lease, type LeaseState, raft, type RaftState, Probe, RaftProbe } from '@das/election/internal';
+import { type ElectionEffect, type ElectorState, type ElectionStrategy } from '@das/election';
+import { raft, type RaftState, RaftProbe } from '@das/election/internal';
 import type { Mutation } from './cluster-options.js';
 import { SimCluster } from './sim-cluster.js';
 
@@ -131,25 +131,3 @@ const sleeper =
     }
   };
 export const sleepingLeader = { raft: sleeper('raft'), lease: sleeper('lease') };
-
-/**
- * The store of the leader's record replies late to a write of the record. The time for which the new holder relies on the record must count
- * from the request, not from the reply.
- */
-export const recordAnswerComesLate: DirectedScenario = (mutation) => {
-  const probe = new Probe<LeaseState>(mutateStrategy<LeaseState>(lease, mutation));
-  const answer = (result: Extract<Parameters<typeof probe.feed>[0], { kind: 'kvReplied' }>['result']): void => {
-    probe.feed({ kind: 'kvReplied', id: probe.state.asked?.id ?? -1, result });
-  };
-  answer({ kind: 'record', entry: undefined });
-  answer({ kind: 'written', rev: 1 });
-  answer({ kind: 'counter', entry: undefined });
-  answer({ kind: 'written', rev: 2 });
-  const sentAt = probe.now;
-  probe.advanceTo(sentAt + 250);
-  answer({ kind: 'written', rev: 3 });
-  expectThat(
-    probe.state.holding?.until === sentAt + createLeaseTimings(6_000).holdMs,
-    'the lease of the record is counted from the reply',
-  );
-};

@@ -36,7 +36,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
       return leader as string;
     };
     const cutOff = (w: SimCluster, name: string, how: 'both' | 'in' | 'out'): void => {
-      for (const other of [...w.names.filter((node) => node !== name), 'store', 'kv']) {
+      for (const other of [...w.names.filter((node) => node !== name), 'store']) {
         if (how !== 'in') w.links.cutOneWay(name, other);
         if (how !== 'out') w.links.cutOneWay(other, name);
       }

@@ -62,21 +62,6 @@ const ofRaft: readonly Fault[] = [
   },
 ];
 
-const ofLease: readonly Fault[] = [
-  (cluster, name) => cluster.links.cutOneWay(name, 'kv'),
-  (cluster) => {
-    cluster.kv.away = true;
-    cluster.time.runAfter(cluster.rng() * 6_000, () => (cluster.kv.away = false));
-  },
-];
-const dataLoss: readonly Fault[] = [(cluster) => cluster.loseBucket('tail'), (cluster) => cluster.loseBucket('all')];
-
-/**
- * Returns the possible faults of a run. A bucket that loses data assigns rounds twice, so the order of rounds cannot be checked in such a
- * run. Therefore only every other run of `lease` includes this fault.
- */
-export function planFaults(strategy: StrategyName, seed: number): readonly Fault[] {
-  if (strategy === 'raft') return [...common, ...ofRaft];
-  if (strategy === 'bully') return common;
-  return seed % 2 === 0 ? [...common, ...ofLease] : [...common, ...ofLease, ...dataLoss];
-}
+/** Returns the possible faults of a run. */
+export const planFaults = (strategy: StrategyName): readonly Fault[] =>
+  strategy === 'raft' ? [...common, ...ofRaft] : common;

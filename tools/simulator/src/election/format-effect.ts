@@ -19,8 +19,6 @@ export function formatEffect(to: string, message: AddressedMessage): string | un
       return `${message.granted ? 'yes' : 'no'} to ${to}${message.pre ? ' before' : ' in'} round ${message.round}${message.reason === undefined ? '' : ` (${message.reason})`}`;
     case 'resign':
       return `Resign from round ${message.round} to ${to}${message.to === undefined ? '' : `, for ${message.to}`}`;
-    case 'handOver':
-      return `hands round ${message.round} over to ${to}`;
     default:
       return `${message.kind} to ${to}`;
   }

@@ -23,6 +23,9 @@ export class InvariantChecker {
   readonly #actor = new Map<number, NodeId>();
   #granted = 0;
   #effective = 0;
+  /** True time until which the holder of the newest term may rely on it. */
+  #heldUntil = -Infinity;
+  #resigned = 0;
   readonly steppedUpAt: { readonly at: number; readonly node: NodeId; readonly term: number }[] = [];
   readonly ballots: Ballots;
 
@@ -31,6 +34,8 @@ export class InvariantChecker {
     readonly time: VirtualTime,
     voters: readonly string[],
     private readonly transcript: readonly string[],
+    /** True for `lease`, which must not replace a leader that renews its term. */
+    private readonly waitsForExpiry: boolean,
   ) {
     this.ballots = new Ballots(voters.length, (text) => this.fail(text));
   }
@@ -43,14 +48,22 @@ export class InvariantChecker {
   /** Checks a term that the store granted. The term must be higher than all earlier ones. */
   checkGrant(term: number, node: NodeId): void {
     if (term <= this.#granted) this.fail(`the store granted ${term} after ${this.#granted}`);
+    const holder = this.#leaders.get(this.#granted);
+    if (this.waitsForExpiry && holder !== node && this.#resigned < this.#granted && this.time.now < this.#heldUntil)
+      this.fail(`${node} got term ${term} although the term of ${holder} has not expired`);
     this.#granted = term;
     this.#leaders.set(term, node);
   }
 
   /** Records that the store confirmed the term of a leader. The lease counts from the start of the request, by the clock of the leader. */
   recordConfirmation(node: NodeId, term: number, startedAt: number): void {
+    this.#heldUntil = this.time.now + leaseMs;
     const key = `${node}:${term}`;
     this.#confirmedAt.set(key, Math.max(startedAt, this.#confirmedAt.get(key) ?? -Infinity));
+  }
+
+  recordResignation(term: number): void {
+    this.#resigned = Math.max(this.#resigned, term);
   }
 
   checkStepUp(node: NodeId, term: number): void {

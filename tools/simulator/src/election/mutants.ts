@@ -7,7 +7,7 @@ import {
   type ElectorState,
   type StrategyName,
 } from '@das/election';
-import type { LeaseState, RaftState, StepFunction, Mono } from '@das/election/internal';
+import type { RaftState, StepFunction, Mono } from '@das/election/internal';
 import * as directed from './directed.js';
 import type { DirectedScenario } from './directed.js';
 import type { Mutation } from './cluster-options.js';
@@ -28,7 +28,7 @@ export interface Mutant {
   readonly directed?: DirectedScenario;
 }
 
-type State = ElectorState & Partial<RaftState> & Partial<LeaseState>;
+type State = ElectorState & Partial<RaftState>;
 
 /** Changes the state and the event before each step. */
 const changeInput = (change: (state: State, event: ElectionEvent, now: Mono) => [State, ElectionEvent]): Mutation =>
@@ -181,34 +181,21 @@ export const mutants: Readonly<Record<string, Mutant>> = {
     ]),
     directed: directed.candidateWasPaused,
   },
-  'the bucket writes without comparing revisions': {
+  'a node replaces a leader that still renews its term': {
     strategies: ['lease'],
-    mutation: { putInsteadOfCas: true },
-    seedsMax: 60,
-  },
-  'a record is taken over while its holder may still lead': {
-    strategies: ['lease'],
-    mutation: { timings: { lease: { ...defaultTimings.lease, takeoverMs: 3_000 } } },
-    seedsMax: 100,
-  },
-  'the lease of the record is counted from the reply': {
-    strategies: ['lease'],
-    mutation: wrapStep((step) => (state, event, now, rng) => {
-      const done = step(state, event, now, rng);
-      const { holding } = done.state;
-      if (event.kind !== 'kvReplied' || event.result.kind !== 'written' || holding === undefined) return done;
-      return { ...done, state: { ...done.state, holding: { ...holding, until: now + 6_300 } } };
+    mutation: wrapStep((step) => (...input) => {
+      const { state, effects } = step(...input);
+      return { state, effects: effects.map((one) => (one.kind === 'claimTerm' ? { ...one, ifExpired: false } : one)) };
     }),
-    directed: directed.recordAnswerComesLate,
+    seedsMax: 20,
   },
-  'a lost reply counts as a success': {
+  'a resignation also counts for later terms': {
     strategies: ['lease'],
-    mutation: changeInput((state, event) => [
-      state,
-      event.kind === 'kvReplied' && event.result.kind === 'failed'
-        ? { ...event, result: { kind: 'written', rev: state.holding?.rev ?? state.taking?.rev ?? 0 } }
-        : event,
-    ]),
+    mutation: wrapStep((step) => (before, event, ...rest) => {
+      const { state, effects } = step(before, event, ...rest);
+      const termOver = state.termOver || (before.termOver && event.kind === 'termClaimed' && !event.granted);
+      return { state: { ...state, termOver }, effects };
+    }),
     seedsMax: 100,
   },
 };

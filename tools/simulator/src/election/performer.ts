@@ -5,7 +5,6 @@ import { formatEffect } from './format-effect.js';
 import type { Mutation } from './cluster-options.js';
 import type { InvariantChecker } from './invariant-checker.js';
 import type { Links } from './links.js';
-import type { SimKv } from './sim-kv.js';
 import type { Asker, SimStore } from './sim-store.js';
 import type { VirtualTime } from './virtual-time.js';
 
@@ -17,7 +16,6 @@ interface PerformerHost {
   readonly rng: Rng;
   readonly links: Links;
   readonly store: SimStore;
-  readonly kv: SimKv;
   readonly checker: InvariantChecker;
   readonly names: readonly string[];
   say(text: string): void;
@@ -45,17 +43,16 @@ export class Performer {
       case 'announce':
         return this.#announce(node, effect);
       case 'claimTerm':
-        cluster.say(`${name}: claims a term above ${effect.above}`);
-        return cluster.store.claim(cluster.toAsker(node), effect.above);
+        cluster.say(
+          `${name}: claims a term above ${effect.above}${effect.ifExpired === true ? ' if it has expired' : ''}`,
+        );
+        return cluster.store.claim(cluster.toAsker(node), effect);
       case 'renewTerm':
         return cluster.store.renew(cluster.toAsker(node), effect.term);
       case 'loadVote':
         return this.#load(node);
       case 'saveVote':
         return this.#save(node, effect.vote);
-      case 'performKvRequest':
-        if (effect.ask.op !== 'readRecord') cluster.say(`${name}: ${JSON.stringify(effect.ask)}`);
-        return cluster.kv.ask(cluster.toAsker(node), effect.id, effect.ask);
       case 'setTimer':
         return this.#setTimer(node, effect);
       case 'steppedUp':
@@ -81,6 +78,7 @@ export class Performer {
   #announce(node: SimNode, { term, resigned, to }: Of<'announce'>): void {
     const { cluster } = this;
     const { name } = node;
+    if (resigned) cluster.checker.recordResignation(term);
     if (resigned) cluster.say(`${name}: Coordinator, term ${term} resigned${to === undefined ? '' : ` for ${to}`}`);
     else this.#write(node, term);
     for (const other of cluster.names)

@@ -1,14 +1,11 @@
-import type { StrategyName } from '@das/election';
 import { planFaults } from './faults.js';
 import { SimCluster } from './sim-cluster.js';
 import type { ClusterOptions } from './cluster-options.js';
 
 /** Duration of the first phase of a run, in which faults occur (ms). */
 const faultPeriodMs = 40_000;
-/**
- * Duration of the second phase of a run for each election strategy (ms). No faults occur, and there is enough time for another election.
- */
-const quietPeriodMs: Record<StrategyName, number> = { bully: 12_000, raft: 12_000, lease: 24_000 };
+/** Duration of the second phase of a run (ms). No faults occur, and there is enough time for another election. */
+const quietPeriodMs = 12_000;
 
 const names = ['a', 'b', 'c', 'd', 'e'];
 
@@ -17,7 +14,7 @@ export function runFaults(seed: number, nodeCount: number, change: Partial<Clust
   const strategy = change.strategy ?? 'bully';
   const faultRate = { latencyMs: [1, 60], loss: 0.1, duplicates: 0.05, stragglers: 0.01, clockRate: 0.05 } as const;
   const cluster = new SimCluster({ seed, nodes: names.slice(0, nodeCount), ...faultRate, trace: false, ...change });
-  const faults = planFaults(strategy, seed);
+  const faults = planFaults(strategy);
   cluster.startAll();
   const injectFault = (): void => {
     if (cluster.time.now > faultPeriodMs) return;
@@ -30,7 +27,7 @@ export function runFaults(seed: number, nodeCount: number, change: Partial<Clust
   cluster.healAll();
   cluster.links.loss = 0;
   for (const name of cluster.names) cluster.start(name);
-  cluster.time.runUntil(faultPeriodMs + 1_500 + quietPeriodMs[strategy]);
+  cluster.time.runUntil(faultPeriodMs + 1_500 + quietPeriodMs);
   return cluster;
 }
 

@@ -4,19 +4,17 @@ import { InvariantChecker } from './invariant-checker.js';
 import { Links } from './links.js';
 import { Machines } from './machines.js';
 import { Performer } from './performer.js';
-import { SimKv } from './sim-kv.js';
 import { type SimNode, takeInbox } from './sim-node.js';
 import { SimStore } from './sim-store.js';
 import { VirtualTime } from './virtual-time.js';
 import type { ClusterOptions } from './cluster-options.js';
 
-/** Several nodes on virtual time, with a lossy bus, one store and one bucket. The seed makes every run reproducible. */
+/** Several nodes on virtual time, with a lossy bus and one store. The seed makes every run reproducible. */
 export class SimCluster {
   readonly time = new VirtualTime();
   readonly checker: InvariantChecker;
   readonly transcript: string[] = [];
   readonly store: SimStore;
-  readonly kv: SimKv;
   readonly links: Links;
   readonly rng: () => number;
   readonly #machines: Machines;
@@ -27,12 +25,17 @@ export class SimCluster {
     this.rng = createRng(options.seed);
     const mutation = options.mutation ?? {};
     const label = `${options.strategy ?? 'bully'}, seed ${options.seed}`;
-    this.checker = new InvariantChecker(label, this.time, options.voters ?? options.nodes, this.transcript);
+    this.checker = new InvariantChecker(
+      label,
+      this.time,
+      options.voters ?? options.nodes,
+      this.transcript,
+      options.strategy === 'lease',
+    );
     this.links = new Links(this.rng, options);
     const answer = ({ name, life }: { name: NodeId; life: number }, event: ElectionEvent): void =>
       this.deliver(name, life, event);
     this.store = new SimStore(this.time, this.links, this.checker, mutation.noFence !== true, answer);
-    this.kv = new SimKv(this.time, this.links, mutation, answer, () => this.#notifyWatchers());
     this.#machines = new Machines(options, this.rng);
     this.#performer = new Performer(this, mutation);
     for (const name of options.nodes) this.#nodes.set(name, this.#machines.createFirst(name));
@@ -89,13 +92,6 @@ export class SimCluster {
     this.getNode(name).disk.lose();
     this.checker.ballots.recordDiskLoss(this.getNode(name).name);
   }
-  /** Restarts the server of the bucket without its newest writes, or without any data. */
-  loseBucket(what: 'tail' | 'all'): void {
-    this.say(what === 'tail' ? 'the bucket forgets its newest writes' : 'the bucket forgets everything');
-    this.checker.ballots.recordBucketLoss([...this.#nodes.values()]);
-    if (what === 'tail') this.kv.loseTail();
-    else this.kv.lose();
-  }
   pause(name: string): void {
     this.say(`${name}: is paused`);
     this.getNode(name).paused = true;
@@ -110,7 +106,6 @@ export class SimCluster {
   healAll(): void {
     this.links.heal();
     this.store.away = false;
-    this.kv.away = false;
     for (const name of this.#nodes.keys()) this.resume(name);
   }
   silenceSplitter(name: string): void {
@@ -187,14 +182,6 @@ export class SimCluster {
 
   #notifyOthers(name: string, event: ElectionEvent): void {
     for (const other of this.#nodes.values()) if (other.name !== name && other.up) this.#deliverNow(other, event);
-  }
-
-  #notifyWatchers(): void {
-    for (const node of this.#nodes.values()) {
-      if (!node.up || this.links.isCut(node.name, 'kv') || this.links.isMessageLost()) continue;
-      const { name, life } = node;
-      this.time.runAfter(this.links.chooseDelay(), () => this.deliver(name, life, { kind: 'kvChanged' }));
-    }
   }
 
   #sendSplitterHeartbeat(node: SimNode, life: number): void {

@@ -1,3 +1,4 @@
+import { limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { ElectionEvent } from '@das/election';
 import type { InvariantChecker } from './invariant-checker.js';
@@ -24,6 +25,7 @@ export class SimStore {
   term = 0;
   holder: NodeId | undefined;
   away = false;
+  #renewedAt = -Infinity;
 
   constructor(
     private readonly time: VirtualTime,
@@ -39,12 +41,14 @@ export class SimStore {
   }
 
   /** Handles the claim of a term. The reply arrives after a delay, and may be lost although the claim was granted. */
-  claim(asker: Asker, above: number): void {
+  claim(asker: Asker, { above, ifExpired }: { above: number; ifExpired?: boolean }): void {
     const startedAt = asker.readClock();
     this.#ask(asker, { kind: 'claimFailed', above }, () => {
-      const granted = this.term === above;
+      const hasExpired = this.time.now - this.#renewedAt >= limits.termLeaseMs;
+      const granted = this.term === above && (ifExpired !== true || hasExpired);
       if (granted) {
         this.term += 1;
+        this.#renewedAt = this.time.now;
         this.holder = asker.name;
         this.checker.checkGrant(this.term, asker.name);
       }
@@ -59,6 +63,7 @@ export class SimStore {
     this.#ask(asker, { kind: 'renewFailed', asked }, () => {
       const { term, holder: leader } = this;
       const held = term === asked && leader === asker.name;
+      if (held) this.#renewedAt = this.time.now;
       if (held) this.checker.recordConfirmation(asker.name, term, startedAt);
       return { kind: 'renewed', asked, held, term, leader };
     });

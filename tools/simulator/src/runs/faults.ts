@@ -99,10 +99,6 @@ const faults: Readonly<Record<string, Fault>> = {
   },
   'false report of a lost node': (cluster, node, other) =>
     node.splitter?.handle({ kind: 'nodeLost', node: other.name, reason: 'false report', unlessHeard: false }),
-  'bucket outage': (cluster) => {
-    cluster.kv.away = true;
-    runLater(cluster, 6_000, () => (cluster.kv.away = false));
-  },
 };
 const kinds = Object.keys(faults);
 
@@ -134,7 +130,7 @@ export function stopFaults(cluster: Cluster): void {
     links.loss = 0;
   }
   const wasBusDown = cluster.bus.away;
-  cluster.store.away = cluster.bus.away = cluster.kv.away = false;
+  cluster.store.away = cluster.bus.away = false;
   cluster.store.replyLoss = 0;
   for (const node of cluster.nodes) {
     node.machine.slowMs = 0;

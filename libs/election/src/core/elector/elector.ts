@@ -103,8 +103,6 @@ function dispatch<S extends ElectorState>(context: StepContext<S>, event: Electi
       return onMemberLost(context, event.node);
     case 'voteLoaded':
     case 'voteSaved':
-    case 'kvReplied':
-    case 'kvChanged':
       return context.candidacy.onReplied(context, event);
     default:
       return onElectorEvent(context, event);
@@ -123,9 +121,7 @@ type ElectorEvent = Exclude<
       | 'memberDead'
       | 'memberLeft'
       | 'voteLoaded'
-      | 'voteSaved'
-      | 'kvReplied'
-      | 'kvChanged';
+      | 'voteSaved';
   }
 >;
 

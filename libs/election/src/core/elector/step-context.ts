@@ -85,7 +85,7 @@ export class StepContext<S extends ElectorState = ElectorState> {
 }
 
 /** Events that only one of the strategies uses. */
-export type StrategyEvent = Extract<ElectionEvent, { kind: 'voteLoaded' | 'voteSaved' | 'kvReplied' | 'kvChanged' }>;
+export type StrategyEvent = Extract<ElectionEvent, { kind: 'voteLoaded' | 'voteSaved' }>;
 
 /**
  * Functions that a strategy adds to the elector, to decide which node campaigns. The elector claims the term, renews it, announces it and
@@ -93,6 +93,8 @@ export type StrategyEvent = Extract<ElectionEvent, { kind: 'voteLoaded' | 'voteS
  */
 export interface StrategyHooks<S extends ElectorState> {
   readonly name: StrategyName;
+  /** If true, this node replaces another leader only after its term has expired in the store, or after it has resigned. */
+  readonly waitsForExpiry?: boolean;
   /** Returns the state of a node that has not started. */
   createState(elector: ElectorState): S;
   onStarted(context: StepContext<S>): void;
@@ -118,13 +120,12 @@ export interface StrategyHooks<S extends ElectorState> {
   /** The leader resigned. `to` is the successor that it named. */
   onLeaderResigned(context: StepContext<S>, leader: NodeId, to: NodeId | undefined): void;
   /**
-   * Returns the time until which this node may lead because it has a majority (`raft`) or the record (`lease`). `bully` returns infinity.
+   * Returns the time until which this node may lead because it has a majority (`raft`). Other strategies return infinity.
    * After that time, the elector neither claims a term nor leads.
    */
   getQuorumLeaseUntil(state: S): Mono;
   /**
-   * This node stopped campaigning or leading. Releases its votes (`raft`) or its record (`lease`), if it has any, and names `to` as
-   * successor.
+   * This node stopped campaigning or leading. Releases its votes (`raft`), if it has any, and names `to` as successor.
    */
   release(context: StepContext<S>, to: NodeId | undefined): void;
   /** Returns the node that should lead next if this node resigns voluntarily. */

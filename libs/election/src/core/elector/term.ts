@@ -14,13 +14,14 @@ const triesMax = 2;
 
 /** Requests the next term from the store. Only one claim is pending at a time. Its reply decides whether this node leads. */
 export function claim(context: StepContext, tries = 1): void {
-  const { splitter, term } = context.state;
+  const { splitter, term, termOver, holder } = context.state;
   context.clearTimers('election');
   if (splitter === undefined || !isEligible(context.state, context.now)) return withdraw(context);
   context.change({ phase: 'claiming' });
   if (context.state.claim !== undefined) return;
   context.change({ claim: { above: term, startedAt: context.now, epoch: splitter.epoch, tries } });
-  context.emit({ kind: 'claimTerm', above: term });
+  const ifExpired = context.candidacy.waitsForExpiry === true && !termOver && holder !== context.self;
+  context.emit({ kind: 'claimTerm', above: term, ...(ifExpired && { ifExpired }) });
 }
 
 /**
@@ -39,11 +40,12 @@ export function onTermClaimed(context: StepContext, event: Of<'termClaimed'>): v
   // The claim was rejected. This node claims the next term in two cases:
   // - The store names this node as leader. The store granted the term to an earlier claim whose reply was lost, or to a previous run of
   //   this node. Writes of that term may still be pending, so this node does not use it.
-  // - This node has a valid quorum lease (`raft`) or holds the record (`lease`). So the leader that the store names has lost its quorum
-  //   lease or record.
+  // - This node has a valid quorum lease (`raft`). So the leader that the store names has lost its quorum lease.
   const again = event.leader === context.self || Number.isFinite(context.candidacy.getQuorumLeaseUntil(context.state));
   if (again && claimed.tries < triesMax) return claim(context, claimed.tries + 1);
-  followSoon(context, context.t.coordinatorWaitMs + backOff(context));
+  // A rejection is no failure for a node that waits for the expiry. A growing delay would only postpone the next leader.
+  const delayMs = context.candidacy.waitsForExpiry === true ? context.random(context.t.spreadMs) : backOff(context);
+  followSoon(context, context.t.coordinatorWaitMs + delayMs);
 }
 
 function startTerm(context: StepContext, claimed: { startedAt: Mono; epoch: string }, term: number): void {

@@ -1,4 +1,5 @@
 /// <reference types="jest" />
+import { limits } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { type NewScenario, node1, node2, type Scenario } from './scenario.js';
 
@@ -26,6 +27,33 @@ export function termRules(given: NewScenario): void {
       expect(await s.store.claimTerm({ node: node1, above })).toEqual({ ...granted, granted: false });
       await s.store.claimTerm({ node: node1, above: above + 1 });
       expect((await s.store.claimTerm({ node: node2, above })).granted).toBe(false);
+    });
+
+    it('are granted with ifExpired only after the last renewal has expired, and then to one of twenty claims', async () => {
+      const claim = { node: node2, above: s.term, ifExpired: true };
+      await s.locks?.pass(limits.termLeaseMs);
+      await s.store.renewTerm({ node: node1, term: s.term });
+      expect(await s.other.claimTerm(claim)).toEqual({ term: s.term, leader: node1, granted: false });
+      await s.locks?.pass(limits.termLeaseMs);
+      const replies = await Promise.all(
+        Array.from({ length: 20 }, (_, i) =>
+          (i % 2 ? s.store : s.other).claimTerm({ ...claim, node: parseNodeId(`n${i}`) }),
+        ),
+      );
+      expect(replies.filter(({ granted }) => granted)).toMatchObject([{ term: s.term + 1 }]);
+      expect((await s.store.claimTerm({ ...claim, above: s.term + 1 })).granted).toBe(false);
+    });
+
+    it('are not renewed by a rejected claim', async () => {
+      await s.store.renewTerm({ node: node1, term: s.term });
+      await s.locks?.pass(100);
+      await s.store.claimTerm({ node: node2, above: s.term, ifExpired: true });
+      expect((await s.store.currentTerm({})).renewedAgoMs).toBeGreaterThanOrEqual(100);
+    });
+
+    it('expire if the clock of the store is set back', async () => {
+      await s.locks?.pass(-3_600_000);
+      expect((await s.store.claimTerm({ node: node2, above: s.term, ifExpired: true })).granted).toBe(true);
     });
 
     it('are renewed only for the holder of the current term', async () => {
