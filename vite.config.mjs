@@ -11,7 +11,8 @@ const keepModuleUrls = {
 
 export default defineConfig({
   plugins: [keepModuleUrls],
-  ssr: { noExternal: true },
+  // Nest loads gRPC from node_modules. The exporters of OpenTelemetry use the same copy.
+  ssr: { noExternal: true, external: ['@grpc/grpc-js'] },
   build: {
     ssr: true,
     target: 'node20',

@@ -99,10 +99,11 @@ The command line also reads these variables:
 the next start ([details](operation.md#home-of-a-cluster)). A variable \`DAS_…\` that this page does not list causes a warning.
 
 ${formatSections()}
-Traces, metrics and logs use OpenTelemetry. If \`OTEL_EXPORTER_OTLP_ENDPOINT\` is set, the services send them to this address over
-OTLP/HTTP. The other [standard variables](https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/) work too, for
-example \`OTEL_EXPORTER_OTLP_HEADERS\`, \`OTEL_TRACES_SAMPLER\`, \`OTEL_RESOURCE_ATTRIBUTES\` and \`OTEL_SDK_DISABLED\`. There are three
-exceptions: each service keeps its own \`service.name\`, the protocol is \`http/json\` or \`http/protobuf\`, and traces use W3C headers only.
+Traces, metrics and logs use the SDK of OpenTelemetry and its
+[standard variables](https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/). A node exports only if an endpoint
+or an exporter is set. \`OTEL_EXPORTER_OTLP_PROTOCOL\` is \`http/protobuf\` (default), \`http/json\` or \`grpc\`. \`OTEL_TRACES_EXPORTER=zipkin\`
+sends traces to \`OTEL_EXPORTER_ZIPKIN_ENDPOINT\`. If nothing arrives, \`OTEL_LOG_LEVEL=error\` writes the reason to the log of the node.
+There are three exceptions: each service keeps its own \`service.name\`, traces use W3C headers only, and Prometheus needs \`DAS_METRICS_PORT\`.
 `;
 
 function formatOptionGroup([group, heading]) {

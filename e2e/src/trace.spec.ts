@@ -6,7 +6,11 @@ let receiver: OtlpReceiver;
 beforeAll(async () => void (receiver = await OtlpReceiver.listen()));
 const running = clusterForTests(() => ({
   nodes: 2,
-  env: { OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url, OTEL_BSP_SCHEDULE_DELAY: '200' },
+  env: {
+    OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url,
+    OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
+    OTEL_BSP_SCHEDULE_DELAY: '200',
+  },
 }));
 afterAll(() => receiver.close());
 

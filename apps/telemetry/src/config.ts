@@ -23,9 +23,7 @@ export const telemetryConfig = z.object({
     .string()
     .regex(/^https?:\/\/\S+$/, 'expected http://host:port')
     .optional()
-    .describe(
-      'URL of the OpenTelemetry collector that receives traces, metrics and logs (OTLP over HTTP). Default: no export.',
-    ),
+    .describe('URL of the OpenTelemetry collector that receives traces, metrics and logs (OTLP). Default: no export.'),
   OTEL_METRIC_EXPORT_INTERVAL: integerSetting(
     { min: 100, max: 3_600_000, default: 15_000 },
     'Interval between exports of metrics (ms).',

@@ -8,8 +8,9 @@ import {
   LOGGER,
   type Logger,
   NODE_ID,
-  findOtlpTarget,
-  loadResource,
+  type Export,
+  isExported,
+  loadSdk,
 } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { Cancel, NodeId, Clock } from '@das/kernel';
@@ -18,7 +19,7 @@ import { TelemetrySettings } from './config.js';
 import { toPrometheusText } from './core/prometheus.js';
 import { TelemetryView } from './core/view.js';
 import { type MetricsListener, listenForMetrics } from './metrics-listener.js';
-import { type OtlpMetrics, createExporter, exportMetrics } from './otlp-metrics.js';
+import { observeMetrics } from './observe-metrics.js';
 
 /**
  * Interval at which the use of the slots is recorded (ms). The shortest step of the history lasts 2 s, so each step contains at least one
@@ -30,7 +31,7 @@ const sampleMs = 1_000;
 @Injectable()
 export class TelemetryService implements OnApplicationBootstrap, OnApplicationShutdown {
   #listener: MetricsListener | undefined;
-  #otlp: OtlpMetrics | undefined;
+  #export: Export | undefined;
   #stopSampling: Cancel = () => undefined;
 
   constructor(
@@ -54,16 +55,18 @@ export class TelemetryService implements OnApplicationBootstrap, OnApplicationSh
       this.#listener = await listenForMetrics(this.common.DAS_BIND, port, () => toPrometheusText(listSamples()));
       this.log.info({ url: this.#listener.url }, `metrics are available at ${this.#listener.url}`);
     }
-    const target = findOtlpTarget(this.env, 'metrics');
-    if (target === undefined) return;
-    const resource = await loadResource({ node: this.node, service: 'telemetry' });
-    this.#otlp = exportMetrics(resource, await createExporter(target), everyMs, listSamples);
+    if (!isExported(this.env, 'metrics')) return;
+    // The SDK reads the interval only from the environment, and has another default.
+    process.env['OTEL_METRIC_EXPORT_INTERVAL'] = String(everyMs);
+    const started = (await loadSdk()).exportMetrics({ node: this.node, service: 'telemetry' });
+    observeMetrics(started.meter, listSamples);
+    this.#export = started;
   }
 
   async onApplicationShutdown(): Promise<void> {
     this.#stopSampling();
     await this.#listener?.close();
-    await this.#otlp?.close();
+    await this.#export?.shutdown();
   }
 
   /**

@@ -4,13 +4,12 @@ export { type CommonConfig, type Tokens, commonConfig, loadCommonConfig, loadTok
 export { type LogFields, type LogLevel, type Logger, type LoggerOptions, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';
 export { NestLogger } from './service/nest-logger.js';
-export { findOtlpTarget, type OtlpTarget } from './telemetry/otlp-target.js';
+export { isExported, loadSdk } from './telemetry/exporters.js';
+export type { Export, SpanExport } from './telemetry/sdk.js';
 export {
   type SpanOptions,
   type Tracing,
   getTraceparent,
-  loadResource,
-  loadTracerProvider,
   startTracing,
   withParentSpan,
   withSpan,

@@ -9,7 +9,7 @@ import {
   type Logger,
   NODE_ID,
   toAttemptSpanId,
-  findOtlpTarget,
+  isExported,
   isTracedRange,
   toJobSpanId,
 } from '@das/platform';
@@ -44,10 +44,9 @@ export class JobTracer implements OnApplicationBootstrap, OnApplicationShutdown 
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
-    const target = findOtlpTarget(this.env, 'traces');
     // This module loads libraries for tracing, so import it only if traces are exported.
-    if (target !== undefined)
-      this.#sender = await (await import('./span-sender.js')).SpanSender.start(this.node, target);
+    if (isExported(this.env, 'traces'))
+      this.#sender = await (await import('./span-sender.js')).SpanSender.start(this.node);
   }
 
   async onApplicationShutdown(): Promise<void> {

@@ -1,5 +1,5 @@
 import { toRemoteContext } from '@das/messaging';
-import { type OtlpTarget, loadTracerProvider } from '@das/platform';
+import { type SpanExport, loadSdk } from '@das/platform';
 import { type Context, type Span, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { PlannedSpan } from '../core/traces/plan-job-trace.js';
 
@@ -9,18 +9,17 @@ import type { PlannedSpan } from '../core/traces/plan-job-trace.js';
  */
 const batchMax = 300;
 
-type Provider = Awaited<ReturnType<typeof loadTracerProvider>>;
 type ToSpanId = (attempt: PlannedSpan['attempt']) => string;
 
 /** Sends planned spans to the collector. They belong to the service `jobs`, so that users can find the traces of jobs under this name. */
 export class SpanSender {
-  #provider: Provider | undefined;
+  #provider: SpanExport | undefined;
   /** ID of the next span. Undefined for a random ID. */
   #nextId: string | undefined;
 
-  static async start(node: string, target: OtlpTarget): Promise<SpanSender> {
+  static async start(node: string): Promise<SpanSender> {
     const sender = new SpanSender();
-    sender.#provider = await loadTracerProvider({ node, service: 'jobs' }, target, () => sender.#nextId);
+    sender.#provider = (await loadSdk()).exportSpans({ node, service: 'jobs' }, () => sender.#nextId);
     return sender;
   }
 
@@ -35,18 +34,18 @@ export class SpanSender {
     const inJob = trace.setSpan(parent, root);
     for (let first = 0; first < attempts.length; first += batchMax) {
       for (const attempt of attempts.slice(first, first + batchMax)) this.#createSpan(attempt, inJob, toSpanId);
-      await this.#provider?.forceFlush();
+      await this.#provider?.flush();
     }
-    await this.#provider?.forceFlush();
+    await this.#provider?.flush();
   }
 
   async close(): Promise<void> {
-    await this.#provider?.shutdown().catch(() => undefined);
+    await this.#provider?.shutdown();
   }
 
   /** Creates and completes a span and its children. */
   #createSpan(planned: PlannedSpan, parent: Context, toSpanId: ToSpanId): Span {
-    const tracer = (this.#provider ?? trace).getTracer('das-node');
+    const tracer = this.#provider?.tracer ?? trace.getTracer('off');
     const { name, start, end, attributes, error, repeats, children } = planned;
     const own = trace.getSpanContext(parent);
     const links = repeats && own ? [{ context: { ...own, spanId: toSpanId(repeats) } }] : [];

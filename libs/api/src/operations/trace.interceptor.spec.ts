@@ -6,7 +6,7 @@ import { Controller, type INestApplication, Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { ExecutionContextHost } from '@nestjs/core/helpers/execution-context-host.js';
 import { context } from '@opentelemetry/api';
-import { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+import { node } from '@opentelemetry/sdk-node';
 import { firstValueFrom, of } from 'rxjs';
 import request from 'supertest';
 import { Serves } from './serves.js';
@@ -31,7 +31,7 @@ class TracedModule {}
 describe('TraceInterceptor', () => {
   let app: INestApplication;
   beforeAll(async () => {
-    new NodeTracerProvider().register();
+    new node.NodeTracerProvider().register();
     app = await NestFactory.create(TracedModule, { logger: false, abortOnError: false, bodyParser: false });
     await app.listen(0, '127.0.0.1');
   });

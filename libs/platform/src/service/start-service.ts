@@ -19,7 +19,7 @@ import {
 } from './service.js';
 import { type ServiceApplication, startApplication } from './service-application.js';
 import { StartError } from '../start-error.js';
-import { findOtlpTarget } from '../telemetry/otlp-target.js';
+import { isExported } from '../telemetry/exporters.js';
 import { type Tracing, startTracing } from '../telemetry/tracing.js';
 import { RecentLog } from './recent-log.js';
 import { WarningRelay } from './warning-relay.js';
@@ -76,9 +76,10 @@ export async function startService(
   const identity = { node: config.DAS_NODE, service: definition.name };
   const relay = new WarningRelay();
   const recent = new RecentLog(definition.name, options.clock ?? new SystemClock());
-  const target = findOtlpTarget(env, 'logs');
   // Load the module only if logs are exported, because loading it takes time and memory.
-  const exported = target && (await (await import('../telemetry/log-exporter.js')).startLogExport(identity, target));
+  const exported = isExported(env, 'logs')
+    ? (await import('../telemetry/log-exporter.js')).startLogExport(identity)
+    : undefined;
   const log =
     options.log ??
     createLogger({

@@ -1,35 +1,16 @@
-import type { ReadableLogRecord } from '@opentelemetry/sdk-logs';
 import { startLogExport } from './log-exporter.js';
 import { createLogger } from '../logging.js';
 import { startTracing, withSpan } from './tracing.js';
 
-const mockRecords: ReadableLogRecord[] = [];
-// Jest's module system cannot load the HTTP client of the exporters. The end-to-end tests use the real ones.
-jest.mock('@opentelemetry/exporter-logs-otlp-http', () => ({
-  OTLPLogExporter: class {
-    export(records: ReadableLogRecord[], done: (result: { code: number }) => void): void {
-      mockRecords.push(...records);
-      done({ code: 0 });
-    }
-    async forceFlush(): Promise<void> {}
-    async shutdown(): Promise<void> {}
-  },
-}));
-jest.mock('@opentelemetry/exporter-trace-otlp-http', () => ({
-  OTLPTraceExporter: class {
-    export(_: unknown, done: (result: { code: number }) => void): void {
-      done({ code: 0 });
-    }
-    async shutdown(): Promise<void> {}
-  },
-}));
+Object.assign(process.env, { OTEL_LOGS_EXPORTER: 'console', OTEL_TRACES_EXPORTER: 'console' });
+const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);
 
 it('sends log lines with the trace, the job and the error, but no lines below the level or of other nodes', async () => {
   const identity = { node: 'n1', service: 'executor' };
-  const exported = await startLogExport(identity, { url: 'http://collector:4318/v1/logs', protocol: 'http/json' });
+  const exported = startLogExport(identity);
   const destination = { write: () => undefined };
   const log = createLogger({ ...identity, level: 'info', destination, onLine: exported.write });
-  const tracing = await startTracing(identity, { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318' });
+  const tracing = await startTracing(identity, process.env);
   let traceId = '';
   await tracing.run(() =>
     withSpan('x', {}, (span) => {
@@ -41,10 +22,11 @@ it('sends log lines with the trace, the job and the error, but no lines below th
   );
   await exported.close();
   await tracing.shutdown();
-  expect(mockRecords.map(({ body }) => body)).toEqual(['failed']);
-  expect(mockRecords[0]).toMatchObject({
+  const records = print.mock.calls.map(([record]) => record as object).filter((record) => 'body' in record);
+  expect(records.map(({ body }) => body)).toEqual(['failed']);
+  expect(records[0]).toMatchObject({
     severityText: 'warn',
-    spanContext: { traceId },
+    traceId,
     attributes: { 'das.job': 'j-1', 'exception.type': 'TypeError', 'exception.message': 'bad' },
   });
 });

@@ -1,10 +1,8 @@
 import { context } from '@opentelemetry/api';
 import { SeverityNumber } from '@opentelemetry/api-logs';
-import { BatchLogRecordProcessor, type LogRecordExporter, LoggerProvider } from '@opentelemetry/sdk-logs';
 import type { LogFields, LogLevel } from '../logging.js';
-import type { OtlpTarget } from './otlp-target.js';
 import type { ServiceIdentity } from '../service-identity.js';
-import { createResource } from './tracing-provider.js';
+import { exportLogs } from './sdk.js';
 
 const severities: Readonly<Record<LogLevel, SeverityNumber>> = {
   debug: SeverityNumber.DEBUG,
@@ -20,10 +18,8 @@ export interface LogExport {
 }
 
 /** Starts to send log lines. Each line contains the ID of the active trace, and the log fields as attributes. */
-export async function startLogExport(identity: ServiceIdentity, target: OtlpTarget): Promise<LogExport> {
-  const processors = [new BatchLogRecordProcessor({ exporter: await createExporter(target) })];
-  const provider = new LoggerProvider({ resource: createResource(identity), processors });
-  const logger = provider.getLogger('das-node');
+export function startLogExport(identity: ServiceIdentity): LogExport {
+  const { logger, shutdown } = exportLogs(identity);
   return {
     write: (level, fields, message) => {
       // The telemetry service also logs the warnings of other nodes. They are not sent again, because the services on those nodes have
@@ -32,7 +28,7 @@ export async function startLogExport(identity: ServiceIdentity, target: OtlpTarg
       const severity = { severityNumber: severities[level], severityText: level };
       logger.emit({ ...severity, body: message, attributes: toAttributes(fields), context: context.active() });
     },
-    close: () => provider.shutdown().catch(() => undefined),
+    close: shutdown,
   };
 }
 
@@ -46,13 +42,4 @@ function toAttributes({ err, ...fields }: LogFields): Record<string, string | nu
   if (!(err instanceof Error)) return Object.fromEntries(named);
   const exception = { 'exception.type': err.name, 'exception.message': err.message };
   return { ...Object.fromEntries(named), ...exception, 'exception.stacktrace': err.stack ?? '' };
-}
-
-/** Creates the exporter for the protocol of the target. Does not load the exporters for other protocols. */
-async function createExporter({ url, protocol }: OtlpTarget): Promise<LogRecordExporter> {
-  const { OTLPLogExporter } =
-    protocol === 'http/json'
-      ? await import('@opentelemetry/exporter-logs-otlp-http')
-      : await import('@opentelemetry/exporter-logs-otlp-proto');
-  return new OTLPLogExporter({ url });
 }

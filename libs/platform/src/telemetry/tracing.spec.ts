@@ -2,41 +2,34 @@ import { defineOperation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { MemoryHub, TypedServiceBus } from '@das/messaging';
 import { FakeClock } from '@das/testing';
-import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
 import { z } from 'zod';
 import { createId } from '../ids.js';
 import { createLogger } from '../logging.js';
 import { type Tracing, getTraceparent, startTracing, withSpan } from './tracing.js';
 
-const mockSpans: { readonly url: string; readonly span: ReadableSpan }[] = [];
-// The exporter is replaced, because Jest's module system cannot load `http` in the way that the exporter does. The end-to-end tests check
-// the data that the real exporter sends.
-jest.mock('@opentelemetry/exporter-trace-otlp-http', () => ({
-  OTLPTraceExporter: class {
-    constructor(private readonly options: { readonly url: string }) {}
-    export(spans: ReadableSpan[], done: (result: { code: number }) => void): void {
-      mockSpans.push(...spans.map((span) => ({ url: this.options.url, span })));
-      done({ code: 0 });
-    }
-    async shutdown(): Promise<void> {}
-  },
-}));
+interface PrintedSpan {
+  readonly resource: { readonly attributes: Readonly<Record<string, string>> };
+  readonly name: string;
+  readonly traceId: string;
+  readonly id: string;
+  readonly parentSpanContext?: { readonly spanId: string };
+  readonly status: unknown;
+}
+
+// Jest's module system cannot load the OTLP exporters. The end-to-end tests use them.
+const env = Object.assign(process.env, { OTEL_TRACES_EXPORTER: 'console', OTEL_SERVICE_NAME: 'ignored' });
+const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);
 
 /** Returns the sent spans with the fields that a collector shows. */
 const getSentSpans = () =>
-  mockSpans.map(({ url, span }) => ({
-    url,
-    service: String(span.resource.attributes['service.name']),
-    name: span.name,
-    traceId: span.spanContext().traceId,
-    spanId: span.spanContext().spanId,
-    parentSpanId: span.parentSpanContext?.spanId,
-    status: span.status,
+  (print.mock.calls as [PrintedSpan][]).map(([{ resource, id, parentSpanContext, ...span }]) => ({
+    ...span,
+    service: resource.attributes['service.name'],
+    spanId: id,
+    parentSpanId: parentSpanContext?.spanId,
   }));
 
-beforeEach(() => {
-  mockSpans.length = 0;
-});
+beforeEach(() => void print.mockClear());
 
 const outer = defineOperation('jobs.outer', z.object({}), z.object({}));
 const inner = defineOperation('store.inner', z.object({}), z.object({}));
@@ -50,7 +43,6 @@ describe('tracing', () => {
   });
 
   it('creates one trace across two services, in which every span has its parent and its service as resource', async () => {
-    const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://collector:4318/' };
     const hub = new MemoryHub(new FakeClock());
     const started: Tracing[] = [];
     const service = async (name: string) => {
@@ -90,7 +82,6 @@ describe('tracing', () => {
     await Promise.all(started.map((tracing) => tracing.shutdown()));
 
     const spans = getSentSpans();
-    expect(new Set(spans.map(({ url }) => url))).toEqual(new Set(['http://collector:4318/v1/traces']));
     const inTrace = spans.filter(({ traceId }) => traceId === '0af7651916cd43dd8448eb211c80319c');
     expect(inTrace.map(({ name, service: of }) => `${of}: ${name}`).sort()).toEqual([
       'job-splitter: failing',
@@ -113,7 +104,6 @@ describe('tracing', () => {
   });
 
   it('adds the trace ID to log lines', async () => {
-    const env = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector/path' };
     const tracing = await startTracing({ node: 'n1', service: 'executor' }, env);
     const lines: string[] = [];
     const log = createLogger({
@@ -129,6 +119,6 @@ describe('tracing', () => {
     expect(inside?.trace).toMatch(/^[0-9a-f]{32}$/);
     expect(outside?.trace).toBeUndefined();
     await tracing.shutdown();
-    expect(getSentSpans()).toMatchObject([{ url: 'http://collector/path', name: 'x' }]);
+    expect(getSentSpans()).toMatchObject([{ name: 'x' }]);
   });
 });

@@ -8,10 +8,8 @@ import {
   createContextKey,
   trace,
 } from '@opentelemetry/api';
-import type { Resource } from '@opentelemetry/resources';
-import type { NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
 import type { Env } from '../config.js';
-import { type OtlpTarget, findOtlpTarget } from './otlp-target.js';
+import { isExported, loadSdk } from './exporters.js';
 import type { ServiceIdentity } from '../service-identity.js';
 
 export { getTraceparent } from '@das/messaging';
@@ -22,47 +20,29 @@ export interface Tracing {
   readonly tracer: Tracer | undefined;
   /** Runs `act` with the tracer of this service. Every {@link withSpan} inside `act` uses this tracer, also in asynchronous calls. */
   run<T>(act: () => T): T;
-  /** Sends the remaining spans. Gives up after the timeout of the exporter. */
+  /** Sends the remaining spans. Gives up after 2 s. */
   shutdown(): Promise<void>;
 }
 
 const tracerKey = createContextKey('das tracer');
 
 /**
- * Starts tracing if the OTEL_* variables name a collector for traces. Otherwise, nothing is loaded. Each service of a process has its own
+ * Starts tracing if the OTEL_* variables name an exporter for traces. Otherwise, nothing is loaded. Each service of a process has its own
  * tracer, and its spans contain the name of the service.
  */
 export async function startTracing(identity: ServiceIdentity, env: Env): Promise<Tracing> {
-  const target = findOtlpTarget(env, 'traces');
-  if (target === undefined) return { tracer: undefined, run: (act) => act(), shutdown: async () => undefined };
-  // The module is loaded only if it is needed, because the exporter takes 60 ms and 7 MB at the start (measured).
-  const { startProvider } = await import('./tracing-provider.js');
-  const provider = await startProvider(identity, target);
-  const tracer = provider.getTracer('das-node');
+  if (!isExported(env, 'traces')) return { tracer: undefined, run: (act) => act(), shutdown: async () => undefined };
+  const { tracer, shutdown } = (await loadSdk()).exportSpans(identity);
   return {
     tracer,
     run: (act) => context.with(context.active().setValue(tracerKey, tracer), act),
-    shutdown: () => provider.shutdown().catch(() => undefined),
+    shutdown,
   };
 }
-
-/** Returns the OpenTelemetry resource of a service. The SDK is loaded only here, because most services run without it. */
-export const loadResource = async (identity: ServiceIdentity): Promise<Resource> =>
-  (await import('./tracing-provider.js')).createResource(identity);
 
 /** Runs `act` with a span of another process as parent of its spans. */
 export const withParentSpan = <T>(traceparent: string | undefined, act: () => T): T =>
   context.with(toRemoteContext(traceparent), act);
-
-/**
- * Starts a separate provider for spans with their own times and IDs, for example the spans of jobs. `createSpanId` returns the ID of the
- * next span, or undefined for a random ID.
- */
-export const loadTracerProvider = async (
-  identity: ServiceIdentity,
-  target: OtlpTarget,
-  createSpanId: () => string | undefined,
-): Promise<NodeTracerProvider> => (await import('./tracing-provider.js')).startProvider(identity, target, createSpanId);
 
 export interface SpanOptions {
   /** Parent of the span, e.g. the traceparent of the job (default: the active span). */

@@ -1,0 +1,42 @@
+import { ConfigError, type Env } from '../config.js';
+import type * as Sdk from './sdk.js';
+
+/** A kind of data that OpenTelemetry exports. */
+export type Signal = 'traces' | 'metrics' | 'logs';
+
+const protocols = ['http/protobuf', 'http/json', 'grpc'];
+
+/**
+ * Returns true if the OTEL_* variables name an exporter or a collector for this signal. The SDK would also export without them, to
+ * localhost, and it would replace a wrong value silently.
+ * @throws ConfigError for an invalid URL, or an unknown exporter or protocol.
+ */
+export function isExported(env: Env, signal: Signal): boolean {
+  const name = signal.toUpperCase();
+  const exporter = `OTEL_${name}_EXPORTER`;
+  if (env['OTEL_SDK_DISABLED']?.toLowerCase() === 'true' || env[exporter] === 'none') return false;
+  const endpoints = [`OTEL_EXPORTER_OTLP_${name}_ENDPOINT`, 'OTEL_EXPORTER_OTLP_ENDPOINT'];
+  if (![exporter, ...endpoints].some((variable) => env[variable])) return false;
+  for (const variable of [...endpoints, 'OTEL_EXPORTER_ZIPKIN_ENDPOINT']) checkUrl(variable, env[variable]);
+  for (const variable of [`OTEL_EXPORTER_OTLP_${name}_PROTOCOL`, 'OTEL_EXPORTER_OTLP_PROTOCOL'])
+    checkChoice(variable, env[variable], protocols);
+  const exporters = signal === 'traces' ? ['otlp', 'zipkin', 'console'] : ['otlp', 'console'];
+  for (const given of env[exporter]?.split(',') ?? []) checkChoice(exporter, given.trim(), exporters);
+  return true;
+}
+
+/** Loads the SDK. Call it only if a signal is exported, because it needs time and memory (ADR 4). */
+export const loadSdk = (): Promise<typeof Sdk> => import('./sdk.js');
+
+function checkUrl(variable: string, url: string | undefined): void {
+  // The message omits the URL, because it may contain a password.
+  if (url && !(/^https?:/.test(url) && URL.canParse(url)))
+    throw new ConfigError([{ variable, message: 'expected http://host:port' }]);
+}
+
+function checkChoice(variable: string, given: string | undefined, choices: readonly string[]): void {
+  if (!given || choices.includes(given)) return;
+  const hint = given === 'prometheus' ? '; for Prometheus, set DAS_METRICS_PORT instead' : '';
+  const message = `expected one of ${choices.join(', ')} (given: ${JSON.stringify(given)})${hint}`;
+  throw new ConfigError([{ variable, message }]);
+}

@@ -1,0 +1,80 @@
+import { type Meter, type ProxyTracerProvider, type Tracer, metrics, trace } from '@opentelemetry/api';
+import { type Logger, logs } from '@opentelemetry/api-logs';
+import { NodeSDK, type NodeSDKConfiguration, resources, tracing } from '@opentelemetry/sdk-node';
+import { setTimeout as wait } from 'node:timers/promises';
+import type { ServiceIdentity } from '../service-identity.js';
+
+const scope = 'das-node';
+/** Maximum time for the last export (ms), so that an unresponsive collector does not delay the shutdown. */
+const shutdownMsMax = 2_000;
+let isFirst = true;
+
+/** A running instance of the SDK. */
+export interface Export {
+  /** Sends the remaining data, then stops. Never rejects, because an unavailable collector must not affect the service. */
+  readonly shutdown: () => Promise<void>;
+}
+
+/** The export of the spans of one service. `flush` sends the ended spans at once. */
+export interface SpanExport extends Export {
+  readonly tracer: Tracer;
+  readonly flush: () => Promise<void>;
+}
+
+/** Starts to export the spans of a service. Spans get random IDs, unless `createSpanId` returns one. */
+export function exportSpans(identity: ServiceIdentity, createSpanId?: () => string | undefined): SpanExport {
+  // A killed node loses the spans that it has not sent, and the SDK would keep them for 5 s.
+  process.env['OTEL_BSP_SCHEDULE_DELAY'] ||= '1000';
+  const random = new tracing.RandomIdGenerator();
+  const idGenerator = {
+    generateTraceId: () => random.generateTraceId(),
+    generateSpanId: () => createSpanId?.() ?? random.generateSpanId(),
+  };
+  const sdk = startSdk(identity, { idGenerator, metricReaders: [], logRecordProcessors: [] });
+  const provider = (trace.getTracerProvider() as ProxyTracerProvider).getDelegate() as tracing.BasicTracerProvider;
+  releaseGlobals();
+  return { ...sdk, tracer: provider.getTracer(scope), flush: () => provider.forceFlush() };
+}
+
+/** Starts to export the metrics of a service. */
+export function exportMetrics(identity: ServiceIdentity): Export & { readonly meter: Meter } {
+  const sdk = startSdk(identity, { spanProcessors: [], logRecordProcessors: [] });
+  const meter = metrics.getMeter(scope);
+  releaseGlobals();
+  return { ...sdk, meter };
+}
+
+/** Starts to export the log lines of a service. */
+export function exportLogs(identity: ServiceIdentity): Export & { readonly logger: Logger } {
+  const sdk = startSdk(identity, { spanProcessors: [], metricReaders: [] });
+  const logger = logs.getLogger(scope);
+  releaseGlobals();
+  return { ...sdk, logger };
+}
+
+/** Starts an instance of the SDK. It reads the OTEL_* variables of the process. An empty list in `options` turns a signal off. */
+function startSdk({ node, service }: ServiceIdentity, options: Partial<NodeSDKConfiguration>): Export {
+  const attributes = { 'service.namespace': scope, 'service.instance.id': `${node}/${service}`, 'das.node': node };
+  const sdk = new NodeSDK({
+    serviceName: service,
+    resource: resources.resourceFromAttributes(attributes),
+    // The default detectors add a dozen attributes of the process, which Zipkin's format repeats in each span.
+    ...(process.env['OTEL_NODE_RESOURCE_DETECTORS'] ? {} : { resourceDetectors: [resources.envDetector] }),
+    // A process has only one context manager. The SDK accepts `null` for this case, although its types do not.
+    ...(isFirst ? {} : { contextManager: null as never }),
+    // The bus and the API pass `traceparent` themselves.
+    textMapPropagator: null,
+    ...options,
+  });
+  isFirst = false;
+  sdk.start();
+  const shutdown = () => sdk.shutdown().catch(() => undefined);
+  return { shutdown: () => Promise.race([shutdown(), wait(shutdownMsMax, undefined, { ref: false })]) };
+}
+
+/** Unregisters the global providers, so that the next instance can register its own. The providers continue to work. */
+function releaseGlobals(): void {
+  trace.disable();
+  metrics.disable();
+  logs.disable();
+}
