@@ -1,4 +1,4 @@
-import { type Meter, type ProxyTracerProvider, type Tracer, metrics, trace } from '@opentelemetry/api';
+import { type Meter, type ProxyTracerProvider, type Tracer, diag, metrics, trace } from '@opentelemetry/api';
 import { type Logger, logs } from '@opentelemetry/api-logs';
 import { NodeSDK, type NodeSDKConfiguration, resources, tracing } from '@opentelemetry/sdk-node';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -55,6 +55,8 @@ export function exportLogs(identity: ServiceIdentity): Export & { readonly logge
 /** Starts an instance of the SDK. It reads the OTEL_* variables of the process. An empty list in `options` turns a signal off. */
 function startSdk({ node, service }: ServiceIdentity, options: Partial<NodeSDKConfiguration>): Export {
   const attributes = { 'service.namespace': scope, 'service.instance.id': `${node}/${service}`, 'das.node': node };
+  // With OTEL_LOG_LEVEL, each instance registers a logger, and prints a warning if one exists.
+  diag.disable();
   const sdk = new NodeSDK({
     serviceName: service,
     resource: resources.resourceFromAttributes(attributes),
