@@ -68,6 +68,7 @@ function addStartCommands(program: Command, bound: Bind): void {
       'file that contains the token; unlike --token, it keeps the token out of process lists',
     )
     .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
+    .option('--outbound-only', 'for a machine behind NAT or a firewall: other nodes never connect to it')
     .option('--bind <addr>', 'address for REST (default: 127.0.0.1)')
     .option('--port <port>', 'REST port (default: the previous port, or a free port)');
   addNodeOptions(join).action(bound(joinCluster));

@@ -33,9 +33,15 @@ export const membershipConfig = z
   .object({
     DAS_GOSSIP_PROFILE: z
       .enum(['cluster', 'lan', 'wan', 'local'])
-      .default('cluster')
+      .optional()
       .describe(
-        'Set of timings for a kind of network: cluster (one data center; detects failures in about 1.5 s), or lan, wan and local as in memberlist.',
+        'Set of timings for a kind of network: cluster (one data center; detects failures in about 1.5 s), or lan, wan and local as in memberlist. Default: cluster, or wan if DAS_GOSSIP_NETWORK is bus and a round trip takes more than 50 ms at the start.',
+      ),
+    DAS_GOSSIP_NETWORK: z
+      .enum(['direct', 'bus'])
+      .default('direct')
+      .describe(
+        'Path of gossip: direct (UDP and TCP), or bus for a node that accepts no connections. `das join --outbound-only` sets bus.',
       ),
     DAS_GOSSIP_BIND: z
       .string()
@@ -81,7 +87,7 @@ export const membershipConfig = z
     DAS_GOSSIP_COMPRESSION: flag('true', 'Compress messages if this makes them smaller.'),
     DAS_GOSSIP_DISABLE_TCP_PINGS: flag('false', 'Do not probe over TCP if UDP probes get no reply.'),
     DAS_GOSSIP_CIDRS_ALLOWED: list(
-      'Networks whose nodes may become members, e.g. 10.0.0.0/8, separated by commas. Default: all.',
+      'Networks whose nodes may become members, e.g. 10.0.0.0/8, separated by commas. fd64:6173::/32 stands for the nodes that gossip over the bus. Default: all.',
     ),
     DAS_GOSSIP_DELEGATE_VERSION: z
       .string()
@@ -89,6 +95,12 @@ export const membershipConfig = z
       .default('0,0,0')
       .describe('Delegate protocol version of memberlist: min,max,current. With 2,5,5, serf agents accept this node.'),
     DAS_LABELS: labelsSetting,
+  })
+  .superRefine((settings, context) => {
+    if (settings.DAS_GOSSIP_NETWORK !== 'bus') return;
+    const message = 'a node that gossips over the bus (--outbound-only, --via) has no gossip port; unset this setting';
+    for (const name of ['DAS_GOSSIP_BIND', 'DAS_GOSSIP_PORT', 'DAS_GOSSIP_ADVERTISE'] as const)
+      if (settings[name]) context.addIssue({ code: 'custom', path: [name], message });
   })
   .superRefine((settings, context) => {
     const protocol = resolveProtocolConfig(settings);

@@ -18,6 +18,7 @@ export type NoteCode =
   | 'keysDiffer'
   | 'keysStale'
   | 'plaintext'
+  | 'slowBus'
   | 'metaTooLarge';
 
 type Level = 'debug' | 'info' | 'warn' | 'error';

@@ -64,4 +64,12 @@ export const membershipLimits = {
   /** If the host name of a seed has more addresses than this number, the others are ignored. */
   seedAddressesMax: 64,
   keysMax: 16,
+  /** Maximum number of open streams over the bus. At this number, the node refuses the streams of other nodes. */
+  busStreamsMax: 512,
+  /** A stream over the bus fails if it receives nothing for this time (ms). */
+  busStreamIdleMs: 60_000,
+  busFrameBytesMax: 256 << 10,
+  /** A node that gossips over the bus uses the profile `wan` if {@link roundTripTries} round trips all take longer than this (ms). */
+  nearRoundTripMs: 50,
+  roundTripTries: 5,
 } as const;

@@ -24,6 +24,8 @@ import { membershipLimits } from './limits.js';
 import { Discovery } from './discovery/discovery.js';
 import { GossipMembers } from './gossip/gossip-members.js';
 import { GossipPort } from './gossip/gossip-port.js';
+import { chooseProfile } from './gossip/gossip-profile.js';
+import type { Profile } from './protocol-config.js';
 import type { KeyRing } from './core/key-ring.js';
 import { getSeedPort } from './gossip/gossip-options.js';
 import { KeySource } from './keys/key-source.js';
@@ -43,6 +45,7 @@ const announcements = {
 /** The components that are created at the start of the service. */
 interface Running {
   readonly gossip: GossipMembers;
+  readonly profile: Profile;
   readonly keys: GossipKeys;
   readonly discovery: Discovery;
   readonly seeds: Seeds;
@@ -109,11 +112,11 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
   }
 
   getStats(): MembershipStats {
-    const { gossip, keys } = this.#active;
+    const { gossip, keys, profile } = this.#active;
     return {
       node: this.node,
-      address: gossip.address,
-      profile: this.settings.DAS_GOSSIP_PROFILE,
+      address: gossip.shownAddress,
+      profile,
       label: this.settings.DAS_GOSSIP_LABEL,
       encrypted: keys.ring.keys.length > 0,
       healthScore: gossip.list.healthScore,
@@ -133,7 +136,8 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     const publishEvent = (kind: MemberEventKind, member: Member): void =>
       bus.publish(announcements[kind], { reportedBy: node, member });
     const loggingPorts = { ...ports, resolver: new LoggingResolver(ports.resolver, notes) };
-    const gossip = new GossipMembers(context, this.settings, loggingPorts, {
+    const profile = await chooseProfile(this.settings, context, notes);
+    const gossip = new GossipMembers(context, { ...this.settings, DAS_GOSSIP_PROFILE: profile }, loggingPorts, {
       notes,
       keys: ring.keys,
       listener: publishEvent,
@@ -144,9 +148,8 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     const seedTools = { clock, notes, resolver: loggingPorts.resolver, port: getSeedPort(this.settings) };
     const seeds = new Seeds(this.settings.DAS_GOSSIP_SEEDS, gossip, seedTools);
     const cancelCounting = clock.callEvery(membershipLimits.countedEveryMs, () => this.#publishMetrics());
-    const encrypted = ring.keys.length > 0;
-    log.info({ address: gossip.address, encrypted }, `gossip address: ${gossip.address}`);
-    const running = { gossip, keys, discovery, seeds, cancelCounting };
+    log.info({ address: gossip.address, encrypted: ring.keys.length > 0 }, `gossip address: ${gossip.shownAddress}`);
+    const running = { gossip, profile, keys, discovery, seeds, cancelCounting };
     try {
       await discovery.start();
     } catch (error) {

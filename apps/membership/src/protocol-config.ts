@@ -3,6 +3,7 @@ import { integerSetting, optionalIntegerSetting } from '@das/platform';
 
 /** Defaults of the protocol for each profile. */
 const profiles = { cluster: clusterConfig, lan: lanConfig, wan: wanConfig, local: localConfig } as const;
+export type Profile = keyof typeof profiles;
 
 const ofProfile = 'Default: the value of the profile.';
 const number = (min: number, max: number, what: string) => optionalIntegerSetting({ min, max }, `${what} ${ofProfile}`);
@@ -98,12 +99,12 @@ const overrides: Readonly<Record<keyof typeof protocolNumbers, NumberKey>> = {
 };
 
 type Given = Readonly<Partial<Record<keyof typeof protocolNumbers, number>>> & {
-  readonly DAS_GOSSIP_PROFILE: keyof typeof profiles;
+  readonly DAS_GOSSIP_PROFILE?: Profile | undefined;
 };
 
 /** Returns the options of the gossip protocol: the defaults of the configured profile, with the other settings applied. */
 export function resolveProtocolConfig(given: Given): Omit<Config, 'name'> {
   const names = Object.keys(overrides) as (keyof typeof overrides)[];
   const set = names.flatMap((name) => (given[name] === undefined ? [] : [[overrides[name], given[name]] as const]));
-  return { ...profiles[given.DAS_GOSSIP_PROFILE], ...Object.fromEntries(set) };
+  return { ...profiles[given.DAS_GOSSIP_PROFILE ?? 'cluster'], ...Object.fromEntries(set) };
 }

@@ -1,14 +1,23 @@
 import { z } from 'zod';
 import { nodeIdSchema } from './values/ids.js';
 import { labelsSchema } from './values/placement.js';
-import { defineAnnouncement, defineNodeAnnouncement, defineNodeOperation, defineOperation } from './operation.js';
+import {
+  type Announcement,
+  defineAnnouncement,
+  defineNodeAnnouncement,
+  defineNodeOperation,
+  defineOperation,
+} from './operation.js';
 
 export const memberStateSchema = z.enum(['alive', 'suspect', 'dead', 'left']);
 export type MemberState = z.infer<typeof memberStateSchema>;
 
 const count = z.int().min(0);
 const restUrl = z.string().max(300).describe('base URL of the REST API');
-const gossipAddress = z.string().max(80).describe('gossip address of a node: ip:port');
+const gossipAddress = z
+  .string()
+  .max(80)
+  .describe('gossip address of a node: ip:port, or bus if the node accepts no connections');
 
 export const memberSchema = z.object({
   node: nodeIdSchema,
@@ -63,6 +72,33 @@ export const nodeAttributes = defineNodeAnnouncement(
     slots: z.int().min(1).optional(),
   }),
 );
+
+const frameSchema = z.object({
+  from: z
+    .string()
+    .regex(/^([0-9a-f]{12}|[0-9a-f]{36})$/)
+    .describe('IP address and port of the sender, in hex'),
+  data: z.base64().max(400_000).describe('bytes of the gossip protocol, encrypted as on UDP and TCP'),
+  stream: z
+    .object({
+      id: z.string().max(64),
+      reply: z.boolean().describe('whether the receiver has opened the stream'),
+      index: count.describe('number of earlier frames of the stream in this direction'),
+      end: z.boolean(),
+    })
+    .optional()
+    .describe('omitted for a datagram'),
+});
+export type GossipFrame = z.infer<typeof frameSchema>;
+
+/**
+ * Carries gossip from or to a node that accepts no connections. In the subject, `{node}` is the IP address and port of the receiver, in
+ * hex.
+ */
+export const gossipFrame: Announcement<GossipFrame> = {
+  ...defineAnnouncement('gossip.frame', frameSchema),
+  subject: 'das.v1.gossip.{node}',
+};
 
 /* ── discovery ───────────────────────────────────────────────────────────────────────── */
 

@@ -32,6 +32,7 @@ export const settingNames: readonly string[] = [
   'DAS_GOSSIP_INTERVAL_MS',
   'DAS_GOSSIP_KEYRING_FILE',
   'DAS_GOSSIP_LABEL',
+  'DAS_GOSSIP_NETWORK',
   'DAS_GOSSIP_NODES',
   'DAS_GOSSIP_PORT',
   'DAS_GOSSIP_PROBE_CHOICE',

@@ -15,7 +15,7 @@ import type { GossipNotes } from '../gossip-notes.js';
  * joins it.
  * So a cluster needs no configured addresses, and the halves of a partitioned cluster find each other again. Memberlist alone does not join
  * the halves again.
- * Discovery never declares a node dead, so an outage of NATS is harmless.
+ * Discovery never declares a node dead, so an outage of NATS is harmless for nodes with a gossip port.
  */
 export class Discovery {
   readonly #cancels = new Set<Cancel>();

@@ -13,6 +13,7 @@ import { DepartedMembers } from '../core/departed-members.js';
 import { decodeMeta } from '../core/meta.js';
 import type { KnownMember } from '../core/presence.js';
 import { RoundTrips } from '../core/round-trips.js';
+import { describeAddress } from './bus-address.js';
 import { createDelegates } from './gossip-delegates.js';
 import { toMemberlistOptions } from './gossip-options.js';
 import { toMember } from './member-view.js';
@@ -49,6 +50,11 @@ export class GossipMembers {
 
   get address(): string {
     return formatAddress(this.ports.transport.address);
+  }
+
+  /** The address as people see it. */
+  get shownAddress(): string {
+    return describeAddress(this.ports.transport.address);
   }
 
   /** Other members that are alive or suspect. */

@@ -1,9 +1,12 @@
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { MemberlistPorts } from '@das/memberlist';
-import { CommonSettings, NEW_ID } from '@das/platform';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CommonSettings, NEW_ID } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { type MembershipConfig, MembershipSettings } from '../config.js';
+import { createBusAddress } from './bus-address.js';
+import { BusTransport } from './bus-transport.js';
 import { type GossipNetwork, type GossipBinding, PortInUseError } from './gossip-network.js';
 import { GossipNotes } from '../gossip-notes.js';
 
@@ -16,6 +19,7 @@ export class GossipPort {
   constructor(
     @Inject(GOSSIP_NETWORK) private readonly network: GossipNetwork,
     @Inject(NEW_ID) private readonly createId: () => string,
+    @Inject(BUS) private readonly bus: ServiceBus,
     private readonly common: CommonSettings,
     private readonly settings: MembershipSettings,
     private readonly notes: GossipNotes,
@@ -26,8 +30,27 @@ export class GossipPort {
    * @throws StartError if the host name has no address
    */
   async resolve(): Promise<GossipBinding> {
-    const given = toBinding(this.settings, this.common.DAS_BIND);
+    const given = toBinding(this.settings, this.#isOutboundOnly ? '127.0.0.1' : this.common.DAS_BIND);
     return { ...given, bind: await this.network.resolveAddress(given.bind) };
+  }
+
+  /**
+   * Opens the gossip port and the path over the bus. A node that accepts no connections keeps only the latter.
+   * @throws StartError if the configured port is in use; Fault of the bus. After an error, nothing stays open.
+   */
+  async open(place: GossipBinding): Promise<MemberlistPorts> {
+    const { bus, createId } = this;
+    const ports = await this.#openPort(place);
+    const direct = this.#isOutboundOnly ? undefined : ports.transport;
+    if (direct === undefined) await ports.transport.close();
+    const address = direct?.address ?? createBusAddress(this.common.DAS_NODE);
+    const transport = new BusTransport(address, direct, { bus, createId, clock: ports.clock });
+    await transport.subscribe();
+    return { ...ports, transport };
+  }
+
+  get #isOutboundOnly(): boolean {
+    return this.settings.DAS_GOSSIP_NETWORK === 'bus';
   }
 
   /**
@@ -35,8 +58,8 @@ export class GossipPort {
    * restart. If another process uses that port, opens any free port, and saves its number for the next start.
    * @throws StartError if the configured port is in use
    */
-  async open(place: GossipBinding): Promise<MemberlistPorts> {
-    if (place.port !== 0) return this.network.open(place, this.createId);
+  async #openPort(place: GossipBinding): Promise<MemberlistPorts> {
+    if (place.port !== 0 || this.#isOutboundOnly) return this.network.open(place, this.createId);
     const file = join(this.common.DAS_HOME, 'gossip', `${this.common.DAS_NODE}.port`);
     const last = await readPreviousPort(file);
     const ports = await this.#openPrevious({ ...place, port: last });

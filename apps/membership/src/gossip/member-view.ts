@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { Member } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { type Member as Gossiped, formatAddress } from '@das/memberlist';
+import type { Member as Gossiped } from '@das/memberlist';
 import { decodeMeta } from '../core/meta.js';
+import { describeAddress } from './bus-address.js';
 
 const token = /^[A-Za-z0-9_-]{1,64}$/;
 
@@ -27,7 +28,7 @@ export function toMember(member: Gossiped, now: number, rttMs?: number): Member 
     node: toNodeId(member.name),
     state: member.state,
     incarnation: member.incarnation,
-    address: formatAddress(member),
+    address: describeAddress(member),
     sinceMs: Math.max(0, Math.round(now - member.stateChange)),
     services: [...services],
     labels: { ...labels },

@@ -10,7 +10,7 @@ import { toRemoteContext } from './tracing.js';
 
 /**
  * Numbers the announcements of one sender, separately for each subject. The map stays small, because libs/contracts defines only a few
- * subjects.
+ * subjects for each node.
  */
 export class Numbering {
   readonly #seqs = new Map<string, number>();

@@ -6,8 +6,7 @@ import { checkNodeVariables } from '../../input/variables.js';
 import type { StartOptions } from './up-options.js';
 
 /**
- * Turns `--gpus`, `--env`, `--allow-read` and `--allow-write` into their settings. So they are saved, and reach the nodes, like all other
- * settings.
+ * Turns options such as `--gpus` and `--env` into their settings. So they are saved, and reach the nodes, like all other settings.
  * @throws UsageError.
  */
 export function withNodeSettings<Options extends StartOptions>(context: Context<Options>): Context<Options> {
@@ -16,6 +15,7 @@ export function withNodeSettings<Options extends StartOptions>(context: Context<
   checkNodeVariables(env ?? [], io.env);
   const settings = {
     ...(gpus !== undefined && { DAS_GPUS: gpus || 'none' }),
+    ...(options.outboundOnly && { DAS_GOSSIP_NETWORK: 'bus' }),
     ...(env && { DAS_SCRIPT_ENV: env.join(',') }),
     ...(allowRead && { DAS_ALLOW_READ: formatFolders(allowRead, '--allow-read', context) }),
     ...(allowWrite && { DAS_ALLOW_WRITE: formatFolders(allowWrite, '--allow-write', context) }),

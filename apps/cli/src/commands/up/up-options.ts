@@ -12,6 +12,8 @@ export interface StartOptions extends GlobalOptions {
   readonly allowWrite?: readonly string[];
   /** Ignores the options and settings of the last start. */
   readonly reset?: boolean;
+  /** Only for `das join`. */
+  readonly outboundOnly?: boolean;
 }
 export interface UpOptions extends StartOptions {
   readonly nodes?: string | undefined;

@@ -100,7 +100,8 @@ export async function joinCluster(given: Context<JoinOptions>, address: string):
   const name = options.name ?? createDefaultName();
   // Other nodes must be able to connect to the gossip port of this node. So without `--bind`, gossip uses an external address. This is
   // safe, because gossip is encrypted. REST uses a loopback address in this case.
-  const gossipBind = options.bind === undefined ? await findLocalAddress(host, Number(port)) : undefined;
+  const needsAddress = options.bind === undefined && io.env['DAS_GOSSIP_NETWORK'] !== 'bus';
+  const gossipBind = needsAddress ? await findLocalAddress(host, Number(port)) : undefined;
   await serve({ ...context, options: { ...options, name } }, 'join', (signal) =>
     startCluster({
       home,
