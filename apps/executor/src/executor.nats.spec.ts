@@ -21,9 +21,8 @@ import {
 } from '@das/contracts';
 import { blockedMs } from '@das/execution';
 import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
-import type { TypedServiceBus } from '@das/messaging';
-import { JetStreamEventLog, connectNats } from '@das/messaging';
-import { type RunningService, SystemClock } from '@das/platform';
+import { type TypedServiceBus } from '@das/messaging';
+import { type RunningService } from '@das/platform';
 import { isRunning, natsServer } from '@das/testing';
 import { createAssignment, node } from './testing/fixtures.js';
 import { connectFake, startExecutor } from './testing/test-executor.js';
@@ -36,6 +35,7 @@ const identity = 'def map(item): return item\n';
 describe('the executor over NATS', () => {
   const nats = natsServer();
   const store = new FakeStore();
+  const { events } = store;
   const finished = new EventRecorder<AttemptFinished>();
   const heartbeats = new EventRecorder<ExecutorHeartbeat>();
   const attributes = new EventRecorder<number | undefined>();
@@ -542,9 +542,6 @@ describe('the executor over NATS', () => {
       text: string,
       enough: (lines: readonly string[]) => boolean,
     ): Promise<readonly string[]> {
-      const { url, token } = nats();
-      const connection = await connectNats({ url, token, name: 'reader' });
-      const events = await JetStreamEventLog.open(connection.connection, new SystemClock());
       const spec = createSpec(text, {});
       const lines = new EventRecorder<string>();
       const cancel = await events.follow(spec.job, { after: 0 }, ({ event }) => {
@@ -553,21 +550,16 @@ describe('the executor over NATS', () => {
       await send(spec, [toAssignment(spec, {})]);
       await lines.until(() => enough(lines.seen));
       cancel();
-      await connection.close();
       return lines.seen;
     }
 
     it('are in the log before the store receives the commit', async () => {
-      const { url, token } = nats();
-      const connection = await connectNats({ url, token, name: 'reader' });
-      const events = await JetStreamEventLog.open(connection.connection, new SystemClock());
       let logged: unknown;
       store.beforeCommit = async ({ attempt }) => {
         const kept = await events.read(attempt.job, { after: 0, limit: 10 });
         logged = kept.flatMap(({ event }) => (event.event === 'log' ? event.lines : []));
       };
       await run('def map(item):\n    print("hello")\n    return item\n');
-      await connection.close();
       expect(logged).toEqual(['hello']);
     });
 

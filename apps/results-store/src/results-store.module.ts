@@ -5,7 +5,6 @@ import { StoreSettings } from './config.js';
 import { openStore } from './operations/open-store.js';
 import type { PostgresResultStore } from './operations/postgres-result-store.js';
 import { ChangeNotifier } from './api/change-notifier.js';
-import { OutboxPublisher } from './api/outbox-publisher.js';
 import { RetentionTimer } from './api/retention-timer.js';
 import { RESULT_STORE } from './api/tokens.js';
 import { StoreController } from './api/store.controller.js';
@@ -30,25 +29,21 @@ const createReadiness =
     { provide: RESULT_STORE, useFactory: openStore, inject: [StoreSettings, CLOCK, LOGGER, ENVIRONMENT] },
     { provide: READINESS, useFactory: createReadiness, inject: [RESULT_STORE] },
     ChangeNotifier,
-    OutboxPublisher,
     RetentionTimer,
   ],
 })
 export class ResultsStoreModule implements OnModuleInit, OnApplicationShutdown {
   constructor(
     @Inject(RESULT_STORE) private readonly store: PostgresResultStore,
-    private readonly outbox: OutboxPublisher,
     private readonly retention: RetentionTimer,
   ) {}
 
   onModuleInit(): void {
-    this.outbox.start();
     this.retention.start();
   }
 
   async onApplicationShutdown(): Promise<void> {
     await this.retention.stop();
-    await this.outbox.stop();
     await this.store.close();
   }
 }

@@ -17,7 +17,7 @@ import {
 } from '@das/contracts';
 import { Scenario, encodeText, createLines, createJobSpec, decodeText } from '@das/store/contract';
 import { type JobId, parseNodeId } from '@das/kernel';
-import { JetStreamEventLog, type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
+import { StoreEventLog, type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, StartError, SystemClock, createId, startService } from '@das/platform';
 import { type TestPostgres, natsServer, startTestPostgres } from '@das/testing';
 import { createHash } from 'node:crypto';
@@ -32,7 +32,7 @@ describe('the results-store as a service', () => {
   let postgres: TestPostgres;
   let bus: TypedServiceBus;
   let connection: NatsMessageBus;
-  let events: JetStreamEventLog;
+  let events: StoreEventLog;
   const closing: (() => Promise<unknown>)[] = [];
   const running: RunningService[] = [];
   const notified: JobId[] = [];
@@ -64,7 +64,7 @@ describe('the results-store as a service', () => {
     );
     connection = await connectNats({ url: nats().url, token: nats().token, name: 'test' });
     bus = new TypedServiceBus(connection, { node: parseNodeId('node-9'), service: 'job-splitter' }, clock, createId);
-    events = await JetStreamEventLog.open(connection.connection, clock);
+    events = new StoreEventLog(bus, clock, createId);
     closing.push(
       () => bus.close(),
       () => events.close(),

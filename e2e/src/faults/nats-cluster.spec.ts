@@ -1,7 +1,6 @@
-import { api } from '@das/contracts';
 import { clusterForTests, until } from '../harness.js';
 import { NatsTrio } from './nats-trio.js';
-import { expectCompleteResult, waitForMidway, whenFull, work } from './work.js';
+import { expectCompleteResult, waitForMidway, work } from './work.js';
 
 const shape = work(400, 0.08);
 
@@ -15,7 +14,7 @@ describe('a NATS cluster with three servers', () => {
    * Runs a job, and kills a NATS server while the job runs. `choose` returns the name of the server to kill. The server is restarted after
    * the job has ended.
    */
-  async function runWithout(choose: (leader: string) => Promise<string>): Promise<string> {
+  async function runWithout(choose: (leader: string) => Promise<string>): Promise<void> {
     const rest = running.node(1);
     const leader = await until('a leader is known', async () => (await rest.leader()).leader);
     const job = await rest.submit(shape.submission);
@@ -28,21 +27,9 @@ describe('a NATS cluster with three servers', () => {
     } finally {
       await trio.restart(victim);
     }
-    return job.id;
   }
 
   it("loses no result if the server that the leader's job-splitter uses is killed", async () => {
     await runWithout((leader) => trio.findServer(`${leader}/job-splitter`));
-  });
-
-  whenFull('loses no result and no event if the leader of the event stream is killed', async () => {
-    const { leader, copies } = await trio.findStreamHolders('das-events');
-    expect(copies).toBe(3);
-    const job = await runWithout(async () => leader);
-    const printed = await until('the events of the job are complete', async () => {
-      const text = await running.node(2).text(api.followEvents, { job });
-      return text.includes('succeeded') ? text : undefined;
-    });
-    expect(printed).toContain('running');
   });
 });

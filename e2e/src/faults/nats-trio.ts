@@ -59,25 +59,6 @@ export class NatsTrio {
     throw new Error(`no server has a connection of ${connection}`);
   }
 
-  /** Returns the server that leads a stream, and the number of copies of the stream. */
-  async findStreamHolders(stream: string): Promise<{ leader: string; copies: number }> {
-    interface Detail {
-      readonly name: string;
-      readonly cluster: { readonly leader: string; readonly replicas?: readonly unknown[] };
-    }
-    interface Jsz {
-      readonly account_details?: ReadonlyArray<{ readonly stream_detail?: readonly Detail[] }>;
-    }
-    for (const name of this.#running.keys()) {
-      const { account_details: accounts } = await this.#query<Jsz>(name, 'jsz?accounts=true&streams=true');
-      const found = accounts
-        ?.flatMap((account) => account.stream_detail ?? [])
-        .find((detail) => detail.name === stream);
-      if (found) return { leader: found.cluster.leader, copies: 1 + (found.cluster.replicas?.length ?? 0) };
-    }
-    throw new Error(`no server has the stream ${stream}`);
-  }
-
   async kill(name: string): Promise<void> {
     const child = this.#running.get(name);
     if (!child) return;

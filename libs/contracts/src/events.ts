@@ -3,13 +3,20 @@ import { z } from 'zod';
 import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { decisionSchema, failureSchema, jobStateSchema } from './job.js';
 import { alertSchema } from './telemetry.js';
-import { defineAnnouncement } from './operation.js';
+import { defineAnnouncement, defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
 
-/**
- * Events that clients receive when they follow a job (`das.v1.events.<job>.<event>`). Clients can also read the earlier events that are
- * still stored.
- */
+const alertEventSchema = z
+  .object({
+    event: z.literal('alert'),
+    job: jobIdSchema.describe('always `cluster`, because alerts do not belong to the events of a job'),
+    at: z.number(),
+    alert: alertSchema,
+    notified: z.enum(['begin', 'end']).optional().describe('the last change that the webhook has accepted'),
+  })
+  .describe('an alert began, changed or ended');
+
+/** Events that clients receive when they follow a job. Clients can also read the earlier events that are still stored. */
 export const jobEventSchema = z.discriminatedUnion('event', [
   z.object({
     event: z.literal('state'),
@@ -44,15 +51,7 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     stream: z.enum(['stdout', 'stderr']),
     lines: z.array(z.string().max(10_000)).max(1000),
   }),
-  z
-    .object({
-      event: z.literal('alert'),
-      job: jobIdSchema.describe('always `cluster`, because alerts do not belong to the events of a job'),
-      at: z.number(),
-      alert: alertSchema,
-      notified: z.enum(['begin', 'end']).optional().describe('the last change that the webhook has accepted'),
-    })
-    .describe('an alert began, changed or ended'),
+  alertEventSchema,
 ]);
 export type JobEvent = z.infer<typeof jobEventSchema>;
 export type AlertEvent = Extract<JobEvent, { event: 'alert' }>;
@@ -69,11 +68,21 @@ export const jobsWaiting = defineAnnouncement(
   z.object({ jobs: z.array(z.object({ job: jobIdSchema, waiting: waitingSchema })).max(1_000) }),
 );
 
-/**
- * Returns the subject of an event. With `*`, the subject matches all events of a job. The event stream keeps events for a day, and at most
- * 4,096 per subject.
- */
-export const formatEventSubject = (job: string, event: JobEvent['event'] | '*'): string =>
-  `das.v1.events.${job}.${event}`;
-/** All subjects that the event stream stores. */
-export const eventSubjects = 'das.v1.events.>';
+export const eventKindSchema = z.enum(['state', 'progress', 'note', 'log', 'alert']);
+
+/** Events with their positions. A page has at most 1 MiB, unless its only event is larger. */
+export const eventPageSchema = z.object({
+  events: z.array(z.object({ seq: z.int().describe('position of the event'), event: jobEventSchema })),
+  more: z.boolean().describe('more events are stored already'),
+});
+
+/** An alert began, changed or ended. All telemetry services record it, so alerts work without the database. */
+export const alertChanged = defineAnnouncement('telemetry.alert', alertEventSchema);
+
+/** Returns the alerts that one telemetry service knows. Another one asks for them after its start, or if it has missed announcements. */
+export const listKnownAlerts = defineNodeOperation(
+  'telemetry',
+  'known-alerts',
+  z.object({}),
+  z.object({ events: z.array(alertEventSchema) }),
+);

@@ -1,13 +1,12 @@
 export type { BusHandler, BusMessage, Envelope, MessageBus, Reply, Subscription } from './ports/message-bus.js';
 export type { TypedReply, CallContext, ServiceBus } from './ports/service-bus.js';
-export type { EventLog, LoggedEvent } from './ports/event-log.js';
+export type { EventLog, EventQuery, LoggedEvent } from './ports/event-log.js';
 export type { BusLog } from './log.js';
 export { type NatsOptions, connectNats } from './nats/connect.js';
 export { NatsMessageBus } from './nats/nats-message-bus.js';
-export { streamReplicas } from './nats/event-stream.js';
-export { JetStreamEventLog } from './nats/jetstream-event-log.js';
 export { connectMqtt } from './mqtt/mqtt-message-bus.js';
 export { MqttConnectError, type MqttOptions } from './mqtt/open-client.js';
+export { StoreEventLog } from './typed/store-event-log.js';
 export { InProcessBus, LocalHandlers } from './in-process-bus.js';
 export { MemoryHub } from './memory/hub.js';
 export { MemoryBus } from './memory/bus.js';

@@ -2,7 +2,6 @@ export { getResultKind } from '@das/contracts';
 export { decideChange } from './ports/change-job.js';
 export { takeContiguousRows, type ReadPosition, type RowPosition } from './core/contiguous-rows.js';
 export {
-  type OutboxRow,
   type ResultStore,
   type StoreOperationName,
   type WithRaw,

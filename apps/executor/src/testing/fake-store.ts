@@ -26,8 +26,9 @@ import {
   stageOutput,
   type OpenPart,
   formatPartId,
+  appendEvents,
 } from '@das/contracts';
-import type { TypedReply, ServiceBus } from '@das/messaging';
+import { MemoryEventLog, type TypedReply, type ServiceBus } from '@das/messaging';
 import { EventRecorder } from './event-recorder.js';
 
 export interface RecordedCommit extends CommitRequest {
@@ -47,6 +48,7 @@ type Handle = <Q, R>(
 
 /** A store with the data of a test. It replies to the requests of an executor, but does not check them. */
 export class FakeStore {
+  readonly events = new MemoryEventLog();
   readonly commits = new EventRecorder<RecordedCommit>();
   readonly blocks = new EventRecorder<BlockHead & { readonly text: string }>();
   readonly restarts = new EventRecorder<string>();

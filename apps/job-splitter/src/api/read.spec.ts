@@ -284,6 +284,22 @@ describe('reading a job', () => {
       lines,
     });
 
+    it('are returned by `jobs.events` by position and kind, which can wait for the next one', async () => {
+      const job = await submitJob();
+      const ask = (query: object) =>
+        api.ask<{ events: { seq: number }[] }>('das.v1.jobs.events', { job: getJobId(job), ...query });
+      await api.events.append(state(job, 'running'));
+      const first = await ask({});
+      expect(first).toMatchObject({ events: [{ event: state(job, 'running') }], more: false });
+      const after = first.events[0]!.seq;
+      expect(await ask({ after, waitMs: 1 })).toEqual({ events: [], more: false });
+      const next = ask({ after, kinds: ['state'], waitMs: 60_000 });
+      await api.events.append(log(job, 'not among the kinds'));
+      await api.events.append(state(job, 'succeeded'));
+      expect(await next).toMatchObject({ events: [{ event: state(job, 'succeeded') }] });
+      expect(await ask({ job: 'cluster' })).toEqual({ events: [], more: false });
+    });
+
     it('are replayed from the first event, then followed until the final state', async () => {
       const job = await submitJob();
       await api.events.append(state(job, 'running'));

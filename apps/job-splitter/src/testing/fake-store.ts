@@ -7,6 +7,10 @@ import {
   type RequestOf,
   abandonJob,
   appendBlock,
+  appendEvents,
+  eventsAdded,
+  findNewestEvent,
+  readEvents,
   cancelJob,
   changeJob,
   checkCredential,
@@ -32,6 +36,17 @@ import { FakeClock } from '@das/testing';
 
 /** Number of rows per page of output and parts. It is small, so that the tests read several pages. */
 export const pageRows = 3;
+
+/** Handles the requests about events. `store` is a separate one, so it has only the events that a test appends. */
+async function serveEvents(bus: ServiceBus, store: MemoryResultStore): Promise<void> {
+  await bus.handle(readEvents, (body) => store.readEvents(body));
+  await bus.handle(findNewestEvent, (body) => store.findNewestEvent(body));
+  await bus.handle(appendEvents, async (body) => {
+    await store.appendEvents(body);
+    for (const { event } of body.events) bus.publish(eventsAdded, { job: event.job });
+    return {};
+  });
+}
 
 /**
  * A results-store for tests of the API. It handles the requests of the contracts with the in-memory store, and does what the test
@@ -68,6 +83,7 @@ export class FakeStore {
   async start(): Promise<this> {
     const { bus } = this;
     const store = this.#store;
+    await serveEvents(bus, new MemoryResultStore(this.#clock));
     await bus.handle(createJob, (body, { raw }) => this.#create(body, raw));
     await bus.handle(appendBlock, (body, { raw }) => this.#append(body, raw));
     await bus.handle(sealJob, async (body) => {

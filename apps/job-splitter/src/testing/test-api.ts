@@ -1,7 +1,7 @@
 /// <reference types="jest" />
 import { type BodyOf, nodeAttributes } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { JetStreamEventLog, type MessageBus, TypedServiceBus, connectNats } from '@das/messaging';
+import { StoreEventLog, type MessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, SystemClock, createId, startService } from '@das/platform';
 import request from 'supertest';
 import { service } from '../service.js';
@@ -18,7 +18,7 @@ export interface TestApi {
   readonly url: string;
   readonly store: FakeStore;
   readonly executor: FakeExecutor;
-  readonly events: JetStreamEventLog;
+  readonly events: StoreEventLog;
   readonly bus: TypedServiceBus;
   /** Attributes that the API has published to membership since its start. */
   readonly attributes: readonly BodyOf<typeof nodeAttributes>[];
@@ -70,7 +70,7 @@ export async function startTestApi(
     await startFakeCluster(bus, () => api.leader);
     const attributes: BodyOf<typeof nodeAttributes>[] = [];
     await bus.subscribe(nodeAttributes, (told) => attributes.push(told));
-    const events = await JetStreamEventLog.open(connection.connection, clock);
+    const events = new StoreEventLog(bus, clock, createId);
     running = await startService(service, {
       DAS_NODE: 'node-1',
       DAS_NATS_URL: nats.url,

@@ -1,26 +1,24 @@
-import { type JobEvent, type JobRecord, limits } from '@das/contracts';
-import type { OutboxRow, ResultStore, StoreOperationName } from '@das/store';
+import { type JobRecord, eventsAdded, limits } from '@das/contracts';
+import type { ResultStore, StoreOperationName } from '@das/store';
 import { parseJobId } from '@das/kernel';
-import type { CallContext, EventLog, ServiceBus } from '@das/messaging';
-import { FakeClock, flushPromises } from '@das/testing';
+import type { CallContext, ServiceBus } from '@das/messaging';
+import { FakeClock } from '@das/testing';
 import { ChangeNotifier } from './change-notifier.js';
 import type { StoreSettings } from '../config.js';
-import { idleInTransactionMs } from '../database/connect.js';
-import { OutboxPublisher } from './outbox-publisher.js';
 import { RetentionTimer } from './retention-timer.js';
 import { StoreController } from './store.controller.js';
 
 const job = parseJobId('job-1');
-const outbox = { kick: () => undefined, kickSoon: () => undefined } as unknown as OutboxPublisher;
 
 type Handlers = Record<StoreOperationName, (request: unknown, call: Pick<CallContext, 'raw'>) => Promise<unknown>>;
 
-/** Returns a controller of a store with these methods, its notifier, and the announcements of the notifier. */
+/** Returns a controller of a store with these methods, its notifier, and its announcements other than `eventsAdded`. */
 function recordAnnouncements(store = {} as ResultStore) {
   const published: unknown[] = [];
-  const bus = { publish: (_: unknown, body: unknown) => void published.push(body) } as unknown as ServiceBus;
+  const publish = (what: unknown, body: unknown) => what !== eventsAdded && published.push(body);
+  const bus = { publish } as unknown as ServiceBus;
   const clock = new FakeClock();
-  const announcer = new ChangeNotifier(bus, clock, store, outbox);
+  const announcer = new ChangeNotifier(bus, clock, store);
   return { published, clock, announcer, controller: new StoreController(store, announcer) as Handlers };
 }
 
@@ -116,133 +114,6 @@ describe('the release of a lock', () => {
       expect(await controller.releaseLock({ name: 'stock', holder }, { raw: new Uint8Array() })).toEqual({ outcome });
       expect(published).toEqual(expected);
     }
-  });
-});
-
-describe('the outbox publisher', () => {
-  const event = (at: number): JobEvent => ({ event: 'note', job, at, message: 'x' });
-
-  function setup() {
-    const clock = new FakeClock();
-    const stored: OutboxRow[] = [];
-    const published: string[] = [];
-    const warned: string[] = [];
-    const state = { unavailable: false, hangs: false, slowMs: 0 };
-    const events = {
-      append: async (appended: JobEvent, id: string) => {
-        if (state.slowMs > 0) await new Promise<void>((resolve) => clock.callAfter(state.slowMs, resolve));
-        if (state.hangs) return new Promise<void>(() => undefined);
-        if (state.unavailable) return Promise.reject(new Error('NATS is unavailable'));
-        published.push(`${id} ${appended.at}`);
-        return Promise.resolve();
-      },
-    } as unknown as EventLog;
-    const store = {
-      drainOutbox: async (limit: number, publish: (rows: readonly OutboxRow[]) => Promise<number>) => {
-        const [rows, began] = [stored.slice(0, limit), clock.monotonic()];
-        const count = rows.length > 0 ? await publish(rows) : 0;
-        if (clock.monotonic() - began >= idleInTransactionMs) throw new Error('Postgres rolled back this transaction');
-        stored.splice(0, count);
-        return count;
-      },
-    };
-    const log = { warn: (_: object, message: string) => void warned.push(message) };
-    const publisher = new OutboxPublisher(store, events, clock, log);
-    const add = (n: number) => {
-      for (let i = 0; i < n; i++) stored.push({ seq: stored.length + 1, event: event(i) });
-    };
-    return { clock, stored, published, warned, state, publisher, add };
-  }
-
-  it('publishes delayed events together with the next events, or alone after a short time', async () => {
-    const { clock, publisher, published, add } = setup();
-    add(1);
-    publisher.kickSoon();
-    publisher.kickSoon();
-    await flushPromises();
-    expect([published.length, clock.pending]).toEqual([0, 1]);
-    add(1);
-    publisher.kick();
-    await flushPromises();
-    expect([published.length, clock.pending]).toEqual([2, 0]);
-    add(1);
-    publisher.kickSoon();
-    await clock.advanceAsync(25);
-    expect(published).toHaveLength(3);
-    await publisher.stop();
-  });
-
-  it('publishes all events in order after a change, and the remaining events when it stops', async () => {
-    const { publisher, published, add, stored } = setup();
-    add(450);
-    publisher.kick();
-    await flushPromises();
-    expect([published.length, published[0], published[449], stored.length]).toEqual([
-      450,
-      'outbox-job-1-1 0',
-      'outbox-job-1-450 449',
-      0,
-    ]);
-    add(1);
-    await publisher.stop();
-    expect(published).toHaveLength(451);
-  });
-
-  it('publishes the events of a crashed instance by polling every 2 s', async () => {
-    const { clock, publisher, published, add } = setup();
-    publisher.start();
-    add(1);
-    await clock.advanceAsync(1_999);
-    expect(published).toEqual([]);
-    await clock.advanceAsync(1);
-    expect(published).toHaveLength(1);
-    await publisher.stop();
-    expect(clock.pending).toBe(0);
-  });
-
-  it('keeps unpublished events, abandons a publication that hangs, and logs one warning', async () => {
-    const { clock, publisher, published, add, stored, state, warned } = setup();
-    publisher.start();
-    add(1);
-    state.unavailable = true;
-    await clock.advanceAsync(4_000);
-    state.hangs = true;
-    await clock.advanceAsync(10_000);
-    expect([published, stored.length, warned.length]).toEqual([[], 1, 1]);
-    Object.assign(state, { unavailable: false, hangs: false });
-    await clock.advanceAsync(8_000);
-    expect([published.length, stored.length]).toEqual([1, 0]);
-    await publisher.stop();
-  });
-
-  it('publishes each event once and in order to a slow NATS server, within the timeout of a transaction', async () => {
-    const { clock, publisher, published, add, stored, state, warned } = setup();
-    state.slowMs = 15;
-    add(450);
-    publisher.kick();
-    for (let waited = 0; waited < 450 * 15 + 100; waited += 5) await clock.advanceAsync(5);
-    expect([stored.length, warned]).toEqual([0, []]);
-    // If publishing is interrupted, an event can be published twice with the same ID. So ignore duplicates here, as the event log does.
-    const ids = [...new Set(published.map((line) => line.split(' ')[0]))];
-    expect(ids).toEqual(Array.from({ length: 450 }, (_, index) => `outbox-job-1-${index + 1}`));
-    expect(published.length - ids.length).toBeLessThanOrEqual(4);
-  });
-
-  it('deletes the published events if NATS fails in the middle of a batch', async () => {
-    const { clock, publisher, published, add, stored, state } = setup();
-    const pass = async (ms: number) => {
-      for (let waited = 0; waited < ms; waited += 100) await clock.advanceAsync(100);
-    };
-    add(3);
-    state.slowMs = 800;
-    publisher.kick();
-    await pass(1_700);
-    state.hangs = true;
-    await pass(2_400);
-    expect([published, stored.map(({ seq }) => seq)]).toEqual([['outbox-job-1-1 0', 'outbox-job-1-2 1'], [3]]);
-    Object.assign(state, { hangs: false, slowMs: 0 });
-    await publisher.stop();
-    expect([published.length, stored]).toEqual([3, []]);
   });
 });
 

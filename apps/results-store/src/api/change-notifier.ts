@@ -1,11 +1,10 @@
 import { isUtf8 } from 'node:buffer';
-import { limits, jobEnded, jobChanged, commandOutputStored, lockReleased } from '@das/contracts';
+import { limits, jobEnded, jobChanged, commandOutputStored, eventsAdded, lockReleased } from '@das/contracts';
 import { type Clock, type JobId, assertNever } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { type Announcement, type ResultStore, listSplitAnnouncements } from '@das/store';
 import { Inject, Injectable } from '@nestjs/common';
-import { OutboxPublisher } from './outbox-publisher.js';
 import { RESULT_STORE } from './tokens.js';
 
 /** Minimum interval between two notifications per job while `split` stores blocks, in milliseconds. */
@@ -35,7 +34,6 @@ export class ChangeNotifier {
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RESULT_STORE) private readonly store: Pick<ResultStore, 'getJob'>,
-    private readonly outbox: OutboxPublisher,
   ) {}
 
   /**
@@ -69,8 +67,8 @@ export class ChangeNotifier {
         return this.bus.publish(commandOutputStored, announcement.body);
       case 'lockReleased':
         return this.bus.publish(lockReleased, announcement.body);
-      case 'eventsStored':
-        return announcement.canWait ? this.outbox.kickSoon() : this.outbox.kick();
+      case 'eventsAdded':
+        return this.bus.publish(eventsAdded, announcement.body);
       default:
         return assertNever(announcement);
     }

@@ -205,9 +205,14 @@ export class RevokedCredentialEntity {
   @Column('bigint') until!: number;
 }
 
-@Entity('outbox')
-class OutboxEntity {
+/** An event of a job, as JSON. */
+@Entity('events')
+class EventEntity {
+  @PrimaryColumn('text') job!: string;
   @PrimaryColumn({ type: 'bigint', generated: 'identity', generatedIdentity: 'ALWAYS' }) seq!: number;
+  @Column('bigint') stored_at!: number;
+  @Column('text') kind!: string;
+  @Column('text', { nullable: true }) key!: string | null;
   @Column('text') event!: string;
 }
 
@@ -232,7 +237,7 @@ export const entities = [
   BlobEntity,
   TermEntity,
   RenewalEntity,
-  OutboxEntity,
+  EventEntity,
   ObjectEntity,
   GoneObjectEntity,
   UserLockEntity,

@@ -117,8 +117,13 @@ const up = [
 
   `create table revoked_credentials (id text primary key, request text not null, until bigint not null)`,
 
-  `create table outbox (seq bigint generated always as identity primary key, event text not null)
-    with (autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 1000)`,
+  // State events have no key, because their transaction adds them exactly once. `job` is an ID, or `cluster` for alerts.
+  `create table events (
+    seq bigint generated always as identity, stored_at bigint not null default ${now},
+    job text not null, kind text not null, key text, event text not null, primary key (job, seq)
+  ) with (autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 1000)`,
+  `create unique index events_key on events (job, key) where key is not null`,
+  `create index events_stored_at on events (stored_at)`,
 ];
 
 class Initial implements MigrationInterface {

@@ -160,26 +160,6 @@ describe('the store in Postgres', () => {
     expect([both, runs]).toEqual([['done', 'done'], 3]);
   });
 
-  it('publishes each event once and in order if two instances publish at the same time', async () => {
-    for (let i = 0; i < 20; i++) await store.cancelJob({ job: await s.create(), reason: 'enough' });
-    const told: number[] = [];
-    const drain = async (one: PostgresResultStore, publishing: () => Promise<unknown>): Promise<void> => {
-      const publish = async (rows: readonly { seq: number }[]) => {
-        await publishing();
-        told.push(...rows.map(({ seq }) => seq));
-        return rows.length;
-      };
-      while ((await one.drainOutbox(3, publish)) > 0);
-    };
-    // This instance publishes slowly. If it did not lock the outbox, the other instance would publish later events first.
-    const slow = async () => {
-      for (let i = 0; i < 5; i++) await store.currentTerm({});
-    };
-    await Promise.all([drain(store, slow), drain(other, () => Promise.resolve())]);
-    expect(told).toHaveLength(40);
-    expect(told).toEqual([...told].sort((a, b) => a - b));
-  });
-
   it('returns code larger than a page in chunks', async () => {
     const codeText = `# ${'€'.repeat(limits.codeBytesMax - 10)}\n`;
     const code = createHash('sha256').update(codeText).digest('hex');

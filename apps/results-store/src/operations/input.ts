@@ -19,14 +19,8 @@ import { inline, nowMs, raw, sql } from '../database/sql.js';
 import { createOutputInsert } from '../tables/output-rows.js';
 import { pack, unpack } from '../tables/pack.js';
 import type { BlockCache } from '../tables/block-cache.js';
-import {
-  type FactsRow,
-  findJob,
-  findRecord,
-  lockJob,
-  createStateEvent,
-  createOutboxInsert,
-} from '../tables/job-rows.js';
+import { type FactsRow, findJob, findRecord, lockJob, createStateEvent } from '../tables/job-rows.js';
+import { createEventInsert } from '../tables/event-rows.js';
 import type { StoreOperation, StoreReply, StoreRequest } from './operation.js';
 import { findInput } from './retries.js';
 import { createPartKey, openJson, openPartOfAttempt, createOpenInsert } from '../tables/part-rows.js';
@@ -105,7 +99,7 @@ export const sealJob: StoreOperation<'sealJob'> = (db, request) =>
 /** Makes the items final and starts the job. The caller must hold the lock on the job's row. */
 export async function seal(query: Query, job: FactsRow): Promise<void> {
   await query(sql`update jobs set sealed = true, state = 'running' where no = ${job.no}`);
-  await query(createOutboxInsert([createStateEvent(job.id, job.now, 'running', job.generation)]));
+  await query(createEventInsert(job.id, [createStateEvent(job.id, job.now, 'running', job.generation)]));
 }
 
 export const restartSplit: StoreOperation<'restartSplit'> = (db, { attempt, reason }) =>
@@ -136,7 +130,7 @@ export async function restart(
   await query(createOpenInsert([openJson(createPartKey(job.no, generation, split), split)]));
   const restarted = createStateEvent(job.id, job.now, 'splitting', generation);
   const note = { event: 'note' as const, job: job.id, at: job.now, message: formatRestartNote(generation, reason) };
-  await query(createOutboxInsert([note, restarted]));
+  await query(createEventInsert(job.id, [note, restarted]));
   return { outcome: 'restarted', generation };
 }
 

@@ -19,6 +19,7 @@ const chunkBytes = inline(limits.pageBytesMax);
 /**
  * Returns one statement that stores the submission key, job, code, first block and event. This is the fastest way to start a job. The
  * statement returns no row if the job exists, or if another job has the key. Concurrent statements with the same key wait for each other.
+ * The event needs no lock, because no other writer knows the job yet.
  */
 export async function createJobInsert(request: Request, first: First, raw: Uint8Array): Promise<Sql> {
   const { spec, codeText, block, key, objects = [], startOn } = request;
@@ -39,8 +40,8 @@ export async function createJobInsert(request: Request, first: First, raw: Uint8
       on conflict (id) do nothing returning no, id, state, code, items, created_at),
     ${spec.bundle ? empty : insertCode(codeText)} ${block ? await insertBlock(block, raw) : empty} ${startPart ?? empty}
     objects as (insert into job_objects (job_no, sha256) select distinct no, unnest(${objects}::text[]) from job),
-    event as (insert into outbox (event)
-      select json_build_object('event', 'state', 'job', id, 'at', created_at, 'state', state, 'generation', 1) from job)
+    event as (insert into events (job, kind, event)
+      select id, 'state', json_build_object('event', 'state', 'job', id, 'at', created_at, 'state', state, 'generation', 1) from job)
     select no, created_at, ${currentTerm} as term from job`;
 }
 

@@ -3,7 +3,8 @@ import type { AdvanceDecision, PartTally } from '@das/store';
 import { encodePartKind, encodeEndedState } from '../tables/codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import { inline, nowMs, sql } from '../database/sql.js';
-import { type FactsRow, failedItems, createStateEvent, createOutboxInsert } from '../tables/job-rows.js';
+import { type FactsRow, failedItems, createStateEvent } from '../tables/job-rows.js';
+import { createEventInsert } from '../tables/event-rows.js';
 
 const hookCode = inline(encodePartKind('hook'));
 const mapCode = inline(encodePartKind('map'));
@@ -54,7 +55,9 @@ export function moveJob(writeAtCommit: WriteAtCommit, job: FactsRow, to: JobStat
   );
   const told = { ...(failure && { failure }), ...(hookFailure && { hookFailure }) };
   const outcome = decision ? { outcome: decision.outcome } : {};
-  writeAtCommit(createOutboxInsert([createStateEvent(job.id, job.now, to, job.generation, { ...told, ...outcome })]));
+  writeAtCommit(
+    createEventInsert(job.id, [createStateEvent(job.id, job.now, to, job.generation, { ...told, ...outcome })]),
+  );
 }
 
 const toJson = (value: object | undefined): string | null => (value ? JSON.stringify(value) : null);

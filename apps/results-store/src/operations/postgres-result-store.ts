@@ -1,6 +1,6 @@
 import { Fault } from '@das/contracts';
 import type { ObjectStorage } from '@das/objects';
-import { type OutboxRow, type ResultStore, StoreAdapter } from '@das/store';
+import { type ResultStore, StoreAdapter } from '@das/store';
 import type { JobId } from '@das/kernel';
 import type { Database } from '../database/database.js';
 import { sql } from '../database/sql.js';
@@ -14,7 +14,8 @@ import * as credentials from './credentials.js';
 import { GroupCommit } from './group-commit.js';
 import * as input from './input.js';
 import * as jobRows from './reads/job-rows.js';
-import { drainOutbox } from '../tables/outbox.js';
+import { deleteOldEvents } from './events/event-retention.js';
+import * as events from './events/events.js';
 import * as locks from './user-locks.js';
 import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
@@ -31,6 +32,7 @@ import * as views from './reads/views.js';
 const handlers = {
   ...code,
   ...credentials,
+  ...events,
   ...input,
   ...jobRows,
   ...locks,
@@ -90,18 +92,15 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
     return this.#commits.submit({ task, key, alone: request.sealed !== undefined, bytes: raw.length });
   }
 
-  drainOutbox(limit: number, publish: (rows: readonly OutboxRow[]) => Promise<number>): Promise<number> {
-    return drainOutbox(this.db, limit, publish);
-  }
-
   /**
-   * Deletes ended jobs older than `keptMs`, abandoned uploads, unused code and objects, and unused lock names. Resolves when nothing is
+   * Deletes ended jobs older than `keptMs`, abandoned uploads, unused code and objects, unused lock names, and old events. Resolves when nothing is
    * left to delete, or `stop` is aborted.
    */
   async deleteOld(keptMs: number, stop?: AbortSignal): Promise<JobId[]> {
     await locks.deleteIdleLocks(this.db, stop);
     const deleted = await deleteExpired(this.db, keptMs, stop);
     if (this.storage !== undefined) await objects.deleteObjects(this.db, this.storage, stop);
+    await deleteOldEvents(this.db, stop);
     return deleted;
   }
 

@@ -177,15 +177,6 @@ export function toJobCounts(row: CountsRow): JobCounts {
   };
 }
 
-/**
- * Returns a statement that adds events to the outbox. Run it in the transaction that makes the change. OutboxPublisher publishes the events
- * later.
- */
-export function createOutboxInsert(events: readonly JobEvent[]): Sql {
-  const texts = events.map((event) => JSON.stringify(event));
-  return sql`insert into outbox (event) select unnest(${texts}::text[])`;
-}
-
 type Reason = Pick<Extract<JobEvent, { event: 'state' }>, 'failure' | 'outcome' | 'hookFailure'>;
 
 export function createStateEvent(

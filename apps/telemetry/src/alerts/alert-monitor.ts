@@ -8,14 +8,13 @@ import { AlertBook, type Problem } from '../core/alerts/alert-book.js';
 import { findProblems } from '../core/alerts/find-problems.js';
 import { TelemetryView } from '../core/view.js';
 import { Reporter } from '../reporter.js';
+import { AlertExchange } from './alert-exchange.js';
 import { StoreWatch, storeCodes } from './store-watch.js';
 import { Webhook } from './webhook.js';
 
 const checkMs = 1_000;
 /** Interval between two requests to the results store (ms). */
 const storeMs = 5_000;
-/** Maximum number of stored alert events that this service reads when it starts. The event log does not store more. */
-const eventsMax = 4_096;
 
 /** Alerts that each node publishes about itself, because only the affected node notices the problem. */
 const ownCodes: readonly AlertCode[] = ['BUS_UNAVAILABLE'];
@@ -23,48 +22,42 @@ const clusterCodes = alertCodes.filter((code) => !ownCodes.includes(code));
 
 /**
  * Finds problems and reports them as alerts. {@link Reporter} selects one node that reports the problems of the whole cluster. This node
- * writes the start and the end of each alert to the event log, and all nodes read the log. Therefore any other node can continue the
- * reports without repeating an alert.
+ * publishes the start and the end of each alert, and all nodes record them. Therefore any other node can continue the reports without
+ * repeating an alert.
  */
 @Injectable()
 export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdown {
   readonly #book = new AlertBook();
-  readonly #unpublished = new Map<string, Alert>();
+  readonly #exchange: AlertExchange;
   readonly #store: StoreWatch;
   readonly #webhook: Webhook | undefined;
   readonly #stops: Cancel[] = [];
   #storeAskedAt = -Infinity;
-  #isPublishing = false;
   #isReporter = false;
 
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
-    @Inject(EVENT_LOG) private readonly events: EventLog,
+    @Inject(EVENT_LOG) events: EventLog,
     @Inject(LOGGER) private readonly log: Logger,
     private readonly view: TelemetryView,
     private readonly reporter: Reporter,
     settings: TelemetrySettings,
   ) {
     this.#store = new StoreWatch(bus, settings.DAS_ALERT_WAIT_MINUTES * 60_000);
+    this.#exchange = new AlertExchange(bus, events, {
+      record: (event) => this.#book.record(event.alert, event.notified, clock.now()),
+      list: () => this.read().map((alert) => this.#toEvent(alert)),
+      onLoaded: () => this.#restoreUnavailable(),
+    });
     const url = settings.DAS_ALERT_WEBHOOK;
     this.#webhook = url === undefined ? undefined : new Webhook(url, clock, log);
   }
 
   async onApplicationBootstrap(): Promise<void> {
-    const kinds = ['alert'] as const;
-    const stored = await this.events.read(clusterEvents, { after: 0, limit: eventsMax, kinds });
-    for (const { event } of stored) if (event.event === 'alert') this.#record(event);
-    for (const { code, node, since, text, until } of this.read())
-      if (code === 'NODE_UNAVAILABLE' && node !== undefined && until === undefined)
-        this.view.activity.restoreUnavailable({ node, since: toEpochMs(since), text });
-    const after = stored.at(-1)?.seq ?? 0;
-    const follow = await this.events.follow(clusterEvents, { after, kinds }, ({ event }) => {
-      if (event.event === 'alert') this.#record(event);
-    });
     this.#stops.push(
-      follow,
+      ...(await this.#exchange.start()),
       this.clock.callEvery(checkMs, () => this.#check()),
     );
   }
@@ -78,8 +71,20 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     return this.#book.read(this.clock.now());
   }
 
-  #record({ alert, notified }: AlertEvent): void {
-    this.#book.record(alert, notified, this.clock.now());
+  #toEvent(alert: Alert): AlertEvent {
+    return {
+      event: 'alert',
+      job: clusterEvents,
+      at: this.clock.now(),
+      alert,
+      notified: this.#book.getNotified(alert.id),
+    };
+  }
+
+  #restoreUnavailable(): void {
+    for (const { code, node, since, text, until } of this.read())
+      if (code === 'NODE_UNAVAILABLE' && node !== undefined && until === undefined)
+        this.view.activity.restoreUnavailable({ node, since: toEpochMs(since), text });
   }
 
   #check(): void {
@@ -89,7 +94,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     if (isReporter && !this.#isReporter) this.#takeOver();
     this.#isReporter = isReporter;
     if (isReporter) this.#checkCluster();
-    void this.#publish();
+    this.#exchange.flush();
     void this.#notify(isReporter);
   }
 
@@ -98,6 +103,8 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     this.#book.takeOver(clusterCodes, this.clock.now());
     this.#store.restart(this.read().filter(({ code, until }) => code === 'JOB_WAITS' && until === undefined));
     this.#storeAskedAt = -Infinity;
+    // The previous reporter may have stopped while the database was unavailable.
+    for (const alert of this.read()) if (alert.until === undefined) this.#exchange.add(this.#toEvent(alert));
   }
 
   #checkCluster(): void {
@@ -116,25 +123,8 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
   #update(codes: readonly AlertCode[], problems: readonly Problem[]): void {
     for (const alert of this.#book.update(codes, problems, this.clock.now())) {
       if (alert.until === undefined) this.log.info({ code: alert.code }, `alert: ${alert.text}`);
-      this.#unpublished.set(alert.id, alert);
+      this.#exchange.add(this.#toEvent(alert));
     }
-  }
-
-  /** Publishes the alerts that have changed. If the bus is unavailable, a later call publishes them. */
-  async #publish(): Promise<void> {
-    if (this.#isPublishing || !this.bus.connected) return;
-    this.#isPublishing = true;
-    for (const [id, alert] of this.#unpublished) {
-      const notified = this.#book.getNotified(id);
-      const event = { event: 'alert', job: clusterEvents, at: this.clock.now(), alert } as const;
-      try {
-        await this.events.append({ ...event, notified });
-        if (this.#unpublished.get(id) === alert) this.#unpublished.delete(id);
-      } catch {
-        break;
-      }
-    }
-    this.#isPublishing = false;
   }
 
   async #notify(isReporter: boolean): Promise<void> {
@@ -142,7 +132,8 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     const done = (await this.#webhook?.send(this.#book.listUnnotified().filter(isMine))) ?? [];
     for (const alert of done) {
       this.#book.markNotified(alert);
-      this.#unpublished.set(alert.id, alert);
+      this.#exchange.add(this.#toEvent(alert));
     }
+    if (done.length > 0) this.#exchange.flush();
   }
 }

@@ -149,6 +149,47 @@ describe('alerts', () => {
     expect(await codes()).toContain('NODE_UNAVAILABLE ended');
   });
 
+  it.each([
+    ['is killed', false],
+    ['is killed and starts again at once', true],
+  ])('sends one alert about a stopped database, also if the reporter %s', async (_, restarts) => {
+    const failing = (['read', 'append'] as const).map((method) =>
+      jest.spyOn(events, method).mockRejectedValue(new Error('stopped')),
+    );
+    const first = await start(a);
+    await start(b);
+    isStoreLost = true;
+    const begun = receiver.next();
+    await pass(30, [a, b]);
+    await begun;
+    await pass(2, [a, b]);
+    // A killed service cannot announce that it stops.
+    const silenced = jest.spyOn(TypedServiceBus.prototype, 'publish').mockReturnValue();
+    await first.close();
+    silenced.mockRestore();
+    if (restarts) await start(a);
+    await pass(60, [a, b]);
+    isStoreLost = false;
+    for (const spy of failing) spy.mockRestore();
+    const ended = receiver.next();
+    await pass(30, [a, b]);
+    await ended;
+    await pass(2, [a, b]);
+    expect(receiver.messages.map(({ status }) => status)).toEqual(['firing', 'resolved']);
+    const stored = await events.read(clusterEvents, { after: 0, limit: 100 });
+    expect(stored.at(-1)?.event).toMatchObject({ alert: { code: 'DATABASE_UNAVAILABLE' }, notified: 'end' });
+  });
+
+  it('reads the stored alerts after a restart of all services', async () => {
+    hasLeader = false;
+    const first = await start(a);
+    await pass(20, [a]);
+    await first.close();
+    await start(a);
+    await pass(1, [a]);
+    expect(await codes()).toEqual(['LEADER_MISSING']);
+  });
+
   it('reports a job that waits although slots are free', async () => {
     waiting = ['j-1' as JobId];
     await start(a);

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { logLinesSchema } from '../dashboard.js';
-import { jobEventSchema } from '../events.js';
+import { eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
 import { failureGroupIdSchema, failuresViewSchema } from '../failures.js';
 import { fileListSchema } from '../store/index.js';
 import { outputFramesType, outputStreams } from '../values/output-frames.js';
@@ -107,6 +107,17 @@ export const followEvents = defineRoute({
   }),
   headers: z.object({ 'Last-Event-ID': text.optional().describe('`id` of the last event received') }),
   download: { 'text/event-stream': jobEventSchema },
+});
+
+export const listEvents = defineApiOperation('jobs.events', {
+  summary: 'Get one page of the events of a job. The job `cluster` has the alerts.',
+  scope: 'read',
+  request: ofJob.extend({
+    after: wholeNumber.default(0).describe('`seq` of the last event received'),
+    kinds: z.array(eventKindSchema).min(1).max(10).optional().describe('default: all kinds'),
+    waitMs: waitMs('an event'),
+  }),
+  reply: eventPageSchema,
 });
 
 export const getLogs = defineRoute({

@@ -2,7 +2,7 @@ import type { JobEvent } from '@das/contracts';
 import type { Cancel, JobId } from '@das/kernel';
 import type { EventLog, LoggedEvent } from '../ports/event-log.js';
 
-/** Maximum number of events of one kind for one job. The event log in NATS has the same limit. */
+/** Maximum number of events of one kind for one job. The results store has the same limit. */
 export const eventsPerSubjectMax = 4096;
 /** Maximum number of stored events. Also the maximum number of dedupe IDs that are kept to detect repeated events. */
 const eventsMax = 100_000;

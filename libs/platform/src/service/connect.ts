@@ -1,6 +1,6 @@
-import { Fault, limits } from '@das/contracts';
+import { limits } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
-import { JetStreamEventLog, type NatsMessageBus, type NatsOptions, connectNats, streamReplicas } from '@das/messaging';
+import { type NatsMessageBus, type NatsOptions, connectNats } from '@das/messaging';
 import { accessSync, constants } from 'node:fs';
 import { sleep } from '../sleep.js';
 import { type CommonConfig, loadTokens } from '../common-config.js';
@@ -66,19 +66,6 @@ export async function connectToNats(
         throw createUnreachableError(url, reason, config.DAS_CONNECT_TIMEOUT_MS);
       await sleep(clock, connectAgainMs);
     }
-  }
-}
-
-/**
- * Opens the log of job events, which the NATS server stores.
- * @throws StartError if the server has no JetStream. The connection of `bus` is then still open.
- */
-export async function openEventLog(bus: NatsMessageBus, url: string, clock: Clock): Promise<JetStreamEventLog> {
-  try {
-    return await JetStreamEventLog.open(bus.connection, clock, streamReplicas(url));
-  } catch (error) {
-    const hint = error instanceof Fault ? error.hint : undefined;
-    throw new StartError(`NATS at ${url}: ${getErrorMessage(error)}`, { hint });
   }
 }
 

@@ -1,12 +1,19 @@
 import { defineHealth, defineRecentLog, serviceLog } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { InProcessBus, LocalHandlers, type EventLog, type MessageBus, TypedServiceBus } from '@das/messaging';
+import {
+  InProcessBus,
+  LocalHandlers,
+  type EventLog,
+  type MessageBus,
+  StoreEventLog,
+  TypedServiceBus,
+} from '@das/messaging';
 import { ModulesContainer } from '@nestjs/core';
 import { AttributesPublisher } from './attributes.js';
 import { SystemClock } from '../clock.js';
 import { type CommonConfig, loadCommonConfig } from '../common-config.js';
 import type { Env } from '../config.js';
-import { connectToNats, openEventLog } from './connect.js';
+import { connectToNats } from './connect.js';
 import { checkHealth, listenForHealth } from './health.js';
 import { createId } from '../ids.js';
 import { type Logger, createLogger } from '../logging.js';
@@ -29,7 +36,7 @@ import { WarningRelay } from './warning-relay.js';
  * log when it stops.
  */
 export interface StartOptions {
-  readonly transport?: { readonly bus: MessageBus; readonly events: EventLog };
+  readonly transport?: { readonly bus: MessageBus; readonly events?: EventLog };
   readonly clock?: Clock;
   readonly log?: Logger;
 }
@@ -62,7 +69,7 @@ class Closers {
 }
 
 /**
- * Starts one service: connects to the bus, opens the event log, creates the Nest application and reports its health. The settings come only
+ * Starts one service: connects to the bus, creates the Nest application and reports its health. The settings come only
  * from `env`.
  * @throws ConfigError if a setting is invalid; StartError if NATS is unreachable, or if a port or the name of the node is in use; any error
  * of the service. Everything that was opened is then closed again.
@@ -175,11 +182,11 @@ async function createContext(
   { definition, env, config, log, tracing, closers, options }: StartContext,
   clock: Clock,
 ): Promise<{ context: ServiceContext; attributes: AttributesPublisher }> {
-  const { bus, events } =
-    options.transport ?? (await createNatsTransport(config, definition.name, clock, log, closers));
+  const bus = options.transport?.bus ?? (await createNatsTransport(config, definition.name, clock, log, closers));
   const identity = { node: config.DAS_NODE, service: definition.name };
   const typed = new TypedServiceBus(bus, identity, clock, createId, { log, tracer: tracing.tracer });
   closers.add(() => typed.close());
+  const events = options.transport?.events ?? new StoreEventLog(typed, clock, createId);
   closers.add(() => events.close());
   const attributes = new AttributesPublisher(typed, clock);
   const describe: ServiceContext['describe'] = (facts) => attributes.describe(facts);
@@ -189,8 +196,7 @@ async function createContext(
 async function createNatsTransport(config: CommonConfig, service: string, clock: Clock, log: Logger, closers: Closers) {
   const bus = await connectToNats(config, `${config.DAS_NODE}/${service}`, clock, log);
   closers.add(() => bus.close());
-  const local = new InProcessBus(bus, getLocalHandlers(config.DAS_NATS_URL), clock);
-  return { bus: local, events: await openEventLog(bus, config.DAS_NATS_URL, clock) };
+  return new InProcessBus(bus, getLocalHandlers(config.DAS_NATS_URL), clock);
 }
 
 /**

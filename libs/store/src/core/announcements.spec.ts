@@ -2,8 +2,7 @@ import { listAnnouncements, listSplitAnnouncements } from './announcements.js';
 
 const job = 'job-1';
 const attempt = { job, generation: 1 };
-const events = { kind: 'eventsStored' };
-const newEvents = { ...events, canWait: true };
+const events = { kind: 'eventsAdded', body: { job } };
 const changed = { kind: 'jobChanged', body: { job } };
 const restarted = [{ kind: 'jobEnded', body: { job, state: 'splitting', belowGeneration: 2 } }, changed];
 const endedAs = (state: string) => ({ kind: 'jobEnded', body: { job, state } });
@@ -12,15 +11,15 @@ const sealing = { attempt, sealed: { items: 3 } };
 
 describe('the announcements after a transaction', () => {
   it.each([
-    ['createJob', 'an upload', {}, { job: { ...created, state: 'submitted' } }, [newEvents]],
+    ['createJob', 'an upload', {}, { job: { ...created, state: 'submitted' } }, []],
     ['createJob', 'a job that existed', {}, { job: created, existed: true }, [changed]],
-    ['createJob', 'a retry', {}, { job: { ...created, spec: { job, retry: {} } } }, [newEvents, changed]],
+    ['createJob', 'a retry', {}, { job: { ...created, spec: { job, retry: {} } } }, [changed]],
     [
       'createJob',
       'a started job',
       {},
       { job: created, started: { part: 'p' } },
-      [newEvents, { kind: 'jobChanged', body: { job, created, part: 'p' } }],
+      [{ kind: 'jobChanged', body: { job, created, part: 'p' } }],
     ],
     ['appendBlock', 'a block of split', { job, attempt }, { outcome: 'stored' }, [{ ...changed, kind: 'blockStored' }]],
     ['appendBlock', 'a block of an upload', { job }, { outcome: 'stored' }, []],
@@ -72,6 +71,7 @@ describe('the announcements after a transaction', () => {
       [{ kind: 'lockReleased', body: { name: 'a' } }],
     ],
     ['releaseLock', 'another client', { name: 'a' }, { outcome: 'notHeld' }, []],
+    ['appendEvents', 'two events of a job', { events: [{ event: { job } }, { event: { job } }] }, {}, [events]],
     ['getJob', 'any job', { job }, {}, []],
   ])('%s, %s', (name, _, request, reply, expected) => {
     expect(listAnnouncements(name, request, reply)).toEqual(expected);

@@ -12,8 +12,7 @@ export type Announcement =
   | { readonly kind: 'jobEnded'; readonly body: BodyOf<typeof contracts.jobEnded>; readonly hasResult?: boolean }
   | { readonly kind: 'commandOutputStored'; readonly body: BodyOf<typeof contracts.commandOutputStored> }
   | { readonly kind: 'lockReleased'; readonly body: BodyOf<typeof contracts.lockReleased> }
-  /** The outbox has new events. With `canWait`, they may wait a moment for more events of the job. */
-  | { readonly kind: 'eventsStored'; readonly canWait?: boolean }
+  | { readonly kind: 'eventsAdded'; readonly body: BodyOf<typeof contracts.eventsAdded> }
   /** The last commit of `split` was rejected. The service must read the job and call {@link listSplitAnnouncements}. */
   | { readonly kind: 'splitRejected'; readonly attempt: AttemptRef };
 
@@ -27,13 +26,14 @@ type Name =
   | 'changeJob'
   | 'cancelJob'
   | 'appendCommandOutput'
+  | 'appendEvents'
   | 'releaseLock';
 type Rule<N extends Name> = (
   request: RequestOf<(typeof contracts)[N]>,
   reply: ReplyOf<(typeof contracts)[N]>,
 ) => Announcement[];
 
-const eventsStored: Announcement = { kind: 'eventsStored' };
+const announceEvents = (job: JobId): Announcement => ({ kind: 'eventsAdded', body: { job } });
 const announceChange = (job: JobId): Announcement => ({ kind: 'jobChanged', body: { job } });
 /** Executors stop the attempts of earlier generations, and the leader reads the job again. */
 const announceRestart = (job: JobId, generation: number): Announcement[] => [
@@ -44,39 +44,43 @@ const announceRestart = (job: JobId, generation: number): Announcement[] => [
 const rules: { readonly [N in Name]: Rule<N> } = {
   createJob(_, { job: created, existed, started }) {
     const { job, retry } = created.spec;
-    const events: Announcement[] = existed ? [] : [{ kind: 'eventsStored', canWait: true }];
-    if (created.state === 'submitted') return events;
+    // The first event needs no announcement, because nobody follows a job before it exists.
+    if (created.state === 'submitted') return [];
     // A job that existed before, or that continues another job, may already have parts. So the leader must read it from the store.
-    if (existed || retry !== undefined) return [...events, announceChange(job)];
-    return [...events, { kind: 'jobChanged', body: { job, created, ...(started && { part: started.part }) } }];
+    if (existed || retry !== undefined) return [announceChange(job)];
+    return [{ kind: 'jobChanged', body: { job, created, ...(started && { part: started.part }) } }];
   },
   appendBlock: ({ job, attempt }, { outcome }) =>
     outcome === 'stored' && attempt ? [{ kind: 'blockStored', body: { job } }] : [],
-  sealJob: ({ job }, { outcome }) => (outcome === 'sealed' ? [announceChange(job), eventsStored] : [eventsStored]),
+  sealJob: ({ job }, { outcome }) =>
+    outcome === 'sealed' ? [announceChange(job), announceEvents(job)] : [announceEvents(job)],
   restartSplit: ({ attempt }, { generation }) =>
-    generation === undefined ? [eventsStored] : [...announceRestart(attempt.job, generation), eventsStored],
+    generation === undefined
+      ? [announceEvents(attempt.job)]
+      : [...announceRestart(attempt.job, generation), announceEvents(attempt.job)],
   commitPart({ attempt, sealed }, { outcome, ended, whole }) {
     const { job } = attempt;
     const end: Announcement[] = ended
-      ? [{ kind: 'jobEnded', body: { job, state: 'succeeded' }, hasResult: whole === true }, eventsStored]
+      ? [{ kind: 'jobEnded', body: { job, state: 'succeeded' }, hasResult: whole === true }, announceEvents(job)]
       : [];
     if (sealed === undefined) return end;
     const isCommitted = outcome === 'committed' || outcome === 'alreadyCommitted';
-    return [...end, eventsStored, isCommitted ? announceChange(job) : { kind: 'splitRejected', attempt }];
+    return [...end, announceEvents(job), isCommitted ? announceChange(job) : { kind: 'splitRejected', attempt }];
   },
   advanceJob({ job }, { outcome, job: current }) {
     if (outcome !== 'advanced') return [];
     // The resulting state counts, not the requested one. A job with a hook is still `finalizing`.
-    if (current === undefined || !isJobEnded(current.state)) return [eventsStored];
-    return [eventsStored, { kind: 'jobEnded', body: { job, state: current.state } }];
+    if (current === undefined || !isJobEnded(current.state)) return [announceEvents(job)];
+    return [announceEvents(job), { kind: 'jobEnded', body: { job, state: current.state } }];
   },
-  changeJob: ({ job }, { outcome }) => (outcome === 'changed' ? [announceChange(job), eventsStored] : []),
+  changeJob: ({ job }, { outcome }) => (outcome === 'changed' ? [announceChange(job), announceEvents(job)] : []),
   // A repeated cancellation is announced too, because the first announcement may have been lost.
   cancelJob: ({ job }, { outcome }) =>
     outcome === 'cancelled' || outcome === 'alreadyCancelled'
-      ? [eventsStored, { kind: 'jobEnded', body: { job, state: 'cancelled' } }]
+      ? [announceEvents(job), { kind: 'jobEnded', body: { job, state: 'cancelled' } }]
       : [],
   appendCommandOutput: ({ job }) => [{ kind: 'commandOutputStored', body: { job } }],
+  appendEvents: ({ events }) => [...new Set(events.map(({ event }) => event.job))].map(announceEvents),
   releaseLock: ({ name }, { outcome }) => (outcome === 'released' ? [{ kind: 'lockReleased', body: { name } }] : []),
 };
 

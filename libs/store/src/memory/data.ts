@@ -20,7 +20,7 @@ import { type JobFacts, type StoredPart, isPartOpen } from '../core/parts.js';
 import { getAge } from '../core/input.js';
 import type { StoredLock } from '../core/locks.js';
 import { getDefinedHooks } from '../core/outcome.js';
-import type { OutboxRow, ResultStore } from '../ports/result-store.js';
+import type { ResultStore } from '../ports/result-store.js';
 
 export interface MemoryRow extends OutputRow {
   readonly failed: boolean;
@@ -89,8 +89,8 @@ export interface MemoryData {
   readonly objects: Map<string, MemoryObject>;
   /** Submission keys by owner and key. */
   readonly keys: Map<string, MemoryKey>;
-  outbox: OutboxRow[];
-  outboxSeq: number;
+  /** The position of an event is its index plus 1. */
+  events: { readonly event: JobEvent; readonly key: string | undefined }[];
   term: number;
   leader: NodeId | undefined;
   renewedAt: number;
@@ -106,8 +106,7 @@ export const createEmptyData = (): MemoryData => ({
   blobs: new Map(),
   objects: new Map(),
   keys: new Map(),
-  outbox: [],
-  outboxSeq: 0,
+  events: [],
   term: 0,
   leader: undefined,
   renewedAt: 0,
@@ -186,7 +185,7 @@ export function comparePosition(a: StoredPart, b: StoredPart): number {
 }
 
 /**
- * Changes the state of a job and adds an event to the outbox. If `to` is `finalizing` or a final state, the open parts of the job are
+ * Changes the state of a job and adds an event. If `to` is `finalizing` or a final state, the open parts of the job are
  * cancelled.
  */
 export function moveJob(context: MemoryContext, job: MemoryJob, to: JobState, failure?: Failure): void {
@@ -219,6 +218,6 @@ export function publishState(context: MemoryContext, job: MemoryJob): void {
   });
 }
 
-export function publishEvent({ data }: MemoryContext, event: JobEvent): void {
-  data.outbox.push({ seq: ++data.outboxSeq, event });
+export function publishEvent({ data }: MemoryContext, event: JobEvent, key?: string): void {
+  data.events.push({ event, key });
 }

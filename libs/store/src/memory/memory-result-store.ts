@@ -1,8 +1,9 @@
 import type { Clock } from '@das/kernel';
-import { type OutboxRow, type ResultStore, StoreAdapter } from '../ports/result-store.js';
+import { type ResultStore, StoreAdapter } from '../ports/result-store.js';
 import { type MemoryData, type MemoryContext, createEmptyData } from './data.js';
 import { changeJob } from './change-job.js';
 import * as credentials from './credentials.js';
+import * as events from './events.js';
 import * as input from './input.js';
 import * as terms from './terms.js';
 import * as output from './command-output.js';
@@ -17,6 +18,7 @@ import * as work from './work.js';
 /** Each handler is atomic, because it checks all rules before it changes data. */
 const handlers = {
   ...credentials,
+  ...events,
   ...input,
   ...locks,
   ...objects,
@@ -52,14 +54,6 @@ export class MemoryResultStore extends StoreAdapter<MemoryContext> implements Re
   /** Deletes locks that were unused for `keptMs`, but keeps their highest fence. The store with a database does this periodically. */
   forgetLocks(keptMs: number): void {
     locks.deleteIdleLocks(this.#context, keptMs);
-  }
-
-  async drainOutbox(limit: number, publish: (rows: readonly OutboxRow[]) => Promise<number>): Promise<number> {
-    const { data } = this.#context;
-    const rows = data.outbox.slice(0, limit);
-    const published = rows.slice(0, rows.length > 0 ? await publish(rows) : 0);
-    data.outbox = data.outbox.filter((row) => !published.includes(row));
-    return published.length;
   }
 
   async close(): Promise<void> {}

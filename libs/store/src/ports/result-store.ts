@@ -1,20 +1,11 @@
 import * as contracts from '@das/contracts';
-import type { JobEvent, ReplyOf, RequestOf } from '@das/contracts';
+import type { ReplyOf, RequestOf } from '@das/contracts';
 import { toStoreFault } from './request-checks.js';
 
 /** A reply with its raw bytes. */
 export interface WithRaw<Reply> {
   readonly body: Reply;
   readonly raw: Uint8Array;
-}
-
-/**
- * A row of the outbox. The outbox contains the events that are not published yet. The row is written in the same transaction as the change
- * that it describes. After the transaction, the event is published at least once.
- */
-export interface OutboxRow {
-  readonly seq: number;
-  readonly event: JobEvent;
 }
 
 /**
@@ -45,6 +36,9 @@ export const storeOperations = {
   readOutput: { operation: contracts.readOutput, raw: 'reply' },
   appendCommandOutput: { operation: contracts.appendCommandOutput, raw: 'request' },
   readCommandOutput: { operation: contracts.readCommandOutput, raw: 'reply' },
+  appendEvents: { operation: contracts.appendEvents },
+  readEvents: { operation: contracts.readEvents },
+  findNewestEvent: { operation: contracts.findNewestEvent },
   getJob: { operation: contracts.getJob },
   listJobs: { operation: contracts.listJobs },
   listJobRows: { operation: contracts.listJobRows },
@@ -90,11 +84,6 @@ type StoreHandlers<Context> = {
  * does not exist; REQUEST_INVALID if the request breaks a rule.
  */
 export interface ResultStore extends StoreMethods {
-  /**
-   * Passes the oldest unpublished events to `publish`, which returns how many of them it has published. Deletes those events and returns
-   * their number. If `publish` throws, no event is deleted.
-   */
-  drainOutbox(limit: number, publish: (rows: readonly OutboxRow[]) => Promise<number>): Promise<number>;
   close(): Promise<void>;
 }
 

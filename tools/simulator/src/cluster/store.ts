@@ -99,7 +99,7 @@ export class SimStore {
     if (!valid.success) this.cluster.onInvalidRequest(op, from, valid.error.message);
     try {
       const result = this.#operations[op](this.#context, request, raw);
-      this.data.outbox = [];
+      this.data.events = [];
       this.cluster.onTransaction({ op, from, request, reply: result.reply });
       return result;
     } catch (thrown) {

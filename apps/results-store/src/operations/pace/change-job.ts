@@ -1,6 +1,7 @@
 import { decideChange } from '@das/store';
 import { sql } from '../../database/sql.js';
-import { createOutboxInsert, findRecord, lockJob, requireRow } from '../../tables/job-rows.js';
+import { findRecord, lockJob, requireRow } from '../../tables/job-rows.js';
+import { createEventInsert } from '../../tables/event-rows.js';
 import type { StoreOperation } from '../operation.js';
 
 /** The lock excludes other changes and the end of the job, but does not block commits. */
@@ -19,6 +20,6 @@ export const changeJob: StoreOperation<'changeJob'> = (db, { job: id, changes })
         sql`update jobs set next_start_at = least(next_start_at, ${now + nextStartInMs}::double precision),
           rate_revision = rate_revision + 1 where no = ${no}`,
       );
-    writeAtCommit(createOutboxInsert([{ event: 'note', job: id, at: now, message: note }]));
+    writeAtCommit(createEventInsert(id, [{ event: 'note', job: id, at: now, message: note }]));
     return { outcome: 'changed', job: requireRow(id, await findRecord(query, id)) };
   });

@@ -60,7 +60,7 @@ export class AlertBook {
     for (const [key, entry] of this.#active) if (codes.includes(parseCode(key))) entry.seenAt = now;
   }
 
-  /** Records an alert from the event log. If two nodes have reported the same problem, the alert that began first is kept. */
+  /** Records an alert that another service has published or stored. If two nodes have reported the same problem, the alert that began first is kept. */
   record(alert: Alert, notified: Notified, now: EpochMs): void {
     const key = toKey(alert);
     const active = this.#active.get(key);

@@ -1,7 +1,16 @@
 import { Controller, Inject, Req, Res } from '@nestjs/common';
-import { Fault, type JobEvent, type RequestOf, api, isJobEnded } from '@das/contracts';
-import type { LoggedEvent } from '@das/messaging';
-import { CLOCK } from '@das/platform';
+import {
+  Fault,
+  type JobEvent,
+  type RequestOf,
+  api,
+  clusterEvents,
+  eventsPerMessageMax,
+  isJobEnded,
+  readEvents,
+} from '@das/contracts';
+import type { LoggedEvent, ServiceBus } from '@das/messaging';
+import { BUS, CLOCK } from '@das/platform';
 import type { Clock } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
@@ -19,6 +28,7 @@ const logKinds = ['log'] as const;
 export class EventsController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
     private readonly stream: JobStream,
   ) {}
@@ -49,6 +59,14 @@ export class EventsController {
     } finally {
       stopKeepAlive();
     }
+  }
+
+  @Serves(api.listEvents)
+  async listEvents({ job: id, after, kinds, waitMs }: RequestOf<typeof api.listEvents>) {
+    const job = id === clusterEvents ? clusterEvents : (await this.store.readJob(id)).record.spec.job;
+    const query = { after, ...(kinds && { kinds }) };
+    if (waitMs > 0) await this.stream.waitForEvent(job, query, waitMs);
+    return (await this.bus.request(readEvents, { job, ...query, limit: eventsPerMessageMax })).body;
   }
 
   @Serves(api.listLogLines)

@@ -1,33 +1,24 @@
-import type { JobEvent } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
-import type { EventLog } from '@das/messaging';
+import { MemoryEventLog } from '@das/messaging';
 import { FakeClock } from '@das/testing';
 import type { StoreClient } from '@das/store-client';
 import type { JobSignals } from '../job-end-signals.js';
 import { JobStream } from './job-stream.js';
 
 describe('JobStream', () => {
-  it('continues if the positions in the event log start again at 1', async () => {
+  it('does not end the stream of an ended job before a slow follower has delivered the stored events', async () => {
     const job = parseJobId('j-1');
-    const note = (message: string): JobEvent => ({ event: 'note', job, at: 1, message });
-    const follow: EventLog['follow'] = async (_job, _options, listener) => {
-      listener({ seq: 7, event: note('before') });
-      listener({ seq: 1, event: note('after') });
-      return () => undefined;
-    };
+    const [clock, events] = [new FakeClock(), new MemoryEventLog()];
+    await events.append({ event: 'note', job, at: 1, message: 'late' });
+    const follow = events.follow.bind(events);
+    events.follow = async (...request) => clock.callAfter(1_000, () => void follow(...request));
     const store = { readJob: async () => ({ record: { state: 'succeeded' } }) } as unknown as StoreClient;
     const signals = { expect: () => ({ close: () => undefined }) } as unknown as JobSignals;
-    const stream = new JobStream(new FakeClock(), { follow } as EventLog, store, signals);
-    const written: string[] = [];
-    const sink = {
-      pending: 0,
-      closed: new Promise<void>(() => undefined),
-      write: (text: string) => void written.push(text),
-    };
-    const options = { after: 0, kinds: ['note'] as const, isLast: () => written.length === 2, graceMs: 1 };
-    const ended = stream.follow(job, options, sink, ({ event }) => (event.event === 'note' ? event.message : ''));
-    await new Promise(setImmediate);
-    expect(written).toEqual(['before', 'after']);
-    expect(await ended).toBe('over');
+    const write = jest.fn();
+    const sink = { pending: 0, closed: new Promise<void>(() => undefined), write };
+    const options = { after: 0, kinds: ['note'] as const, isLast: () => false, graceMs: 300 };
+    const ended = new JobStream(clock, events, store, signals).follow(job, options, sink, ({ event }) => event.event);
+    for (let step = 0; step < 20; step++) await clock.advanceAsync(100);
+    expect([await ended, write.mock.calls]).toEqual(['over', [['note']]]);
   });
 });

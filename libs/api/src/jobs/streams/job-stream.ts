@@ -1,7 +1,7 @@
 import { Inject, Injectable } from '@nestjs/common';
 import { Fault, type JobEvent, isJobEnded } from '@das/contracts';
 import type { JobId, Clock } from '@das/kernel';
-import type { LoggedEvent, EventLog } from '@das/messaging';
+import type { LoggedEvent, EventLog, EventQuery } from '@das/messaging';
 import { CLOCK, EVENT_LOG, sleep } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { apiLimits } from '../../shared/config.js';
@@ -44,6 +44,14 @@ export class JobStream {
     }
   }
 
+  /** Resolves when the job has such an event, or after `waitMs`. */
+  async waitForEvent(job: JobId, query: EventQuery, waitMs: number): Promise<void> {
+    const found = new AbortController();
+    const stop = await this.events.follow(job, query, () => found.abort());
+    await sleep(this.clock, waitMs, found.signal);
+    stop();
+  }
+
   /**
    * Writes the stored events, then new ones. Ends when the job ends, the client disconnects, or the client is too slow. A slow client can
    * resume where it stopped.
@@ -65,7 +73,7 @@ export class JobStream {
       else if (sink.pending > apiLimits.followerBufferBytesMax) over.with('lagging');
     });
     try {
-      void this.watch(job, options.graceMs, () => last, over);
+      void this.watch(job, options, () => last, over);
       return await over.outcome;
     } finally {
       stop();
@@ -76,18 +84,34 @@ export class JobStream {
    * Ends the stream after the store reports that the job has ended. Otherwise a stream whose last event was lost or deleted would never
    * end. Never rejects.
    */
-  private async watch(job: JobId, graceMs: number, last: () => number, over: Ending<FollowOutcome>): Promise<void> {
+  private async watch(
+    job: JobId,
+    { graceMs, kinds }: FollowOptions,
+    last: () => number,
+    over: Ending<FollowOutcome>,
+  ): Promise<void> {
     const signal = this.signals.expect(job);
     while (!over.reached && !(await this.hasEnded(job))) {
       await Promise.race([signal.wait(apiLimits.eventsPollMs), over.outcome]);
       signal.forget();
     }
     signal.close();
-    for (let seen = -1; !over.reached && seen !== last();) {
+    for (
+      let seen = -1;
+      !over.reached && (seen !== last() || (await this.hasEventAfter(job, { after: seen, kinds })));
+    ) {
       seen = last();
       await sleep(this.clock, graceMs);
     }
     over.with('over');
+  }
+
+  /** Also returns true if the store is unavailable. A slow or unavailable store must not make an incomplete stream look complete. */
+  private hasEventAfter(job: JobId, query: EventQuery): Promise<boolean> {
+    return this.events.read(job, { ...query, limit: 1 }).then(
+      ({ length }) => length > 0,
+      () => true,
+    );
   }
 
   /**

@@ -72,6 +72,8 @@ interface Outcome {
 
 /** Sends requests to a store as the services do, with one leader. */
 export class Scenario {
+  #lastEvent = 0;
+
   term = 0;
   #writeSeq = 0;
   constructor(
@@ -224,15 +226,16 @@ export class Scenario {
     return (await this.store.loadParts({ job, generation })).parts.map(({ part }) => part);
   }
 
-  /** Removes all events from the outbox. Returns the state and generation of each `state` event, and the names of all other events. */
+  /**
+   * Returns the events that the jobs have got since the last call, in order: the state and generation of each `state` event, and the names
+   * of all other events.
+   */
   async drainEvents(): Promise<string[]> {
-    const events: string[] = [];
-    await this.store.drainOutbox(1000, async (rows) => {
-      for (const { event } of rows)
-        events.push(event.event === 'state' ? `${event.state} ${event.generation}` : event.event);
-      return rows.length;
-    });
-    return events;
+    const { jobs } = await this.store.listJobs({ limit: 100 });
+    const read = jobs.map(({ spec: { job } }) => this.store.readEvents({ job, after: this.#lastEvent, limit: 1_000 }));
+    const rows = (await Promise.all(read)).flatMap(({ events }) => events).sort((a, b) => a.seq - b.seq);
+    this.#lastEvent = rows.at(-1)?.seq ?? this.#lastEvent;
+    return rows.map(({ event }) => (event.event === 'state' ? `${event.state} ${event.generation}` : event.event));
   }
 }
 

@@ -242,18 +242,37 @@ export function viewRules(given: NewScenario): void {
       expect(ages.get(other)).toBeUndefined();
     });
 
-    it('keeps an event until it is published', async () => {
-      await s.create();
-      const refuse = () => Promise.reject(new Error('NATS is unavailable'));
-      await expect(s.store.drainOutbox(10, refuse)).rejects.toThrow('NATS is unavailable');
-      expect(await s.drainEvents()).toEqual(['running 1']);
-      expect(await s.drainEvents()).toEqual([]);
+    it('appends each event of a job once and in order, and reads them by position and kind', async () => {
+      const [job, other] = [await s.create(), await s.create()];
+      const note = (key: string, of = job) => ({
+        key,
+        event: { event: 'note' as const, job: of, at: 1, message: `${key}\0` },
+      });
+      await s.store.appendEvents({ events: [note('b'), note('b', other), note('a'), note('b')] });
+      await s.store.appendEvents({ events: [note('a'), note('c')] });
+      const first = await s.store.readEvents({ job, after: 0, limit: 2 });
+      expect(first).toMatchObject({
+        events: [{ event: { state: 'running' } }, { event: note('b').event }],
+        more: true,
+      });
+      const rest = await s.store.readEvents({ job, after: first.events[1]!.seq, limit: 2 });
+      expect(rest).toMatchObject({ events: [{ event: note('a').event }, { event: note('c').event }], more: false });
+      expect((await s.store.readEvents({ job: other, after: 0, limit: 9, kinds: ['note'] })).events).toHaveLength(1);
+      expect(await s.store.findNewestEvent({ job, kind: 'note' })).toEqual({ seq: rest.events[1]!.seq });
+      expect(await s.store.findNewestEvent({ job, kind: 'log' })).toEqual({ seq: 0 });
     });
 
-    it('deletes only the events that the publisher has published', async () => {
-      await s.store.cancelJob({ job: await s.create(), reason: 'enough' });
-      expect(await s.store.drainOutbox(10, async () => 1)).toBe(1);
-      expect(await s.drainEvents()).toEqual(['cancelled 1']);
+    it.each([
+      [40, 2],
+      [110, 1],
+    ])('ends a page of events at 1 MiB, but not before its first event: %i long lines', async (length, fitting) => {
+      const job = await s.create();
+      const lines = Array.from({ length }, () => 'x'.repeat(10_000));
+      const source = { node: 'n1' as never, part: 'map:0-1' as never, attempt: 1, stream: 'stdout' as const };
+      const event = { event: 'log' as const, job, at: 1, ...source, lines };
+      await s.store.appendEvents({ events: ['a', 'b', 'c'].map((key) => ({ key, event })) });
+      const { events, more } = await s.store.readEvents({ job, after: 0, limit: 9, kinds: ['log'] });
+      expect([events.length, more]).toEqual([fitting, true]);
     });
   });
 }

@@ -1,0 +1,41 @@
+import { z } from 'zod';
+import { eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
+import { defineAnnouncement, defineOperation } from '../operation.js';
+import { count, jobIdSchema } from '../values/ids.js';
+
+/* The events of jobs. The store adds the state events itself, in the transaction that changes the state. */
+
+/** Maximum number of events in one request or reply. */
+export const eventsPerMessageMax = 1_000;
+
+/**
+ * Appends events in order, in one transaction for each job. An event is dropped if its job already has an event with the same `key`. The
+ * store does not wait for its disk, so a crash of the database can lose the newest events.
+ */
+export const appendEvents = defineOperation(
+  'store.append-events',
+  z.object({ events: z.array(z.object({ key: z.string().max(500), event: jobEventSchema })).max(eventsPerMessageMax) }),
+  z.object({}),
+);
+
+/** Returns one page of the events of a job after the position `after`, in order. */
+export const readEvents = defineOperation(
+  'store.read-events',
+  z.object({
+    job: jobIdSchema,
+    after: count('position of the last known event, or 0'),
+    kinds: z.array(eventKindSchema).max(10).optional(),
+    limit: z.int().min(1).max(eventsPerMessageMax),
+  }),
+  eventPageSchema,
+);
+
+/** Returns the position of the newest event of one kind, or 0. */
+export const findNewestEvent = defineOperation(
+  'store.find-newest-event',
+  z.object({ job: jobIdSchema, kind: eventKindSchema }),
+  z.object({ seq: z.int() }),
+);
+
+/** Notifies the followers of a job. The message may be lost, so they also poll. */
+export const eventsAdded = defineAnnouncement('store.events-added', z.object({ job: jobIdSchema }));
