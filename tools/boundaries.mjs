@@ -165,7 +165,7 @@ export const folders = {
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
   },
-  'libs/supervisor': { core: [], home: [], nats: [], postgres: ['nats'] },
+  'libs/supervisor': { core: [], home: [], nats: [], postgres: ['nats'], relay: ['core'] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': { api: ['submission'], submission: [], leader: [] },
   'apps/executor': {

@@ -21,6 +21,10 @@ const addNodeOptions = (command: Command): Command =>
       '--gpus <list>',
       'GPUs for jobs, such as 0,1 or none (default: CUDA_VISIBLE_DEVICES, or all that nvidia-smi lists)',
     )
+    .option(
+      '--relay-port <port>',
+      'let other machines reach the cluster through this port, with `das join --via`; it is open on --bind, or on all addresses',
+    )
     .option('--split', 'run each service in its own process')
     .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
     .option('--allow-read <dir>', describeAllow('--read'), collect)
@@ -67,6 +71,10 @@ function addStartCommands(program: Command, bound: Bind): void {
       '--token-file <file>',
       'file that contains the token; unlike --token, it keeps the token out of process lists',
     )
+    .option(
+      '--via <neighbours>',
+      'reach the cluster only through these machines: host:port of their --relay-port, separated by commas',
+    )
     .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
     .option('--outbound-only', 'for a machine behind NAT or a firewall: other nodes never connect to it')
     .option('--bind <addr>', 'address for REST (default: 127.0.0.1)')
@@ -106,7 +114,10 @@ function addMembershipCommands(program: Command, bound: Bind): void {
   program
     .command('members')
     .description('list the members of the cluster, as the gossip protocol of one node reports them')
-    .option('--wide', 'also show services, labels, incarnations, round-trip times and the state of the gossip protocol')
+    .option(
+      '--wide',
+      'also show routes, services, labels, incarnations, round-trip times and the state of the gossip protocol',
+    )
     .action(bound(printMembers));
   const keys = program
     .command('gossip')

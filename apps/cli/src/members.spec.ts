@@ -72,7 +72,7 @@ describe('das members and das gossip keys', () => {
   it('prints all details with --wide', async () => {
     const { out } = await das(['members', '--wide']);
     expect(out).toMatch(
-      /node-1 +alive +1 min 05 s +10\.0\.0\.1:7946 +3 +0\.4 ms +0\.1\.0 +executor,membership +zone=west/,
+      /node-1 +alive +1 min 05 s +10\.0\.0\.1:7946 +direct +3 +0\.4 ms +0\.1\.0 +executor,membership +zone=west/,
     );
     expect(out).toMatch(/agent .*\(foreign\)/);
     expect(out).toContain(

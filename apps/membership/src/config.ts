@@ -94,6 +94,9 @@ export const membershipConfig = z
       .regex(/^\d{1,2},\d{1,2},\d{1,2}$/, 'expected min,max,current')
       .default('0,0,0')
       .describe('Delegate protocol version of memberlist: min,max,current. With 2,5,5, serf agents accept this node.'),
+    DAS_ROUTE_FILE: textSetting(
+      'File with the route of this node, for `das members --wide`. `das join --via` writes it and sets this.',
+    ),
     DAS_LABELS: labelsSetting,
   })
   .superRefine((settings, context) => {

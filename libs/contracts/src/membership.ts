@@ -31,6 +31,13 @@ export const memberSchema = z.object({
   slots: count.optional(),
   services: z.array(z.string().max(40)).max(32).describe('running services of the node'),
   labels: labelsSchema,
+  route: z
+    .array(z.string().max(64))
+    .max(32)
+    .optional()
+    .describe(
+      'relays between the node and the broker, the nearest first; omitted for a direct connection; … stands for omitted names',
+    ),
   rttMs: z.number().optional().describe('round-trip time of the latest direct probe from the reporting node (ms)'),
 });
 export type Member = z.infer<typeof memberSchema>;

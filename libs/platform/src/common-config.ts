@@ -39,6 +39,10 @@ export const commonConfig = z.object({
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',
   ),
   DAS_NATS_TOKEN: z.string().max(1000).optional().describe('Token for NATS. Default: the contents of DAS_TOKEN_FILE.'),
+  DAS_TUNNEL_PORT: optionalIntegerSetting(
+    { min: 1, max: 65_535 },
+    'Loopback port that leads to the broker. Services connect to it, and TLS still verifies the host in the URL of the broker. `das join --via` sets it. Default: a direct connection.',
+  ),
   DAS_TOKEN_FILE: textSetting(
     'File with the cluster token for NATS and REST (mode 0600). Unlike DAS_TOKEN, it does not appear in process lists.',
   ),

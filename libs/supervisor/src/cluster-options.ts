@@ -3,8 +3,9 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '@das/kernel';
 import type { Gpu } from '@das/platform/basics';
+import type { RelayChoices } from './relay/cluster-relay.js';
 
-export interface ClusterOptions {
+export interface ClusterOptions extends RelayChoices {
   /** Folder for all files of the cluster: data, logs, token and state. It is created if it is missing. */
   readonly home: string;
   /** Names of the nodes on this machine. */
@@ -77,8 +78,8 @@ export function divideGpus(gpus: readonly Pick<Gpu, 'id'>[], nodes: number, inde
 }
 
 /** Returns true if jobs can only come from this machine, where only this user has the token. */
-const isPrivate = ({ natsUrl, bind = '127.0.0.1' }: ClusterOptions): boolean =>
-  natsUrl === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
+const isPrivate = ({ natsUrl, relayPort, bind = '127.0.0.1' }: ClusterOptions): boolean =>
+  natsUrl === undefined && relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
 
 /** Returns the environment variables of a node. */
 export function createNodeEnvironment(

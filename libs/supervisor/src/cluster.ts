@@ -10,6 +10,7 @@ import { HomeWatch } from './home-watch.js';
 import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
 import { hasJetStream } from './nats/probe.js';
+import { ClusterRelay } from './relay/cluster-relay.js';
 import { ServerReaper } from './server-reaper.js';
 import { startNatsServer } from './nats/nats.js';
 import { type NodeHandle, NodeProcess } from './node-process.js';
@@ -78,6 +79,7 @@ class LocalCluster implements Cluster {
   #servers: Promise<unknown> = Promise.resolve();
   #watch: HomeWatch | undefined;
   #announced: AnnouncedServers | undefined;
+  #relay: ClusterRelay | undefined;
   #stopped: Promise<void> | undefined;
   readonly #stateFile: StateFile;
   readonly #clock: Clock;
@@ -127,6 +129,8 @@ class LocalCluster implements Cluster {
     this.#servers = this.#startServers(record);
     await this.#servers;
     if (this.#stopped) return;
+    await this.#startRelay();
+    if (this.#stopped) return;
     this.#startWatch();
     const ports = await chooseRestPorts(this.options, record);
     this.nodes = this.options.nodes.map((name, index) => this.#createNode(parseNodeId(name), index, ports[name]));
@@ -136,6 +140,18 @@ class LocalCluster implements Cluster {
     );
     this.#phase = 'ready';
     await this.#save();
+  }
+
+  async #startRelay(): Promise<void> {
+    const { options, home } = this;
+    if (options.via === undefined && options.relayPort === undefined) return;
+    const servers = {
+      listBrokerUrls: () => [this.natsUrl, this.#announced?.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
+      getApiUrl: () => this.urls[0],
+    };
+    const name = options.nodes[0] ?? 'relay';
+    this.#relay = new ClusterRelay({ ...options, name, home, servers, clock: this.#clock, note: this.#note });
+    await this.#relay.start();
   }
 
   #startWatch(): void {
@@ -164,6 +180,7 @@ class LocalCluster implements Cluster {
     await this.#servers.catch(() => undefined);
     this.#announced?.stop();
     await Promise.allSettled(this.nodes.map((node) => node.stop()));
+    await this.#relay?.stop();
     await this.nats?.stop();
     await this.postgres?.stop();
     if (this.options.databaseUrl === undefined) await removeSocketFolder(join(this.home, 'postgres'));
@@ -194,7 +211,7 @@ class LocalCluster implements Cluster {
   }
 
   async #findOtherNats(natsUrl: string): Promise<void> {
-    if (this.#stopped) return;
+    if (this.#stopped || this.options.via) return;
     this.#announced = new AnnouncedServers({ home: this.home, natsUrl, clock: this.#clock, note: this.#note });
     await this.#announced.start();
   }
@@ -223,7 +240,7 @@ class LocalCluster implements Cluster {
     );
     const logFile = join(this.home, 'log', `${name}.log`);
     const program = this.options.program ?? this.options.env['DAS_NODE_PROGRAM'] ?? nodeProgram;
-    return new NodeProcess({ name, program, env, logFile, ...this.#watchOptions });
+    return new NodeProcess({ name, program, env: { ...env, ...this.#relay?.nodeEnv }, logFile, ...this.#watchOptions });
   }
 
   async #createFolder(name: string, mode = 0o711): Promise<string> {

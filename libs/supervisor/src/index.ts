@@ -4,6 +4,8 @@ export { getKeyringFile } from './home/gossip-keyring.js';
 export { findNatsServer } from './nats/binary.js';
 export { findStablePort, freePort } from './nats/probe.js';
 export { type Cluster, StartAbortedError, startCluster } from './cluster.js';
+export { type RelayChoices } from './relay/cluster-relay.js';
+export { Relay } from './relay/relay.js';
 export { type ClusterOptions } from './cluster-options.js';
 export {
   type ClusterState,

@@ -34,6 +34,7 @@ function formatWide({ reportedBy, members: list, gossip }: MembersView): string 
     member.state,
     formatAge(member),
     member.address,
+    member.route?.join(' > ') ?? (member.version === undefined ? '' : 'direct'),
     member.incarnation,
     member.rttMs === undefined ? '' : `${member.rttMs} ms`,
     member.version ?? '(foreign)',
@@ -42,7 +43,7 @@ function formatWide({ reportedBy, members: list, gossip }: MembersView): string 
       .map(([name, value]) => `${name}=${value}`)
       .join(','),
   ]);
-  const head = ['MEMBER', 'STATE', 'FOR', 'ADDRESS', 'INCARNATION', 'RTT', 'VERSION', 'SERVICES', 'LABELS'];
+  const head = ['MEMBER', 'STATE', 'FOR', 'ADDRESS', 'ROUTE', 'INCARNATION', 'RTT', 'VERSION', 'SERVICES', 'LABELS'];
   const lines = [formatTable(head, rows), `reported by ${reportedBy}`];
   if (gossip !== undefined) {
     const { healthScore, encrypted, profile, label, notes } = gossip;

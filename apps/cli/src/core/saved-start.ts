@@ -33,12 +33,14 @@ export function describeUnknownSettings(env: Env): string[] {
   });
 }
 
+const toFlag = (option: string): string => `--${option.replace(/[A-Z]/g, '-$&').toLowerCase()}`;
+
 /** Returns the saved options and settings that the user has not given again, as the user would type them. Hides secrets. */
 export function listRecalled(saved: Start<object>, given: Start<object>): string[] {
   const options = Object.entries(saved.options).filter(([name]) => !(name in given.options));
   const settings = Object.entries(saved.settings).filter(([name]) => given.settings[name] === undefined);
   return [
-    ...options.map(([name, value]) => (value === true ? `--${name}` : `--${name} ${String(value)}`)),
+    ...options.map(([name, value]) => (value === true ? toFlag(name) : `${toFlag(name)} ${String(value)}`)),
     // A URL can contain a password.
     ...settings.map(([name, value = '']) => `${name}=${secret.test(name) || value.includes('://') ? '…' : value}`),
   ];

@@ -35,13 +35,15 @@ export async function printCluster(context: Context, running: RunningCluster, la
  * cluster uses an external NATS server.
  */
 export function formatJoinCommand(
-  bind: string | undefined,
+  { bind, relayPort }: { readonly bind?: string | undefined; readonly relayPort?: string | undefined },
   natsPort: string | number | undefined,
   token: string | undefined,
 ): string | undefined {
-  if (bind === undefined || isLoopback(bind) || natsPort === undefined || token === undefined) return undefined;
-  const host = toLocalHost(bind) !== bind ? (findOutsideAddress() ?? hostname()) : bind;
-  return `das join ${formatAddress(host, natsPort)} --token ${token}`;
+  const open = bind ?? (relayPort === undefined ? '127.0.0.1' : '0.0.0.0');
+  if (isLoopback(open) || natsPort === undefined || token === undefined) return undefined;
+  const host = toLocalHost(open) !== open ? (findOutsideAddress() ?? hostname()) : open;
+  const via = relayPort === undefined ? '' : ` --via ${formatAddress(host, relayPort)}`;
+  return `das join ${formatAddress(bind === undefined ? '127.0.0.1' : host, natsPort)}${via} --token ${token}`;
 }
 
 const isLoopback = (address: string): boolean => /^(127\.|localhost$|::1$)/.test(address);

@@ -41,6 +41,15 @@ describe('the metadata of a member', () => {
     expect([dropped, decodeMeta(bytes)]).toEqual([['labels', 'restUrl'], facts()]);
   });
 
+  it('contains the route, shortened if it does not fit, and ignores an invalid one', () => {
+    const labels = { zone: 'a' };
+    const send = (route: string[]) => decodeMeta(encodeMeta(facts({ route, labels }), 512).bytes);
+    expect(send(['login', 'node-1'])?.route).toEqual(['login', 'node-1']);
+    expect(send(['login', ...Array<string>(10).fill('x'.repeat(60))])).toMatchObject({ route: ['login', '…'], labels });
+    for (const route of [['\u001b[2J'], ['x'.repeat(65)], Array<string>(33).fill('x')])
+      expect(send(route)).toEqual(facts({ labels }));
+  });
+
   it('is undefined for arbitrary bytes, which never cause an exception', () =>
     fc.assert(
       fc.property(

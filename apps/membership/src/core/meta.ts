@@ -9,6 +9,8 @@ export interface MemberFacts {
   readonly slots?: number | undefined;
   readonly services: readonly string[];
   readonly labels: Labels;
+  /** The relays between the node and the broker. */
+  readonly route?: readonly string[] | undefined;
 }
 
 /** One-letter codes of the services. They save space, because all attributes of a node together must fit into 512 bytes. */
@@ -26,11 +28,13 @@ const namesByCode = new Map(Object.entries(codes).map(([name, code]) => [code, n
 const format = 'das1';
 
 /**
- * Encodes the attributes as compact JSON of at most `bytesMax` bytes. If the result would be too long, omits the labels. If that is not
- * enough, also omits the REST address. `dropped` lists the omitted attributes.
+ * Encodes the attributes as compact JSON of at most `bytesMax` bytes. If the result would be too long, shortens the route. If that is
+ * not enough, omits the labels, and then the REST address. `dropped` lists the omitted attributes.
  * The other attributes always fit into the 512 bytes that memberlist allows.
  */
-export function encodeMeta(facts: MemberFacts, bytesMax: number): { bytes: Uint8Array; dropped: readonly string[] } {
+export function encodeMeta(given: MemberFacts, bytesMax: number): { bytes: Uint8Array; dropped: readonly string[] } {
+  const isShortened = given.route !== undefined && toJsonBytes(given).length > bytesMax;
+  const facts = isShortened ? { ...given, route: [...given.route.slice(0, 1), '…'] } : given;
   const whole = toJsonBytes(facts);
   if (whole.length <= bytesMax) return { bytes: whole, dropped: [] };
   const bare = toJsonBytes({ ...facts, labels: {} });
@@ -38,10 +42,12 @@ export function encodeMeta(facts: MemberFacts, bytesMax: number): { bytes: Uint8
   return { bytes: toJsonBytes({ ...facts, labels: {}, restUrl: undefined }), dropped: ['labels', 'restUrl'] };
 }
 
-function toJsonBytes({ version, startedAt, restUrl, slots, services, labels }: MemberFacts): Uint8Array {
+function toJsonBytes({ version, startedAt, restUrl, slots, services, labels, route }: MemberFacts): Uint8Array {
   const s = services.map((name) => codes[name] ?? '').join('');
   const l = Object.keys(labels).length === 0 ? undefined : labels;
-  return new TextEncoder().encode(JSON.stringify({ f: format, v: version, t: startedAt, u: restUrl, n: slots, s, l }));
+  return new TextEncoder().encode(
+    JSON.stringify({ f: format, v: version, t: startedAt, u: restUrl, n: slots, s, l, r: route }),
+  );
 }
 
 /** Decodes the output of {@link encodeMeta}. Returns undefined for any other bytes, which come from a foreign member. Never throws. */
@@ -53,7 +59,15 @@ export function decodeMeta(bytes: Uint8Array): MemberFacts | undefined {
   if (version === undefined || startedAt === undefined) return undefined;
   const services = [...(parseText(given['s'], 32) ?? '')].flatMap((code) => namesByCode.get(code) ?? []);
   const [restUrl, slots] = [parseText(given['u'], 300), count(given['n'])];
-  return { version, startedAt, restUrl, slots, services: [...new Set(services)], labels: parseLabelValues(given['l']) };
+  return {
+    version,
+    startedAt,
+    restUrl,
+    slots,
+    services: [...new Set(services)],
+    labels: parseLabelValues(given['l']),
+    route: parseRoute(given['r']),
+  };
 }
 
 function parseObject(bytes: Uint8Array): Record<string, unknown> | undefined {
@@ -71,6 +85,13 @@ function parseLabelValues(value: unknown): Labels {
   return Object.fromEntries(pairs);
 }
 
+/** The names are printed in a terminal, so they must not contain control characters. */
+const parseRoute = (value: unknown): string[] | undefined =>
+  Array.isArray(value) &&
+  value.length <= 32 &&
+  value.every((name) => /^([\w-]{1,64}|…)$/.test(parseText(name, 64) ?? ''))
+    ? (value as string[])
+    : undefined;
 const parseText = (value: unknown, max: number): string | undefined =>
   typeof value === 'string' && value.length <= max ? value : undefined;
 const count = (value: unknown): number | undefined =>

@@ -46,6 +46,7 @@ export class GossipMembers {
     this.facts = new PublishedAttributes(context, config.DAS_LABELS, notes);
     this.list = new Memberlist(toMemberlistOptions(context.node, config, keys), ports, this.#bindDelegates());
     this.facts.start(() => void this.#updateAttributes());
+    if (config.DAS_ROUTE_FILE !== undefined) this.facts.followRoute(config.DAS_ROUTE_FILE);
   }
 
   get address(): string {

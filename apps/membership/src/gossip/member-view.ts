@@ -23,7 +23,7 @@ function toNodeId(name: string): NodeId {
  * gossip uses (ms).
  */
 export function toMember(member: Gossiped, now: number, rttMs?: number): Member {
-  const { version, startedAt, restUrl, slots, services = [], labels = {} } = decodeMeta(member.meta) ?? {};
+  const { version, startedAt, restUrl, slots, route, services = [], labels = {} } = decodeMeta(member.meta) ?? {};
   return {
     node: toNodeId(member.name),
     state: member.state,
@@ -37,6 +37,7 @@ export function toMember(member: Gossiped, now: number, rttMs?: number): Member 
       startedAt,
       restUrl,
       slots,
+      route: route && [...route],
       rttMs: rttMs === undefined ? undefined : Math.round(rttMs * 100) / 100,
     }),
   };

@@ -5,6 +5,7 @@ import { membershipLimits } from '../limits.js';
 import { type MemberFacts, encodeMeta } from '../core/meta.js';
 import { LocalServices } from '../core/local-services.js';
 import type { GossipNotes } from '../gossip-notes.js';
+import { watchRouteFile } from './route-file.js';
 import { version } from '../version.js';
 
 /**
@@ -17,6 +18,7 @@ export class PublishedAttributes {
   readonly #cancels: Cancel[] = [];
   #restUrl: string | undefined;
   #slots: number | undefined;
+  #route: readonly string[] | undefined;
   #published = '';
   #publishedAt = Number.NEGATIVE_INFINITY;
   #cancelUpdate: Cancel | undefined;
@@ -40,6 +42,15 @@ export class PublishedAttributes {
     this.#cancels.push(bus.onConnection((up) => this.#services.setConnected(up, clock.monotonic())));
     // A service that has stopped sends no message about this. So check regularly which services have become silent.
     this.#cancels.push(clock.callEvery(attributesEveryMs, () => this.#scheduleUpdate()));
+  }
+
+  /** Publishes the route in this file, until {@link stop}. */
+  followRoute(file: string): void {
+    const cancel = watchRouteFile(file, this.context.clock, (route) => {
+      this.#route = route;
+      this.#scheduleUpdate();
+    });
+    this.#cancels.push(cancel);
   }
 
   stop(): void {
@@ -81,6 +92,7 @@ export class PublishedAttributes {
       slots: this.#slots,
       services,
       labels: this.labels,
+      route: this.#route,
     };
   }
   #serializeFacts(): string {

@@ -1,5 +1,6 @@
 import { type ConnectionOptions, type TlsOptions, connect } from '@nats-io/transport-node';
 import { type BusLog, silentLog } from '../log.js';
+import { getTlsName } from '../tunnel.js';
 import { NatsMessageBus } from './nats-message-bus.js';
 
 export interface NatsOptions {
@@ -10,6 +11,8 @@ export interface NatsOptions {
   readonly name: string;
   /** Certificates. If set, TLS is required with any URL. */
   readonly tls?: TlsOptions;
+  /** Loopback port that leads to the server. The client connects only to it, and TLS verifies the host of the first URL. */
+  readonly tunnelPort?: number | undefined;
   /** Time limit for one try to connect (default: 2,000 ms). */
   readonly timeoutMs?: number;
   readonly log?: BusLog;
@@ -57,6 +60,11 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     ...(tls === undefined ? {} : { tls }),
   };
   const log = options.log ?? silentLog;
+  if (options.tunnelPort !== undefined) {
+    const tunnel = { servers: `127.0.0.1:${options.tunnelPort}`, ignoreClusterUpdates: true };
+    const name = tls && { tls: { ...tls, ...getTlsName(servers[0] ?? '') } };
+    return new NatsMessageBus(await connect({ ...settings, ...pings.single, ...tunnel, ...name }), log);
+  }
   if (servers.length === 1) {
     const connection = await connect({ ...settings, ...pings.single });
     if ((connection.info?.connect_urls?.length ?? 0) <= 1) return new NatsMessageBus(connection, log);

@@ -21,13 +21,14 @@ const notTrusted = /support 'tls'|certificate|altnames/i;
  * Returns the URL, the token and the certificates of NATS from the settings. Every connection of a service uses them.
  * @throws ConfigError.
  */
-export function readNatsOptions(config: CommonConfig): Pick<NatsOptions, 'url' | 'token' | 'tls'> {
+export function readNatsOptions(config: CommonConfig): Pick<NatsOptions, 'url' | 'token' | 'tls' | 'tunnelPort'> {
   const { nats: token } = loadTokens(config);
   const caFile = config.DAS_NATS_CA;
   if (caFile !== undefined) checkReadable(caFile);
   return {
     url: [config.DAS_NATS_URL, config.DAS_NATS_FALLBACK_URL].filter(Boolean).join(','),
     token,
+    tunnelPort: config.DAS_TUNNEL_PORT,
     ...(caFile === undefined ? {} : { tls: { caFile } }),
   };
 }

@@ -17,7 +17,7 @@ describe('the connection to NATS', () => {
   beforeAll(async () => {
     dir = createTestFolder();
     const certificate = ['-keyout', file('key.pem'), '-out', file('cert.pem'), '-subj', '/CN=localhost'];
-    const names = ['-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1'];
+    const names = ['-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1,DNS:broker.invalid,IP:192.0.2.7'];
     execFileSync('openssl', ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', ...certificate, ...names], {
       stdio: 'pipe',
     });
@@ -55,6 +55,13 @@ describe('the connection to NATS', () => {
       message: expect.stringMatching(/self-signed certificate/),
       hint: expect.stringContaining('DAS_NATS_CA'),
     });
+  });
+
+  it('verifies the host of the URL, and not the loopback address, through a tunnel', async () => {
+    const env = { DAS_NATS_CA: file('cert.pem'), DAS_TUNNEL_PORT: String(secure.port) };
+    const connectTo = (host: string) => connect(secure, 'tls', { ...env, DAS_NATS_URL: `tls://${host}:1` });
+    for (const host of ['broker.invalid', '192.0.2.7']) expect(await connectTo(host)).toBe(true);
+    for (const host of ['other.invalid', '192.0.2.8']) await expect(connectTo(host)).rejects.toThrow(/altnames/);
   });
 
   it('reports a CA file that cannot be read', async () => {

@@ -8,7 +8,16 @@ const portSchema = z.number().int().min(1).max(65_535);
 
 /** The options and settings with which a command last started nodes. */
 const savedStartSchema = z.object({
-  options: z.object({ nodes: z.string(), name: z.string(), bind: z.string(), split: z.boolean() }).partial(),
+  options: z
+    .object({
+      nodes: z.string(),
+      name: z.string(),
+      bind: z.string(),
+      split: z.boolean(),
+      via: z.string(),
+      relayPort: z.string(),
+    })
+    .partial(),
   settings: z.record(z.string(), z.string()).describe('environment variables; they can contain passwords'),
 });
 export type SavedStart = z.infer<typeof savedStartSchema>;

@@ -163,6 +163,8 @@ function formatConfig({ dir, host, port, jetstream, token }: Settings, name: str
     `host: ${text(host)}`,
     `port: ${port}`,
     `max_payload: ${limits.payloadBytesMax}`,
+    // By default, the server keeps the queue subscriptions of a connection that was cut for minutes, and requests to them get no reply.
+    'ping_interval: "5s"',
     `authorization { token: ${text(token)} }`,
     `log_file: ${text(join(dir, 'nats.log'))}`,
     ...(jetstream

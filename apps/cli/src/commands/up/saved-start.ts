@@ -48,8 +48,11 @@ export async function saveStart(
   home: string,
 ): Promise<void> {
   const { options, io } = context;
-  const { nodes, name, bind, split } = options;
-  const start = { options: { nodes, name, bind, split: split || undefined }, settings: selectSettings(io.env) };
+  const { nodes, name, bind, split, via, relayPort } = options;
+  const start = {
+    options: { nodes, name, bind, split: split || undefined, via, relayPort },
+    settings: selectSettings(io.env),
+  };
   await updateHomeRecord(home, { [command]: start }).catch((thrown: unknown) =>
     context.note(`the options cannot be saved for the next start: ${getErrorMessage(thrown)}`),
   );

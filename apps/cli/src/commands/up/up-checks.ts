@@ -7,7 +7,7 @@ const portMax = 65_535;
 
 /** The ports that an option selects: `count` consecutive ports, beginning with the port in `text`. */
 export interface WantedPort {
-  readonly option: '--port' | '--nats-port';
+  readonly option: '--port' | '--nats-port' | '--relay-port';
   readonly text: string | undefined;
   readonly count: number;
 }
@@ -43,6 +43,9 @@ function listPorts({ option, text, count }: WantedPort): number[] {
   return Array.from({ length: count }, (_, index) => first + index);
 }
 
+const suggestPort = (option: string): string =>
+  option === '--relay-port' ? 'choose another port' : `omit ${option} to use a free port`;
+
 function checkDistinct(ports: readonly { readonly port: number; readonly option: WantedPort['option'] }[]): void {
   const takers = new Map<number, WantedPort['option']>();
   for (const { port, option } of ports) {
@@ -51,7 +54,7 @@ function checkDistinct(ports: readonly { readonly port: number; readonly option:
       throw new UsageError(`port ${port} is selected by both ${taker} and ${option}`, {
         field: option,
         expected: 'ports that do not overlap; each node uses one port, starting at --port',
-        hint: `omit ${option} to use a free port`,
+        hint: suggestPort(option),
       });
     takers.set(port, option);
   }
@@ -77,7 +80,7 @@ async function checkPort(port: number, field: string, bind = '127.0.0.1'): Promi
   throw new UsageError(`port ${port} ${reason}`, {
     field,
     expected: 'a free port',
-    hint: `omit ${field} to use a free port`,
+    hint: suggestPort(field),
   });
 }
 

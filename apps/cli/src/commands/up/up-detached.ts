@@ -60,7 +60,7 @@ export async function printDetachedCluster(
 ): Promise<void> {
   const { options } = context;
   const natsPort = state.nats?.process && new URL(state.nats.url).port;
-  const line = formatJoinCommand(options.bind, natsPort, resolveToken(home, {}));
+  const line = formatJoinCommand(options, natsPort, resolveToken(home, {}));
   const nodes = state.nodes.map(({ name, rest }) => ({ name, rest }));
   await printCluster(
     context,
@@ -75,6 +75,7 @@ function createArguments(options: UpOptions): string[] {
     '--bind': options.bind,
     '--port': options.port,
     '--nats-port': options.natsPort,
+    '--relay-port': options.relayPort,
   });
   const flags = given.flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
   return [

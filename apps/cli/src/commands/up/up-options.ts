@@ -4,6 +4,7 @@ import type { GlobalOptions } from '../../client/endpoint.js';
 export interface StartOptions extends GlobalOptions {
   readonly bind?: string | undefined;
   readonly port?: string;
+  readonly relayPort?: string | undefined;
   readonly gpus?: string;
   readonly split?: boolean | undefined;
   /** Names of the variables that all jobs get. */
@@ -27,5 +28,6 @@ export interface UpOptions extends StartOptions {
 export interface JoinOptions extends StartOptions {
   readonly token?: string;
   readonly tokenFile?: string;
+  readonly via?: string | undefined;
   readonly name?: string | undefined;
 }

@@ -11,6 +11,7 @@ import { ExitError, exitCodes } from '../../errors.js';
 import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { withNodeSettings } from './node-settings.js';
+import { parseRelayOptions } from './relay-options.js';
 import { prepareFirstStart, recallStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkStart, checkValues, parsePort } from './up-checks.js';
@@ -53,6 +54,7 @@ function parseNodeCount({ nodes = '1' }: UpOptions): number {
 const listWantedPorts = (options: UpOptions): WantedPort[] => [
   { option: '--port', text: options.port, count: parseNodeCount(options) },
   { option: '--nats-port', text: options.natsPort, count: 1 },
+  { option: '--relay-port', text: options.relayPort, count: 1 },
 ];
 
 function serveNodes(context: Context<UpOptions>, home: string, count: number): Promise<void> {
@@ -65,6 +67,7 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
       bind: options.bind,
       port: parsePort(options.port, '--port'),
       natsPort: parsePort(options.natsPort, '--nats-port'),
+      ...parseRelayOptions(options),
       natsUrl: env['DAS_NATS_URL'] || undefined,
       databaseUrl: env['DAS_DATABASE_URL'] || undefined,
       token: env['DAS_TOKEN'] || undefined,
@@ -93,14 +96,15 @@ export async function joinCluster(given: Context<JoinOptions>, address: string):
     });
   }
   const natsUrl = parseNatsUrl(address);
-  await checkStart(home, options.bind, [{ option: '--port', text: options.port, count: 1 }]);
+  const relay = parseRelayOptions(options);
+  await checkStart(home, options.bind, listWantedPorts(options));
   await prepareFirstStart(context, 'join', home);
   const { hostname: urlHost, port } = new URL(natsUrl);
   const host = urlHost.replace(/^\[(.*)\]$/, '$1');
   const name = options.name ?? createDefaultName();
   // Other nodes must be able to connect to the gossip port of this node. So without `--bind`, gossip uses an external address. This is
   // safe, because gossip is encrypted. REST uses a loopback address in this case.
-  const needsAddress = options.bind === undefined && io.env['DAS_GOSSIP_NETWORK'] !== 'bus';
+  const needsAddress = options.bind === undefined && !relay.via && io.env['DAS_GOSSIP_NETWORK'] !== 'bus';
   const gossipBind = needsAddress ? await findLocalAddress(host, Number(port)) : undefined;
   await serve({ ...context, options: { ...options, name } }, 'join', (signal) =>
     startCluster({
@@ -109,6 +113,7 @@ export async function joinCluster(given: Context<JoinOptions>, address: string):
       bind: options.bind,
       port: parsePort(options.port, '--port'),
       gossipBind,
+      ...relay,
       natsUrl,
       databaseUrl: io.env['DAS_DATABASE_URL'] || 'none',
       token,
@@ -139,7 +144,7 @@ async function serve(
     // A command that only needed a cluster must not change the settings of later starts.
     if ('stopWhenIdle' in context.options) await stopWhenIdle(context, cluster, abort);
     else await saveStart(context, command, home);
-    const line = formatJoinCommand(context.options.bind, nats?.port, token);
+    const line = formatJoinCommand(context.options, nats?.port, token);
     await printCluster(
       context,
       { home, tokenFile, nodes: nodes.map(({ name, rest }) => ({ name, rest })), join: line },

@@ -1,0 +1,82 @@
+import { type Socket, connect } from 'node:net';
+import { type Clock, formatAddress } from '@das/kernel';
+import type { Route } from '../core/routes.js';
+import { type Address, type Target, type Uplink, relayLimits, toAddress } from './uplink.js';
+
+/** The servers to which a relay without neighbours connects. */
+export interface Servers {
+  /** Returns the URLs of the servers of the broker, the nearest first. */
+  listBrokerUrls(): readonly string[];
+  /** Returns the base URL of the REST API. Undefined while no node is ready. */
+  getApiUrl(): string | undefined;
+}
+
+const defaultPorts: Readonly<Record<string, number>> = { 'mqtt:': 1883, 'mqtts:': 8883 };
+const natsPort = 4222;
+
+/** The uplink of a relay without neighbours. After a failed connection it has no route, until a server of the broker accepts one. */
+export class BrokerLink implements Uplink {
+  route: Route | null = null;
+  /** Each failed connection selects the next server. */
+  #failures = 0;
+  #isProbing = false;
+  readonly #opening = new Set<Socket>();
+
+  constructor(
+    private readonly servers: Servers,
+    private readonly clock: Clock,
+    private readonly onChange: () => void,
+  ) {}
+
+  check(): void {
+    if (this.route || this.#isProbing) return;
+    this.#isProbing = true;
+    void this.open('bus')
+      .then((socket) => socket.destroy())
+      .catch(() => undefined)
+      .finally(() => (this.#isProbing = false));
+  }
+
+  async open(target: Target): Promise<Socket> {
+    if (target === 'api') return this.#connect(toAddress(this.servers.getApiUrl() ?? ''));
+    const failures = this.#failures;
+    try {
+      const socket = await this.#connect(this.#broker);
+      this.route = [];
+      return socket;
+    } catch (error) {
+      this.#failures = failures + 1;
+      this.route = null;
+      throw error;
+    } finally {
+      this.onChange();
+    }
+  }
+
+  describe(): string {
+    return `${formatAddress(this.#broker.host, this.#broker.port)}: the broker accepts no connection`;
+  }
+
+  close(): void {
+    for (const socket of this.#opening) socket.destroy();
+  }
+
+  get #broker(): Address {
+    const urls = this.servers.listBrokerUrls();
+    const url = urls[this.#failures % urls.length] ?? '';
+    return toAddress(url, defaultPorts[new URL(url).protocol] ?? natsPort);
+  }
+
+  #connect(address: Address): Promise<Socket> {
+    const socket = connect(address);
+    this.#opening.add(socket);
+    const cancel = this.clock.callAfter(relayLimits.openMs, () => socket.destroy());
+    return new Promise<Socket>((resolve, reject) => {
+      socket.on('connect', () => resolve(socket)).on('error', reject);
+      socket.on('close', () => reject(new Error('the server did not accept the connection')));
+    }).finally(() => {
+      cancel();
+      this.#opening.delete(socket);
+    });
+  }
+}

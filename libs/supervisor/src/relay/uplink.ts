@@ -1,0 +1,45 @@
+import type { Socket } from 'node:net';
+import type { Offer, Route } from '../core/routes.js';
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The far end of a tunnel: the broker, or the REST API of the node whose relay connects to the broker. */
+export type Target = 'bus' | 'api';
+
+/** The next step from a relay towards the broker: a neighbour, or the broker itself. */
+export interface Uplink extends Offer {
+  /** Checks the connection, and opens it again if necessary. The relay calls it every {@link relayLimits.beatMs}. */
+  check(): void;
+  /** Opens a tunnel. `via`: the relays that the tunnel has passed. Rejects if the tunnel is refused or the time is over. */
+  open(target: Target, via: Route): Promise<Socket>;
+  /** Returns the address, and the reason why the relay has no route through it. */
+  describe(): string;
+  close(): void;
+}
+
+export const relayLimits = {
+  /** Interval at which a relay repeats its route and checks its uplinks (ms). */
+  beatMs: 500,
+  /** A neighbour is lost after this many whole intervals without a line. Counting them keeps a pause of this process from losing it. */
+  silentBeats: 3,
+  /** Time for which changes of the route are collected before it is sent (ms). */
+  gatherMs: 50,
+  /** Time in which a tunnel must open, or a request must arrive (ms). */
+  openMs: 5_000,
+  /** Time for which other neighbours are preferred to one that failed to open a tunnel (ms). */
+  avoidMs: 5_000,
+  /** Maximum size of a line, and of the headers of a request or a response (bytes). The longest route has 2,145 bytes. */
+  lineBytes: 4_096,
+  /** Maximum number of bytes that a neighbour may send about its route in one interval. */
+  beatBytes: 64 * 1_024,
+  tunnels: 4_096,
+} as const;
+
+/** Returns the host and the port of a URL. */
+export function toAddress(url: string, defaultPort = 80): Address {
+  const { hostname, port } = new URL(url);
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || defaultPort) };
+}
