@@ -16,7 +16,7 @@ import {
 import { changeableOptionsSchema, jobOptionsSchema, venvSchema } from './job-options.js';
 import { listOptionFields } from './values/option.js';
 import { languages } from './values/language.js';
-import { nodeIdentity } from './execution.js';
+import { nodeIdentity } from './values/node-identity.js';
 import { fileItemSchema } from './objects.js';
 import { limits } from './values/limits.js';
 import { placementSchema } from './values/placement.js';

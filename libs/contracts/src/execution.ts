@@ -16,8 +16,7 @@ import { venvSchema } from './job-options.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
-import { nodeLimitsSchema } from './values/node-limits.js';
-import { labelsSchema } from './values/placement.js';
+import { nodeIdentity } from './values/node-identity.js';
 import { defineAnnouncement, defineNodeOperation } from './operation.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
 import { type commitPart, leaderRefSchema, attemptRefSchema } from './store/index.js';
@@ -205,17 +204,6 @@ export const nodeAttemptSchema = attemptRefSchema.extend({
   slot: count('number of the slot; omitted for a queued attempt').optional(),
 });
 export type NodeAttempt = z.infer<typeof nodeAttemptSchema>;
-
-/** Properties of a node that stay the same after a restart. Nodes with an earlier version of this software omit them. */
-export const nodeIdentity = {
-  id: z.uuid().optional().describe('ID of the node, created at its first start'),
-  labels: labelsSchema.optional(),
-  limits: nodeLimitsSchema.optional(),
-  cores: count('number of processor cores of the machine').optional(),
-  workerMemoryBytes: z.number().optional().describe('memory for all workers of the node together (bytes)'),
-  gpus: count('number of GPUs that the node gives to workers').optional(),
-  drained: z.boolean().optional().describe('an operator has drained the node, so it only runs commands that name it'),
-};
 
 /**
  * Drains a node, or allows new work on it again. A drained node finishes its running attempts and returns the queued ones. It stays drained

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { nodeIdentity } from './execution.js';
+import { nodeIdentity } from './values/node-identity.js';
 import { pendingOutputSchema } from './values/pending-output.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
 import { machineLoadSchema } from './values/machine-load.js';
