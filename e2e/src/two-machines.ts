@@ -12,7 +12,8 @@ export const ip = (...args: string[]): void => void execFileSync('ip', args, { s
 export const canLayCables = process.getuid?.() === 0;
 if (!canLayCables) process.stdout.write('the tests with two machines are skipped: network namespaces require root\n');
 
-interface Command {
+/** A command that runs on a simulated machine. */
+export interface Command {
   readonly child: ChildProcess;
   readonly out: () => string;
   readonly ended: Promise<number | null>;
@@ -68,18 +69,23 @@ export class TwoMachines {
       env: { ...process.env, DAS_HOME: join(this.folder, home), DAS_SLOTS: '1' },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    let text = '';
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (text += String(chunk)));
-    const ended = new Promise<number | null>((done) => child.once('close', done));
     this.#started.push(child);
-    const running = { child, out: () => text };
-    return { ...running, ended, printed: (pattern) => waitForOutput(running, join(this.folder, home), pattern) };
+    return watchCommand(child, join(this.folder, home));
   }
 
   #address(space: string, address: string): void {
     ip('-n', space, 'addr', 'add', `${address}/24`, 'dev', 'eth0');
     ip('-n', space, 'link', 'set', 'eth0', 'up');
   }
+}
+
+/** Collects the output of a command. `home` contains the logs that explain a failure. */
+export function watchCommand(child: ChildProcess, home: string): Command {
+  let text = '';
+  for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => (text += String(chunk)));
+  const ended = new Promise<number | null>((done) => child.once('close', done));
+  const running = { child, out: () => text };
+  return { ...running, ended, printed: (pattern) => waitForOutput(running, home, pattern) };
 }
 
 async function waitForOutput(
