@@ -51,7 +51,6 @@ services:
       DAS_TOKEN: "'${DAS_TOKEN}'"
     volumes:
       - ./infra/nats.conf:/etc/nats/das.conf:ro
-      - bus:/data
     restart: unless-stopped
     healthcheck:
       test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
@@ -101,5 +100,4 @@ volumes:
   node-1:
   node-2:
   node-3:
-  bus:
   db:

@@ -46,7 +46,7 @@ async function cleanInOrder() {
 async function start() {
   const home = await mkdtemp(join(tmpdir(), 'das-recovery-'));
   cleanUp.push(() => rm(home, { recursive: true, force: true }));
-  const nats = await startNatsServer({ dir: join(home, 'nats'), jetstream: true });
+  const nats = await startNatsServer({ dir: join(home, 'nats') });
   cleanUp.push(() => nats.stop());
   const postgres = await startPostgres({ dir: join(home, 'postgres') });
   cleanUp.push(() => postgres.stop());

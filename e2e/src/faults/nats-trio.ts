@@ -12,7 +12,7 @@ interface ServerPorts {
   readonly monitor: number;
 }
 
-/** A NATS cluster with three servers and JetStream. Each server can be killed and restarted. */
+/** A NATS cluster with three servers. Each server can be killed and restarted. */
 export class NatsTrio {
   readonly token = 'trio-'.padEnd(32, 'x');
   readonly #running = new Map<string, ChildProcess>();
@@ -30,11 +30,11 @@ export class NatsTrio {
     const trio = new NatsTrio(folder, binary, await Promise.all(['one', 'two', 'three'].map(choosePorts)));
     try {
       await Promise.all(trio.names.map((name) => trio.restart(name)));
-      await until('the servers agree on a leader of their streams', async () =>
-        (await trio.#query<{ meta_cluster?: { leader?: string } }>('one', 'jsz')).meta_cluster?.leader
-          ? true
-          : undefined,
-      );
+      for (const name of trio.names)
+        await until(`${name} is connected to the other servers`, async () => {
+          const { routes } = await trio.#query<{ routes: { remote_id: string }[] }>(name, 'routez');
+          return new Set(routes.map((route) => route.remote_id)).size === trio.names.length - 1;
+        });
       return trio;
     } catch (thrown) {
       await trio.stop();
@@ -68,7 +68,7 @@ export class NatsTrio {
     this.#running.delete(name);
   }
 
-  /** Starts a server. Resolves when the server is healthy and its copies of the streams are complete. */
+  /** Starts a server. Resolves when the server is healthy. */
   async restart(name: string): Promise<void> {
     const file = join(this.folder, `${name}.conf`);
     await writeFile(file, this.#config(this.servers.find((server) => server.name === name)!), { mode: 0o600 });
@@ -101,7 +101,6 @@ export class NatsTrio {
       `http: 127.0.0.1:${monitor}`,
       'max_payload: 2MB',
       `authorization { token: ${JSON.stringify(this.token)} }`,
-      `jetstream { store_dir: ${JSON.stringify(join(this.folder, name))} }`,
       `cluster { name: trio, listen: 127.0.0.1:${route}, routes: ${JSON.stringify(routes)} }`,
       `log_file: ${JSON.stringify(join(this.folder, `${name}.log`))}`,
       '',

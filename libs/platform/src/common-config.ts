@@ -24,16 +24,15 @@ export const commonConfig = z.object({
     .string()
     .default('.das')
     .describe('Data directory of the node: scratch space, logs, and the servers that it starts.'),
-  DAS_TRANSPORT: z.enum(['nats']).default('nats').describe('Message bus between services.'),
   DAS_NATS_URL: natsUrls
     .default('nats://127.0.0.1:4222')
     .describe(
-      'URL of the NATS server, or URLs of several servers of one cluster, separated by commas, the nearest first. Events and logs require JetStream; with three or more servers, they have three replicas. tls:// requires TLS.',
+      'URL of the NATS server, or URLs of several servers of one cluster, separated by commas, the nearest first. tls:// requires TLS.',
     ),
   DAS_NATS_FALLBACK_URL: natsUrls
     .optional()
     .describe(
-      'Further URLs of the same NATS cluster, which are tried after DAS_NATS_URL. They do not change the number of replicas. `das up` and `das join` set it to the servers that NATS has announced.',
+      'Further URLs of the same NATS cluster, which are tried after DAS_NATS_URL. `das up` and `das join` set it to the servers that NATS has announced.',
     ),
   DAS_NATS_CA: textSetting(
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',

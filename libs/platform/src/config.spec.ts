@@ -55,7 +55,6 @@ describe('loadCommonConfig', () => {
     expect(loadCommonConfig({ DAS_NODE: 'node-1' })).toMatchObject({
       DAS_NODE: 'node-1',
       DAS_HOME: '.das',
-      DAS_TRANSPORT: 'nats',
       DAS_NATS_URL: 'nats://127.0.0.1:4222',
       DAS_LOG_LEVEL: 'info',
       DAS_BIND: '127.0.0.1',
@@ -72,7 +71,6 @@ describe('loadCommonConfig', () => {
     [{ DAS_NATS_FALLBACK_URL: 'nats://user:hush@x' }, 'DAS_NATS_FALLBACK_URL'],
     [{ DAS_LOG_LEVEL: 'loud' }, 'DAS_LOG_LEVEL'],
     [{ DAS_HEALTH_PORT: '70000' }, 'DAS_HEALTH_PORT'],
-    [{ DAS_TRANSPORT: 'pigeon' }, 'DAS_TRANSPORT'],
   ])('rejects %j', (env, variable) => {
     expect(collectFaults(() => loadCommonConfig({ DAS_NODE: 'n', ...env })).map((fault) => fault.variable)).toEqual([
       variable,

@@ -9,7 +9,6 @@ import { type HomeRecord, readHomeRecord } from './home/home-record.js';
 import { HomeWatch } from './home-watch.js';
 import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
-import { hasJetStream } from './nats/probe.js';
 import { ClusterRelay } from './relay/cluster-relay.js';
 import { ServerReaper } from './server-reaper.js';
 import { startNatsServer } from './nats/nats.js';
@@ -155,14 +154,11 @@ class LocalCluster implements Cluster {
   }
 
   #startWatch(): void {
-    const { nats } = this;
     this.#watch = new HomeWatch({
       home: this.home,
       clock: this.#clock,
       note: this.#note,
-      nats: this.options.revive === false ? undefined : nats,
       saveState: () => (this.#stateFile.isSaved ? Promise.resolve() : this.#save()),
-      probeJetStream: () => hasJetStream(this.natsUrl, this.token, this.#clock),
     });
     this.#watch.start();
   }
@@ -203,7 +199,7 @@ class LocalCluster implements Cluster {
     const dir = await this.#createFolder('nats');
     const host = this.options.bind ?? '127.0.0.1';
     const port = await chooseNatsPort(this.options, record);
-    const options = { dir, token: this.token, host, jetstream: true, port };
+    const options = { dir, token: this.token, host, port };
     this.nats = new WatchedServer('NATS', await startNatsServer(options), this.#watchOptions);
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
     // supervisor is killed while it starts another one.

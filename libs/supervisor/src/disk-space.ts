@@ -1,7 +1,7 @@
 import { statfs } from 'node:fs/promises';
 import { formatBytes } from '@das/kernel';
 
-/** Free space below which the disk counts as full (bytes). With less space, Postgres and NATS soon fail to write. */
+/** Free space below which the disk counts as full (bytes). With less space, Postgres soon fails to write. */
 const diskFullBytes = 64 * 1024 * 1024;
 /** Free space that a cluster needs to start (bytes). */
 export const diskNeededBytes = 500 * 1024 * 1024;

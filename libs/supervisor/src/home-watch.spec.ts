@@ -15,7 +15,6 @@ describe('HomeWatch', () => {
       clock: new SystemClock(),
       note: () => undefined,
       saveState: () => Promise.resolve(),
-      probeJetStream: () => Promise.resolve(true),
       ...more,
     });
 
@@ -49,14 +48,5 @@ describe('HomeWatch', () => {
     await watch({ logBytesMax: 1000 }).check();
     expect(statSync(join(home, 'nats', 'nats.log')).size).toBe(0);
     expect(statSync(join(home, 'postgres', 'postgres.log')).size).toBe(0);
-  });
-
-  it('restarts NATS after three consecutive checks without a reply from JetStream', async () => {
-    const replies = [false, false, true, false, false, false, true];
-    const restarts: number[] = [];
-    const nats = { pid: 1, restart: async () => void restarts.push(replies.length) };
-    const watched = watch({ nats, probeJetStream: async () => replies.shift() ?? true });
-    for (let check = 0; check < 7; check += 1) await watched.check();
-    expect(restarts).toEqual([1]);
   });
 });

@@ -3,11 +3,8 @@ import { join } from 'node:path';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { checkDiskSpace } from './disk-space.js';
 import { rotateLog } from './log-file.js';
-import type { Server } from './server-watch.js';
 
 const checkIntervalMs = 10_000;
-/** If JetStream does not reply in this number of consecutive checks, NATS is restarted. */
-const silentChecksMax = 3;
 
 export interface HomeWatchOptions {
   readonly home: string;
@@ -16,23 +13,15 @@ export interface HomeWatchOptions {
   readonly note: (message: string) => void;
   /** Writes the state of the cluster again if the last write failed. */
   readonly saveState: () => Promise<void>;
-  /** The NATS server. It is restarted if its JetStream does not reply. Omitted if the cluster must not restart it. */
-  readonly nats?: Pick<Server, 'pid' | 'restart'> | undefined;
-  /** Resolves to true if JetStream replies. */
-  readonly probeJetStream: () => Promise<boolean>;
   /** Maximum size of a log (bytes). @default 16 MiB */
   readonly logBytesMax?: number;
 }
 
-/**
- * Monitors the disk of a running cluster. Limits the size of its logs and reports a full disk. Restarts NATS if a full disk has disabled
- * JetStream.
- */
+/** Monitors the disk of a running cluster. Limits the size of its logs and reports a full disk. */
 export class HomeWatch {
   #stop: Cancel = () => undefined;
   #isChecking = false;
   #notice: string | undefined;
-  #silentChecks = 0;
 
   constructor(private readonly options: HomeWatchOptions) {}
 
@@ -53,7 +42,6 @@ export class HomeWatch {
       for (const log of await findLogs(home)) await rotateLog(log, logBytesMax).catch(() => undefined);
       await this.#checkDisk();
       await this.options.saveState();
-      if (this.#notice === undefined) await this.#checkJetStream();
     } catch (thrown) {
       note(`a check of ${home} failed: ${getErrorMessage(thrown)}`);
     }
@@ -66,20 +54,6 @@ export class HomeWatch {
     if (notice !== undefined && this.#notice === undefined) note(notice);
     if (notice === undefined && this.#notice !== undefined) note(`the disk of ${home} has free space again`);
     this.#notice = notice;
-  }
-
-  /**
-   * Restarts NATS if JetStream does not reply. After a failed write, JetStream can stay disabled until NATS restarts, even if the disk has
-   * space again.
-   */
-  async #checkJetStream(): Promise<void> {
-    const { nats, probeJetStream, note } = this.options;
-    if (nats?.pid === undefined) return;
-    this.#silentChecks = (await probeJetStream()) ? 0 : this.#silentChecks + 1;
-    if (this.#silentChecks < silentChecksMax) return;
-    this.#silentChecks = 0;
-    note('JetStream does not reply; restarting NATS');
-    await nats.restart();
   }
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { guard } from './guard.js';
 
 /**
- * Starts a NATS server with JetStream on a free port before the tests of a file, and removes it after them. The server also stops if the
+ * Starts a NATS server on a free port before the tests of a file, and removes it after them. The server also stops if the
  * test process is killed. Call this function at the top of a `describe` or of the file.
  * Returns a function that returns the server. That function can be called in tests and hooks.
  */
@@ -15,7 +15,7 @@ export function natsServer(): () => NatsServer {
   let release: (() => Promise<void>) | undefined;
   beforeAll(async () => {
     dir = await mkdtemp(join(tmpdir(), 'das-nats-'));
-    server = await startNatsServer({ dir, jetstream: true });
+    server = await startNatsServer({ dir });
     release = guard(server, 'TERM');
   }, 20_000);
   afterAll(async () => {

@@ -90,7 +90,6 @@ export const settingNames: readonly string[] = [
   'DAS_SPOOL_BYTES_MAX',
   'DAS_TOKEN',
   'DAS_TOKEN_FILE',
-  'DAS_TRANSPORT',
   'DAS_TUNNEL_PORT',
   'DAS_URL',
   'DAS_WORKER_FILE_MB',

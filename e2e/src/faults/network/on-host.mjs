@@ -15,7 +15,7 @@ async function postgres() {
 }
 
 async function nats() {
-  const server = await startNatsServer({ dir, host: address, jetstream: true });
+  const server = await startNatsServer({ dir, host: address });
   return { server, signal: 'TERM', url: server.url, token: server.token };
 }
 

@@ -18,7 +18,7 @@ messageBusContract('nats', async () => ({
 describe('connectNats', () => {
   it('connects to a server on an IPv6 address with the URL of the server', async () => {
     const dir = createTestFolder();
-    const six = await startNatsServer({ dir, jetstream: false, host: '::1' });
+    const six = await startNatsServer({ dir, host: '::1' });
     try {
       expect(six.url).toBe(`nats://[::1]:${six.port}`);
       const bus = await connect(six);

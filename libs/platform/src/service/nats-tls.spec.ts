@@ -25,8 +25,8 @@ describe('the connection to NATS', () => {
     const program = findNatsServer(process.env['PATH']);
     const flags = `--tls --tlscert ${file('cert.pem')} --tlskey ${file('key.pem')}`;
     writeFileSync(binary, `#!/bin/sh\nexec ${program} "$@" ${flags}\n`, { mode: 0o755 });
-    plain = await startNatsServer({ dir: file('plain'), jetstream: false });
-    secure = await startNatsServer({ dir: file('secure'), jetstream: false, binary });
+    plain = await startNatsServer({ dir: file('plain') });
+    secure = await startNatsServer({ dir: file('secure'), binary });
   });
   afterAll(async () => {
     await plain?.stop();

@@ -1,4 +1,4 @@
-import { StartError, SystemClock } from '@das/platform/basics';
+import { StartError } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { connect } from '@nats-io/transport-node';
 import { once } from 'node:events';
@@ -8,13 +8,12 @@ import { join } from 'node:path';
 import { identify } from '../process-identity.js';
 import { type NatsServer, startNatsServer } from './nats.js';
 import { findNatsServer } from './binary.js';
-import { hasJetStream } from './probe.js';
 
 describe('startNatsServer', () => {
   let dir: string;
   const started: NatsServer[] = [];
   const start = async (options: Partial<Parameters<typeof startNatsServer>[0]> = {}): Promise<NatsServer> => {
-    const server = await startNatsServer({ dir, jetstream: false, ...options });
+    const server = await startNatsServer({ dir, ...options });
     started.push(server);
     return server;
   };
@@ -28,14 +27,6 @@ describe('startNatsServer', () => {
     const client = await connect({ servers: server.url, token: server.token });
     expect(client.info?.max_payload).toBe(2 * 1024 * 1024);
     await client.close();
-  });
-
-  it('starts a server whose JetStream replies to hasJetStream', async () => {
-    const clock = new SystemClock();
-    const [having, lacking] = [await start({ jetstream: true }), await start()];
-    expect(await hasJetStream(having.url, having.token, clock)).toBe(true);
-    expect(await hasJetStream(lacking.url, lacking.token, clock)).toBe(false);
-    expect(await hasJetStream(having.url, 'wrong', clock)).toBe(false);
   });
 
   it('writes the token to a file that only this user can read, and not to the process list', async () => {
@@ -71,7 +62,7 @@ describe('startNatsServer', () => {
     await once(other, 'listening');
     try {
       for (const taken of [port, (other.address() as AddressInfo).port]) {
-        const failed = startNatsServer({ dir: second, jetstream: false, port: taken });
+        const failed = startNatsServer({ dir: second, port: taken });
         await expect(failed).rejects.toThrow(new RegExp(`port ${taken} is in use`));
       }
     } finally {

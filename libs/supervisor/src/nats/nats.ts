@@ -10,16 +10,12 @@ import { findNatsServer } from './binary.js';
 import { findStablePort, readNatsInfo } from './probe.js';
 
 export interface NatsServerOptions {
-  /**
-   * Folder for the configuration, the log and the JetStream files. It is created if it is missing (mode 0700), and is not deleted when the
-   * server stops.
-   */
+  /** Folder for the configuration and the log. It is created if it is missing (mode 0700), and is not deleted when the server stops. */
   readonly dir: string;
   /** @default a free port */
   readonly port?: number;
   /** Address to listen on. @default 127.0.0.1 */
   readonly host?: string;
-  readonly jetstream: boolean;
   /** Token that clients must send. @default a new random one */
   readonly token?: string;
   /** Path of the program. @default `nats-server` on PATH */
@@ -36,11 +32,6 @@ const startMaxMs = 10_000;
 /** Maximum time for a server to exit after SIGTERM (ms). After that, it is killed. */
 const stopMaxMs = 5_000;
 const probeEveryMs = 20;
-/**
- * Maximum size of the JetStream storage (bytes). Without this setting, the server would use a share of the free disk space as the maximum.
- * It would then reject streams that are configured for more.
- */
-const storeBytesMax = 8 * 1024 ** 3;
 /** Number of free ports to try. The first tries can fail, because another program can take a free port before the server uses it. */
 const portTriesMax = 5;
 
@@ -156,7 +147,7 @@ function toStartError(output: string, port: number, dir: string): StartError {
 }
 
 /** Returns the text of the configuration file. Strings are written as JSON, which the NATS format accepts. */
-function formatConfig({ dir, host, port, jetstream, token }: Settings, name: string): string {
+function formatConfig({ dir, host, port, token }: Settings, name: string): string {
   const text = JSON.stringify;
   return [
     `server_name: ${text(name)}`,
@@ -167,9 +158,6 @@ function formatConfig({ dir, host, port, jetstream, token }: Settings, name: str
     'ping_interval: "5s"',
     `authorization { token: ${text(token)} }`,
     `log_file: ${text(join(dir, 'nats.log'))}`,
-    ...(jetstream
-      ? [`jetstream { store_dir: ${text(join(dir, 'jetstream'))}, max_file_store: ${storeBytesMax} }`]
-      : []),
     '',
   ].join('\n');
 }

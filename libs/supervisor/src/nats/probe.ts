@@ -1,5 +1,5 @@
 import type { Clock } from '@das/kernel';
-import { createId, createRandomKey } from '@das/platform/basics';
+import { createRandomKey } from '@das/platform/basics';
 import { connect, createServer } from 'node:net';
 
 /** The INFO message that a NATS server sends to every new connection. The type contains only the fields that are used here. */
@@ -11,48 +11,29 @@ export interface NatsInfo {
 
 /** Maximum time to wait for the INFO message of a server (ms). */
 const infoTimeoutMs = 1_000;
-/** Maximum time to wait for a reply from JetStream (ms). A slow disk can delay the reply. */
-const jetStreamReplyMaxMs = 5_000;
 const infoBytesMax = 64 * 1024;
 
 /**
  * Returns the INFO message of the NATS server at this address. Returns undefined if no server accepts the connection or replies in time.
  * Returns `{}` if the server is not a NATS server.
  */
-export const readNatsInfo = (host: string, port: number, clock: Clock): Promise<NatsInfo | undefined> =>
-  readReply({ host, port }, clock, infoTimeoutMs, (text) => {
-    if (text.includes('\r\n')) return parseInfo(text);
-    return text.length > infoBytesMax ? {} : undefined;
-  });
-
-/**
- * Connects to a server and sends `request`. Resolves to the first value that `parse` finds in the received text. Resolves to undefined if
- * the connection fails or the time is over.
- */
-function readReply<T>(
-  address: { readonly host: string; readonly port: number },
-  clock: Clock,
-  maxMs: number,
-  parse: (text: string) => T | undefined,
-  request = '',
-): Promise<T | undefined> {
+export function readNatsInfo(host: string, port: number, clock: Clock): Promise<NatsInfo | undefined> {
   return new Promise((resolve) => {
-    const socket = connect(address);
+    const socket = connect({ host, port });
     let text = '';
-    const end = (reply?: T): void => {
+    const end = (reply?: NatsInfo): void => {
       cancel();
       socket.destroy();
       resolve(reply);
     };
-    const cancel = clock.callAfter(maxMs, end);
+    const cancel = clock.callAfter(infoTimeoutMs, end);
     socket.on('error', () => end());
     socket.on('close', () => end());
     socket.on('data', (data) => {
       text += data.toString();
-      const reply = parse(text);
-      if (reply !== undefined) end(reply);
+      if (text.includes('\r\n')) end(parseInfo(text));
+      else if (text.length > infoBytesMax) end({});
     });
-    socket.write(request);
   });
 }
 
@@ -64,18 +45,6 @@ function parseInfo(text: string): NatsInfo {
   } catch {
     return {};
   }
-}
-
-/** Resolves to true if the JetStream API of a server replies. A server without JetStream does not reply. */
-export async function hasJetStream(url: string, token: string, clock: Clock): Promise<boolean> {
-  const { hostname, port } = new URL(url);
-  const address = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) };
-  const options = { verbose: false, pedantic: false, auth_token: token, headers: true, no_responders: true };
-  const inbox = `_INBOX.${createId()}`;
-  const request = `CONNECT ${JSON.stringify(options)}\r\nSUB ${inbox} 1\r\nPUB $JS.API.INFO ${inbox} 0\r\n\r\n`;
-  // MSG is the reply. HMSG is a status message, which means that no service is subscribed to the subject.
-  const parse = (text: string): string | undefined => /^(?:MSG|HMSG|-ERR)(?= )/m.exec(text)?.[0];
-  return (await readReply(address, clock, jetStreamReplyMaxMs, parse, request)) === 'MSG';
 }
 
 /**
