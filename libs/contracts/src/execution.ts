@@ -19,7 +19,9 @@ import { machineLoadSchema } from './values/machine-load.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { defineAnnouncement, defineNodeOperation } from './operation.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
-import { type commitPart, leaderRefSchema, attemptRefSchema } from './store/index.js';
+import { attemptRefSchema } from './store/attempt.js';
+import { leaderRefSchema } from './store/leader.js';
+import type { commitPart } from './store/outputs.js';
 
 const inlineSchema = z.string().max(limits.inlineCharsMax);
 
