@@ -24,6 +24,7 @@ x-node-environment: &node-environment
   DAS_NATS_URL: nats://bus:4222
   DAS_DATABASE_URL: postgres://das:${DAS_POSTGRES_PASSWORD:?set DAS_POSTGRES_PASSWORD, for example to the output of "openssl rand -hex 32"}@db:5432/das
   OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: http://jaeger:4318/v1/traces
+  DAS_JAEGER_URL: http://127.0.0.1:16686
   DAS_METRICS_PORT: 9464
 
 services:

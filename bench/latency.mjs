@@ -33,6 +33,7 @@ const receiver = await receiveSpans();
 const env = {
   OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url,
   OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
+  DAS_TRACE_DETAILS: 'true',
   OTEL_BSP_SCHEDULE_DELAY: '500',
 };
 const requests = [];
@@ -51,12 +52,13 @@ try {
   await receiver.close();
 }
 
-const submissions = receiver.spans.filter(({ name }) => name === 'job.submit');
+// The services create several traces for a job, so the spans are selected by their time. The trace of the job itself is omitted, because
+// it measures the same steps less exactly.
+const jobTraces = new Set(receiver.spans.filter(({ name }) => name.startsWith('job ')).map(({ traceId }) => traceId));
+const details = receiver.spans.filter(({ traceId }) => !jobTraces.has(traceId));
 const measured = requests.flatMap((request) => {
-  const submission = submissions.find(({ from }) => from >= request.from - 1 && from <= request.to);
   const edges = findEdges(
-    // Omits the spans of the service `jobs`, because the spans of the other services measure the same steps more exactly.
-    receiver.spans.filter(({ traceId, service }) => traceId === submission?.traceId && service !== 'jobs'),
+    details.filter(({ from }) => from >= request.from && from <= request.to),
     request,
   );
   return edges === undefined ? [] : [edges];

@@ -24,13 +24,10 @@ export async function receiveSpans() {
   return { url: `http://127.0.0.1:${port}`, spans, close };
 }
 
-const findService = ({ attributes }) => attributes.find(({ key }) => key === 'service.name')?.value.stringValue;
-
 const readSpans = (text) =>
-  JSON.parse(text).resourceSpans.flatMap(({ resource, scopeSpans }) =>
+  JSON.parse(text).resourceSpans.flatMap(({ scopeSpans }) =>
     scopeSpans.flatMap(({ spans }) =>
       spans.map(({ name, traceId, startTimeUnixNano, endTimeUnixNano }) => ({
-        service: findService(resource),
         name,
         traceId,
         from: Number(startTimeUnixNano) / 1e6,

@@ -7,8 +7,11 @@ export interface Span {
   readonly spanId: string;
   readonly parentSpanId?: string;
   readonly service: string;
+  /** The node in the resource of the span. */
+  readonly node: string;
   readonly attributes: Readonly<Record<string, string>>;
-  readonly links?: readonly { readonly spanId: string }[];
+  readonly links?: readonly { readonly traceId: string; readonly spanId: string }[];
+  readonly events?: readonly unknown[];
   /** The code 2 means an error. */
   readonly status?: { readonly code?: number; readonly message?: string };
   readonly startTimeUnixNano: string;
@@ -23,7 +26,9 @@ interface Export {
   readonly resourceSpans: ReadonlyArray<{
     readonly resource: { readonly attributes: readonly Attribute[] };
     readonly scopeSpans: ReadonlyArray<{
-      readonly spans: ReadonlyArray<Omit<Span, 'service' | 'attributes'> & { attributes?: readonly Attribute[] }>;
+      readonly spans: ReadonlyArray<
+        Omit<Span, 'service' | 'node' | 'attributes'> & { attributes?: readonly Attribute[] }
+      >;
     }>;
   }>;
 }
@@ -67,7 +72,7 @@ export class OtlpReceiver {
       for (const { spans } of scopeSpans) {
         for (const { attributes, ...span } of spans) {
           const service = from['service.name'] ?? '';
-          this.spans.push({ ...span, attributes: flat(attributes), service });
+          this.spans.push({ ...span, attributes: flat(attributes), service, node: from['das.node'] ?? '' });
         }
       }
     }

@@ -166,6 +166,11 @@ export const jobViewSchema = z.object({
     .optional()
     .describe('how the input was read, such as `rows of towns.csv (id, name)`; only in the response to a submission'),
   openParts: z.number(),
+  traceId: z.string().optional().describe('ID of the OpenTelemetry trace, which is sent when the job has ended'),
+  traceUrl: z
+    .string()
+    .optional()
+    .describe('address of the trace in Jaeger, if DAS_JAEGER_URL is set; omitted in lists'),
   running: z.array(runningItemSchema).optional().describe('the oldest running items, oldest first; omitted in lists'),
   waiting: waitingSchema.optional(),
   options: changeableOptionsSchema.optional().describe('options that `jobs.set` can change; omitted once it cannot'),

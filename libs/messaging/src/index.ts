@@ -12,7 +12,7 @@ export { MemoryHub } from './memory/hub.js';
 export { MemoryBus } from './memory/bus.js';
 export { MemoryEventLog } from './memory/event-log.js';
 export { type BusIdentity, TypedServiceBus, callTimeoutMs, callTryMs } from './typed/typed-service-bus.js';
-export { continueTrace, getTraceparent, recordFailure, toRemoteContext } from './typed/tracing.js';
+export { continueTrace, getTraceparent, runInSpan, toLinkedContext, toRemoteContext } from './typed/tracing.js';
 export { errorHeader, parseProblem, toProblem, toFault } from './rpc.js';
 export { HandlesRequest, HandlesAnnouncement, RequestPattern } from './nest/decorators.js';
 export { BusStrategy } from './nest/bus-strategy.js';

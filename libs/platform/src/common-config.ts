@@ -58,6 +58,10 @@ export const commonConfig = z.object({
     .enum(['debug', 'info', 'warn', 'error'])
     .default('info')
     .describe('Lowest level of log lines to write.'),
+  DAS_TRACE_DETAILS: z
+    .enum(['true', 'false'])
+    .default('false')
+    .describe('Whether requests between services are traced too. Their traces have links to the trace of the job.'),
   DAS_HEALTH_PORT: optionalIntegerSetting(
     { min: 0, max: 65_535 },
     'Port for GET /health/live and /health/ready of this service. 0 selects a free port. Default: no port.',

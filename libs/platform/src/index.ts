@@ -6,15 +6,10 @@ export { readNatsOptions } from './service/connect.js';
 export { NestLogger } from './service/nest-logger.js';
 export { isExported, loadSdk } from './telemetry/exporters.js';
 export type { Export, SpanExport } from './telemetry/sdk.js';
+export { type Tracing, getTraceparent, startTracing } from './telemetry/tracing.js';
+export { type SpanOptions, beginJobTrace, withSpan } from './telemetry/spans.js';
 export {
-  type SpanOptions,
-  type Tracing,
-  getTraceparent,
-  startTracing,
-  withParentSpan,
-  withSpan,
-} from './telemetry/tracing.js';
-export {
+  findTraceId,
   toAttemptSpanId,
   createAttemptTraceparent,
   isTracedRange,

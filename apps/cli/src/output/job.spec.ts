@@ -33,6 +33,13 @@ describe('das job', () => {
     }
   });
 
+  it('prints the address of the trace, or else its ID', () => {
+    expect(formatJob({ ...job, traceId: 'ab' })).toContain('trace       ab');
+    expect(formatJob({ ...job, traceId: 'ab', traceUrl: 'http://j/trace/ab' })).toContain(
+      'trace       http://j/trace/ab',
+    );
+  });
+
   it('prints the virtual environment', () =>
     expect(formatJob({ ...job, venv: '/srv/green' })).toContain('venv        /srv/green'));
 });

@@ -104,6 +104,7 @@ export function formatJob(job: JobView): string {
     ['deadline', job.finishedAt === undefined ? job.deadlineAt : undefined],
     ['finished', job.finishedAt],
     ['duration', job.wallMs === undefined ? undefined : formatDuration(job.wallMs)],
+    ['trace', job.traceUrl ?? job.traceId],
   ];
   const lines = rows.flatMap(([name, value]) => (value === undefined ? [] : [`${name.padEnd(11)} ${value}`]));
   const failed = job.failure ? ['failure', ...formatFailure(job.failure)] : [];

@@ -90,6 +90,11 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
                 , continues <a href={`#/jobs/${job.retryOf}`}>{job.retryOf}</a>
               </>
             )}
+            {job.traceUrl !== undefined && hasEnded(job) && (
+              <>
+                , <a href={job.traceUrl}>trace in Jaeger</a>
+              </>
+            )}
           </span>
         </div>
         <p>{describeJob(job, row, report, now).join(' ')}</p>

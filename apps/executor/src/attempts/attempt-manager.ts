@@ -32,7 +32,7 @@ import {
   toNodeAttempt,
 } from '@das/execution';
 import { getErrorMessage } from '@das/kernel';
-import { type ServiceContext, createAttemptTraceparent, withParentSpan } from '@das/platform';
+import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/platform';
 import type { WorkingAttempt } from '../running/running-items.js';
 import { AttemptRun } from './attempt-run.js';
 import type { AttemptContext } from './attempt-context.js';
@@ -199,7 +199,8 @@ export class ExecutorShell {
     const run = this.#runs.get(attempt.key);
     if (run === undefined) return;
     const traceparent = createAttemptTraceparent(run.spec.traceparent, attempt.assignment);
-    const running = withParentSpan(traceparent, () => this.#runAttempt(attempt, run));
+    const attributes = { 'das.job': run.spec.job, 'das.part': attempt.assignment.part };
+    const running = withSpan('executor.attempt', { traceparent, attributes }, () => this.#runAttempt(attempt, run));
     this.#busy.add(running);
     void running.finally(() => this.#busy.delete(running));
   }

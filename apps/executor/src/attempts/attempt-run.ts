@@ -10,7 +10,6 @@ import {
 } from '@das/workers';
 import type { Commit } from '@das/execution';
 import { drainEventLoop } from '@das/sandbox';
-import { getTraceparent } from '@das/messaging';
 import { createAttemptTraceparent, withSpan } from '@das/platform';
 import { AttemptLogs } from './attempt-logs.js';
 import type { AttemptContext } from './attempt-context.js';
@@ -295,7 +294,7 @@ export class AttemptRun {
       store: this.context.store,
       signal: this.#input.signal,
       pages: watchFirstPage(this.#files?.read ?? pages, (isRead) => this.#attempt.enter(isRead ? 'run' : 'fetch')),
-      traceparent: getTraceparent() ?? createAttemptTraceparent(this.spec.traceparent, this.assignment),
+      traceparent: createAttemptTraceparent(this.spec.traceparent, this.assignment),
       stdin: stdin === undefined ? undefined : createObjectPages(this.context.objects.read(stdin)),
     });
     const cancel = this.#stopper.watchRun(worker);

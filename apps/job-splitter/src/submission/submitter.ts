@@ -14,8 +14,8 @@ import {
 import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { JobId, NodeId, Clock } from '@das/kernel';
 import { ObjectClient, createObjectNotFoundFault } from '@das/objects';
-import { withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
-import { getTraceparent, type ServiceBus } from '@das/messaging';
+import { beginJobTrace, withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
+import type { ServiceBus } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
 import { createJobName } from './command.js';
 import { explainConcurrency } from './check-options.js';
@@ -82,7 +82,8 @@ export class Submitter {
    * can submit the job again.
    */
   submit(value: unknown, options: SubmitOptions): Promise<JobRecord> {
-    const traceparent = traceparentPattern.test(options.traceparent ?? '') ? options.traceparent : undefined;
+    const client = traceparentPattern.test(options.traceparent ?? '') ? options.traceparent : undefined;
+    const traceparent = beginJobTrace(options.job, client);
     const span = { traceparent, attributes: { 'das.job': options.job } };
     return withSpan('job.submit', span, async () => {
       const submission = parseSubmission(value, options.archive !== undefined);
@@ -90,11 +91,7 @@ export class Submitter {
       await this.nodes.checkLimits(submission);
       await this.nodes.checkFolders(submission);
       await this.checkObjects(listObjects(submission));
-      const record = await this.accept(
-        submission,
-        { ...options, traceparent: getTraceparent() ?? traceparent },
-        skipped,
-      );
+      const record = await this.accept(submission, { ...options, traceparent }, skipped);
       if (record.spec.job === options.job) this.metrics.count('das_jobs_submitted_total');
       return record;
     });

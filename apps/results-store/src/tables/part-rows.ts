@@ -61,7 +61,8 @@ export function openPart(row: OpenPartEntity): StoredPart {
 }
 
 export function toEndedPart(row: PartEntity): StoredPart {
-  const failure = row.failure === '' ? {} : { failure: JSON.parse(row.failure) as Failure };
+  const stored = row.failure === '' ? undefined : (JSON.parse(row.failure) as Failure | Failure[]);
+  const failure = Array.isArray(stored) ? { failures: stored } : stored && { failure: stored };
   const state = decodeCode(endedPartStates, row.state);
   const fatal = row.fatal ? { fatal: true } : {};
   const { slot, queued_ms, start_ms, fetch_ms, busy_ms: busyMs } = row;
@@ -146,7 +147,7 @@ export const toEndedPartJson = (key: PartKey, part: StoredPart) => ({
   s: encodeEndedState(part.state),
   b: part.busyMs ?? 0,
   z: part.fatal ?? false,
-  w: part.failure ? JSON.stringify(part.failure) : '',
+  w: JSON.stringify(part.failure ?? part.failures) ?? '',
   ...toTimingJson(part.timing),
   ...toAttemptsJson(part.attempts),
 });

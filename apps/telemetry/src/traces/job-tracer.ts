@@ -1,5 +1,5 @@
-import { type JobRecord, getJob, listParts } from '@das/contracts';
-import { type JobId, type NodeId, getErrorMessage } from '@das/kernel';
+import { getJob, listParts } from '@das/contracts';
+import { type JobId, type NodeId, type PartId, getErrorMessage } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import {
   BUS,
@@ -8,13 +8,15 @@ import {
   LOGGER,
   type Logger,
   NODE_ID,
-  toAttemptSpanId,
   isExported,
   isTracedRange,
+  toAttemptSpanId,
   toJobSpanId,
+  findTraceId,
 } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { JobTracePlan, type PlannedSpan } from '../core/traces/plan-job-trace.js';
+import type { AttemptName, SpanLink } from '../core/traces/planned-span.js';
+import { JobTracePlan } from '../core/traces/plan-job-trace.js';
 import type { SpanSender } from './span-sender.js';
 
 const partsPerPage = 1_000;
@@ -71,19 +73,31 @@ export class JobTracer implements OnApplicationBootstrap, OnApplicationShutdown 
 
   async #send(sender: SpanSender, id: JobId): Promise<void> {
     const { job } = (await this.bus.request(getJob, { job: id })).body;
-    if (job?.spec.traceparent === undefined) return;
+    if (job?.spec.traceparent === undefined || findTraceId(job.spec.traceparent) === undefined) return;
     const plan = new JobTracePlan(isTracedRange);
-    let after: { after?: Parameters<typeof toAttemptSpanId>[0]['part'] } = {};
+    let after: { after?: PartId } = {};
     for (let pages = 0; pages < pagesMax; pages += 1) {
-      const { parts, more } = (await this.bus.request(listParts, { job: id, limit: partsPerPage, ...after })).body;
+      const request = { job: id, limit: partsPerPage, withDivided: true, ...after };
+      const { parts, more } = (await this.bus.request(listParts, request)).body;
       plan.add(parts);
       const last = parts.at(-1);
       if (!more || last === undefined) break;
       after = { after: last.part };
     }
-    await sender.send(job.spec.traceparent, plan.finish(job), (attempt) => toSpanId(job, attempt));
+    const { generation, spec } = job;
+    const ids = {
+      job: toJobSpanId(id),
+      toAttemptId: (name: AttemptName) => toAttemptSpanId({ job: id, generation, ...name }),
+    };
+    await sender.send(
+      job.spec.traceparent,
+      plan.finish(job, ids, spec.retry && (await this.#findJobSpan(spec.retry.of))),
+    );
+  }
+
+  async #findJobSpan(id: JobId): Promise<SpanLink | undefined> {
+    const { job } = (await this.bus.request(getJob, { job: id })).body;
+    const traceId = findTraceId(job?.spec.traceparent);
+    return traceId === undefined ? undefined : { traceId, spanId: toJobSpanId(id) };
   }
 }
-
-const toSpanId = ({ spec: { job }, generation }: JobRecord, attempt: PlannedSpan['attempt']): string =>
-  attempt === undefined ? toJobSpanId(job) : toAttemptSpanId({ job, generation, ...attempt });

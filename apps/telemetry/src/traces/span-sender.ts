@@ -1,61 +1,63 @@
 import { toRemoteContext } from '@das/messaging';
 import { type SpanExport, loadSdk } from '@das/platform';
-import { type Context, type Span, SpanStatusCode, trace } from '@opentelemetry/api';
-import type { PlannedSpan } from '../core/traces/plan-job-trace.js';
+import { type Context, ROOT_CONTEXT, type Span, SpanStatusCode, trace } from '@opentelemetry/api';
+import type { PlannedSpan } from '../core/traces/planned-span.js';
 
 /**
- * Maximum number of attempts that are sent at a time. Each attempt has at most 6 spans, and the queue of the exporter drops spans if it has
+ * Maximum number of attempts that are sent at a time. Each attempt has at most 5 spans, and the queue of the exporter drops spans if it has
  * more than 2,048.
  */
 const batchMax = 300;
 
-type ToSpanId = (attempt: PlannedSpan['attempt']) => string;
-
-/** Sends planned spans to the collector. They belong to the service `jobs`, so that users can find the traces of jobs under this name. */
+/** Sends planned spans to the collector, on behalf of the services and nodes that did the work. */
 export class SpanSender {
-  #provider: SpanExport | undefined;
+  readonly #export: SpanExport;
   /** ID of the next span. Undefined for a random ID. */
   #nextId: string | undefined;
 
+  private constructor(
+    private readonly sdk: Awaited<ReturnType<typeof loadSdk>>,
+    node: string,
+  ) {
+    this.#export = sdk.exportSpans({ node, service: 'telemetry' }, () => this.#nextId);
+  }
+
   static async start(node: string): Promise<SpanSender> {
-    const sender = new SpanSender();
-    sender.#provider = (await loadSdk()).exportSpans({ node, service: 'jobs' }, () => sender.#nextId);
-    return sender;
+    return new SpanSender(await loadSdk(), node);
   }
 
-  /**
-   * Sends the spans of a job. The first span describes the job itself, and the others become its children. `traceparent` names the parent
-   * of the job's span. `toSpanId` returns the ID for the span of an attempt, or of the job if the attempt is undefined.
-   */
-  async send(traceparent: string, [job, ...attempts]: readonly PlannedSpan[], toSpanId: ToSpanId): Promise<void> {
-    if (job === undefined) return;
-    const parent = toRemoteContext(traceparent);
-    const root = this.#createSpan(job, parent, toSpanId);
-    const inJob = trace.setSpan(parent, root);
-    for (let first = 0; first < attempts.length; first += batchMax) {
-      for (const attempt of attempts.slice(first, first + batchMax)) this.#createSpan(attempt, inJob, toSpanId);
-      await this.#provider?.flush();
+  /** Sends the span of a job with all spans below it. `traceparent` names the parent of this span, or the span itself if it is the root. */
+  async send(traceparent: string, job: PlannedSpan): Promise<void> {
+    const root = this.#startSpan(job, toRemoteContext(traceparent));
+    for (let first = 0; first < job.children.length; first += batchMax) {
+      for (const attempt of job.children.slice(first, first + batchMax)) this.#createSpan(attempt, root);
+      await this.#export.flush();
     }
-    await this.#provider?.flush();
+    // The span of the job is sent last, so a trace with a root is complete.
+    root.end(job.end);
+    await this.#export.flush();
   }
 
-  async close(): Promise<void> {
-    await this.#provider?.shutdown();
+  close(): Promise<void> {
+    return this.#export.shutdown();
   }
 
   /** Creates and completes a span and its children. */
-  #createSpan(planned: PlannedSpan, parent: Context, toSpanId: ToSpanId): Span {
-    const tracer = this.#provider?.tracer ?? trace.getTracer('off');
-    const { name, start, end, attributes, error, repeats, children } = planned;
-    const own = trace.getSpanContext(parent);
-    const links = repeats && own ? [{ context: { ...own, spanId: toSpanId(repeats) } }] : [];
-    this.#nextId = toSpanId(planned.attempt);
-    const span = tracer.startSpan(name, { startTime: start, attributes, links }, parent);
-    this.#nextId = undefined;
-    const context = trace.setSpan(parent, span);
-    for (const child of children) tracer.startSpan(child.name, { startTime: child.start }, context).end(child.end);
+  #createSpan(planned: PlannedSpan, parent: Span): void {
+    const span = this.#startSpan(planned, trace.setSpan(ROOT_CONTEXT, parent));
+    for (const child of planned.children) this.#createSpan(child, span);
+    span.end(planned.end);
+  }
+
+  #startSpan(planned: PlannedSpan, parent: Context): Span {
+    const { id, name, start, end, attributes = {}, error, exceptions = [], link } = planned;
+    const above = trace.getSpanContext(parent);
+    const links = link && above ? [{ context: { ...above, ...link } }] : [];
+    this.#nextId = id;
+    const span = this.#export.tracer.startSpan(name, { startTime: start, attributes, links }, parent);
+    this.sdk.reassignSpan(span, planned, { isRoot: id === above?.spanId });
+    for (const exception of exceptions) span.addEvent('exception', exception, end);
     if (error !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: error });
-    span.end(end);
     return span;
   }
 }

@@ -1,6 +1,7 @@
 import { limits } from '@das/contracts';
 import type { StoreClient } from '@das/store-client';
 import { FakeClock } from '@das/testing';
+import type { ApiSettings } from '../shared/config.js';
 import type { Heartbeats } from '../shared/heartbeats.js';
 import { Jobs } from './jobs.js';
 import type { WaitingReasons } from './waiting-reasons.js';
@@ -16,6 +17,7 @@ describe('the parts of a job', () => {
       store as unknown as StoreClient,
       reasons as unknown as WaitingReasons,
       {} as Heartbeats,
+      {} as ApiSettings,
     );
     const page = await jobs.readParts('j', { limit: 1_000 });
     expect(Buffer.byteLength(JSON.stringify(page))).toBeLessThan(limits.payloadBytesMax);

@@ -19,7 +19,7 @@ import { CLOCK } from '@das/platform';
 import { takeFittingJson } from '@das/store';
 import { StoreClient, type JobWithCounts, createUnknownJobFault } from '@das/store-client';
 import { Heartbeats } from '../shared/heartbeats.js';
-import { apiLimits } from '../shared/config.js';
+import { ApiSettings, apiLimits } from '../shared/config.js';
 import { checkChanges } from './check-changes.js';
 import type { JobEndSignal } from './job-end-signals.js';
 import { listRunningItems } from './running-items.js';
@@ -42,6 +42,7 @@ export class Jobs {
     private readonly store: StoreClient,
     private readonly reasons: WaitingReasons,
     private readonly heartbeats: Heartbeats,
+    private readonly settings: ApiSettings,
   ) {}
 
   /** @throws Fault JOB_NOT_FOUND. */
@@ -49,8 +50,11 @@ export class Jobs {
     const { record, counts } = await this.store.readJob(id);
     const { spec, state } = record;
     const running = isJobEnded(state) ? [] : listRunningItems(spec.job, this.heartbeats.list());
+    const view = toJobView(record, counts);
+    const jaeger = this.settings.DAS_JAEGER_URL;
     return {
-      ...toJobView(record, counts),
+      ...view,
+      ...(jaeger && view.traceId && { traceUrl: `${jaeger}/trace/${view.traceId}` }),
       ...this.reasons.findForRecord(record),
       ...(running.length > 0 && { running }),
     };

@@ -9,6 +9,7 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
+import { findTraceId } from '@das/platform';
 
 /** Converts a job to its representation in the API. If `counts` is missing and the job succeeded, reports all its items as committed. */
 export function toJobView(record: JobRecord, counts: JobCounts | undefined): JobView {
@@ -38,6 +39,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
       committed: counts?.committed ?? (record.state === 'succeeded' ? record.items : 0),
       failed: counts?.failed ?? 0,
     },
+    traceId: findTraceId(spec.traceparent),
     openParts: counts?.open ?? 0,
     ...(record.decision === undefined && !isJobEnded(record.state) && { options: pickChangeable(spec.options) }),
     createdAt: toIsoString(record.createdAt),

@@ -10,6 +10,16 @@ export const apiConfig = z.object({
     .refine((url) => !url.includes('@'), 'expected no user and password, because all nodes and clients see this URL')
     .optional()
     .describe('Base URL at which clients and other nodes reach this node. Default: the address that it listens on.'),
+  DAS_JAEGER_URL: z
+    .url({
+      protocol: /^https?$/,
+      error: 'expected the address of the web page of Jaeger, such as http://127.0.0.1:16686',
+    })
+    .max(300)
+    .refine((url) => !url.includes('@'), 'expected no user and password, because all clients see this URL')
+    .transform((url) => url.replace(/\/$/, ''))
+    .optional()
+    .describe('Address of the web page of Jaeger. `das job` and the web page then link to the trace of a job.'),
 });
 /** Injectable {@link apiConfig}. */
 export class ApiSettings extends createSettings(apiConfig) {}

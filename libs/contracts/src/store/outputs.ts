@@ -153,6 +153,7 @@ export const commitPart = defineOperation(
     busyMs: z.number().min(0),
     timing: attemptTimingSchema.optional().describe('omitted by nodes of an earlier version'),
     usesLocks: z.boolean().optional().describe('the script has requested a lock, so only a live attempt may commit'),
+    isTraced: z.boolean().optional().describe('the job has a trace, so the store also keeps failures that are retried'),
     mayEndJob: z
       .boolean()
       .optional()

@@ -38,6 +38,14 @@ export const listJobs = defineOperation(
   }),
 );
 
+/** Reasons for the end of an attempt that are not errors: the attempt was no longer needed. */
+export const spareReasons = {
+  outrun: 'another attempt committed',
+  jobEnded: 'the job ended',
+  moved: 'it waited for a slot while another node had a free one',
+  displaced: 'other work needed the slot of this second attempt',
+} as const;
+
 export const partViewSchema = z.object({
   part: partIdSchema,
   kind: partKindSchema,
@@ -68,6 +76,15 @@ export const partsPageSchema = z.object({
 });
 export type PartsPage = z.infer<typeof partsPageSchema>;
 
+const listedPartSchema = partViewSchema.extend({
+  failures: z
+    .array(failureSchema)
+    .readonly()
+    .optional()
+    .describe('set if a commit divided the part: the first failures of that commit, if the job has a trace'),
+});
+export type ListedPart = z.infer<typeof listedPartSchema>;
+
 export const listParts = defineOperation(
   'store.list-parts',
   z.object({
@@ -75,8 +92,9 @@ export const listParts = defineOperation(
     limit: z.int().min(1).max(1000).default(200),
     after: partIdSchema.optional(),
     failedOnly: z.boolean().optional().describe('return only parts that failed'),
+    withDivided: z.boolean().optional().describe('also return the parts that a commit has divided, as `committed`'),
   }),
-  z.object({ parts: z.array(partViewSchema), more: z.boolean(), generation }),
+  z.object({ parts: z.array(listedPartSchema), more: z.boolean(), generation }),
 );
 
 /**

@@ -6,7 +6,7 @@ import type { BusLog } from '../log.js';
 import type { BusMessage, Envelope } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
 import { callContext } from './call-context.js';
-import { toRemoteContext } from './tracing.js';
+import { toLinkedContext } from './tracing.js';
 
 /**
  * Numbers the announcements of one sender, separately for each subject. The map stays small, because libs/contracts defines only a few
@@ -41,7 +41,7 @@ export function createSubscriber<Body>(
       const { body, raw } = decodeBody(message);
       const valid = parseValid(announcement.body, body, announcement.name);
       failed = 'the handler of an announcement failed';
-      const sender = toRemoteContext(message.envelope.traceparent, ownContext);
+      const sender = toLinkedContext(message.envelope.traceparent, ownContext);
       context.with(sender, () => listener(valid, callContext(message, raw, check === 'gap')));
     } catch (error) {
       log.warn({ announcement: announcement.name, from, err: error }, failed);

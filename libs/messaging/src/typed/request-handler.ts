@@ -42,7 +42,7 @@ export function createRequestHandler<Request, Result>(
   return (message) =>
     running.run(message.envelope.id, () => {
       const sender = toRemoteContext(message.envelope.traceparent, ownContext);
-      return runInSpan(tracer, operation.name, SpanKind.SERVER, sender, () => handleMessage(message));
+      return runInSpan(tracer, operation.name, { kind: SpanKind.SERVER }, sender, () => handleMessage(message));
     });
 }
 

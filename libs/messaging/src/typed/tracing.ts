@@ -1,4 +1,14 @@
-import { type Context, type Span, SpanKind, SpanStatusCode, type Tracer, context, trace } from '@opentelemetry/api';
+import {
+  type Context,
+  type Span,
+  SpanKind,
+  type SpanOptions,
+  SpanStatusCode,
+  TraceFlags,
+  type Tracer,
+  context,
+  trace,
+} from '@opentelemetry/api';
 import { getErrorMessage } from '@das/kernel';
 
 const traceparentFormat = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/;
@@ -25,30 +35,51 @@ export function toRemoteContext(traceparent: string | undefined, base: Context =
 export const continueTrace = <T>(traceparent: string | undefined, act: () => T): T =>
   context.with(toRemoteContext(traceparent), act);
 
+/** Like {@link toRemoteContext}, for work that the span of `traceparent` causes but does not wait for. See {@link runInSpan}. */
+export function toLinkedContext(traceparent: string | undefined, base: Context = context.active()): Context {
+  const remote = toRemoteContext(traceparent, base);
+  const cause = remote === base ? undefined : trace.getSpanContext(remote);
+  return cause === undefined ? base : trace.setSpanContext(base, { ...cause, isRemote: false });
+}
+
 /**
- * Runs `act`, in a new span if `parent` contains a span. Heartbeats and polls belong to no trace, so they create no spans. `tracer` is
- * undefined if tracing is off.
+ * Runs `act`, in a new span if `parent` contains a sampled span. Heartbeats and polls belong to no trace, so they create no spans. The new
+ * span is a child only of a running span or of a remote caller. Otherwise it begins a trace with a link, because Jaeger reports a child
+ * outside its parent as clock skew. Without `tracer`, no span is created.
  */
 export async function runInSpan<T>(
   tracer: Tracer | undefined,
   name: string,
-  kind: SpanKind,
+  options: SpanOptions,
   parent: Context,
-  act: () => Promise<T>,
+  act: () => T | Promise<T>,
 ): Promise<T> {
-  if (tracer === undefined || trace.getSpanContext(parent) === undefined) return context.with(parent, act);
-  const span = tracer.startSpan(name, { kind }, parent);
+  const cause = tracer && trace.getSpan(parent);
+  if (!tracer || !cause || (cause.spanContext().traceFlags & TraceFlags.SAMPLED) === 0)
+    return context.with(parent, act);
+  const isChild = cause.isRecording() || cause.spanContext().isRemote === true;
+  const link = isChild ? {} : { root: true, links: [{ context: cause.spanContext() }] };
+  const span = tracer.startSpan(name, { ...options, ...link, startTime: readExactTime() }, parent);
   try {
     return await context.with(trace.setSpan(parent, span), act);
   } catch (error) {
     recordFailure(span, error);
     throw error;
   } finally {
-    span.end();
+    span.end(readExactTime());
   }
 }
 
-export function recordFailure(span: Span, error: unknown): void {
+/**
+ * Returns the time in ms since 1970, with a fraction. The SDK would round the start of a span down, so that a short child could end after
+ * its parent. If the system clock was set after the start of the process, returns whole milliseconds.
+ */
+function readExactTime(): number {
+  const [exact, whole] = [performance.timeOrigin + performance.now(), Date.now()];
+  return Math.abs(exact - whole) < 2 ? exact : whole;
+}
+
+function recordFailure(span: Span, error: unknown): void {
   span.setStatus({ code: SpanStatusCode.ERROR, message: getErrorMessage(error) });
   if (error instanceof Error) span.recordException(error);
 }

@@ -66,7 +66,7 @@ export class TypedServiceBus implements ServiceBus {
     body: Request,
     options: CallOptions = {},
   ): Promise<TypedReply<Reply>> {
-    return runInSpan(this.#tracer, operation.name, SpanKind.CLIENT, context.active(), () =>
+    return runInSpan(this.#tracer, operation.name, { kind: SpanKind.CLIENT }, context.active(), () =>
       this.#call(operation, body, options),
     );
   }

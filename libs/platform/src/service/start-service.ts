@@ -98,7 +98,7 @@ export async function startService(
         exported?.write(...line);
       },
     });
-  const tracing = await startTracing(identity, env);
+  const tracing = await startTracing(identity, env, config.DAS_TRACE_DETAILS === 'true');
   const closers = new Closers(log);
   closers.add(() => exported?.close());
   closers.add(() => tracing.shutdown());

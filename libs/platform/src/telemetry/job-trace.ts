@@ -3,8 +3,8 @@ import type { AttemptRef } from '@das/contracts';
 
 /*
  * The trace of a job. The spans of the job and of its attempts are created after the end of the job, from the times that the database
- * recorded (apps/telemetry/src/traces). Their IDs are computed from the IDs of the job and the attempt. So services can already create
- * child spans while the job runs.
+ * recorded (apps/telemetry/src/traces). Their IDs are computed from the IDs of the job and the attempt. So services and scripts can
+ * already refer to them while the job runs.
  */
 
 /** The trace of a job contains every part with an item below this number. */
@@ -37,10 +37,16 @@ export const toJobSpanId = (job: string): string => toSpanId(job);
 export const toAttemptSpanId = ({ job, generation, part, attempt }: AttemptRef): string =>
   toSpanId(`${job}/${generation}/${part}/${attempt}`);
 
+/** Returns the trace ID in a traceparent, or undefined if the trace is not sampled. */
+export function findTraceId(traceparent: string | undefined): string | undefined {
+  const [, traceId, , flags = '0'] = traceparent?.split('-') ?? [];
+  return Number.parseInt(flags, 16) % 2 === 1 ? traceId : undefined;
+}
+
 /** Replaces the span ID in a traceparent. If `isTraced` is false, the child spans are not recorded. */
-function withSpanId(traceparent: string | undefined, spanId: string, isTraced: boolean): string | undefined {
-  const [version, traceId, , flags] = traceparent?.split('-') ?? [];
-  return traceId === undefined ? undefined : `${version}-${traceId}-${spanId}-${isTraced ? flags : '00'}`;
+function withSpanId(traceparent: string, spanId: string, isTraced: boolean): string {
+  const [version, traceId, , flags] = traceparent.split('-');
+  return `${version}-${traceId}-${spanId}-${isTraced ? flags : '00'}`;
 }
 
 interface Range {
@@ -55,10 +61,10 @@ export const createJobTraceparent = (
   traceparent: string | undefined,
   job: string,
   attempts: readonly Range[],
-): string | undefined => withSpanId(traceparent, toJobSpanId(job), attempts.some(isTraced));
+): string | undefined => traceparent && withSpanId(traceparent, toJobSpanId(job), attempts.some(isTraced));
 
 /** Returns the traceparent for the spans of one attempt. The parameter `traceparent` is the one of the job. */
 export const createAttemptTraceparent = (
   traceparent: string | undefined,
   attempt: AttemptRef & Range,
-): string | undefined => withSpanId(traceparent, toAttemptSpanId(attempt), isTraced(attempt));
+): string | undefined => traceparent && withSpanId(traceparent, toAttemptSpanId(attempt), isTraced(attempt));

@@ -1,4 +1,4 @@
-import { type Meter, type ProxyTracerProvider, type Tracer, diag, metrics, trace } from '@opentelemetry/api';
+import { type Meter, type ProxyTracerProvider, type Span, type Tracer, diag, metrics, trace } from '@opentelemetry/api';
 import { type Logger, logs } from '@opentelemetry/api-logs';
 import { NodeSDK, type NodeSDKConfiguration, resources, tracing } from '@opentelemetry/sdk-node';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -36,6 +36,27 @@ export function exportSpans(identity: ServiceIdentity, createSpanId?: () => stri
   return { ...sdk, tracer: provider.getTracer(scope), flush: () => provider.forceFlush() };
 }
 
+/**
+ * Attributes a span to another service and node. A root also loses its parent, which has only given it a trace ID. The API has no options
+ * for this, so the function changes the public fields that the exporters read.
+ */
+export function reassignSpan(span: Span, identity: ServiceIdentity, { isRoot }: { readonly isRoot: boolean }): void {
+  const { resource } = span as Partial<tracing.ReadableSpan>;
+  Object.assign(
+    span,
+    { resource: resource?.merge(createResource(identity)) },
+    isRoot && { parentSpanContext: undefined },
+  );
+}
+
+const createResource = ({ node, service }: ServiceIdentity) =>
+  resources.resourceFromAttributes({
+    'service.name': service,
+    'service.namespace': scope,
+    'service.instance.id': `${node}/${service}`,
+    'das.node': node,
+  });
+
 /** Starts to export the metrics of a service. */
 export function exportMetrics(identity: ServiceIdentity): Export & { readonly meter: Meter } {
   const sdk = startSdk(identity, { spanProcessors: [], logRecordProcessors: [] });
@@ -53,13 +74,12 @@ export function exportLogs(identity: ServiceIdentity): Export & { readonly logge
 }
 
 /** Starts an instance of the SDK. It reads the OTEL_* variables of the process. An empty list in `options` turns a signal off. */
-function startSdk({ node, service }: ServiceIdentity, options: Partial<NodeSDKConfiguration>): Export {
-  const attributes = { 'service.namespace': scope, 'service.instance.id': `${node}/${service}`, 'das.node': node };
+function startSdk(identity: ServiceIdentity, options: Partial<NodeSDKConfiguration>): Export {
   // With OTEL_LOG_LEVEL, each instance registers a logger, and prints a warning if one exists.
   diag.disable();
   const sdk = new NodeSDK({
-    serviceName: service,
-    resource: resources.resourceFromAttributes(attributes),
+    serviceName: identity.service,
+    resource: createResource(identity),
     // The default detectors add a dozen attributes of the process, which Zipkin's format repeats in each span.
     ...(process.env['OTEL_NODE_RESOURCE_DETECTORS'] ? {} : { resourceDetectors: [resources.envDetector] }),
     // A process has only one context manager. The SDK accepts `null` for this case, although its types do not.

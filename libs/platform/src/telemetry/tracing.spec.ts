@@ -1,11 +1,13 @@
-import { defineOperation } from '@das/contracts';
+import { defineAnnouncement, defineOperation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { MemoryHub, TypedServiceBus } from '@das/messaging';
-import { FakeClock } from '@das/testing';
+import { FakeClock, flushPromises } from '@das/testing';
 import { z } from 'zod';
 import { createId } from '../ids.js';
 import { createLogger } from '../logging.js';
-import { type Tracing, getTraceparent, startTracing, withSpan } from './tracing.js';
+import { findTraceId, toJobSpanId } from './job-trace.js';
+import { beginJobTrace, withSpan } from './spans.js';
+import { type Tracing, getTraceparent, startTracing } from './tracing.js';
 
 interface PrintedSpan {
   readonly resource: { readonly attributes: Readonly<Record<string, string>> };
@@ -14,6 +16,7 @@ interface PrintedSpan {
   readonly id: string;
   readonly parentSpanContext?: { readonly spanId: string };
   readonly status: unknown;
+  readonly links: readonly { readonly context: { readonly spanId: string } }[];
 }
 
 // Jest's module system cannot load the OTLP exporters. The end-to-end tests use them.
@@ -31,8 +34,36 @@ const getSentSpans = () =>
 
 beforeEach(() => void print.mockClear());
 
-const outer = defineOperation('jobs.outer', z.object({}), z.object({}));
+const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
+const created = defineAnnouncement('jobs.created', z.object({}));
 const inner = defineOperation('store.inner', z.object({}), z.object({}));
+
+/** Lets two services work outside and inside the trace of a job. Returns their spans. */
+async function runServices(hasDetails: boolean) {
+  const hub = new MemoryHub(new FakeClock());
+  const start = async (service: string): Promise<Tracing & { bus: TypedServiceBus }> => {
+    const identity = { node: parseNodeId('n1'), service };
+    const tracing = await startTracing(identity, env, hasDetails);
+    return { ...tracing, bus: new TypedServiceBus(hub.connect(), identity, new FakeClock(), createId, tracing) };
+  };
+  const [splitter, store] = [await start('job-splitter'), await start('results-store')];
+  await store.run(async () => {
+    await store.bus.handle(inner, () => withSpan('transaction', {}, () => ({})));
+    await store.bus.subscribe(created, () => void withSpan('reaction', {}, () => undefined));
+  });
+  await splitter.run(async () => {
+    await splitter.bus.request(inner, {});
+    await withSpan(
+      'submit',
+      { traceparent },
+      () => (splitter.bus.publish(created, {}), splitter.bus.request(inner, {})),
+    );
+    await expect(withSpan('failing', { traceparent }, () => Promise.reject(new Error('oops')))).rejects.toThrow('oops');
+  });
+  await flushPromises();
+  await Promise.all([splitter.shutdown(), store.shutdown()]);
+  return getSentSpans();
+}
 
 describe('tracing', () => {
   it('is off without an endpoint: there is no tracer and no traceparent', async () => {
@@ -42,68 +73,39 @@ describe('tracing', () => {
     await tracing.shutdown();
   });
 
-  it('creates one trace across two services, in which every span has its parent and its service as resource', async () => {
-    const hub = new MemoryHub(new FakeClock());
-    const started: Tracing[] = [];
-    const service = async (name: string) => {
-      const tracing = await startTracing({ node: 'n1', service: name }, env);
-      started.push(tracing);
-      const options = { tracer: tracing.tracer };
-      return {
-        tracing,
-        bus: new TypedServiceBus(
-          hub.connect(),
-          { node: parseNodeId('n1'), service: name },
-          new FakeClock(),
-          createId,
-          options,
-        ),
-      };
-    };
-    const [splitter, store] = [await service('job-splitter'), await service('results-store')];
-    let innerTraceparent: string | undefined;
-    await store.tracing.run(() =>
-      store.bus.handle(inner, async (_body, { traceparent }) => {
-        innerTraceparent = traceparent;
-        return withSpan('transaction', { attributes: { 'das.job': 'j' } }, () => ({}));
-      }),
+  it('with details, nests the requests of two services, and links the work that nobody waits for', async () => {
+    const spans = await runServices(true);
+    const describeSpan = (id: string | undefined) => spans.find(({ spanId }) => spanId === id)?.name ?? id;
+    const described = spans.map(({ service, name, parentSpanId, links: [link] }) =>
+      link
+        ? `${service}: ${name} after ${describeSpan(link.context.spanId)}`
+        : `${service}: ${name} in ${describeSpan(parentSpanId)}`,
     );
-    await splitter.tracing.run(() =>
-      splitter.bus.handle(outer, async () => (await splitter.bus.request(inner, {})).body),
-    );
-    await splitter.tracing.run(async () => {
-      await splitter.bus.request(inner, {});
-      expect(innerTraceparent).toBeUndefined();
-      const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
-      await withSpan('submit', { traceparent }, () => splitter.bus.request(outer, {}));
-      const failing = withSpan('failing', { traceparent }, () => Promise.reject(new Error('oops')));
-      await expect(failing).rejects.toThrow('oops');
-    });
-    await Promise.all(started.map((tracing) => tracing.shutdown()));
-
-    const spans = getSentSpans();
-    const inTrace = spans.filter(({ traceId }) => traceId === '0af7651916cd43dd8448eb211c80319c');
-    expect(inTrace.map(({ name, service: of }) => `${of}: ${name}`).sort()).toEqual([
-      'job-splitter: failing',
-      'job-splitter: jobs.outer',
-      'job-splitter: jobs.outer',
-      'job-splitter: store.inner',
-      'job-splitter: submit',
-      'results-store: store.inner',
-      'results-store: transaction',
+    expect(described.sort()).toEqual([
+      'job-splitter: failing after b7ad6b7169203331',
+      'job-splitter: store.inner in submit',
+      'job-splitter: submit after b7ad6b7169203331',
+      'results-store: reaction after submit',
+      'results-store: store.inner in store.inner',
+      'results-store: transaction in store.inner',
     ]);
-    const findSpan = (name: string, kind?: string) =>
-      inTrace.find((span) => span.name === name && (kind === undefined || span.service === kind));
-    const known = new Set([...inTrace.map(({ spanId }) => spanId), 'b7ad6b7169203331']);
-    for (const { name, parentSpanId } of inTrace) expect([name, known.has(parentSpanId ?? '')]).toEqual([name, true]);
-    expect(findSpan('transaction')?.parentSpanId).toBe(findSpan('store.inner', 'results-store')?.spanId);
-    expect(innerTraceparent?.split('-')[2]).toBe(findSpan('store.inner', 'job-splitter')?.spanId);
-    expect(findSpan('failing')?.status).toEqual({ code: 2, message: 'oops' });
-    // The first request was sent outside of this trace. Its handler has created one more span, `transaction`.
-    expect(spans).toHaveLength(inTrace.length + 1);
+    expect(spans.find(({ name }) => name === 'failing')?.status).toEqual({ code: 2, message: 'oops' });
   });
 
-  it('adds the trace ID to log lines', async () => {
+  it('without details, creates no spans for the work of the services', async () =>
+    expect(await runServices(false)).toEqual([]));
+
+  it('gives a job a new trace, or the trace of its client, and sends nothing yet', async () => {
+    const tracing = await startTracing({ node: 'n1', service: 'job-splitter' }, env);
+    const begin = (client?: string) => tracing.run(() => beginJobTrace('j-1', client));
+    expect(begin()).toMatch(new RegExp(`^00-[0-9a-f]{32}-${toJobSpanId('j-1')}-01$`));
+    expect(begin(traceparent)).toBe(traceparent);
+    expect(findTraceId(begin(traceparent.replace(/01$/, '00')))).toBeUndefined();
+    await tracing.shutdown();
+    expect(getSentSpans()).toEqual([]);
+  });
+
+  it('adds the trace ID of the job to log lines', async () => {
     const tracing = await startTracing({ node: 'n1', service: 'executor' }, env);
     const lines: string[] = [];
     const log = createLogger({
@@ -112,13 +114,12 @@ describe('tracing', () => {
       level: 'info',
       destination: { write: (line) => void lines.push(line) },
     });
-    await tracing.run(() => withSpan('x', {}, () => log.info({}, `in ${getTraceparent()}`)));
+    await tracing.run(() => withSpan('x', { traceparent }, () => log.info({}, 'inside')));
     log.info({}, 'outside');
-    const [inside, outside] = lines.map((line) => JSON.parse(line) as { trace?: string; message: string });
-    expect(inside?.message.split('-')[1]).toBe(inside?.trace);
-    expect(inside?.trace).toMatch(/^[0-9a-f]{32}$/);
-    expect(outside?.trace).toBeUndefined();
+    expect(lines.map((line) => (JSON.parse(line) as { trace?: string }).trace)).toEqual([
+      findTraceId(traceparent),
+      undefined,
+    ]);
     await tracing.shutdown();
-    expect(getSentSpans()).toMatchObject([{ name: 'x' }]);
   });
 });

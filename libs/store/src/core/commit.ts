@@ -172,19 +172,23 @@ function settle(
   };
 }
 
+/** Maximum number of failures that a replaced part keeps. With their tracebacks, a part still fits into one page. */
+const tracedFailuresMax = 8;
+
 /** Returns a part that a commit has divided, in the state `replaced`. Its committed attempt gets the outcome and the number of items. */
 function replace(
   part: StoredPart,
   pieces: readonly StoredPart[],
   failed: number,
-  { failures }: CommitRequest,
+  { failures, isTraced }: CommitRequest,
 ): StoredPart {
   const items = pieces.reduce((sum, { from, to }) => sum + to - from, 0);
   const outcome = failed > 0 ? 'failed' : failures.length > 0 ? 'again' : 'done';
   const attempts = part.attempts.map((a) =>
     a.state === 'committed' ? { ...a, division: { items, outcome } as const } : a,
   );
-  return { ...part, state: 'replaced', attempts };
+  const kept = isTraced === true ? failures.slice(0, tracedFailuresMax).map(({ retry: _, ...rest }) => rest) : [];
+  return { ...part, state: 'replaced', attempts, ...(kept.length > 0 && { failures: kept }) };
 }
 
 const nothing: Committed = {

@@ -4,13 +4,14 @@ import {
   type EndedAttempt,
   type Failure,
   type JobState,
+  type ListedPart,
   type NewPart,
   type OpenPart,
   type PartKind,
   type PartState,
-  type PartView,
   formatPartId,
   mayOverlap,
+  spareReasons,
 } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
 
@@ -32,7 +33,7 @@ export interface StoredAttempt {
 }
 
 /** The `reason` of an attempt that was live when another attempt of its part committed. */
-export const outrunReason = 'another attempt committed';
+export const outrunReason = spareReasons.outrun;
 
 /** The result of an attempt whose commit divided its part. */
 export interface Division {
@@ -62,6 +63,8 @@ export interface StoredPart {
    */
   readonly timing?: AttemptTiming | undefined;
   readonly failure?: Failure | undefined;
+  /** For a replaced part of a job with a trace: the first failures of its commit, including the ones that are retried. */
+  readonly failures?: readonly Failure[] | undefined;
   /** True if the part failed as a whole, not only some of its items. The job cannot continue. */
   readonly fatal?: boolean | undefined;
 }
@@ -146,15 +149,16 @@ export function listAttempts(part: StoredPart, { decision, finishedAt }: JobEnd)
   const cancelledAt = (part.kind === 'hook' ? undefined : decision?.decidedAt) ?? finishedAt ?? undefined;
   return part.attempts.map((a) => {
     if (a.state !== 'live') return a;
-    return { ...a, state: 'ended', reason: 'the job ended', endedAt: Math.max(a.startedAt, cancelledAt ?? 0) };
+    return { ...a, state: 'ended', reason: spareReasons.jobEnded, endedAt: Math.max(a.startedAt, cancelledAt ?? 0) };
   });
 }
 
 /** Converts a part for the API. */
-export function toPartView(part: StoredPart & { readonly state: PartState }, job: JobEnd): PartView {
-  const { kind, from, to, tries, state, busyMs, failure, timing } = part;
+export function toPartView(part: StoredPart, job: JobEnd): ListedPart {
+  const { kind, from, to, tries, state, busyMs, failure, failures = [], timing } = part;
   const attempts = listAttempts(part, job).map(({ division: _, end: __, ...a }) =>
     a.state === 'committed' ? { ...a, ...timing } : a,
   );
-  return { part: part.part, kind, from, to, tries, state, busyMs, failure, attempts };
+  const view = { part: part.part, kind, from, to, tries, busyMs, failure, attempts };
+  return state === 'replaced' ? { ...view, state: 'committed', failures } : { ...view, state };
 }

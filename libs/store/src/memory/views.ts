@@ -1,8 +1,6 @@
 import {
   type JobCounts,
   type OpenPart,
-  type PartState,
-  type PartView,
   formatJobCursor,
   limits,
   isJobEnded,
@@ -46,9 +44,9 @@ export const loadParts: MemoryOperation<'loadParts'> = (context, request) => {
 export const listParts: MemoryOperation<'listParts'> = (context, request) => {
   const job = requireJob(context, request.job);
   const isListed = ({ state }: StoredPart): boolean =>
-    request.failedOnly === true ? state === 'failed' : state !== 'replaced';
+    request.failedOnly === true ? state === 'failed' : request.withDivided === true || state !== 'replaced';
   const { page, more } = listPartsAfter(job, isListed, request.after, request.limit);
-  const parts = page.map((part): PartView => toPartView(part as StoredPart & { state: PartState }, job));
+  const parts = page.map((part) => toPartView(part, job));
   const fitting = takeFittingJson(parts, limits.pageBytesMax);
   return { parts: fitting, more: more || fitting.length < parts.length, generation: job.generation };
 };

@@ -1,6 +1,6 @@
 import { type Assignment, type CommitReply, type Fault, type JobSpec, commitPart } from '@das/contracts';
 import { waitUnlessStopped } from '@das/store-client';
-import { createAttemptTraceparent, withSpan } from '@das/platform';
+import { createAttemptTraceparent, findTraceId, withSpan } from '@das/platform';
 import type { Commit, CommitResult } from '@das/execution';
 import type { CommandRun } from '../../commands/command-run.js';
 import type { Output } from '../../output/output.js';
@@ -75,12 +75,16 @@ export class CommitSender {
     const left = keepsOutput ? output.getUnstagedRows() : [];
     return {
       assignment,
-      request,
+      request: this.#markTraced(request),
       items,
       traceparent: createAttemptTraceparent(spec.traceparent, assignment),
       rows: left.map(({ row }) => row),
       raw: left.flatMap(({ chunks }) => chunks),
     };
+  }
+
+  #markTraced(request: Commit['request']): Commit['request'] {
+    return findTraceId(this.attempt.spec.traceparent) === undefined ? request : { ...request, isTraced: true };
   }
 
   /** Sends a commit. First waits for the log lines of the attempt, so that the log is complete when the job ends. */
@@ -91,7 +95,13 @@ export class CommitSender {
       await this.logged;
       const { store, fileSpool } = this.context;
       if (spec.options.outputFiles === true) await fileSpool.send(assignment, signal, onFailed);
-      const { body } = await store.askUntilReply(commitPart, { ...request, rows }, signal, raw, onFailed);
+      const { body } = await store.askUntilReply(
+        commitPart,
+        { ...this.#markTraced(request), rows },
+        signal,
+        raw,
+        onFailed,
+      );
       output.drop();
       return body;
     });

@@ -123,16 +123,15 @@ const failedParts = `part.state <> 0 and part.state = ${encodeEndedState('failed
 
 export const listParts: StoreOperation<'listParts'> = async (db, request) => {
   const job = await findJob(db.query, request.job);
-  const isListed = request.failedOnly === true ? failedParts : { state: Not(encodeEndedState('replaced')) };
+  const isShown = request.withDivided === true ? 'true' : { state: Not(encodeEndedState('replaced')) };
+  const isListed = request.failedOnly === true ? failedParts : isShown;
   const [open, ended] = await db.useEntities(async (entities) => [
     request.failedOnly === true ? [] : await selectParts(entities, OpenPartEntity, job, request).getMany(),
     await selectParts(entities, PartEntity, job, request).andWhere(isListed).getMany(),
   ]);
   const end = { decision: job.decision, finishedAt: job.finished_at };
   const all = removeDuplicates([...open.map(openPart), ...ended.map(toEndedPart)]).sort(comparePosition);
-  const views = all
-    .slice(0, request.limit)
-    .flatMap((part) => (part.state === 'replaced' ? [] : [toPartView({ ...part, state: part.state }, end)]));
+  const views = all.slice(0, request.limit).map((part) => toPartView(part, end));
   const parts = takeFittingJson(views, limits.pageBytesMax);
   return { parts, more: parts.length < all.length, generation: job.generation };
 };

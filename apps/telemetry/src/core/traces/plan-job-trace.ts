@@ -1,44 +1,35 @@
-import type { JobRecord, PartView } from '@das/contracts';
+import type { JobRecord, ListedPart } from '@das/contracts';
+import { type Attempt, toAttemptSpan } from './attempt-span.js';
+import type { AttemptName, PlannedSpan, SpanLink } from './planned-span.js';
 
-/** A span of the trace of a job. Times are in ms since 1970 by the clock of the database. */
-export interface PlannedSpan {
-  readonly name: string;
-  readonly start: number;
-  readonly end: number;
-  readonly attributes: Readonly<Record<string, string | number>>;
-  readonly error?: string | undefined;
-  /** The attempt that the span describes. Undefined for the span of the job. */
-  readonly attempt?: AttemptName;
-  /** An earlier attempt that this one repeats, completely or partly. */
-  readonly repeats?: AttemptName | undefined;
-  readonly children: readonly Pick<PlannedSpan, 'name' | 'start' | 'end'>[];
-}
-interface AttemptName {
-  readonly part: PartView['part'];
-  readonly attempt: number;
+/** The span IDs that the services have used while the job ran. */
+export interface SpanIds {
+  readonly job: string;
+  readonly toAttemptId: (name: AttemptName) => string;
 }
 
-type Attempt = PartView['attempts'][number];
+interface Run {
+  readonly part: ListedPart;
+  readonly attempt: Attempt;
+}
 
 /** Maximum number of parts in a trace that are included even if they had no problems. These are the steps, and some of the `map` parts. */
 const selectedMax = 2_000;
 /** Maximum number of further parts in a trace. They are included because one of their attempts failed, was lost or was repeated. */
 const exceptionsMax = 500;
 
-/** Names of the phases of an attempt. The field `phases` of an attempt contains their durations in this order. */
-const phaseNames = ['queued', 'start worker', 'fetch input', 'run'] as const;
-
 /** Collects the parts of a job for its trace, page by page. The size of the trace is limited, however many parts the job has. */
 export class JobTracePlan {
-  readonly #selected: PartView[] = [];
-  readonly #exceptions: PartView[] = [];
+  readonly #selected: ListedPart[] = [];
+  readonly #exceptions: ListedPart[] = [];
   #omitted = 0;
 
   /** `isTracedRange` selects the `map` parts that the trace includes even if they had no problems. */
   constructor(private readonly isTracedRange: (from: number, to: number) => boolean) {}
 
-  add(parts: readonly PartView[]): void {
-    for (const part of parts.filter(({ attempts }) => attempts.length > 0)) {
+  /** The parts must include the divided ones. */
+  add(parts: readonly ListedPart[]): void {
+    for (const part of parts.filter(hasRun)) {
       const isSelected = part.kind !== 'map' || this.isTracedRange(part.from, part.to);
       if (isSelected && this.#selected.length < selectedMax) this.#selected.push(part);
       else if (isException(part) && this.#exceptions.length < exceptionsMax) this.#exceptions.push(part);
@@ -46,81 +37,88 @@ export class JobTracePlan {
     }
   }
 
-  /** Returns the span of the job first, and then the attempts in the order of their start. */
-  finish({ spec, state, items, createdAt, finishedAt, failure }: JobRecord): PlannedSpan[] {
-    const parts = [...this.#selected, ...this.#exceptions];
-    const attempts = parts.flatMap((part) => part.attempts.map((attempt) => toSpan(part, attempt, parts)));
-    const job: PlannedSpan = {
-      name: 'job',
-      start: createdAt,
-      end: finishedAt ?? createdAt,
+  /** Returns the span of the job. Its children are the attempts, in the order of their start. `earlier` is the job that a retry continues. */
+  finish(job: JobRecord, ids: SpanIds, earlier?: SpanLink): PlannedSpan {
+    const { spec, state, items, createdAt, finishedAt = createdAt, failure } = job;
+    const children = toAttemptSpans([...this.#selected, ...this.#exceptions], ids);
+    return {
+      id: ids.job,
+      name: `job ${spec.name}`,
+      service: 'job-splitter',
+      node: spec.contact,
+      start: Math.min(createdAt, children[0]?.start ?? createdAt),
+      end: children.reduce((last, { end }) => Math.max(last, end), finishedAt),
       attributes: {
         'das.job': spec.job,
         'das.job.name': spec.name,
         'das.job.state': state,
         'das.job.items': items,
+        'das.job.retry_of': spec.retry?.of,
         'das.parts.omitted': this.#omitted,
       },
       error: state === 'succeeded' ? undefined : (failure?.message ?? state),
-      children: [],
+      link: earlier,
+      children,
     };
-    return [job, ...attempts.sort((one, other) => one.start - other.start)];
   }
 }
 
-const isException = ({ state, tries, attempts }: PartView): boolean =>
-  state === 'failed' || tries > 0 || attempts.length > 1 || attempts.some((attempt) => attempt.state !== 'committed');
+const isUnmeasured = ({ state, phases }: Attempt): boolean => state === 'committed' && phases === undefined;
 
-function toSpan(part: PartView, attempt: Attempt, parts: readonly PartView[]): PlannedSpan {
-  const start = attempt.startedAt;
-  const end = Math.max(start, attempt.endedAt ?? start);
-  const failure = part.state === 'failed' && attempt.state === 'committed' ? part.failure?.message : undefined;
-  return {
-    name: part.kind,
-    start,
-    end,
-    attempt: { part: part.part, attempt: attempt.attempt },
-    attributes: {
-      'das.part': part.part,
-      'das.attempt': attempt.attempt,
-      'das.node': attempt.node,
-      'das.term': attempt.term,
-      'das.items.from': part.from,
-      'das.items.to': part.to,
-      'das.attempt.state': attempt.state,
-    },
-    error: attempt.state === 'committed' ? failure : (attempt.reason ?? 'the attempt did not end'),
-    repeats: findPrevious(part, attempt, parts),
-    children: toPhases(attempt, start, end),
+/** The finished pieces of a divided part have not run themselves. They list the attempt of that part, without its phases. */
+const hasRun = ({ attempts, failures }: ListedPart): boolean => failures !== undefined || !attempts.every(isUnmeasured);
+
+const isException = ({ state, tries, attempts, failures = [] }: ListedPart): boolean =>
+  state === 'failed' ||
+  failures.length > 0 ||
+  tries > 0 ||
+  attempts.length > 1 ||
+  attempts.some((attempt) => attempt.state !== 'committed');
+
+function toAttemptSpans(parts: readonly ListedPart[], { toAttemptId }: SpanIds): PlannedSpan[] {
+  const runs = parts.flatMap((part) => part.attempts.map((attempt): Run => ({ part, attempt })));
+  const origins = findOrigins(runs);
+  const merged = new Set(origins.values());
+  const toId = (run: Run): string => {
+    const { part, attempt } = origins.get(run) ?? run;
+    return toAttemptId({ part: part.part, attempt: attempt.attempt });
   };
+  return runs
+    .filter((run) => !merged.has(run))
+    .map((run) => {
+      const previous = findPrevious(origins.get(run) ?? run, runs);
+      return { ...toAttemptSpan(run.part, run.attempt), id: toId(run), link: previous && { spanId: toId(previous) } };
+    })
+    .sort((one, other) => one.start - other.start);
 }
 
 /**
- * Returns the previous attempt of the same part. If there is none, but the part retries items that failed in an earlier part, returns the
- * last attempt of that earlier part.
+ * Finds the attempts that a recall has divided before any item had ended. The attempt of the kept items has all their time. So the trace
+ * shows only that attempt, with the ID that the script got at its start. Returns the divided attempts by the attempts of their kept items.
  */
-function findPrevious(part: PartView, { attempt }: Attempt, parts: readonly PartView[]): AttemptName | undefined {
-  const earlier = part.attempts.filter((other) => other.attempt < attempt).at(-1);
-  if (earlier !== undefined) return { part: part.part, attempt: earlier.attempt };
+function findOrigins(runs: readonly Run[]): Map<Run, Run> {
+  const origins = new Map<Run, Run>();
+  for (const origin of runs.filter(({ attempt }) => isUnmeasured(attempt))) {
+    const { node, endedAt } = origin.attempt;
+    const kept = runs.find(
+      ({ part, attempt }) =>
+        part !== origin.part && contains(origin.part, part) && attempt.node === node && attempt.startedAt === endedAt,
+    );
+    if (kept !== undefined) origins.set(kept, origin);
+  }
+  return origins;
+}
+
+const contains = (outer: ListedPart, { kind, from, to }: ListedPart): boolean =>
+  outer.kind === kind && outer.from <= from && to <= outer.to;
+
+/** Returns the previous attempt of the same part. For the first attempt of a retried item, returns the attempt in which the item failed. */
+function findPrevious({ part, attempt }: Run, runs: readonly Run[]): Run | undefined {
+  const earlier = part.attempts.findLast((other) => other.attempt < attempt.attempt);
+  if (earlier !== undefined) return runs.find((run) => run.part === part && run.attempt === earlier);
   if (part.tries === 0) return undefined;
-  const before = parts.find(
-    ({ kind, tries, from, to }) =>
-      kind === part.kind && tries === part.tries - 1 && from <= part.from && part.from < to,
-  );
-  const last = before?.attempts.at(-1);
-  return before && last && { part: before.part, attempt: last.attempt };
-}
-
-/**
- * Returns one span for each phase of an attempt. The durations are exact, but the order is simplified: an attempt can fetch input several
- * times, and the trace shows this as one phase.
- */
-function toPhases({ phases = [] }: Attempt, start: number, end: number) {
-  let at = start;
-  const measured = phases.flatMap((ms, i) => {
-    const span = { name: phaseNames[i] ?? 'other', start: at, end: at + ms };
-    at += ms;
-    return ms === 0 ? [] : [span];
-  });
-  return phases.length === 0 || at >= end ? measured : [...measured, { name: 'commit', start: at, end }];
+  // If the item was returned before it began, several parts contain it. The smallest one has run it.
+  return runs
+    .filter((run) => run.attempt.state === 'committed' && run.part.tries === part.tries - 1 && contains(run.part, part))
+    .sort((one, other) => one.part.to - one.part.from - (other.part.to - other.part.from))[0];
 }

@@ -15,6 +15,16 @@ export function timingRules(given: NewScenario): void {
       expect(parts).toMatchObject([{ busyMs: 900, attempts: [{ state: 'committed', ...timing }] }]);
     });
 
+    it.each([true, undefined])('is listed with a divided part on request; traced: %s', async (isTraced) => {
+      const job = await s.create();
+      const [part] = await s.assign(job, [0, 4]);
+      await s.commit(job, part!, { done: [[0, 3]], failed: [3], more: { timing, isTraced } });
+      const list = async (withDivided: boolean) =>
+        (await s.store.listParts({ job, limit: 10, withDivided })).parts.filter((listed) => listed.part === part);
+      expect(await list(false)).toEqual([]);
+      expect(await list(true)).toMatchObject([{ attempts: [timing], failures: isTraced ? [{ item: 3 }] : [] }]);
+    });
+
     it('contains only the slot if the node of the attempt was lost', async () => {
       const [job, part] = await s.start();
       const ended = [{ job, generation: 1, part, attempt: 1, reason: 'lost', slot: 3 }];

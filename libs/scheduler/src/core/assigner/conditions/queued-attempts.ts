@@ -1,3 +1,4 @@
+import { spareReasons } from '@das/contracts';
 import type { AssignerState, LiveAttempt, TrackedNode } from '../state.js';
 import { canAssign } from './compatibility.js';
 import { endAttempt, runsOnce } from '../parts.js';
@@ -34,7 +35,7 @@ export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNo
     free.set(target[0], target[1] - countNeeded(target[0]));
     part.avoid = node;
     state.stops.push({ node, attempts: [attempt.ref] });
-    endAttempt(state, attempt, 'it waited for a slot while another node had a free one', now);
+    endAttempt(state, attempt, spareReasons.moved, now);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { NodeAttempt } from '@das/contracts';
+import { type NodeAttempt, spareReasons } from '@das/contracts';
 import { canAssign, notify } from '../conditions/compatibility.js';
 import { findNextPending, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { findRoom } from '../conditions/room.js';
@@ -114,7 +114,7 @@ function yieldSlot(state: AssignerState, { part, node, live }: Located, now: num
   if (part.live.size < 2 || !needsSlot(state, node, now)) return;
   part.hadSecond = false;
   state.stops.push({ node: node.node, attempts: [live.ref] });
-  endAttempt(state, live, 'other work needed the slot of this second attempt', now);
+  endAttempt(state, live, spareReasons.displaced, now);
 }
 
 function needsSlot({ ready, jobs }: AssignerState, node: TrackedNode, now: number): boolean {
