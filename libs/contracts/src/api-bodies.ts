@@ -217,6 +217,7 @@ export const nodeViewSchema = z.object({
   partsPerSecond: z.number().optional().describe('attempts that the node finished per second, in the last 10 s'),
   startedAt: z.number().optional().describe('start of the executor (ms since 1970)'),
   rttMs: z.number().optional().describe('round-trip time from the node that replies (ms)'),
+  route: z.array(z.string()).optional().describe('relays between the node and the broker, the nearest first'),
   slotJobs: z.array(jobIdSchema).optional().describe('job of each busy slot'),
 });
 export type NodeView = z.infer<typeof nodeViewSchema>;

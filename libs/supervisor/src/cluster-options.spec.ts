@@ -6,6 +6,7 @@ describe('a node permits the folders of its user only in a cluster on loopback',
     [{ bind: '::1' }, 'true'],
     [{ env: { DAS_ALLOW_OWN: 'false' } }, 'false'],
     [{ bind: '0.0.0.0', env: { DAS_ALLOW_OWN: 'true' } }, 'false'],
+    [{ relayPort: 7422 }, 'false'],
     [{ natsUrl: 'nats://127.0.0.1:4222' }, 'false'],
   ])('%j: %s', (more, expected) => {
     const node = { name: 'a', index: 0, home: '/h', tokenFile: '/h/token' };

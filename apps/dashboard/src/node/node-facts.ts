@@ -32,7 +32,7 @@ export function listResources(node: NodeView): Fact[] {
 
 /** Lists the labels and the settings of a node. `now` is in ms since 1970. */
 export function listDetails(
-  { labels = {}, sandbox, version, restUrl, startedAt, state }: NodeView,
+  { labels = {}, sandbox, version, restUrl, startedAt, state, route }: NodeView,
   now: number,
 ): Fact[] {
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
@@ -42,6 +42,7 @@ export function listDetails(
     ['Version', version],
     ['Address', restUrl ?? 'unknown'],
     ['Gossip', state],
+    ['Route', route?.join(' > ') ?? 'direct'],
     ['Started', formatKnown(startedAt, (at) => `${formatAge(now - at)} ago`)],
   ];
 }

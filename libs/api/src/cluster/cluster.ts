@@ -175,6 +175,7 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
     version: member.version ?? '',
     ...toMachineView(current),
     startedAt: member.startedAt,
+    ...(member.route && { route: member.route }),
     ...(member.rttMs === undefined ? {} : { rttMs: Math.round(member.rttMs * 10) / 10 }),
   };
 }

@@ -1,5 +1,5 @@
 import { type Socket, connect } from 'node:net';
-import { type Clock, formatAddress } from '@das/kernel';
+import type { Clock } from '@das/kernel';
 import type { Route } from '../core/routes.js';
 import { type Address, type Target, type Uplink, relayLimits, toAddress } from './uplink.js';
 
@@ -54,7 +54,7 @@ export class BrokerLink implements Uplink {
   }
 
   describe(): string {
-    return `${formatAddress(this.#broker.host, this.#broker.port)}: the broker accepts no connection`;
+    return 'the broker accepts no connection';
   }
 
   close(): void {

@@ -15,7 +15,7 @@ export interface Uplink extends Offer {
   check(): void;
   /** Opens a tunnel. `via`: the relays that the tunnel has passed. Rejects if the tunnel is refused or the time is over. */
   open(target: Target, via: Route): Promise<Socket>;
-  /** Returns the address, and the reason why the relay has no route through it. */
+  /** Returns the reason why the relay has no route through this uplink. */
   describe(): string;
   close(): void;
 }

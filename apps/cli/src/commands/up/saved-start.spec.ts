@@ -45,6 +45,12 @@ describe('the options and settings of a start', () => {
     ]);
   });
 
+  it('include the port of the relay', async () => {
+    await start({ reset: true, relayPort: '7422' });
+    expect(await start({})).toEqual([{ relayPort: '7422' }, {}]);
+    expect(notes).toEqual([expect.stringContaining(': --relay-port 7422 (')]);
+  });
+
   it('are forgotten after --reset', async () => {
     await start({ reset: true });
     expect([await start({}), notes]).toEqual([[{}, {}], []]);

@@ -1,0 +1,25 @@
+import { formatJoinCommand } from '../../output/running-cluster.js';
+import { parseRelayOptions } from './relay-options.js';
+
+describe('the options of relays', () => {
+  it('name each neighbour once, by its name or its address', () => {
+    expect(parseRelayOptions({ via: 'login:7422, [::1]:80,login:7422', relayPort: '7423' })).toEqual({
+      via: [
+        { host: 'login', port: 7422 },
+        { host: '::1', port: 80 },
+      ],
+      relayPort: 7423,
+    });
+  });
+
+  const many = Array.from({ length: 17 }, (_, index) => `m${index}:1`).join();
+  it.each(['', 'login', 'a:1,', 'a:0', 'a:65536', 'http://a:1', '::1:80', many])('reject --via %j', (via) => {
+    expect(() => parseRelayOptions({ via })).toThrow(expect.objectContaining({ name: 'UsageError' }));
+  });
+
+  it('appear in the command for other machines', () => {
+    expect(formatJoinCommand({ relayPort: '7' }, 4222, 'T')).toMatch(/^das join 127.0.0.1:4222 --via \S+:7 --token T$/);
+    expect(formatJoinCommand({ relayPort: '7', bind: 'a' }, 4222, 'T')).toBe('das join a:4222 --via a:7 --token T');
+    expect(formatJoinCommand({ relayPort: '7', bind: '::1' }, 4222, 'T')).toBeUndefined();
+  });
+});
