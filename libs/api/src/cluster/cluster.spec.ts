@@ -24,6 +24,12 @@ describe('the REST address that a node shows for another node', () => {
     },
   );
 
+  it('is hidden if it is a loopback address of another node that gossips over the bus', () => {
+    const one = createMember('bus', 'http://127.0.0.1:1');
+    expect(withReachableRest(one, { ...one, node: parseNodeId('other') }).restUrl).toBeUndefined();
+    expect(withReachableRest(one, one)).toEqual(one);
+  });
+
   it('is shown if other machines can reach it', () => {
     const rest = 'http://10.0.0.2:8080';
     expect(withReachableRest(createMember('10.0.0.2:7946', rest), self).restUrl).toBe(rest);

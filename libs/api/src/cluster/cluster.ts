@@ -137,7 +137,9 @@ export class Cluster {
 }
 
 const loopbackUrl = /^https?:\/\/(127\.|localhost[:/]|\[::1\])/;
-const getGossipHost = ({ address }: Member): string => address.slice(0, address.lastIndexOf(':'));
+/** The address `bus` names no machine, so such a member counts as a machine of its own. */
+const getGossipHost = ({ address, node }: Member): string =>
+  address === 'bus' ? `bus/${node}` : address.slice(0, address.lastIndexOf(':'));
 
 /**
  * Removes the REST address of a member if it is a loopback address on another machine, because this node cannot connect to it. Members on
