@@ -1,0 +1,33 @@
+import { SystemClock } from '@das/platform/basics';
+import { Relay } from '@das/supervisor';
+import { mosquittoServer, skipsMosquitto, until } from '@das/testing';
+import { messageBusContract } from '../ports/message-bus.contract.js';
+import { connectMqtt } from './mqtt-message-bus.js';
+
+(skipsMosquitto ? describe.skip : describe)('relays', () => {
+  const [broker, clock] = [mosquittoServer(), new SystemClock()];
+  const relays: Relay[] = [];
+  let url: string;
+
+  beforeAll(async () => {
+    const servers = { listBrokerUrls: () => [broker().url], getApiUrl: () => undefined };
+    let relay = new Relay({ name: 'n1', clock, upstream: servers });
+    relays.push(relay);
+    for (const name of ['n2', 'n3', 'n4']) {
+      const port = await relay.listenForNeighbours(0, '127.0.0.1');
+      relay = new Relay({ name, clock, upstream: [{ host: '127.0.0.1', port }] });
+      relays.push(relay);
+    }
+    url = `mqtt://127.0.0.1:${await relay.listenForServices()}`;
+  });
+  afterAll(() => relays.forEach((relay) => relay.close()));
+
+  messageBusContract('mqtt through four relays', async () => {
+    await until(() => relays.at(-1)?.route?.length === 4);
+    return {
+      connect: () => connectMqtt({ url, user: 'das', password: broker().token, name: 'test', clock }),
+      stopServer: () => broker().kill(),
+      startServer: () => broker().restart(),
+    };
+  });
+});
