@@ -47,7 +47,7 @@ export const projects = {
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
     das: [...services, 'api', 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
-    npm: [...common, 'express', 'tar'],
+    npm: [...common, 'express', 'tar', '@grpc/*', 'grpc-health-check'],
     node: true,
   },
   'apps/executor': {
@@ -167,7 +167,7 @@ export const folders = {
   },
   'libs/supervisor': { core: [], home: [], nats: [], postgres: ['nats'], relay: ['core'] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
-  'apps/job-splitter': { api: ['submission'], submission: [], leader: [] },
+  'apps/job-splitter': { api: ['submission'], grpc: ['api', 'submission'], submission: [], leader: [] },
   'apps/executor': {
     commands: ['output', 'store', 'variables'],
     attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'running', 'variables'],

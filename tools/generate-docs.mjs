@@ -26,6 +26,7 @@ const schemas = [
   ['node', await load('node/dist/config', 'nodeConfig')],
   ['results-store', await load('results-store/dist/config', 'storeConfig')],
   ['job-splitter: API', apiConfig],
+  ['job-splitter: gRPC', await load('job-splitter/dist/grpc/grpc.config', 'grpcConfig')],
   ['job-splitter: leader', await load('job-splitter/dist/leader/leader.config', 'leaderConfig')],
   ['executor', await load('executor/dist/config', 'executorConfig')],
   ['membership', await load('membership/dist/config', 'membershipConfig')],

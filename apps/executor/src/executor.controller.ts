@@ -7,6 +7,7 @@ import {
   checkFolders,
   countFreeSlots,
   drainNode,
+  getDrained,
   stopAttempts,
   inspectScript,
   jobEnded,
@@ -42,6 +43,11 @@ export class ExecutorController {
   async drain({ drained }: RequestOf<typeof drainNode>): Promise<ReplyOf<typeof drainNode>> {
     this.executor.setDrained(drained);
     return { drained };
+  }
+
+  @HandlesRequest(getDrained)
+  getDrained(): ReplyOf<typeof getDrained> {
+    return { drained: this.executor.isDrained };
   }
 
   @HandlesRequest(checkFolders)

@@ -187,12 +187,16 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     if (drained) this.shell.returnQueued();
   }
 
+  get isDrained(): boolean {
+    return this.record.identity.drained === true;
+  }
+
   /**
    * Returns the number of free slots. Returns 0 for a drained node, although commands that run once and name this node can still use its
    * slots.
    */
   countFreeSlots(): number {
-    return this.record.identity.drained === true ? 0 : countFreeSlots(this.shell.state);
+    return this.isDrained ? 0 : countFreeSlots(this.shell.state);
   }
 
   #sendHeartbeat(): void {

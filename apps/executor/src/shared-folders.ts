@@ -70,6 +70,7 @@ const listSecrets = (config: ExecutorConfig, env: Env, node: string): Setting[] 
     DAS_HOME: config.DAS_HOME,
     DAS_TOKEN_FILE: env['DAS_TOKEN_FILE'],
     DAS_GOSSIP_KEYRING_FILE: env['DAS_GOSSIP_KEYRING_FILE'],
+    DAS_TLS_KEY: env['DAS_TLS_KEY'],
     DAS_OBJECTS: isAbsolute(config.DAS_OBJECTS ?? '') ? config.DAS_OBJECTS : undefined,
     DAS_SPOOL: getSpoolFolder(config, node),
     DAS_SCRATCH: getScratchFolder(config, node),

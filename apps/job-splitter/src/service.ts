@@ -1,6 +1,7 @@
 import type { Server } from 'node:http';
 import { apiConfig, discardRemainingBody } from '@das/api';
 import { type ServiceDefinition, commonConfig, loadConfig } from '@das/platform';
+import { loadGrpcConfig } from './grpc/grpc.config.js';
 import { JobSplitterModule } from './job-splitter.module.js';
 
 /**
@@ -9,21 +10,29 @@ import { JobSplitterModule } from './job-splitter.module.js';
  */
 const keepAliveMs = 65_000;
 
-/** The job-splitter: provides the API (REST and NATS), splits the input, and runs the scheduler on the leader. */
+/** Loads the gRPC libraries, which costs time and memory. */
+const loadGrpc = () => import('./grpc/grpc.module.js');
+
+/** The job-splitter: provides the API (REST, NATS and gRPC), splits the input, and runs the scheduler on the leader. */
 export const service: ServiceDefinition = {
   name: 'job-splitter',
-  getModule: () => JobSplitterModule,
+  getModule: async ({ env }) => ({
+    module: JobSplitterModule,
+    imports: loadGrpcConfig(env) === undefined ? [] : [(await loadGrpc()).GrpcModule],
+  }),
   /**
-   * Configures the HTTP server. There are no body parsers, because the handlers read bodies with their own limits and do not buffer
-   * uploads.
+   * Configures the HTTP server, and adds the gRPC server. There are no body parsers, because the handlers read bodies with their own
+   * limits and do not buffer uploads.
    */
-  configureHttp: (app, { clock }) => {
+  configureHttp: async (app, context) => {
     const server = app.getHttpServer() as Server;
     // Node.js would close every request that is not complete after five minutes, but an upload may take hours. Other limits apply instead:
     // onIdleBody for uploads, readJson for JSON bodies, and discardRemainingBody for data that arrives after the response.
     server.requestTimeout = 0;
     server.keepAliveTimeout = keepAliveMs;
-    discardRemainingBody(server, clock);
+    discardRemainingBody(server, context.clock);
+    const grpc = loadGrpcConfig(context.env);
+    if (grpc !== undefined) (await loadGrpc()).connectGrpc(app, grpc, context);
   },
   getHttpAddress: ({ env }) => ({
     host: loadConfig(commonConfig, env).DAS_BIND,

@@ -10,9 +10,8 @@ type Describe = (name: string, tests: () => void) => void;
 
 const printedReasons = new Set<string>();
 
-function skipTests(reason: string): Describe {
-  if (!printedReasons.has(reason))
-    process.stdout.write(`the tests with HashiCorp memberlist and Serf are skipped: ${reason}\n`);
+function skipTests(reason: string, programs = 'HashiCorp memberlist and Serf'): Describe {
+  if (!printedReasons.has(reason)) process.stdout.write(`the tests with ${programs} are skipped: ${reason}\n`);
   printedReasons.add(reason);
   return describe.skip;
 }
@@ -30,9 +29,9 @@ function failing(reason: string): Describe {
  * Returns the function that defines the tests. If no program is missing, this is `describe`. Otherwise, the function skips the tests and
  * prints a message. With `DAS_REQUIRE_INTEROP=1`, it makes the tests fail instead.
  */
-function unless(missing: string | undefined): Describe {
+export function unless(missing: string | undefined, programs?: string): Describe {
   if (missing === undefined) return describe;
-  return required ? failing(missing) : skipTests(missing);
+  return required ? failing(missing) : skipTests(missing, programs);
 }
 
 /** Like `describe`, for the few tests with HashiCorp's programs that `npm test -- --ci` runs. */

@@ -5,7 +5,7 @@ import { LOGGER, type Logger, NEW_ID } from '@das/platform';
 import type { Request, Response } from 'express';
 import { apiLimits } from './shared/config.js';
 import { LockHeldFault } from './locks/locks.js';
-import { createInternalProblem, toProblemDocument } from './jobs/problem.js';
+import { createInternalFault, toProblemDocument } from './jobs/problem.js';
 
 /** Converts errors of REST handlers to problem documents. The NATS transporter converts the errors of its own handlers. */
 @Catch()
@@ -52,7 +52,7 @@ export class ProblemFilter implements ExceptionFilter {
       { id, method: request.method, path: request.path, error },
       'a request failed because of an internal error',
     );
-    return createInternalProblem(id);
+    return toProblemDocument(createInternalFault(id));
   }
 }
 

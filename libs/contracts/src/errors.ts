@@ -31,6 +31,7 @@ export const errorCodes = {
   NOT_FOUND: { status: 404, retryable: false, title: 'Not found' },
   JOB_NOT_FOUND: { status: 404, retryable: false, title: 'Job not found' },
   NODE_NOT_FOUND: { status: 404, retryable: false, title: 'Node not found' },
+  NODE_DRAINED: { status: 409, retryable: false, title: 'The node is drained' },
   JOB_ENDED: { status: 409, retryable: false, title: 'The job has already ended' },
   JOB_FINALIZING: {
     status: 409,

@@ -218,6 +218,9 @@ export const drainNode = defineNodeOperation(
   z.object({ drained: z.boolean() }),
 );
 
+/** Returns whether a node is drained now. */
+export const getDrained = defineNodeOperation('execution', 'drained', z.object({}), z.object({ drained: z.boolean() }));
+
 /** Heartbeat of an executor with its attempts. Published when the executor starts, and then every second. */
 export const executorHeartbeat = defineAnnouncement(
   'telemetry.heartbeat',

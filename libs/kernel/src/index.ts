@@ -7,6 +7,7 @@ export {
   type Rng,
   toDurationMs,
   toEpochMs,
+  parseTime,
   toDate,
   toIsoString,
 } from './time.js';

@@ -35,3 +35,7 @@ export interface Clock {
 
 /** Returns a uniform number in [0, 1). Tests use a seeded generator. */
 export type Rng = () => number;
+
+/** Parses a date with a time zone. Returns ms since 1970, or NaN. */
+// eslint-disable-next-line no-restricted-globals -- `Date.parse` does not read the clock.
+export const parseTime = (text: string): number => Date.parse(text);

@@ -101,6 +101,7 @@ export function createNodeEnvironment(
   },
 ): Record<string, string | undefined> {
   const stored = servers.databaseUrl;
+  const grpcPort = Number(options.env['DAS_GRPC_PORT']);
   return {
     ...options.env,
     // The cluster's token is in a file. So a token in the caller's environment must not have an effect.
@@ -115,6 +116,7 @@ export function createNodeEnvironment(
     DAS_BIND: options.bind ?? '127.0.0.1',
     DAS_ALLOW_OWN: isPrivate(options) ? options.env['DAS_ALLOW_OWN'] || 'true' : 'false',
     DAS_REST_PORT: String(node.port ?? 0),
+    ...(grpcPort > 0 && { DAS_GRPC_PORT: String(grpcPort + node.index) }),
     ...createGossipEnvironment(options, node.index),
     DAS_NATS_URL: servers.natsUrl,
     DAS_NATS_FALLBACK_URL: options.env['DAS_NATS_FALLBACK_URL'] ?? servers.natsFallbackUrl,

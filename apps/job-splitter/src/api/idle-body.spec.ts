@@ -31,7 +31,10 @@ class FakeRequest extends PassThrough {
 }
 
 const configure = (server: Server, clock: Clock): void =>
-  void service.configureHttp?.({ getHttpServer: () => server } as INestApplication, { clock } as ServiceContext);
+  void service.configureHttp?.(
+    { getHttpServer: () => server } as INestApplication,
+    { clock, env: {} } as ServiceContext,
+  );
 
 describe('an idle body', () => {
   it('ends an upload with the reason, and the connection stays open for the response', async () => {

@@ -31,5 +31,6 @@ import { ScriptsController } from './scripts.controller.js';
     Retrier,
     Reuser,
   ],
+  exports: [Submitter],
 })
 export class SubmissionModule {}

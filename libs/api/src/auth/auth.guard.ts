@@ -39,7 +39,7 @@ export class AuthGuard implements CanActivate {
    * @throws Fault UNAUTHORIZED for any other request; the faults of the store if a session cannot be checked.
    */
   async canActivate(context: ExecutionContext): Promise<boolean> {
-    // The NATS server authenticates its clients when they connect.
+    // The broker and the gRPC server authenticate their clients when they connect.
     if (context.getType() === 'rpc') return true;
     const request = context.switchToHttp().getRequest<Request>();
     const response = context.switchToHttp().getResponse<SessionResponse>().set(isolation);

@@ -9,6 +9,7 @@ import {
   checkFolders,
   defineRecentLog,
   drainNode,
+  getDrained,
   explainNoneFits,
   isPermitted,
   listSkipped,
@@ -44,6 +45,22 @@ export class Nodes {
     await this.bus.request(drainNode, { drained }, { node: node.name, timeoutMs: drainMs });
     const { name, id, labels } = node;
     return { name, id, labels, drained };
+  }
+
+  /**
+   * Returns the name of a node that is not drained. Asks the node itself, because its last heartbeat can be older than the drain.
+   * @throws Fault NODE_NOT_FOUND; NODE_DRAINED.
+   */
+  async findUndrained(word: string): Promise<string> {
+    const node = await this.find(word);
+    const { drained } = await this.bus.request(getDrained, {}, { node: node.name, timeoutMs: drainMs }).then(
+      ({ body }) => body,
+      () => node,
+    );
+    if (drained !== true) return node.name;
+    throw new Fault('NODE_DRAINED', `${node.name} is deregistered (drained), so it accepts no new work`, {
+      hint: `choose another node, or call RegisterWorker, or run das node resume ${node.name}`,
+    });
   }
 
   /** @throws Fault NODE_NOT_FOUND. */

@@ -19,7 +19,7 @@ import { ResultsController } from './results/results.controller.js';
 import { RowsController } from './results/rows.controller.js';
 import { RunningController } from './running/running.controller.js';
 
-const services = [Jobs, JobSignals, WaitingReasons, Results, PartialResults, JobFiles];
+const services = [Jobs, JobSignals, WaitingReasons, Results, PartialResults, JobFiles, CommandOutput];
 
 /** Existing jobs: their state, results, files, events and logs. */
 @Module({
@@ -33,7 +33,7 @@ const services = [Jobs, JobSignals, WaitingReasons, Results, PartialResults, Job
     OutputController,
     RunningController,
   ],
-  providers: [...services, FollowResults, Failures, JobStream, CommandOutput],
+  providers: [...services, FollowResults, Failures, JobStream],
   exports: services,
 })
 export class JobsModule {}

@@ -24,9 +24,9 @@ export function toProblemDocument(fault: Fault): Problem & { failure?: Failure }
 }
 
 /**
- * Returns the response for an internal error. It contains an ID with which the error can be found in the log, but not the text or stack of
+ * Returns the fault for an internal error. It contains an ID with which the error can be found in the log, but not the text or stack of
  * the error.
  */
-export function createInternalProblem(id: string): Problem {
-  return toProblemDocument(new Fault('INTERNAL', `an internal error occurred on this node; search its log for ${id}`));
+export function createInternalFault(id: string): Fault {
+  return new Fault('INTERNAL', `an internal error occurred on this node; search its log for ${id}`);
 }

@@ -1,3 +1,4 @@
+import type { Writable } from 'node:stream';
 import type { Request, Response } from 'express';
 import { toTextPages } from './text-results.js';
 
@@ -60,7 +61,7 @@ export async function sendLines(
 export const prefersText = (request: Request): boolean => /^text\/plain\b/i.test(request.get('accept') ?? '');
 
 /** Resolves when the response can accept more data or the connection is closed. */
-function waitForDrain(response: Response): Promise<void> {
+export function waitForDrain(response: Writable): Promise<void> {
   if (response.destroyed) return Promise.resolve();
   return new Promise((resolve) => {
     const onWritable = (): void => {

@@ -3,8 +3,8 @@ import { selectSettings } from '../../core/saved-start.js';
 import { withNodeSettings } from './node-settings.js';
 import type { StartOptions } from './up-options.js';
 
-const toSettings = (options: StartOptions): object => {
-  const io = { cwd: '/usr', env: { HOME: '/etc', DAS_ALLOW_READ: '/var' } };
+const toSettings = (options: StartOptions, env = {}): object => {
+  const io = { cwd: '/usr', env: { HOME: '/etc', DAS_ALLOW_READ: '/var', ...env } };
   return selectSettings(withNodeSettings({ options, io } as unknown as Context<StartOptions>).io.env);
 };
 
@@ -14,6 +14,9 @@ describe('options of nodes', () => {
       DAS_ALLOW_READ: '/usr/bin,/etc',
       DAS_ALLOW_WRITE: '/usr/lib',
     }));
+
+  it('include the files of TLS with absolute paths', () =>
+    expect(toSettings({}, { DAS_TLS_KEY: 'tls/node.key' })).toMatchObject({ DAS_TLS_KEY: '/usr/tls/node.key' }));
 
   it('name GPUs and variables, but no values', () => {
     expect(toSettings({ gpus: '', env: ['HOME'] })).toMatchObject({ DAS_GPUS: 'none', DAS_SCRIPT_ENV: 'HOME' });

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import type { Context } from '../../context.js';
 import { createValueError } from '../../core/parse.js';
 import { resolveNodePath } from '../../input/node-paths.js';
@@ -14,6 +15,7 @@ export function withNodeSettings<Options extends StartOptions>(context: Context<
   const { gpus, env, allowRead, allowWrite } = options;
   checkNodeVariables(env ?? [], io.env);
   const settings = {
+    ...resolveTlsFiles(context),
     ...(gpus !== undefined && { DAS_GPUS: gpus || 'none' }),
     ...(options.outboundOnly && { DAS_GOSSIP_NETWORK: 'bus' }),
     ...(env && { DAS_SCRIPT_ENV: env.join(',') }),
@@ -21,6 +23,12 @@ export function withNodeSettings<Options extends StartOptions>(context: Context<
     ...(allowWrite && { DAS_ALLOW_WRITE: formatFolders(allowWrite, '--allow-write', context) }),
   };
   return { ...context, io: { ...io, env: { ...io.env, ...settings } } };
+}
+
+/** Returns absolute paths, because the next start can use the saved settings in another folder. */
+function resolveTlsFiles({ io }: Context): Record<string, string> {
+  const files = Object.entries(io.env).filter(([name]) => /^DAS_TLS_(?:CERT|KEY|CA)$/.test(name));
+  return Object.fromEntries(files.flatMap(([name, path]) => (path ? [[name, resolve(io.cwd, path)]] : [])));
 }
 
 function formatFolders(given: readonly string[], flag: string, { io }: Context): string {

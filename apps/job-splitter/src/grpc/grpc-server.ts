@@ -1,0 +1,76 @@
+import { fileURLToPath } from 'node:url';
+import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
+import { type ServiceContext, StartError } from '@das/platform';
+import type { Server } from '@grpc/grpc-js';
+import type { PackageDefinition } from '@grpc/proto-loader';
+import { ServerGrpc } from '@nestjs/microservices';
+import type { GrpcConfig } from './grpc.config.js';
+import { HealthImplementation, ReflectionService, ServerCredentials } from './libraries.js';
+import { readTlsFiles } from './tls-files.js';
+
+/** The relative path is the same from `src/` and from `dist/`, and the bundle keeps the URL of each module. */
+const protoPath = fileURLToPath(new URL('../../proto/das.proto', import.meta.url));
+/** The empty name stands for the whole server. */
+const healthNames = ['', 'das.v1.Scheduler', 'das.v1.JobService'];
+const healthEveryMs = 1_000;
+/** Pings find the clients that vanished while their commands wrote nothing. */
+const keepalive = { keepaliveTimeMs: 60_000, keepaliveTimeoutMs: 20_000 };
+
+/** Nest's gRPC server with mutual TLS, reflection, and the standard health service. */
+export class GrpcServer extends ServerGrpc {
+  readonly #health = new HealthImplementation(Object.fromEntries(healthNames.map((name) => [name, 'NOT_SERVING'])));
+  readonly #address: string;
+  #status = 'NOT_SERVING';
+  #stopHealth: Cancel = () => undefined;
+
+  /** @throws ConfigError if a certificate or the key is not usable. */
+  constructor(
+    host: string,
+    config: GrpcConfig,
+    private readonly context: Pick<ServiceContext, 'clock' | 'log'>,
+    private readonly checkReadiness: () => Promise<readonly string[]>,
+  ) {
+    const url = formatAddress(host, config.DAS_GRPC_PORT);
+    const { cert, key, ca } = readTlsFiles(config, context.clock.now());
+    super({
+      url,
+      package: 'das.v1',
+      protoPath,
+      // Without `keepCase`, reflection would report other field names than the file has.
+      loader: { keepCase: true, defaults: true, longs: Number },
+      keepalive,
+      credentials: ServerCredentials.createSsl(ca, [{ cert_chain: cert, private_key: key }], true),
+      // Reflection omits the health service, because its .proto has a `map`. With that, every call of grpcurl fails.
+      onLoadPackageDefinition: (definition: PackageDefinition, server: Server) =>
+        new ReflectionService(definition).addToServer(server),
+    });
+    this.#address = url;
+  }
+
+  /** Opens the port; Nest calls the server a client here. @throws StartError if the port cannot be used. */
+  override async createClient(): Promise<Server> {
+    const server = (await super.createClient().catch((error: unknown) => {
+      const cause = getErrorMessage(error);
+      const reason = cause.includes('EADDRINUSE') ? 'is in use' : `cannot be used (${cause})`;
+      throw new StartError(`the gRPC address ${this.#address} ${reason}`, {
+        hint: 'set DAS_GRPC_PORT to another port; each node on this machine needs one, counted from that port',
+      });
+    })) as Server;
+    this.#health.addToServer(server);
+    this.#stopHealth = this.context.clock.callEvery(healthEveryMs, () => void this.#updateHealth());
+    this.context.log.info({ address: this.#address }, 'gRPC server started');
+    return server;
+  }
+
+  override close(): Promise<void> {
+    this.#stopHealth();
+    return super.close();
+  }
+
+  async #updateHealth(): Promise<void> {
+    const status = (await this.checkReadiness()).length === 0 ? 'SERVING' : 'NOT_SERVING';
+    // The library sends every update to the watchers, even if nothing has changed.
+    if (status !== this.#status) for (const name of healthNames) this.#health.setStatus(name, status);
+    this.#status = status;
+  }
+}

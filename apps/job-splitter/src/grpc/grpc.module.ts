@@ -1,0 +1,22 @@
+import { ApiModule, Cluster } from '@das/api';
+import { CommonSettings, type ServiceContext } from '@das/platform';
+import { type INestApplication, Module } from '@nestjs/common';
+import { SubmissionModule } from '../api/submission.module.js';
+import { GrpcServer } from './grpc-server.js';
+import type { GrpcConfig } from './grpc.config.js';
+import { JobServiceController } from './job-service.controller.js';
+import { SchedulerController } from './scheduler.controller.js';
+
+/** The services of das.proto. This file loads the gRPC libraries, so import it only if DAS_GRPC_PORT is set. */
+@Module({ imports: [ApiModule, SubmissionModule], controllers: [SchedulerController, JobServiceController] })
+export class GrpcModule {}
+
+/**
+ * Adds the gRPC server to an application that contains {@link GrpcModule}. The server starts and stops with the application.
+ * @throws ConfigError if a certificate or the key is not usable.
+ */
+export function connectGrpc(app: INestApplication, config: GrpcConfig, context: ServiceContext): void {
+  const cluster = app.get(Cluster);
+  const strategy = new GrpcServer(app.get(CommonSettings).DAS_BIND, config, context, () => cluster.checkReadiness());
+  app.connectMicroservice({ strategy }, { inheritAppConfig: true });
+}

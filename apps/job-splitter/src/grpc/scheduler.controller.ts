@@ -1,0 +1,48 @@
+import { Cluster, Nodes } from '@das/api';
+import { type NodeView, api, parseValid } from '@das/contracts';
+import { Controller } from '@nestjs/common';
+import { z } from 'zod';
+import { ServesGrpc } from './serves-grpc.js';
+
+const workerRef = z.object({ worker: api.drainNode.request.shape.node });
+
+/** The service `Scheduler` of das.proto. A worker is a node, and a deregistered worker is a drained node. */
+@Controller()
+export class SchedulerController {
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly nodes: Nodes,
+  ) {}
+
+  @ServesGrpc('Scheduler', 'RegisterWorker', api.resumeNode)
+  register(request: unknown) {
+    return this.setDrained(request, false);
+  }
+
+  @ServesGrpc('Scheduler', 'DeregisterWorker', api.drainNode)
+  deregister(request: unknown) {
+    return this.setDrained(request, true);
+  }
+
+  @ServesGrpc('Scheduler', 'ListWorkers', api.listNodes)
+  async list() {
+    return { workers: (await this.cluster.readNodes()).nodes.map(toWorker) };
+  }
+
+  private async setDrained(request: unknown, drained: boolean) {
+    const { worker } = parseValid(workerRef, request, 'the request');
+    // The node has just replied, so it is alive.
+    return toWorker({ ...(await this.nodes.setDrained(worker, drained)), state: 'alive' });
+  }
+}
+
+function toWorker({
+  id,
+  name,
+  state,
+  labels,
+  drained,
+}: Pick<NodeView, 'id' | 'name' | 'state' | 'labels' | 'drained'>) {
+  const pairs = Object.entries(labels ?? {}).map(([key, value]) => `${key}=${value}`);
+  return { id, name, state, labels: pairs, registered: drained !== true };
+}
