@@ -3,6 +3,7 @@
 #   das --url http://127.0.0.1:8081,http://127.0.0.1:8082,http://127.0.0.1:8083 nodes
 # Traces: http://127.0.0.1:16686
 # With `docker compose --profile monitoring up --build`, also Prometheus (http://127.0.0.1:9090) and Grafana (http://127.0.0.1:3000).
+# With `DAS_MQTT_URL=mqtt://mqtt:1883 DAS_NATS_URL= docker compose --profile mqtt up --build`, the nodes use mosquitto instead of NATS.
 
 x-node: &node
   image: das-node
@@ -16,12 +17,14 @@ x-node: &node
   security_opt: ['no-new-privileges:true', 'seccomp=infra/das-seccomp.json']
   depends_on:
     bus: { condition: service_healthy }
+    mqtt: { condition: service_healthy, required: false }
     db: { condition: service_healthy }
 
 x-node-environment: &node-environment
   DAS_TOKEN: ${DAS_TOKEN:?set DAS_TOKEN, for example to the output of "openssl rand -hex 32"}
   DAS_NATS_TOKEN: ${DAS_TOKEN}
-  DAS_NATS_URL: nats://bus:4222
+  DAS_NATS_URL: ${DAS_NATS_URL-nats://bus:4222}
+  DAS_MQTT_URL: ${DAS_MQTT_URL-}
   DAS_DATABASE_URL: postgres://das:${DAS_POSTGRES_PASSWORD:?set DAS_POSTGRES_PASSWORD, for example to the output of "openssl rand -hex 32"}@db:5432/das
   OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: http://jaeger:4318/v1/traces
   DAS_JAEGER_URL: http://127.0.0.1:16686
@@ -55,6 +58,22 @@ services:
     restart: unless-stopped
     healthcheck:
       test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
+      interval: 2s
+      timeout: 2s
+      retries: 15
+
+  mqtt:
+    image: eclipse-mosquitto:2.0
+    profiles: [mqtt]
+    user: mosquitto
+    environment: { DAS_TOKEN: '${DAS_TOKEN}' }
+    entrypoint: ['sh', '-c']
+    command:
+      - rm -f /tmp/passwords && mosquitto_passwd -b -c /tmp/passwords das "$$DAS_TOKEN" && exec mosquitto -c /etc/das.conf
+    volumes: ['./infra/mosquitto.conf:/etc/das.conf:ro']
+    restart: unless-stopped
+    healthcheck:
+      test: ['CMD-SHELL', 'mosquitto_pub -u das -P "$$DAS_TOKEN" -t health -n']
       interval: 2s
       timeout: 2s
       retries: 15

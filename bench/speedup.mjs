@@ -2,7 +2,7 @@
 // of the result, so it includes `split` and `gather`.
 // The services and workers of each node share a CPU quota of 0.3 cores (cgroup v1; needs root).
 // `node bench/speedup.mjs [--rounds 3] [--items 1200] [--cpu-ms 15]` writes the figures to bench/results/speedup.json, and
-// draws docs/speedup.svg.
+// draws docs/speedup.svg. With `--bus mqtt`, the nodes use mosquitto, and the only output file is bench/results/speedup-mqtt.json.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
@@ -18,7 +18,8 @@ const {
   items,
   'cpu-ms': cpuMs,
   nodes,
-} = readOptions({ rounds: 3, items: 1200, 'cpu-ms': 15, nodes: '1,2,3,4,5' });
+  bus,
+} = readOptions({ rounds: 3, items: 1200, 'cpu-ms': 15, nodes: '1,2,3,4,5', bus: process.env.DAS_TEST_BUS ?? 'nats' });
 const counts = nodes.split(',').map(Number);
 const quota = 0.3;
 /** Pause after the start of a cluster (ms). With their small quota, the nodes need this time to start their workers. */
@@ -81,7 +82,7 @@ try {
     for (const count of counts) {
       const nodeEnv = (name) => ({ DAS_BENCH_CGROUP: `${root}/${name}` });
       const options = { nodes: count, slots: 1, nodeEnv, program: join(import.meta.dirname, 'lib/limited-node.mjs') };
-      const measured = await withCluster(options, async (das) => {
+      const measured = await withCluster({ ...options, env: { DAS_TEST_BUS: bus } }, async (das) => {
         await pause(settleMs);
         const submission = { code, params: { url: server.url, cpu_ms: cpuMs }, network: true, timeoutMs: 60_000 };
         const { job, wallMs } = await das.measureJob(submission);
@@ -106,8 +107,8 @@ for (const { nodes, wallMs, speedup: times, efficiency } of speedup) {
     `N = ${nodes}: ${(wallMs / 1000).toFixed(1)} s, ${times.toFixed(2)} times as fast, efficiency ${(efficiency * 100).toFixed(0)} %`,
   );
 }
-const report = { quota, periodUs, cpuMs, rounds, speedup, raw: Object.fromEntries(raw) };
-await writeReport(getResultPath('speedup.json'), report);
+const report = { bus, quota, periodUs, cpuMs, rounds, speedup, raw: Object.fromEntries(raw) };
+await writeReport(getResultPath(bus === 'nats' ? 'speedup.json' : `speedup-${bus}.json`), report);
 const chart = drawLineChart({
   title: 'Speed-up of a job on several nodes',
   description: speedup.map((row) => `${row.nodes} nodes: ${row.speedup.toFixed(2)}`).join(', '),
@@ -119,4 +120,4 @@ const chart = drawLineChart({
     { name: 'das-quality', points: speedup.map((row) => [row.nodes, row.speedup]) },
   ],
 });
-writeFileSync(join(repository, 'docs/speedup.svg'), chart);
+if (bus === 'nats') writeFileSync(join(repository, 'docs/speedup.svg'), chart);

@@ -1,6 +1,6 @@
 import base from '../jest.config.mjs';
 
-const { DAS_E2E_PROCESSES: processes, DAS_TEST_TIER: tier } = process.env;
+const { DAS_E2E_PROCESSES: processes, DAS_TEST_BUS: bus, DAS_TEST_TIER: tier } = process.env;
 
 /** The tests that `npm test` runs. `npm test -- --ci` runs all tests. */
 const fast = [
@@ -26,6 +26,9 @@ const once = [
   'workloads',
   'faults/(services|standby|nats-cluster|network|object-storage)',
 ];
+/** The tests that run with `DAS_TEST_BUS=mqtt`. Many others use the client or the server of NATS directly. */
+const onMqtt = ['main-path', 'exec', 'files', 'strategies', 'reliability'];
+const selected = bus === 'mqtt' ? onMqtt : tier === 'test' && fast;
 const ignored = processes === 'split' ? once : [];
 
 /**
@@ -36,6 +39,6 @@ export default {
   rootDir: import.meta.dirname,
   testTimeout: 120_000,
   maxWorkers: 2,
-  ...(tier === 'test' && { testMatch: fast.map((name) => `<rootDir>/src/${name}.spec.ts`) }),
+  ...(selected && { testMatch: selected.map((name) => `<rootDir>/src/${name}.spec.ts`) }),
   testPathIgnorePatterns: [...base.testPathIgnorePatterns, ...ignored.map((name) => `<rootDir>/src/${name}`)],
 };

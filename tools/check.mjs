@@ -144,10 +144,10 @@ async function checkCoverage() {
   return { passed: percent >= 95 ? 1 : 0, failed: percent >= 95 ? 0 : 1, output };
 }
 
-async function endToEnd(processes) {
+async function endToEnd(processes, bus = 'nats') {
   const more = {
     DAS_E2E_PROCESSES: processes,
-
+    DAS_TEST_BUS: bus,
     ...(tier === 'full' || tier === 'nightly' ? { FUZZ_TREES: '60' } : {}),
     ...(tier === 'nightly' ? { FUZZ_SUBMISSIONS: '10000' } : {}),
   };
@@ -232,8 +232,10 @@ await runPhase('unit and contract tests', runUnitTests);
 if (tier !== 'test') await runPhase('coverage of the cores', checkCoverage);
 await runPhase('Python tests', runPythonTests);
 await runPhase('end-to-end tests', () => endToEnd('single'));
-if (tier === 'full' || tier === 'nightly')
+if (tier === 'full' || tier === 'nightly') {
   await runPhase('end-to-end tests, one process per service', () => endToEnd('split'));
+  await runPhase('end-to-end tests on mosquitto', () => endToEnd('single', 'mqtt'));
+}
 await runPhase('leftover processes and files', checkLeftovers);
 finish();
 process.exitCode = total.failed === 0 ? 0 : 1;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { NodeClient } from '../../libs/client/dist/index.js';
 import { api } from '../../libs/contracts/dist/index.js';
-import { startCluster } from '../../libs/supervisor/dist/index.js';
+import { startClusterOnTestBus } from '../../libs/testing/dist/test-bus.js';
 
 /**
  * @typedef {import('../../libs/supervisor/dist/index.js').Cluster} Cluster
@@ -15,14 +15,15 @@ import { startCluster } from '../../libs/supervisor/dist/index.js';
  */
 
 /**
- * Starts a cluster with `nodes` nodes, calls `use` with a REST client and the cluster, and then stops the cluster.
+ * Starts a cluster with `nodes` nodes, calls `use` with a REST client and the cluster, and then stops the cluster. With
+ * `DAS_TEST_BUS=mqtt`, the cluster uses mosquitto instead of NATS.
  * @template T
  * @param {{ nodes: number, slots: number } & Partial<Pick<ClusterOptions, 'program' | 'nodeEnv' | 'env'>>} options
  * @param {(das: ReturnType<typeof createClient>, cluster: Cluster) => Promise<T>} use
  */
 export async function withCluster({ nodes, slots, program, nodeEnv, env = {} }, use) {
   return withFolder(async (home, signal) => {
-    const cluster = await startCluster({
+    const cluster = await startClusterOnTestBus({
       home,
       nodes: Array.from({ length: nodes }, (_, index) => `node-${index + 1}`),
       revive: false,

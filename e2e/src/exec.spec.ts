@@ -7,7 +7,7 @@ import type { JobView } from '@das/contracts';
 import { startLine, withoutWaitNotes } from './command-line.js';
 import { limitTime } from './faults/work.js';
 import { dasProgram, clusterForTests, until } from './harness.js';
-import { requestOverNats } from './nats-requests.js';
+import { requestOverBus } from './bus-requests.js';
 import { findProcesses } from './processes.js';
 import { readRecipe } from './recipe.js';
 
@@ -42,7 +42,7 @@ describe('a command that runs once', () => {
   const read = async (id: string, query = '?follow', node = 2): Promise<string> =>
     (await running.node(node).raw(`/v1/jobs/${id}/output${query}`)).text();
   const ask = async <T>(verb: string, body: object): Promise<T> =>
-    (await requestOverNats(running, `jobs.${verb}`, body)).json<T>();
+    (await requestOverBus(running, `jobs.${verb}`, body)).json<T>();
 
   it('reads standard input with --stdin', async () => {
     const line = 'seq 1 300000 | das exec --stdin -- sh -c "wc -l; exit 3"';
@@ -70,7 +70,7 @@ describe('a command that runs once', () => {
     ]);
   });
 
-  it('can be started, followed and stopped by command line, REST and NATS', async () => {
+  it('can be started, followed and stopped by command line, REST and the bus', async () => {
     const [, printed] = await start(
       `das exec --node node-3 --detach -- ${counter(5, 0.3)
         .map((w) => `'${w}'`)
@@ -93,10 +93,10 @@ describe('a command that runs once', () => {
     let text = '';
     for (let from = '0', end: string | undefined; end === undefined;) {
       const request = { job: bare.id, from: Number(from), waitMs: 5_000 };
-      const page = await requestOverNats(running, 'jobs.output', request);
-      text += page.string();
-      from = page.headers!.get('das-next');
-      end = page.headers!.get('das-end') || undefined;
+      const page = await requestOverBus(running, 'jobs.output', request);
+      text += page.text;
+      from = page.headers['das-next']!;
+      end = page.headers['das-end'] || undefined;
     }
     expect(text).toBe(numbers(3));
     const endless = await submit(counter(1_000, 0.2), 'node-2');

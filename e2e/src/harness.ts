@@ -2,8 +2,8 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { JobView } from '@das/contracts';
-import { startCluster, type Cluster } from '@das/supervisor';
-import { until as pollUntil } from '@das/testing';
+import type { Cluster } from '@das/supervisor';
+import { startClusterOnTestBus, until as pollUntil } from '@das/testing';
 import { Rest } from './rest.js';
 
 export const repository = resolve(__dirname, '../..');
@@ -28,13 +28,14 @@ export interface TestClusterOptions {
 const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
 
 /**
- * Starts a cluster with its own NATS, Postgres and folder. `stop` also stops the servers and deletes the folder. Nodes that a test kills
+ * Starts a cluster with its own NATS (with `DAS_TEST_BUS=mqtt`: mosquitto), Postgres and folder.
+ * `stop` also stops the servers and deletes the folder. Nodes that a test kills
  * are not restarted automatically.
  */
 export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   const home = await mkdtemp(join(tmpdir(), 'das-e2e-'));
   try {
-    const cluster = await startCluster({
+    const cluster = await startClusterOnTestBus({
       home,
       nodes: Array.from({ length: options.nodes ?? 3 }, (_, index) => `node-${index + 1}`),
       split: options.split ?? splitByDefault,

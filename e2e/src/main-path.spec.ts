@@ -5,7 +5,7 @@ import { ProblemError } from '@das/client';
 import { type JobView, api } from '@das/contracts';
 import { runWithGeneratedClient } from './generated-client.js';
 import { lines, repository, script, clusterForTests, until, parseLines } from './harness.js';
-import { requestOverNats } from './nats-requests.js';
+import { requestOverBus } from './bus-requests.js';
 import type { Rest } from './rest.js';
 
 const it3 = clusterForTests();
@@ -151,13 +151,13 @@ describe('a job in a cluster of three nodes', () => {
     expect(JSON.parse(await runWithGeneratedClient(it3, program))).toEqual(['succeeded', '1\n4\n9\n']);
   });
 
-  it('can be submitted as plain JSON over NATS, and has the same results as over REST', async () => {
+  it('can be submitted as plain JSON over the bus, and has the same results as over REST', async () => {
     const submission = { code: script('def map(x):\n    return {"x": x}\n'), input: { range: [0, 300] } };
-    const job = (await requestOverNats(it3, 'jobs.submit', submission)).json<JobView>();
+    const job = (await requestOverBus(it3, 'jobs.submit', submission)).json<JobView>();
     await it3.waitForEnd(job.id);
-    const reply = await requestOverNats(it3, 'jobs.results', { job: job.id });
-    expect(reply.string()).toBe(await it3.node(1).results(job.id));
-    const unknown = await requestOverNats(it3, 'jobs.get', { job: 'nope' });
+    const reply = await requestOverBus(it3, 'jobs.results', { job: job.id });
+    expect(reply.text).toBe(await it3.node(1).results(job.id));
+    const unknown = await requestOverBus(it3, 'jobs.get', { job: 'nope' });
     expect(unknown.json()).toMatchObject({ code: 'JOB_NOT_FOUND' });
   });
 

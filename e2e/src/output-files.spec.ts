@@ -5,7 +5,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { api } from '@das/contracts';
 import { type Ended, runDas } from './command-line.js';
 import { clusterForTests, until, writeFiles } from './harness.js';
-import { requestOverNats } from './nats-requests.js';
+import { requestOverBus } from './bus-requests.js';
 
 const scripts: Readonly<Record<string, string>> = {
   'compress.py': `import lzma
@@ -125,7 +125,7 @@ describe('the files that a script writes', () => {
     const retry = (await running.node(1).view('last')).id;
     const { code, stderr } = await das('delete', id);
     expect([code, stderr]).toEqual([1, expect.stringContaining(`das delete ${retry}`)]);
-    expect((await requestOverNats(running, 'jobs.delete', { job: retry })).json()).toEqual({ deleted: retry });
+    expect((await requestOverBus(running, 'jobs.delete', { job: retry })).json()).toEqual({ deleted: retry });
     expect((await das('delete', id)).code).toBe(0);
     expect((await running.node(2).raw(`/v1/jobs/${id}/files`)).status).toBe(404);
   });

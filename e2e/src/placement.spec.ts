@@ -1,6 +1,6 @@
 import { type NodeView, api } from '@das/contracts';
 import { script, clusterForTests, until } from './harness.js';
-import { requestOverNats } from './nats-requests.js';
+import { requestOverBus } from './bus-requests.js';
 
 const where = script('import das\ndef map(item):\n    return das.node\n');
 
@@ -10,7 +10,7 @@ describe('the nodes of a cluster', () => {
     nodeEnv: (node) => ({ DAS_LABELS: node === 'node-2' ? 'gpu=a100' : 'zone=a' }),
   });
   const ask = async <T>(verb: string, body: object): Promise<T> =>
-    (await requestOverNats(running, `nodes.${verb}`, body)).json<T>();
+    (await requestOverBus(running, `nodes.${verb}`, body)).json<T>();
   const findNode = async (name: string): Promise<NodeView> =>
     (await running.node(1).nodes()).find((node) => node.name === name)!;
   const run = async (placement?: object): Promise<Set<string>> => {

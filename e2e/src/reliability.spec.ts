@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { type Strategy, performRuns, shortPace, usualPace } from '@das/reliability';
+import { startClusterOnTestBus } from '@das/testing';
 import { findLeftovers } from '../../tools/leftovers.mjs';
 import { repository } from './harness.js';
 
@@ -41,6 +42,7 @@ describe('a job on real processes that are killed, paused and restarted at rando
         baseline: false,
         keep: join(repository, '.das/reliability'),
         leftovers: findLeftovers,
+        start: startClusterOnTestBus,
         note: (line) => void process.stdout.write(`${line}\n`),
       });
       expect(run!.violations).toEqual([]);

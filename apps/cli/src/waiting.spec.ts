@@ -54,7 +54,7 @@ describe('a command that waits', () => {
     ['exec -- x', 'POST /v1/jobs', JSON.stringify(view('running'))],
   ])('reports once that NATS is unavailable: das %s, during %s', async (words, route, body) => {
     const notes = await waitIn(words, route, body, ['bus: not connected'], () => view('running'));
-    expect(notes).toEqual(['note: waiting: The node has no connection to NATS.']);
+    expect(notes).toEqual(['note: waiting: The node has no connection to the message bus.']);
   });
 
   const broken = 'executor: workers do not start';

@@ -13,6 +13,13 @@ const natsUrls = z
   // The client library would ignore credentials in the URL, and messages would show them.
   .refine((urls) => !urls.includes('@'), 'expected no user, password or token in the URL; set DAS_NATS_TOKEN instead');
 
+const mqttUrl = z
+  .string()
+  .refine(
+    (url) => /^mqtts?:\/\/[^\s,/@?#]+$/.test(url) && URL.canParse(url),
+    'expected mqtt://host:port or mqtts://host:port; the user belongs in DAS_MQTT_USER, and the password is the token',
+  );
+
 /** Settings of all services. */
 export const commonConfig = z.object({
   DAS_NODE: z
@@ -38,12 +45,21 @@ export const commonConfig = z.object({
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',
   ),
   DAS_NATS_TOKEN: z.string().max(1000).optional().describe('Token for NATS. Default: the contents of DAS_TOKEN_FILE.'),
+  DAS_MQTT_URL: mqttUrl
+    .optional()
+    .describe(
+      'URL of an MQTT 5 broker, which then replaces NATS (docs/mqtt.md). mqtts:// requires TLS. The password is the cluster token.',
+    ),
+  DAS_MQTT_USER: z.string().max(1000).default('das').describe('User for the MQTT broker.'),
+  DAS_MQTT_CA: textSetting(
+    'File with CA certificates (PEM) to verify the broker of an mqtts:// URL. Default: the certificates of Node.js.',
+  ),
   DAS_TUNNEL_PORT: optionalIntegerSetting(
     { min: 1, max: 65_535 },
     'Loopback port that leads to the broker. Services connect to it, and TLS still verifies the host in the URL of the broker. `das join --via` sets it. Default: a direct connection.',
   ),
   DAS_TOKEN_FILE: textSetting(
-    'File with the cluster token for NATS and REST (mode 0600). Unlike DAS_TOKEN, it does not appear in process lists.',
+    'File with the cluster token for the message bus and REST (mode 0600). Unlike DAS_TOKEN, it does not appear in process lists.',
   ),
   DAS_TOKEN: z
     .string()
@@ -52,7 +68,7 @@ export const commonConfig = z.object({
     .describe('Bearer token that the REST API requires. Default: the contents of DAS_TOKEN_FILE.'),
   DAS_CONNECT_TIMEOUT_MS: integerSetting(
     { min: 100, max: 600_000, default: 10_000 },
-    'Time for which a starting service tries to connect to NATS (ms). After the first connection, it reconnects without a limit.',
+    'Time for which a starting service tries to connect to the message bus (ms). After the first connection, it reconnects without a limit.',
   ),
   DAS_LOG_LEVEL: z
     .enum(['debug', 'info', 'warn', 'error'])
@@ -76,7 +92,19 @@ export interface Tokens {
 }
 
 /** Loads the settings of all services. @throws ConfigError. */
-export const loadCommonConfig = (env: Env): CommonConfig => loadConfig(commonConfig, env);
+export function loadCommonConfig(env: Env): CommonConfig {
+  const config = loadConfig(commonConfig, env);
+  const { DAS_MQTT_URL: url, DAS_MQTT_CA: ca } = config;
+  const unused = url === undefined ? [] : ['DAS_NATS_URL', 'DAS_NATS_CA'].filter((variable) => env[variable]);
+  const faults = unused.map((variable) => ({
+    variable,
+    message: 'cannot be used with DAS_MQTT_URL; unset one of them',
+  }));
+  if (ca !== undefined && !url?.startsWith('mqtts:'))
+    faults.push({ variable: 'DAS_MQTT_CA', message: 'requires a broker with TLS; use mqtts:// in its address' });
+  if (faults.length > 0) throw new ConfigError(faults);
+  return config;
+}
 
 /**
  * Returns the access tokens of NATS and of the REST API. A token that is not set is read from the file DAS_TOKEN_FILE.

@@ -21,7 +21,7 @@ export interface ClusterOptions extends RelayChoices {
   readonly port?: number | undefined;
   /** Port of the cluster's own NATS server. @default the port of the last start in {@link home}, otherwise a free port */
   readonly natsPort?: number | undefined;
-  /** URL of an existing NATS server. If it is omitted, the cluster starts its own NATS server. */
+  /** URL of an existing NATS server or MQTT broker. @default DAS_MQTT_URL in `env`; without it, the cluster starts its own NATS server */
   readonly natsUrl?: string | undefined;
   /**
    * URL of an existing database. If it is omitted, the cluster starts its own Postgres. With `none`, the nodes have no results-store. They
@@ -77,6 +77,15 @@ export function divideGpus(gpus: readonly Pick<Gpu, 'id'>[], nodes: number, inde
   return own.map(({ id }) => id).join(',') || 'none';
 }
 
+/** Returns whether a URL names an MQTT broker, and not a NATS server. */
+export const isMqttUrl = (url: string): boolean => /^mqtts?:/.test(url);
+
+/** Returns DAS_MQTT_URL with a port, because relays and `das join` need it. */
+export function readMqttUrl({ DAS_MQTT_URL: url }: ClusterOptions['env']): string | undefined {
+  if (!url) return undefined;
+  return /:\d+$/.test(url) ? url : `${url}:${url.startsWith('mqtts:') ? 8883 : 1883}`;
+}
+
 /** Returns true if jobs can only come from this machine, where only this user has the token. */
 const isPrivate = ({ natsUrl, relayPort, bind = '127.0.0.1' }: ClusterOptions): boolean =>
   natsUrl === undefined && relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
@@ -118,7 +127,8 @@ export function createNodeEnvironment(
     DAS_REST_PORT: String(node.port ?? 0),
     ...(grpcPort > 0 && { DAS_GRPC_PORT: String(grpcPort + node.index) }),
     ...createGossipEnvironment(options, node.index),
-    DAS_NATS_URL: servers.natsUrl,
+    DAS_NATS_URL: isMqttUrl(servers.natsUrl) ? undefined : servers.natsUrl,
+    DAS_MQTT_URL: isMqttUrl(servers.natsUrl) ? servers.natsUrl : undefined,
     DAS_NATS_FALLBACK_URL: options.env['DAS_NATS_FALLBACK_URL'] ?? servers.natsFallbackUrl,
     DAS_DATABASE_URL: stored,
     // If the cluster starts its own Postgres, all results-stores are on this machine and can store their objects in one folder.

@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
 import { type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
-import { type ClusterOptions, createNodeEnvironment, nodeProgram } from './cluster-options.js';
+import { type ClusterOptions, createNodeEnvironment, isMqttUrl, nodeProgram, readMqttUrl } from './cluster-options.js';
 import { type ClusterState, identifySelf, getTokenFile } from './cluster-state.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord } from './home/home-record.js';
@@ -47,7 +47,10 @@ export interface Cluster {
  * processes are stopped.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const cluster = new LocalCluster(options);
+  const cluster = new LocalCluster({
+    ...options,
+    natsUrl: options.natsUrl ?? readMqttUrl(options.env),
+  });
   await cluster.claim();
   try {
     await unlessAborted(options.signal, cluster.start(), () => new StartAbortedError());
@@ -207,7 +210,7 @@ class LocalCluster implements Cluster {
   }
 
   async #findOtherNats(natsUrl: string): Promise<void> {
-    if (this.#stopped || this.options.via) return;
+    if (this.#stopped || this.options.via || isMqttUrl(natsUrl)) return;
     this.#announced = new AnnouncedServers({ home: this.home, natsUrl, clock: this.#clock, note: this.#note });
     await this.#announced.start();
   }

@@ -6,7 +6,7 @@ export { findStablePort, freePort } from './nats/probe.js';
 export { type Cluster, StartAbortedError, startCluster } from './cluster.js';
 export { type RelayChoices } from './relay/cluster-relay.js';
 export { Relay } from './relay/relay.js';
-export { type ClusterOptions } from './cluster-options.js';
+export { type ClusterOptions, isMqttUrl } from './cluster-options.js';
 export {
   type ClusterState,
   checkHomeIsFree,

@@ -1,11 +1,10 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir, userInfo } from 'node:os';
-import { delimiter, join } from 'node:path';
-import { findStablePort } from '@das/supervisor';
+import { basename, delimiter, join } from 'node:path';
+import { type Server, findStablePort } from '@das/supervisor';
 import { guard } from './guard.js';
 
 const program = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']
@@ -15,19 +14,9 @@ const program = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']
 /** True if tests with mosquitto must be skipped, because it is not installed. With `DAS_REQUIRE_INTEROP=1`, they fail instead. */
 export const skipsMosquitto = program === undefined && process.env['DAS_REQUIRE_INTEROP'] !== '1';
 
-/** A running mosquitto. It accepts only the user `das` with the password `token`. */
-export interface Mosquitto {
-  /** `mqtt://127.0.0.1:<port>` */
-  readonly url: string;
-  readonly port: number;
+/** A running mosquitto. It accepts only the user `das` with the password `token`. `stop` also removes its files. */
+export interface Mosquitto extends Server {
   readonly token: string;
-  readonly pid: number | undefined;
-  /** Ends the broker with SIGKILL. */
-  kill(): Promise<void>;
-  /** Kills the broker if it runs, and starts it again on the same port. */
-  restart(): Promise<void>;
-  /** Ends the broker and removes its files. */
-  stop(): Promise<void>;
 }
 
 /**
@@ -38,7 +27,7 @@ export interface Mosquitto {
 export async function startMosquitto(settings: readonly string[] = []): Promise<Mosquitto> {
   if (program === undefined) throw new Error('mosquitto is not installed; run `sudo apt-get install mosquitto`');
   const dir = await mkdtemp(join(tmpdir(), 'das-mosquitto-'));
-  const [port, token] = [await findStablePort(), randomBytes(32).toString('hex')];
+  const [port, token] = [await findStablePort(), `token-of-${basename(dir)}`];
   const config = await writeConfig(dir, token, [`listener ${port} 127.0.0.1`, ...settings]);
   let child: ChildProcess | undefined;
   const broker = {

@@ -12,6 +12,8 @@ export interface StageOptions {
   readonly slots: number;
   readonly processes: Processes;
   readonly strategy: Strategy;
+  /** Starts the cluster, for example with another broker. @default startCluster */
+  readonly start?: typeof startCluster;
   /** Cancels the start of the cluster. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -65,7 +67,8 @@ export class ReliabilityCluster {
     const home = join(folder, 'home');
     const split = options.processes === 'split';
     try {
-      const cluster = await startCluster({ home, nodes: names, split, revive: false, env, signal: options.signal });
+      const { start = startCluster, signal } = options;
+      const cluster = await start({ home, nodes: names, split, revive: false, env, signal });
       return new ReliabilityCluster(cluster, env, folder, mark, since);
     } catch (thrown) {
       await rm(folder, { recursive: true, force: true });

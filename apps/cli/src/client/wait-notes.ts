@@ -9,7 +9,7 @@ const askMs = 6_000;
 
 /** Texts for the reasons of `/health/ready` that stop every command, by their first word. */
 const outages: ReadonlyMap<string, string> = new Map([
-  ['bus', 'The node has no connection to NATS.'],
+  ['bus', 'The node has no connection to the message bus.'],
   ['store', 'The database is unavailable.'],
   ['leader', 'The cluster has no leader.'],
 ]);

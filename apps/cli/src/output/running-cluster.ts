@@ -1,6 +1,8 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { formatAddress, toLocalHost } from '@das/kernel';
+import { isMqttUrl } from '@das/supervisor';
+import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { warnOfWeakSandboxes } from './sandbox-warnings.js';
 
@@ -41,10 +43,29 @@ export function formatJoinCommand(
 ): string | undefined {
   const open = bind ?? (relayPort === undefined ? '127.0.0.1' : '0.0.0.0');
   if (isLoopback(open) || natsPort === undefined || token === undefined) return undefined;
-  const host = toLocalHost(open) !== open ? (findOutsideAddress() ?? hostname()) : open;
+  const host = toOutsideHost(open);
   const via = relayPort === undefined ? '' : ` --via ${formatAddress(host, relayPort)}`;
   return `das join ${formatAddress(bind === undefined ? '127.0.0.1' : host, natsPort)}${via} --token ${token}`;
 }
+
+/** Returns the command with which another machine joins a cluster at `url`. Returns undefined unless `url` names an MQTT broker. */
+export function formatMqttJoinCommand(
+  {
+    io,
+    options,
+  }: Context<GlobalOptions & { readonly relayPort?: string | undefined; readonly bind?: string | undefined }>,
+  url = '',
+  token = 'TOKEN',
+): string | undefined {
+  if (!isMqttUrl(url)) return undefined;
+  const settings = ['DAS_MQTT_USER', 'DAS_MQTT_CA'].flatMap((name) => (io.env[name] ? `${name}=${io.env[name]} ` : []));
+  const { bind = '0.0.0.0', relayPort } = options;
+  const via = relayPort === undefined ? '' : ` --via ${formatAddress(toOutsideHost(bind), relayPort)}`;
+  return `${settings.join('')}das join ${url}${via} --token ${token}`;
+}
+
+const toOutsideHost = (bind: string): string =>
+  toLocalHost(bind) !== bind ? (findOutsideAddress() ?? hostname()) : bind;
 
 const isLoopback = (address: string): boolean => /^(127\.|localhost$|::1$)/.test(address);
 

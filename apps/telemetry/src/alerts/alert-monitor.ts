@@ -89,7 +89,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
 
   #check(): void {
     const isReporter = this.reporter.isSettled();
-    const text = `${this.node} is not connected to the message bus (NATS), so it gets no work`;
+    const text = `${this.node} is not connected to the message bus, so it gets no work`;
     this.#update(ownCodes, this.bus.connected ? [] : [{ code: 'BUS_UNAVAILABLE', node: this.node, text }]);
     if (isReporter && !this.#isReporter) this.#takeOver();
     this.#isReporter = isReporter;

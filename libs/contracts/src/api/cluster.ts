@@ -103,7 +103,8 @@ export const isLive = defineRoute({
 });
 
 export const isReady = defineRoute({
-  summary: 'Check whether jobs can be accepted and run: NATS and the store are available, and a leader is known.',
+  summary:
+    'Check whether jobs can be accepted and run: the message bus and the store are available, and a leader is known.',
   http: 'GET /health/ready',
   scope: 'open',
   request: anyQuery,

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { Fault, limits } from '@das/contracts';
 import { type Clock, getErrorMessage, withTimeout } from '@das/kernel';
 import type { IPublishPacket, MqttClient } from 'mqtt';
@@ -34,7 +33,7 @@ export class MqttConnection {
   /** Resolves when the connection has ended. */
   readonly ended: Promise<void>;
   readonly #client: MqttClient;
-  readonly #inbox = `das/inbox/${randomUUID()}`;
+  readonly #inbox: string;
   readonly #requests = new Map<string, OpenRequest>();
   /** The requests that wait until the broker permits more unacknowledged packets, oldest first. */
   readonly #unsent = new Set<OpenRequest>();
@@ -49,6 +48,7 @@ export class MqttConnection {
     deliver: (subscriptionId: number, packet: IPublishPacket) => void,
   ) {
     this.#client = open.client;
+    this.#inbox = `das/inbox/${open.id}`;
     this.#client.on('message', (_topic, _payload, packet) => {
       const { subscriptionIdentifier = [], correlationData } = packet.properties ?? {};
       for (const id of [subscriptionIdentifier].flat()) {

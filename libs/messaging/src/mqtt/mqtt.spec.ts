@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { limits } from '@das/contracts';
-import { SystemClock } from '@das/platform';
+import { SystemClock, createId } from '@das/platform';
 import { type Mosquitto, mosquittoServer, skipsMosquitto, startMosquitto } from '@das/testing';
 import { connectAsync } from 'mqtt';
 import { bytes, collector, decodePayload, getFaultCode, message } from '../ports/contract/tools.contract.js';
@@ -18,7 +18,7 @@ afterEach(async () => {
 });
 
 async function connect({ url, token }: Pick<Mosquitto, 'url' | 'token'>): Promise<MessageBus> {
-  const bus = await connectMqtt({ url, user: 'das', password: token, name: 'test', clock });
+  const bus = await connectMqtt({ url, user: 'das', password: token, name: 'test', clock, createId });
   closers.push(() => bus.close());
   return bus;
 }

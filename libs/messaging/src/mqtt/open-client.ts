@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { type Socket, connect, isIP } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { limits } from '@das/contracts';
@@ -13,9 +12,13 @@ export interface MqttOptions {
   readonly password?: string;
   /** Start of the client ID, which the broker shows in its log: `<node>/<service>`. */
   readonly name: string;
-  /** For `mqtts://`: the CA certificates (PEM), and the name in the broker's certificate if it is not the host of the URL. */
-  readonly tls?: { readonly ca?: string; readonly servername?: string };
+  /** For `mqtts://`: the CA certificates (PEM). Default: the certificates of Node.js. */
+  readonly ca?: string;
+  /** Loopback port that leads to the broker. The client connects only to it, and TLS verifies the host of the URL. */
+  readonly tunnelPort?: number;
   readonly clock: Clock;
+  /** Returns a text that is unique in the cluster and valid in a topic. */
+  readonly createId: () => string;
   readonly log?: BusLog;
 }
 
@@ -32,6 +35,8 @@ export class MqttConnectError extends Error {
 /** A client whose connection the broker has accepted, with the limits of the broker. */
 export interface OpenClient {
   readonly client: MqttClient;
+  /** Unique for each connection. */
+  readonly id: string;
   readonly packetBytesMax: number;
   /** Maximum number of packets with QoS 1 that the broker has not acknowledged yet. */
   readonly unacknowledgedMax: number;
@@ -64,28 +69,30 @@ const refusals: Readonly<Record<number, MqttConnectError['kind']>> = {
 export async function openClient(options: MqttOptions): Promise<OpenClient> {
   const { MqttClient } = await import('mqtt');
   const socket = openSocket(options);
-  const clientId = `${options.name}/${randomUUID()}`;
+  const id = options.createId();
+  const clientId = `${options.name}/${id}`;
   const { user: username, password } = options;
   const client = new MqttClient(() => socket, { ...clientOptions, clientId, username, password });
   try {
     const { properties = {} } = await waitForConnack(client, socket);
     const lacks = listMissingFeatures(properties);
     if (lacks.length > 0) throw new MqttConnectError('unsuitable', `it lacks ${lacks.join(' and ')}`);
-    // Without this option, a request waits 40 ms for the acknowledgement of the previous packet.
-    socket.setNoDelay();
     const { maximumPacketSize = Infinity, receiveMaximum = 65_535 } = properties;
-    return { client, packetBytesMax: maximumPacketSize, unacknowledgedMax: receiveMaximum };
+    return { client, id, packetBytesMax: maximumPacketSize, unacknowledgedMax: receiveMaximum };
   } catch (error) {
     socket.destroy();
     throw error;
   }
 }
 
-function openSocket({ url, tls }: MqttOptions): Socket {
+function openSocket({ url, ca, tunnelPort }: MqttOptions): Socket {
   const { protocol, hostname, port } = new URL(url);
   const host = hostname.replace(/^\[|\]$/g, '');
-  if (protocol === 'mqtt:') return connect({ host, port: Number(port || 1883) });
-  return connectTls({ host, port: Number(port || 8883), ...(isIP(host) === 0 && { servername: host }), ...tls });
+  const isPlain = protocol === 'mqtt:';
+  const socket = tunnelPort ? connect(tunnelPort, '127.0.0.1') : connect(Number(port || (isPlain ? 1883 : 8883)), host);
+  // Without this option, a request waits 40 ms for the acknowledgement of the previous packet.
+  socket.setNoDelay();
+  return isPlain ? socket : connectTls({ socket, host, ca, ...(isIP(host) === 0 && { servername: host }) });
 }
 
 function waitForConnack(client: MqttClient, socket: Socket): Promise<IConnackPacket> {
@@ -95,8 +102,8 @@ function waitForConnack(client: MqttClient, socket: Socket): Promise<IConnackPac
     client.once('connect', resolve);
     // A relay without a route, or a proxy whose broker is starting, also closes the connection. So another try can succeed.
     client.once('close', () => reject(new MqttConnectError('unreachable', 'the server closed the connection')));
-    client.on('error', (error: Error & { code?: unknown }) => {
-      reject(new MqttConnectError(classify(error, isReached), error.message || String(error.code)));
+    client.on('error', (error: Error & { code?: unknown; reason?: string }) => {
+      reject(new MqttConnectError(classify(error, isReached), error.reason ?? (error.message || String(error.code))));
       socket.destroy();
     });
   });

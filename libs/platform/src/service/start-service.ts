@@ -14,6 +14,7 @@ import { SystemClock } from '../clock.js';
 import { type CommonConfig, loadCommonConfig } from '../common-config.js';
 import type { Env } from '../config.js';
 import { connectToNats } from './connect.js';
+import { connectToMqtt } from './connect-mqtt.js';
 import { checkHealth, listenForHealth } from './health.js';
 import { createId } from '../ids.js';
 import { type Logger, createLogger } from '../logging.js';
@@ -71,7 +72,7 @@ class Closers {
 /**
  * Starts one service: connects to the bus, creates the Nest application and reports its health. The settings come only
  * from `env`.
- * @throws ConfigError if a setting is invalid; StartError if NATS is unreachable, or if a port or the name of the node is in use; any error
+ * @throws ConfigError if a setting is invalid; StartError if the broker is unreachable, or if a port or the name of the node is in use; any error
  * of the service. Everything that was opened is then closed again.
  */
 export async function startService(
@@ -182,7 +183,7 @@ async function createContext(
   { definition, env, config, log, tracing, closers, options }: StartContext,
   clock: Clock,
 ): Promise<{ context: ServiceContext; attributes: AttributesPublisher }> {
-  const bus = options.transport?.bus ?? (await createNatsTransport(config, definition.name, clock, log, closers));
+  const bus = options.transport?.bus ?? (await connectToBus(config, definition.name, clock, log, closers));
   const identity = { node: config.DAS_NODE, service: definition.name };
   const typed = new TypedServiceBus(bus, identity, clock, createId, { log, tracer: tracing.tracer });
   closers.add(() => typed.close());
@@ -193,14 +194,18 @@ async function createContext(
   return { context: { ...identity, clock, bus: typed, events, log, createId, describe, env }, attributes };
 }
 
-async function createNatsTransport(config: CommonConfig, service: string, clock: Clock, log: Logger, closers: Closers) {
-  const bus = await connectToNats(config, `${config.DAS_NODE}/${service}`, clock, log);
+async function connectToBus(config: CommonConfig, service: string, clock: Clock, log: Logger, closers: Closers) {
+  const { DAS_MQTT_URL } = config;
+  const name = `${config.DAS_NODE}/${service}`;
+  const bus = await (DAS_MQTT_URL === undefined
+    ? connectToNats(config, name, clock, log)
+    : connectToMqtt({ ...config, DAS_MQTT_URL }, name, clock, log));
   closers.add(() => bus.close());
-  return new InProcessBus(bus, getLocalHandlers(config.DAS_NATS_URL), clock);
+  return new InProcessBus(bus, getLocalHandlers(DAS_MQTT_URL ?? config.DAS_NATS_URL), clock);
 }
 
 /**
- * The request handlers in this process, by the URL of their NATS server. Tests run several clusters in one process, each with its own
+ * The request handlers in this process, by the URL of their broker. Tests run several clusters in one process, each with its own
  * server.
  */
 const handlersByServer = new Map<string, LocalHandlers>();

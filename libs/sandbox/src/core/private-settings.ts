@@ -10,7 +10,7 @@ const identifying = `passwd group shadow gshadow subuid subgid aliases mail mail
 /** Entries of /etc with the settings of services and package managers. They often contain credentials, and scripts do not need them. */
 const services = `das systemd init.d default sysconfig environment profile.d apt yum dnf pip.conf npmrc docker containers containerd
   kubernetes rancher nats postgresql mysql redis nginx apache2 httpd letsencrypt openvpn wireguard ppp munge slurm ansible puppet salt
-  serf consul etcd vault opt skel`;
+  serf consul etcd vault mosquitto opt skel`;
 const hiddenNames = `${identifying} ${services}`.split(/\s+/);
 
 const secretName = /secret|passw|token|credential|private|^\.(env|git|netrc)|\.(env|key|keytab|p12|pfx)$/i;

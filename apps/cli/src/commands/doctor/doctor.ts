@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { access } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
-import { findNatsServer, findPostgres, findSupervisor, readState } from '@das/supervisor';
+import { findNatsServer, findPostgres, findSupervisor, isMqttUrl, readState } from '@das/supervisor';
 import { api } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
@@ -11,6 +11,7 @@ import { listLeaderProblems } from '../cluster.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
 import { checkDisk } from './doctor-disk.js';
+import { checkMqtt } from './doctor-mqtt.js';
 import type { Finding } from './finding.js';
 
 const run = promisify(execFile);
@@ -21,11 +22,17 @@ type LocalState = Awaited<ReturnType<typeof readState>>;
 /** `das doctor`: checks this machine and the cluster. The exit code is 1 if a finding is a `fault`. */
 export async function runDoctor(given: Context): Promise<void> {
   const context = await withSavedSettings(given);
-  const local = await Promise.all([runCheck('python', () => checkScriptTools(context)), ...checkPrograms(context)]);
   const home = await examineHome(context);
+  const usedUrl = home.state?.nats?.url ?? '';
+  const mqttUrl = isMqttUrl(usedUrl) ? usedUrl : context.io.env['DAS_MQTT_URL'];
+  const local = await Promise.all([
+    runCheck('python', () => checkScriptTools(context)),
+    ...checkPrograms(context, !mqttUrl),
+  ]);
   const findings = [
     checkNodeVersion(),
     ...local.flat(),
+    ...(mqttUrl ? [await checkMqtt(context, mqttUrl)] : []),
     ...home.findings,
     ...(await checkCluster(context, home.state)),
   ];
@@ -47,7 +54,7 @@ function checkNodeVersion(): Finding {
 }
 
 /** Checks the programs that a local cluster needs. Clients of a remote cluster do not need them. */
-function checkPrograms({ io }: Context): Promise<Finding[]>[] {
+function checkPrograms({ io }: Context, usesNats: boolean): Promise<Finding[]>[] {
   const { env } = io;
   const check = (what: string, setting: string, find: () => Promise<string>): Promise<Finding[]> =>
     runCheck(what, async () => {
@@ -55,7 +62,9 @@ function checkPrograms({ io }: Context): Promise<Finding[]>[] {
       return [{ level: 'ok', what, says }];
     });
   return [
-    check('nats-server', 'DAS_NATS_URL', () => readVersion(findNatsServer(env['PATH']), ['--version'], env)),
+    ...(usesNats
+      ? [check('nats-server', 'DAS_NATS_URL', () => readVersion(findNatsServer(env['PATH']), ['--version'], env))]
+      : []),
     check('postgres', 'DAS_DATABASE_URL', () => findPostgres({ bin: env['DAS_PG_BIN'], path: env['PATH'] })),
   ];
 }
@@ -124,7 +133,7 @@ async function checkCluster(context: Context, local: LocalState): Promise<Findin
 function checkRedundancy(nats: string | undefined, postgres: string | undefined): Finding[] {
   const says = 'runs on one machine: if this machine fails, the cluster is unavailable until it is back';
   const warn = (what: string, url: string | undefined, advice: string): Finding[] =>
-    url === undefined || url.includes(',')
+    url === undefined || url.includes(',') || isMqttUrl(url)
       ? []
       : [{ level: 'warning', what, says: `${says} (to avoid this, ${advice})` }];
   return [

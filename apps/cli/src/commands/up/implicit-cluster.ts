@@ -55,8 +55,8 @@ export async function runWithCluster<Options extends GlobalOptions>(
 async function mayStart({ io }: Context, homes: Homes, command: string): Promise<boolean> {
   if (reading.includes(command) && !existsSync(getTokenFile(homes.up))) return false;
   const [{ up }, { join }] = await Promise.all([readHomeRecord(homes.up), readHomeRecord(homes.join)]);
-  const usesOtherNats = Boolean(io.env['DAS_NATS_URL'] ?? up?.settings['DAS_NATS_URL']);
-  return join === undefined && up?.options.bind === undefined && !usesOtherNats;
+  const usesOtherBroker = ['DAS_NATS_URL', 'DAS_MQTT_URL'].some((name) => io.env[name] ?? up?.settings[name]);
+  return join === undefined && up?.options.bind === undefined && !usesOtherBroker;
 }
 
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */

@@ -38,7 +38,10 @@ export async function recallStart<Options extends StartOptions>(
 export async function prepareFirstStart({ io }: Context, command: Command, home: string): Promise<void> {
   if (existsSync(getTokenFile(home))) return;
   const startsServer = (url: string): boolean => command === 'up' && !io.env[url];
-  await io.installPrograms?.({ nats: startsServer('DAS_NATS_URL'), postgres: startsServer('DAS_DATABASE_URL') });
+  await io.installPrograms?.({
+    nats: startsServer('DAS_NATS_URL') && startsServer('DAS_MQTT_URL'),
+    postgres: startsServer('DAS_DATABASE_URL'),
+  });
 }
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */

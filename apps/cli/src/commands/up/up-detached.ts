@@ -6,7 +6,7 @@ import { type ClusterState, createHome, openLog, readState } from '@das/supervis
 import { resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
-import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
+import { formatJoinCommand, formatMqttJoinCommand, printCluster } from '../../output/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
 import type { UpOptions } from './up-options.js';
@@ -60,7 +60,8 @@ export async function printDetachedCluster(
 ): Promise<void> {
   const { options } = context;
   const natsPort = state.nats?.process && new URL(state.nats.url).port;
-  const line = formatJoinCommand(options, natsPort, resolveToken(home, {}));
+  const token = resolveToken(home, {});
+  const line = formatMqttJoinCommand(context, state.nats?.url, token) ?? formatJoinCommand(options, natsPort, token);
   const nodes = state.nodes.map(({ name, rest }) => ({ name, rest }));
   await printCluster(
     context,

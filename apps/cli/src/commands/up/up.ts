@@ -8,8 +8,9 @@ import { resolveHomes, resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { formatJoinCommand, printCluster } from '../../output/running-cluster.js';
+import { formatJoinCommand, formatMqttJoinCommand, printCluster } from '../../output/running-cluster.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
+import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
 import { parseRelayOptions } from './relay-options.js';
 import { prepareFirstStart, recallStart, saveStart } from './saved-start.js';
@@ -29,6 +30,7 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
   const context = await recallStart(given, 'up', home);
   const { options } = context;
+  checkMqttChoice(context);
   const count = parseNodeCount(options);
   await checkStart(home, options.bind, listWantedPorts(options));
   if (joinHome !== home) {
@@ -60,12 +62,13 @@ const listWantedPorts = (options: UpOptions): WantedPort[] => [
 function serveNodes(context: Context<UpOptions>, home: string, count: number): Promise<void> {
   const { options, io } = context;
   const { env } = io;
-  return serve(context, 'up', (signal) =>
+  return serve(context, 'up', async (signal) =>
     startCluster({
       home,
       nodes: Array.from({ length: count }, (_, index) => `node-${index + 1}`),
       bind: options.bind,
       port: parsePort(options.port, '--port'),
+      gossipBind: await findGossipBind(context),
       natsPort: parsePort(options.natsPort, '--nats-port'),
       ...parseRelayOptions(options),
       natsUrl: env['DAS_NATS_URL'] || undefined,
@@ -81,7 +84,7 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
 
 /**
  * `das join ADDRESS --token T`: runs a node of an existing cluster on this machine. The node accesses the results-store of the cluster over
- * NATS.
+ * the message bus.
  */
 export async function joinCluster(given: Context<JoinOptions>, address: string): Promise<void> {
   const { join: home, up: sharedHome } = resolveHomes(given.options, given.io);
@@ -144,7 +147,8 @@ async function serve(
     // A command that only needed a cluster must not change the settings of later starts.
     if ('stopWhenIdle' in context.options) await stopWhenIdle(context, cluster, abort);
     else await saveStart(context, command, home);
-    const line = formatJoinCommand(context.options, nats?.port, token);
+    const mqttLine = command === 'up' ? formatMqttJoinCommand(context, cluster.natsUrl, token) : undefined;
+    const line = mqttLine ?? formatJoinCommand(context.options, nats?.port, token);
     await printCluster(
       context,
       { home, tokenFile, nodes: nodes.map(({ name, rest }) => ({ name, rest })), join: line },
@@ -170,14 +174,14 @@ async function stopWhenIdle({ clock }: Context, cluster: Cluster, abort: AbortCo
 }
 
 function parseNatsUrl(address: string): string {
-  const [, scheme = 'nats', host] = /^(?:(nats|tls):\/\/)?([^\s/,@]+:\d{1,5})$/.exec(address) ?? [];
+  const [, scheme = 'nats', host] = /^(?:(nats|tls|mqtts?):\/\/)?([^\s/,@]+:\d{1,5})$/.exec(address) ?? [];
   if (host !== undefined && URL.canParse(`${scheme}://${host}`)) return `${scheme}://${host}`;
   throw createValueError(
     // The text before an `@` is a token or a password.
     address.replace(/^(\w+:\/\/)?.*@/s, '$1…@'),
     'the address of a cluster',
     'ADDRESS',
-    'host:port of the NATS server, or tls://host:port if it uses TLS; the token belongs in --token',
+    'host:port of the NATS server, tls://host:port if it uses TLS, or mqtt[s]://host:port of an MQTT broker; the token belongs in --token',
     '`das up --bind ADDR` prints the complete command',
   );
 }

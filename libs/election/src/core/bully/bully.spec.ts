@@ -511,11 +511,11 @@ describe('following', () => {
     node.at(2_000);
     expect(readReason()).toMatch(/^the job-splitter of b does not respond/);
     node.feed({ kind: 'disconnected' });
-    expect(readReason()).toMatch(/^b is not connected to NATS/);
+    expect(readReason()).toMatch(/^b is not connected to the message bus/);
     node.coordinator('b', 7);
     expect(readReason()).toMatch(/^two nodes have the name b/);
     node.at(60_000);
-    expect(readReason()).toMatch(/^b is not connected to NATS/);
+    expect(readReason()).toMatch(/^b is not connected to the message bus/);
   });
   it('calls an election at once when the leader resigns, and ignores late Coordinator messages of that term', () => {
     const node = new TestNode();

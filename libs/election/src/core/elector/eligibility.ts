@@ -30,7 +30,7 @@ export function isEligible(state: ElectorState, now: Mono): boolean {
 /** Returns why this node knows no leader: the condition of {@link isEligible} that it lacks, if there is one. */
 export function describeMissingLeader(state: ElectorState, now: Mono): string {
   const { self } = state.config;
-  if (state.isDisconnected) return `${self} is not connected to NATS; check the NATS server and the network`;
+  if (state.isDisconnected) return `${self} is not connected to the message bus; check the broker and the network`;
   if (!state.storeSeen || now < state.storeAwayUntil) return `${self} cannot reach the database; check Postgres`;
   if (!isSplitterAlive(state, now)) return `the job-splitter of ${self} does not respond; see the log of the node`;
   return 'an election is in progress; try again in a few seconds';

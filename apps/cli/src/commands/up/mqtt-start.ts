@@ -1,0 +1,32 @@
+import { findLocalAddress } from '../../client/local-address.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+import type { UpOptions } from './up-options.js';
+
+/** Checks the form of DAS_MQTT_URL, and that no option or setting chooses NATS too. @throws UsageError. */
+export function checkMqttChoice({ io, options }: Context<UpOptions>): void {
+  const url = io.env['DAS_MQTT_URL'];
+  if (!url) return;
+  if (!/^mqtts?:\/\/[^\s,/@?#]+$/.test(url) || !URL.canParse(url))
+    // The message omits the value, which can contain a password.
+    throw new UsageError('DAS_MQTT_URL is not the address of a broker', {
+      hint: 'the user belongs in DAS_MQTT_USER, and the password in DAS_TOKEN',
+      field: 'DAS_MQTT_URL',
+      expected: 'mqtt://host:port, or mqtts://host:port if the broker uses TLS',
+    });
+  const other = io.env['DAS_NATS_URL'] ? 'DAS_NATS_URL' : options.natsPort && '--nats-port';
+  if (!other) return;
+  throw new UsageError(`DAS_MQTT_URL and ${other} are both set, but a cluster has only one broker`, {
+    hint: 'remove one of them; --reset forgets the settings of the last start',
+  });
+}
+
+/**
+ * Returns the address for gossip if `das up` uses an MQTT broker. All machines that reach the broker can join, so they must also reach the
+ * gossip port. Returns undefined if the options or the settings already decide the address.
+ */
+export async function findGossipBind({ io, options }: Context<UpOptions>): Promise<string | undefined> {
+  const url = io.env['DAS_MQTT_URL'] ?? '';
+  if (options.bind !== undefined || !URL.canParse(url)) return undefined;
+  return findLocalAddress(new URL(url).hostname.replace(/^\[|\]$/g, ''), 1883);
+}

@@ -1,0 +1,76 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { skipsMosquitto } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
+import { requestOverBus } from './bus-requests.js';
+import { startProcess } from './command-line.js';
+import { expectCompleteResult, waitForMidway, work } from './faults/work.js';
+import { type TestCluster, clusterForTests, dasProgram, repository, script, testCluster, until } from './harness.js';
+
+(skipsMosquitto ? describe.skip : describe)('a cluster on mosquitto', () => {
+  const running = clusterForTests({ nodes: 2, env: { DAS_TEST_BUS: 'mqtt' } });
+  const folder = createTestFolder();
+  const startDas = (words: string, env: NodeJS.ProcessEnv = {}) =>
+    startProcess([process.execPath, dasProgram, ...words.split(' ')], folder, { ...process.env, ...env });
+
+  it('returns the same bytes for the job das-quality as a cluster on NATS', async () => {
+    const program = join(repository, 'examples/das-server/dist/main.js');
+    const server = spawn(process.execPath, [program, '--port', '0'], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const exited = once(server, 'exit');
+    try {
+      const url = /http:\/\/[\d.]+:\d+/.exec(String(await once(server.stdout, 'data')))?.[0];
+      const code = script(await readFile(join(repository, 'examples/das-quality/das_quality.py'), 'utf8'));
+      const run = async (on: TestCluster) =>
+        on.node(1).results((await on.runJob({ code, params: { url }, network: true })).id);
+      await using onNats = await testCluster({ nodes: 1, env: { DAS_TEST_BUS: 'nats' } });
+      const [expected, result] = await Promise.all([run(onNats), run(running)]);
+      expect([onNats, running].map(({ cluster }) => new URL(cluster.natsUrl).protocol)).toEqual(['nats:', 'mqtt:']);
+      expect(expected.trimEnd().split('\n')).toHaveLength(14);
+      expect(result).toBe(expected);
+    } finally {
+      server.kill('SIGTERM');
+      await exited;
+    }
+  });
+
+  it('replies to a stock client', async () => {
+    expect((await requestOverBus(running, 'jobs.get', { job: 'nope' })).json()).toMatchObject({
+      code: 'JOB_NOT_FOUND',
+    });
+  });
+
+  it('completes a job although the broker is killed', async () => {
+    const job = work(80, 0.15);
+    const { id } = await running.node(1).submit(job.submission);
+    await waitForMidway(running.node(1), id, job);
+    await running.cluster.nats!.kill();
+    await until('the node misses the broker', async () => (await running.node(1).raw('/health/ready')).status === 503);
+    await running.cluster.nats!.restart();
+    await running.waitForEnd(id);
+    await expectCompleteResult(running.node(1), id, job);
+  });
+
+  it('accepts a node from `das join`, whose `das doctor` checks the broker', async () => {
+    const { natsUrl, tokenFile } = running.cluster;
+    const joined = startDas(`join ${natsUrl} --token-file ${tokenFile} --home far --name far`);
+    try {
+      await until('the node is ready', async () => joined.stdout().includes('ready'));
+      const placed = { command: { words: ['true'], once: true }, placement: { name: ['far'] } };
+      expect(await running.runJob(placed)).toMatchObject({ state: 'succeeded' });
+      const { stdout } = await startDas('doctor --home far').ended;
+      expect(stdout).toContain(`mqtt: a request through ${natsUrl} takes`);
+      expect(stdout).not.toMatch(/nats: |DAS_NATS_URL/);
+    } finally {
+      joined.child.kill('SIGINT');
+      await joined.ended;
+    }
+  });
+
+  it('refuses `das up` with two brokers', async () => {
+    const { code, stderr } = await startDas('up --home two', { DAS_MQTT_URL: 'mqtt://a', DAS_NATS_URL: 'nats://b:1' })
+      .ended;
+    expect([code, stderr]).toEqual([2, expect.stringContaining('only one broker')]);
+  });
+});

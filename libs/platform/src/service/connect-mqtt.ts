@@ -1,0 +1,98 @@
+import { readFileSync } from 'node:fs';
+import { type Clock, getErrorMessage } from '@das/kernel';
+import { type BusLog, type MessageBus, MqttConnectError, type MqttOptions, connectMqtt } from '@das/messaging';
+import { type CommonConfig, loadTokens } from '../common-config.js';
+import { ConfigError } from '../config.js';
+import { createId } from '../ids.js';
+import { sleep } from '../sleep.js';
+import { StartError } from '../start-error.js';
+
+/** The settings of a node that uses an MQTT broker. */
+export type MqttConfig = CommonConfig & { readonly DAS_MQTT_URL: string };
+
+/** Pause before the service tries again to connect to the broker (ms). */
+const connectAgainMs = 250;
+
+/**
+ * Connects to the MQTT broker. Tries again for up to DAS_CONNECT_TIMEOUT_MS while the broker is unreachable.
+ * @throws StartError with the cause and the next step; ConfigError.
+ */
+export async function connectToMqtt(config: MqttConfig, name: string, clock: Clock, log?: BusLog): Promise<MessageBus> {
+  const options = { ...readMqttOptions(config), name, clock, createId, log };
+  const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
+  for (;;) {
+    try {
+      return await connectMqtt(options);
+    } catch (error) {
+      if (!(error instanceof MqttConnectError)) throw error;
+      if (error.kind !== 'unreachable' || clock.monotonic() + connectAgainMs > deadline) throw explain(error, config);
+      await sleep(clock, connectAgainMs);
+    }
+  }
+}
+
+function readMqttOptions(config: MqttConfig): Omit<MqttOptions, 'name' | 'clock' | 'createId'> {
+  const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_MQTT_CA: caFile, DAS_TUNNEL_PORT: tunnelPort } = config;
+  return { url, user, tunnelPort, password: loadTokens(config).rest, ca: caFile && readCertificates(caFile) };
+}
+
+function readCertificates(file: string): string {
+  try {
+    const text = readFileSync(file, 'utf8');
+    if (text.includes('CERTIFICATE-----')) return text;
+    throw new Error(`${file} contains no certificate in the format PEM`);
+  } catch (error) {
+    throw new ConfigError([{ variable: 'DAS_MQTT_CA', message: `cannot be read: ${getErrorMessage(error)}` }]);
+  }
+}
+
+function explain({ kind, message }: MqttConnectError, config: MqttConfig): StartError {
+  const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_CONNECT_TIMEOUT_MS: waitedMs } = config;
+  const broker = `the MQTT broker at ${url}`;
+  const schemes = 'mqtts:// for a port with TLS, and mqtt:// for a port without it';
+  const [what, hint] = (
+    {
+      unreachable: [
+        `cannot reach ${broker} (${message}; tried for ${waitedMs / 1000} s)`,
+        `start the broker there, or correct the address in DAS_MQTT_URL or \`das join\`; use ${schemes}`,
+      ],
+      protocol: [`the server at ${url} does not speak MQTT there (${message})`, `check the port; use ${schemes}`],
+      credentials: [
+        `${broker} rejected the user ${user} with the token of the cluster as its password (${message})`,
+        'set DAS_MQTT_USER to a user of the broker, and DAS_TOKEN (for `das join`: --token) to its password',
+      ],
+      certificate: [
+        `the certificate of ${broker} is not trusted (${message}); the token was not sent`,
+        "set DAS_MQTT_CA to the file with the broker's CA certificates, and use a host name that its certificate contains",
+      ],
+      unsuitable: [
+        `${broker} is not suitable (${message})`,
+        'change its configuration, or use a broker for MQTT 5 such as mosquitto 2; see docs/mqtt.md',
+      ],
+    } as const
+  )[kind];
+  return new StartError(what, { hint });
+}
+
+/** Number of requests of a measurement. Linux acknowledges the first packets of a connection at once, so a few are not enough. */
+const measuredRequests = 21;
+
+/** Returns the median time of a request from one connection to another (ms). @throws like {@link connectToMqtt}; Fault. */
+export async function measureMqttRequest(config: MqttConfig, clock: Clock): Promise<number> {
+  const caller = await connectToMqtt(config, 'doctor', clock);
+  let responder: MessageBus | undefined;
+  try {
+    responder = await connectToMqtt(config, 'doctor', clock);
+    const message = { subject: `das.doctor.${createId()}`, envelope: {}, payload: new Uint8Array(0) };
+    await responder.subscribe(message.subject, { queue: 'doctor' }, () => Promise.resolve(undefined));
+    const times: number[] = [];
+    while (times.length < measuredRequests) {
+      const start = clock.monotonic();
+      await caller.request(message, { timeoutMs: 5_000 });
+      times.push(clock.monotonic() - start);
+    }
+    return times.sort((one, other) => one - other)[Math.floor(measuredRequests / 2)] ?? 0;
+  } finally {
+    await Promise.all([caller.close(), responder?.close()]);
+  }
+}

@@ -1,0 +1,20 @@
+import { type Cluster, type ClusterOptions, startCluster } from '@das/supervisor';
+import { startMosquitto } from './mosquitto.js';
+
+/**
+ * Starts a cluster like `startCluster`. With `DAS_TEST_BUS=mqtt` in `options.env`, a new mosquitto replaces the cluster's own NATS server.
+ * It also takes its place in `cluster.nats`: tests can kill it there, and it stops with the cluster.
+ */
+export async function startClusterOnTestBus(options: ClusterOptions): Promise<Cluster> {
+  const { DAS_TEST_BUS: bus = 'nats', ...env } = options.env;
+  if (bus !== 'nats' && bus !== 'mqtt') throw new Error(`DAS_TEST_BUS is ${bus}; expected nats or mqtt`);
+  if (bus === 'nats' || options.natsUrl !== undefined) return startCluster({ ...options, env });
+  const broker = await startMosquitto();
+  try {
+    const cluster = await startCluster({ ...options, token: broker.token, env: { ...env, DAS_MQTT_URL: broker.url } });
+    return Object.assign(cluster, { nats: broker });
+  } catch (error) {
+    await broker.stop();
+    throw error;
+  }
+}
