@@ -1,4 +1,4 @@
-import { SystemClock } from '@das/platform/basics';
+import { SystemClock, createId } from '@das/platform/basics';
 import { Relay } from '@das/supervisor';
 import { mosquittoServer, skipsMosquitto, until } from '@das/testing';
 import { messageBusContract } from '../ports/message-bus.contract.js';
@@ -25,7 +25,7 @@ import { connectMqtt } from './mqtt-message-bus.js';
   messageBusContract('mqtt through four relays', async () => {
     await until(() => relays.at(-1)?.route?.length === 4);
     return {
-      connect: () => connectMqtt({ url, user: 'das', password: broker().token, name: 'test', clock }),
+      connect: () => connectMqtt({ url, user: 'das', password: broker().token, name: 'test', clock, createId }),
       stopServer: () => broker().kill(),
       startServer: () => broker().restart(),
     };
