@@ -24,6 +24,7 @@ async function takePicture(url) {
   const browser = await chromium.launch({ executablePath: findProgram('chromium') ?? 'chromium' });
   try {
     const page = await browser.newPage({ viewport: { width: 1_280, height: 800 } });
+    page.setDefaultTimeout(120_000);
     await page.goto(`${url}?uiEmbed=v0&uiTimelineHideMinimap=1`);
     // Hides the phases of all attempts, and then shows them for the first one that has failed.
     await page.locator('.TimelineCollapser--btn').first().click();
