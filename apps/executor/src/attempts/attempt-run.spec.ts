@@ -72,7 +72,7 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     store: confirming,
     pools: { acquire: async () => worker, release: quiet },
     ledger: new OutputBudget(1, quiet),
-    logs: new JobLogs(new MemoryEventLog(), clock, quietLog, 'epoch'),
+    logs: new JobLogs(new MemoryEventLog(), clock, quietLog),
     ...more,
   } as unknown as AttemptContext;
 }
@@ -319,7 +319,7 @@ describe('an attempt', () => {
       did.push(name);
       return { body: { outcome: 'committed', children: [], failed: [] }, raw: new Uint8Array() };
     };
-    const logs = new JobLogs(events, clock, quietLog, 'epoch');
+    const logs = new JobLogs(events, clock, quietLog);
     const tools = toolsWith(clock, printing(), {
       store: { askUntilReply: ask } as unknown as AttemptContext['store'],
       logs,

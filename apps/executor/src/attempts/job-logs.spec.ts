@@ -22,7 +22,7 @@ describe('the log lines of an ended attempt', () => {
     stored.length = 0;
     append = async (event) => void (event.event === 'log' && stored.push(...event.lines));
     const events: EventLog = Object.assign(new MemoryEventLog(), { append: (event: JobEvent) => append(event) });
-    logs = new JobLogs(events, clock, quietLog, 'epoch');
+    logs = new JobLogs(events, clock, quietLog);
   });
 
   it('are stored immediately, while the lines of other attempts wait for the next batch', async () => {
@@ -47,7 +47,7 @@ describe('the log lines of an ended attempt', () => {
       Array.from({ length: 100 }, () => 'of another'),
     );
     await flushPromises();
-    expect([over, stores.length]).toEqual([false, 1]);
+    expect([over, stores.length]).toEqual([false, 2]);
     stores[0]?.();
     await flushPromises();
     expect([over, stores.length]).toEqual([true, 2]);

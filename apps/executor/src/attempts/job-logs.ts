@@ -4,7 +4,6 @@ import { getErrorMessage } from '@das/kernel';
 import type { EventLog } from '@das/messaging';
 import { CLOCK, EVENT_LOG, LOGGER, type Logger } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
-import { EPOCH } from '../epoch.js';
 
 type LogEvent = Extract<JobEvent, { event: 'log' }>;
 type LogKey = Omit<LogEvent, 'event' | 'at' | 'lines'>;
@@ -27,22 +26,16 @@ const notesMax = 1_000;
 @Injectable()
 export class JobLogs {
   readonly #open = new Map<string, { key: LogKey; lines: string[]; chars: number }>();
-  readonly #queue: LogEvent[] = [];
+  /** The batches that are neither stored nor lost yet. */
+  readonly #appending = new Set<Promise<void>>();
   readonly #noted = new Set<string>();
   #timer: Cancel | undefined;
-  #sending: Promise<void> | undefined;
   #lost = 0;
-  #sent = 0;
-  /** `#queued` counts all batches since the start of the service. `#handled` counts the batches that are already stored or lost. */
-  #queued = 0;
-  #handled = 0;
-  readonly #waiting = new Set<{ readonly upTo: number; readonly stopWaiting: () => void }>();
 
   constructor(
     @Inject(EVENT_LOG) private readonly events: EventLog,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
-    @Inject(EPOCH) private readonly epoch: string,
   ) {}
 
   add(key: LogKey, lines: readonly string[]): void {
@@ -63,17 +56,8 @@ export class JobLogs {
    */
   async end({ job, part, attempt }: Pick<LogKey, 'job' | 'part' | 'attempt'>): Promise<void> {
     for (const stream of ['stdout', 'stderr']) this.#close(`${job}/${part}/${attempt}/${stream}`);
-    if (this.#handled === this.#queued) return;
-    await new Promise<void>((resolve) => {
-      const stopWaiting = (): void => {
-        cancel();
-        this.#waiting.delete(waiter);
-        resolve();
-      };
-      const waiter = { upTo: this.#queued, stopWaiting };
-      const cancel = this.clock.callAfter(endMs, stopWaiting);
-      this.#waiting.add(waiter);
-    });
+    if (this.#appending.size > 0)
+      await withTimeout(this.clock, endMs, Promise.all(this.#appending), () => undefined);
   }
 
   /**
@@ -96,35 +80,31 @@ export class JobLogs {
     this.#timer?.();
     this.#timer = undefined;
     for (const name of [...this.#open.keys()]) this.#close(name);
-    await this.#sending;
+    await Promise.all(this.#appending);
   }
 
   #close(name: string): void {
     const open = this.#open.get(name);
     this.#open.delete(name);
     if (open === undefined) return;
-    if (this.#queue.length >= batchesMax) {
+    if (this.#appending.size >= batchesMax) {
       this.#lost += open.lines.length;
       return;
     }
-    this.#queued += 1;
-    this.#queue.push({ event: 'log', at: this.clock.now(), ...open.key, lines: open.lines });
-    this.#sending ??= this.#send();
+    const appending = this.events
+      .append({ event: 'log', at: this.clock.now(), ...open.key, lines: open.lines })
+      .catch((error: unknown) => {
+        this.#lost += open.lines.length;
+        this.log.debug({ job: open.key.job, err: error }, `log lines could not be stored: ${getErrorMessage(error)}`);
+      })
+      .then(() => {
+        this.#appending.delete(appending);
+        if (this.#appending.size === 0) this.#reportLoss();
+      });
+    this.#appending.add(appending);
   }
 
-  /** Sends one batch at a time, so that lines stay in order. */
-  async #send(): Promise<void> {
-    for (let event = this.#queue.shift(); event !== undefined; event = this.#queue.shift()) {
-      try {
-        await this.events.append(event, `${this.epoch}-${(this.#sent += 1)}`);
-      } catch (error) {
-        this.#lost += event.lines.length;
-        this.log.debug({ job: event.job, err: error }, `log lines could not be stored: ${getErrorMessage(error)}`);
-      }
-      this.#handled += 1;
-      for (const { upTo, stopWaiting: done } of [...this.#waiting]) if (upTo <= this.#handled) done();
-    }
-    this.#sending = undefined;
+  #reportLoss(): void {
     if (this.#lost > 0)
       this.log.info(
         { lines: this.#lost },

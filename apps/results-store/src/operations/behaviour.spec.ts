@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import type { Database } from '../database/database.js';
 import { sql as statement } from '../database/sql.js';
 import { openTestDatabase, storeDatabasePerTest, testStore } from '../testing/test-store.js';
+import pg from 'pg';
 import type { DataSource } from 'typeorm';
 import { readCommandOutput } from './reads/command-output.js';
 import type { PostgresResultStore } from './postgres-result-store.js';
@@ -158,6 +159,29 @@ describe('the store in Postgres', () => {
       return Promise.all([lock(1, 2), lock(2, 1)]);
     });
     expect([both, runs]).toEqual([['done', 'done'], 3]);
+  });
+
+  it('needs no round trip of its own for the events of a short job', async () => {
+    const trips: string[][] = [];
+    const pending = new Set<unknown>();
+    const { query } = pg.Client.prototype as unknown as { query: (statement: unknown) => Promise<unknown> };
+    const spy = jest.spyOn(pg.Client.prototype, 'query').mockImplementation(function (
+      this: unknown,
+      statement: unknown,
+    ) {
+      if (pending.size === 0) trips.push([]);
+      trips.at(-1)!.push(typeof statement === 'string' ? statement : (statement as { text: string }).text);
+      pending.add(statement);
+      return query.call(this, statement).finally(() => pending.delete(statement));
+    } as never);
+    try {
+      const [job, part] = await s.start();
+      expect(await s.commit(job, part, { more: { mayEndJob: true } })).toMatchObject({ ended: true });
+    } finally {
+      spy.mockRestore();
+    }
+    const withEvents = trips.filter((trip) => /\b(into|from) events\b/.test(trip.join())).map((trip) => trip.join());
+    expect(withEvents).toEqual([expect.stringContaining('insert into jobs'), expect.stringMatching(/,commit$/)]);
   });
 
   it('returns code larger than a page in chunks', async () => {
