@@ -56,8 +56,7 @@ export class JobLogs {
    */
   async end({ job, part, attempt }: Pick<LogKey, 'job' | 'part' | 'attempt'>): Promise<void> {
     for (const stream of ['stdout', 'stderr']) this.#close(`${job}/${part}/${attempt}/${stream}`);
-    if (this.#appending.size > 0)
-      await withTimeout(this.clock, endMs, Promise.all(this.#appending), () => undefined);
+    if (this.#appending.size > 0) await withTimeout(this.clock, endMs, Promise.all(this.#appending), () => undefined);
   }
 
   /**

@@ -1,5 +1,6 @@
 import { type JobId, parseJobId } from '@das/kernel';
 import { sql } from '../../database/sql.js';
+import { createEventInsert } from '../../tables/event-rows.js';
 import { openTestDatabase, storeDatabasePerTest } from '../../testing/test-store.js';
 import { deleteOldEvents, eventLimits } from './event-retention.js';
 import { appendEvents, readEvents } from './events.js';
@@ -35,6 +36,19 @@ describe('the table of events', () => {
     await writing;
     expect(seen.length).toBe(4_000);
     expect(seen.filter((key) => key.startsWith('7 '))).toEqual(Array.from({ length: 500 }, (_, n) => `7 ${n}`));
+  });
+
+  it('shows no event while an event with a lower position is not committed', async () => {
+    const { db } = opened;
+    const blocked = sql`select from pg_stat_activity where datname = current_database() and wait_event = 'advisory'`;
+    const { visible, appending } = await db.runTransaction(async (query) => {
+      await query(createEventInsert(job, [{ event: 'note', job, at: 1, message: '' }], ['first']));
+      const appending = append(job, 'second');
+      while ((await db.query(blocked)).length === 0 && (await readKeys()).length === 0);
+      return { visible: await readKeys(), appending };
+    });
+    await appending;
+    expect([visible, await readKeys()]).toEqual([[], ['first', 'second']]);
   });
 
   it('deletes the oldest events by age, by number for each job and kind, and by total size', async () => {
