@@ -18,10 +18,13 @@ const fast = [
  * Tests that are omitted if each service has its own process (`split`), because their result would be the same. The gossip tests start no
  * services. The fault tests always use separate processes, or affect only the servers and the network. The tests of a small machine
  * and of the larger recipes start their clusters with `das up`. The gRPC server is a part of one service.
+ * The loaded libraries and the messages on the bus are hardest to get right in a shared process.
  */
 const once = [
   'grpc/',
   'interop-',
+  'loaded-libraries',
+  'original-design',
   'small-machine',
   'workloads',
   'faults/(services|standby|nats-cluster|network|object-storage)',
