@@ -43,7 +43,7 @@ it('the trace of a job continues the trace of the client, and contains the paren
   // The slow items make the executors divide their parts.
   const text =
     'import os, time\ndef map(x):\n    time.sleep(3 if x in (30, 31) else 0)\n    return os.environ["TRACEPARENT"]\n';
-  const upload = { code: script(text), input: { range: [0, 48] } };
+  const upload: object = { code: script(text), input: { range: [0, 48] } };
   const headers = { traceparent: `00-${traceId}-${client}-01` };
   const job = await running.waitForEnd((await running.node(1).call(api.submitJob, {}, { upload, headers })).id);
   expect(job).toMatchObject({ state: 'succeeded', traceId });

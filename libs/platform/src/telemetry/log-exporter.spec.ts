@@ -1,9 +1,13 @@
 import { startLogExport } from './log-exporter.js';
 import { createLogger } from '../logging.js';
-import { startTracing, withSpan } from './tracing.js';
+import { withSpan } from './spans.js';
+import { startTracing } from './tracing.js';
 
 Object.assign(process.env, { OTEL_LOGS_EXPORTER: 'console', OTEL_TRACES_EXPORTER: 'console' });
 const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);
+
+const traceId = '0af7651916cd43dd8448eb211c80319c';
+const traceparent = `00-${traceId}-b7ad6b7169203331-01`;
 
 it('sends log lines with the trace, the job and the error, but no lines below the level or of other nodes', async () => {
   const identity = { node: 'n1', service: 'executor' };
@@ -11,10 +15,8 @@ it('sends log lines with the trace, the job and the error, but no lines below th
   const destination = { write: () => undefined };
   const log = createLogger({ ...identity, level: 'info', destination, onLine: exported.write });
   const tracing = await startTracing(identity, process.env);
-  let traceId = '';
   await tracing.run(() =>
-    withSpan('x', {}, (span) => {
-      traceId = span.spanContext().traceId;
+    withSpan('x', { traceparent }, () => {
       log.warn({ job: 'j-1', err: new TypeError('bad') }, 'failed');
       log.debug({}, 'a detail');
       log.info({ origin: 'n2/executor' }, 'a warning of another node');
