@@ -113,6 +113,10 @@ export class FakeStore {
   }
 
   async open(bus: ServiceBus): Promise<void> {
+    await bus.handle(appendEvents, async ({ events }) => {
+      for (const { event, key } of events) await this.events.append(event, key);
+      return {};
+    });
     const handle: Handle = (operation, act) =>
       bus.handle(operation, async (body, { raw }) => {
         this.calls.add(operation.name);
