@@ -8,7 +8,7 @@ import { startProcess } from '../command-line.js';
 import { full } from '../faults/work.js';
 import { clusterForTests, repository, until } from '../harness.js';
 import { unless } from '../interop/gate.js';
-import { requestOverNats } from '../nats-requests.js';
+import { requestOverBus } from '../bus-requests.js';
 import { readRecipe } from '../recipe.js';
 import { findFreePorts, findMissingClient, parseMessages, python, runLine } from './clients.js';
 
@@ -212,7 +212,7 @@ unless(findMissingClient(), 'gRPC clients')('gRPC', () => {
         args: ['-c', '1000000000', '/dev/zero'],
       });
       await until('the output is stored', async () => (await call('JobService/Query', { id })).done, 500_000);
-      const { pid } = (await requestOverNats(running, 'job-splitter.node-2.health', {})).json<{ pid: number }>();
+      const { pid } = (await requestOverBus(running, 'job-splitter.node-2.health', {})).json<{ pid: number }>();
       // The other memory of a process consists of files, such as the program.
       const readBytes = () => 1024 * Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
       const before = readBytes();
