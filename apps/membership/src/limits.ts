@@ -72,4 +72,6 @@ export const membershipLimits = {
   /** A node that gossips over the bus uses the profile `wan` if {@link roundTripTries} round trips all take longer than this (ms). */
   nearRoundTripMs: 50,
   roundTripTries: 5,
+  /** A suspicion lasts this much longer if either member gossips over the bus (ms), because a new route through relays needs seconds. */
+  busGraceMs: 5_000,
 } as const;

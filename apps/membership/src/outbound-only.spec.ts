@@ -53,6 +53,16 @@ describe('a node that gossips over the bus', () => {
     }
   });
 
+  it('and its peers are only suspect for the time that a new route needs', async () => {
+    await cluster.start(a);
+    await cluster.start(b, overBus);
+    await waitFor(b, 'alive');
+    await cluster.disconnect(b);
+    await cluster.pass(membershipLimits.busGraceMs);
+    expect((await cluster.states(a))[b]).toBe('suspect');
+    expect(cluster.lines.filter((line) => line.includes('is dead'))).toEqual([]);
+  });
+
   it.each([
     ['wan', [60], {}],
     ['cluster', [60, 60, 0], {}],

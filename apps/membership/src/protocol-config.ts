@@ -76,7 +76,7 @@ export const protocolNumbers = {
   ),
 } as const;
 
-type NumberKey = { [K in keyof Config]: Config[K] extends number ? K : never }[keyof Config];
+type NumberKey = { [K in keyof Config]-?: Config[K] extends number ? K : never }[keyof Config];
 const overrides: Readonly<Record<keyof typeof protocolNumbers, NumberKey>> = {
   DAS_GOSSIP_PROBE_INTERVAL_MS: 'probeIntervalMs',
   DAS_GOSSIP_PROBE_TIMEOUT_MS: 'probeTimeoutMs',

@@ -2,6 +2,7 @@ import type { MemberlistOptions } from '@das/memberlist';
 import type { MembershipConfig } from '../config.js';
 import { membershipLimits } from '../limits.js';
 import { resolveProtocolConfig } from '../protocol-config.js';
+import { isBusAddress } from './bus-address.js';
 import { toKeyBytes } from '../keys/key-text.js';
 
 /** Returns the port for seeds that are configured without a port. If DAS_GOSSIP_PORT is set, all nodes are expected to use that port. */
@@ -17,6 +18,8 @@ export function toMemberlistOptions(
   const [min = 0, max = 0, current = 0] = config.DAS_GOSSIP_DELEGATE_VERSION.split(',').map(Number);
   return {
     ...resolveProtocolConfig(config),
+    getSuspicionGraceMs: (member) =>
+      config.DAS_GOSSIP_NETWORK === 'bus' || isBusAddress(member) ? membershipLimits.busGraceMs : 0,
     name,
     bindPort: getSeedPort(config),
     keys: keys.map(toKeyBytes),

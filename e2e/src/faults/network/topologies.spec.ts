@@ -7,8 +7,8 @@ import { Site, root } from './site.js';
 
 const whenPossible = canHaveNetwork ? describe : describe.skip;
 const timeoutMs = 900_000;
-/** A busy machine can stall a node for seconds. With the default timings, it would be declared dead. */
-const env = { DAS_GOSSIP_SUSPICION_MULT: '25', DAS_GOSSIP_PROFILE: 'cluster' };
+/** A busy machine can stall a node for seconds. So only `--full` uses the default timings. */
+const env = { ...(!full && { DAS_GOSSIP_SUSPICION_MULT: '25' }), DAS_GOSSIP_PROFILE: 'cluster' };
 
 let site: Site;
 /** For each fault of a test, the time until the last connected node had the bus again. */

@@ -1,6 +1,7 @@
 import { parseCidr } from './address.js';
 import { encodeText } from './codec/utf8.js';
 import { limits } from './limits.js';
+import type { Address } from './types.js';
 
 /** Protocol configuration of a node. Times in ms, sizes in bytes. HashiCorp's `config.go` explains the trade-offs. */
 export interface Config {
@@ -28,6 +29,8 @@ export interface Config {
   readonly suspicionMult: number;
   /** Determines the duration of a suspicion that no other member confirms: this number multiplied by the minimum duration. */
   readonly suspicionMaxTimeoutMult: number;
+  /** Returns the time that is added to each suspicion of a member, for paths that need long to recover. It must be pure. Default: 0. */
+  readonly getSuspicionGraceMs?: (member: Address) => number;
   /** Time between two push/pulls. In a push/pull, this node and a random member exchange their complete member tables. 0 disables them. */
   readonly pushPullIntervalMs: number;
   /**
@@ -175,7 +178,7 @@ export const hasProbeChoice = ({ probeChoice }: Pick<Config, 'probeChoice'>): bo
 /** Supported protocol versions. */
 export const protocolVersions = { min: 1, max: 5 } as const;
 
-type NumberKey = { [K in keyof Config]: Config[K] extends number ? K : never }[keyof Config];
+type NumberKey = { [K in keyof Config]-?: Config[K] extends number ? K : never }[keyof Config];
 
 const ranges: readonly (readonly [key: NumberKey, min: number, max: number])[] = [
   ['protocolVersion', protocolVersions.min, protocolVersions.max],

@@ -29,20 +29,26 @@ export function handleSuspect(context: StepContext, message: MessageOf<'suspect'
     stateChange: context.now,
   } as const;
   node.table.update(suspected);
-  const started = startSuspicion(node, message.from, context.now);
+  const started = startSuspicion(node, message.from, context.now, node.config.getSuspicionGraceMs?.(member) ?? 0);
   node.suspicions.set(member.name, started);
   armSuspicion(context, member.name, started);
   context.effects.push({ kind: 'member', change: 'suspect', member: suspected });
 }
 
 /** Creates a suspicion. If the cluster has too few members to confirm it, the suspicion has the minimum duration from the start. */
-function startSuspicion(node: Node, from: string, startedAt: number): Suspicion {
+function startSuspicion(node: Node, from: string, startedAt: number, graceMs: number): Suspicion {
   const { suspicionMult, suspicionMaxTimeoutMult } = node.config;
   const n = node.table.size;
   const wanted = suspicionMult - 2;
   const k = n - 2 < wanted ? 0 : wanted;
   const minMs = calculateSuspicionTimeout(suspicionMult, n, getProbePeriod(node.config));
-  return new Suspicion({ from, k, minMs, maxMs: suspicionMaxTimeoutMult * minMs, startedAt });
+  return new Suspicion({
+    from,
+    k,
+    minMs: minMs + graceMs,
+    maxMs: suspicionMaxTimeoutMult * minMs + graceMs,
+    startedAt,
+  });
 }
 
 function armSuspicion(context: StepContext, name: string, suspicion: Suspicion): void {
