@@ -1,12 +1,12 @@
 import { loadSdk } from '@das/platform';
-import { metrics } from './core/metrics.js';
+import { type Sample, metrics } from './core/metrics.js';
 import { observeMetrics } from './observe-metrics.js';
 
 it('exports the names, units and values of the samples, and sends the last ones at the shutdown', async () => {
   process.env['OTEL_METRICS_EXPORTER'] = 'console';
   const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);
   const { meter, shutdown } = (await loadSdk()).exportMetrics({ node: 'a', service: 'telemetry' });
-  observeMetrics(meter, () => [
+  observeMetrics(meter, (): Sample[] => [
     { metric: metrics.slots, attributes: { node: 'a' }, value: 3 },
     { metric: metrics.log, attributes: { level: 'warn' }, value: 1 },
     { metric: metrics.log, attributes: { level: 'error' }, value: 2 },

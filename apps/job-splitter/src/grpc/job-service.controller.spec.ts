@@ -19,7 +19,7 @@ function stream(onMessage: (message: { offset: number; data: Uint8Array }, done:
     },
   };
   // A call of grpc-js is such a stream.
-  const call = new Writable({ objectMode: true, write: (message: never, _, done) => onMessage(message, done) });
+  const call = new Writable({ objectMode: true, write: (message, _, done) => onMessage(message as never, done) });
   const unused = undefined as never;
   const controller = new JobServiceController(output as CommandOutput, unused, unused, unused);
   return { count, call, ended: controller.stream({ id: 'last', offset: 0 }, undefined, call) };

@@ -18,7 +18,7 @@ const statementTimeoutMs = 30_000;
  * A working instance never reaches this limit. Its transactions are idle only while it publishes events, which takes less time.
  * A transaction that was rolled back fails with STORE_UNAVAILABLE and can be repeated.
  */
-export const idleInTransactionMs = 3_000;
+const idleInTransactionMs = 3_000;
 /** Time after which Postgres closes a connection if the client acknowledges no data (ms). */
 const unheardMs = 5_000;
 /** Interval at which Postgres checks the connection while a statement runs (ms). */
