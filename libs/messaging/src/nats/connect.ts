@@ -1,3 +1,5 @@
+import type { Socket } from 'node:net';
+import { type PeerCertificate, checkServerIdentity } from 'node:tls';
 import { type ConnectionOptions, type TlsOptions, connect } from '@nats-io/transport-node';
 import { type BusLog, silentLog } from '../log.js';
 import { getTlsName } from '../tunnel.js';
@@ -36,6 +38,16 @@ const pings = {
 const tlsUrl = /(^|,)\s*tls:/;
 
 /**
+ * Checks that a certificate belongs to the server of this connection. For an IP address, the client library gives TLS no name, and Node.js
+ * would accept any certificate for `localhost`. Node.js passes the options of the connection as `this`.
+ */
+const identityCheck = {
+  checkServerIdentity(this: { servername?: string; socket?: Socket }, _host: string, certificate: PeerCertificate) {
+    return checkServerIdentity(this.servername || (this.socket?.remoteAddress ?? ''), certificate);
+  },
+};
+
+/**
  * Connects to NATS. If the connection is lost later, the client tries to reconnect until it succeeds.
  * @throws the client library's error if the server is unreachable or rejects the token.
  */
@@ -57,7 +69,7 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     // The error messages of this adapter contain the subject, so they are useful without a stack trace.
     noAsyncTraces: true,
     ...(options.token === undefined ? {} : { token: options.token }),
-    ...(tls === undefined ? {} : { tls }),
+    ...(tls === undefined ? {} : { tls: { ...tls, ...identityCheck } }),
   };
   const log = options.log ?? silentLog;
   if (options.tunnelPort !== undefined) {

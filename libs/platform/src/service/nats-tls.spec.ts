@@ -57,6 +57,14 @@ describe('the connection to NATS', () => {
     });
   });
 
+  it('verifies the IP address of the URL, and not the name localhost', async () => {
+    const other = await startNatsServer({ dir: file('other'), binary: file('nats-with-tls'), host: '127.0.0.2' });
+    const env = { DAS_NATS_CA: file('cert.pem'), DAS_NATS_URL: `tls://127.0.0.2:${other.port}` };
+    await expect(connect(other, 'tls', env).finally(() => other.stop())).rejects.toThrow(/altnames.*127\.0\.0\.2/);
+    const byName = { ...env, DAS_NATS_URL: `tls://localhost:${secure.port}` };
+    expect(await connect(secure, 'tls', byName)).toBe(true);
+  });
+
   it('verifies the host of the URL, and not the loopback address, through a tunnel', async () => {
     const env = { DAS_NATS_CA: file('cert.pem'), DAS_TUNNEL_PORT: String(secure.port) };
     const connectTo = (host: string) => connect(secure, 'tls', { ...env, DAS_NATS_URL: `tls://${host}:1` });
