@@ -149,7 +149,6 @@ class LocalCluster implements Cluster {
     if (options.via === undefined && options.relayPort === undefined) return;
     const servers = {
       listBrokerUrls: () => [this.natsUrl, this.#announced?.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
-      getApiUrl: () => this.urls[0],
     };
     const name = options.nodes[0] ?? 'relay';
     this.#relay = new ClusterRelay({ ...options, name, home, servers, clock: this.#clock, note: this.#note });

@@ -10,7 +10,7 @@ import { connectMqtt } from './mqtt-message-bus.js';
   let url: string;
 
   beforeAll(async () => {
-    const servers = { listBrokerUrls: () => [broker().url], getApiUrl: () => undefined };
+    const servers = { listBrokerUrls: () => [broker().url] };
     let relay = new Relay({ name: 'n1', clock, upstream: servers });
     relays.push(relay);
     for (const name of ['n2', 'n3', 'n4']) {

@@ -10,7 +10,7 @@ let tunnelPort: number;
 
 beforeAll(async () => {
   const clock = new SystemClock();
-  const servers = { listBrokerUrls: () => [server().url], getApiUrl: () => undefined };
+  const servers = { listBrokerUrls: () => [server().url] };
   let relay = new Relay({ name: 'n1', clock, upstream: servers });
   relays.push(relay);
   for (const name of ['n2', 'n3', 'n4']) {

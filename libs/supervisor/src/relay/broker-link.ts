@@ -1,14 +1,12 @@
 import { type Socket, connect } from 'node:net';
 import type { Clock } from '@das/kernel';
 import type { Route } from '../core/routes.js';
-import { type Address, type Target, type Uplink, relayLimits, toAddress } from './uplink.js';
+import { type Address, type Uplink, relayLimits, toAddress } from './uplink.js';
 
 /** The servers to which a relay without neighbours connects. */
 export interface Servers {
   /** Returns the URLs of the servers of the broker, the nearest first. */
   listBrokerUrls(): readonly string[];
-  /** Returns the base URL of the REST API. Undefined while no node is ready. */
-  getApiUrl(): string | undefined;
 }
 
 const defaultPorts: Readonly<Record<string, number>> = { 'mqtt:': 1883, 'mqtts:': 8883 };
@@ -31,14 +29,13 @@ export class BrokerLink implements Uplink {
   check(): void {
     if (this.route || this.#isProbing) return;
     this.#isProbing = true;
-    void this.open('bus')
+    void this.open()
       .then((socket) => socket.destroy())
       .catch(() => undefined)
       .finally(() => (this.#isProbing = false));
   }
 
-  async open(target: Target): Promise<Socket> {
-    if (target === 'api') return this.#connect(toAddress(this.servers.getApiUrl() ?? ''));
+  async open(): Promise<Socket> {
     const failures = this.#failures;
     try {
       const socket = await this.#connect(this.#broker);

@@ -38,9 +38,11 @@ async function startRelay(name: string, upstream: number[] | RelayOptions['upstr
 }
 
 async function startRoot(tunnelsMax?: number) {
-  const broker = await serve((socket) => socket.write('INFO ', () => socket.pipe(socket)));
-  const api = await serve((socket) => socket.end('REST'));
-  const servers = { listBrokerUrls: () => [`mqtt://${host}:${broker}`], getApiUrl: () => `http://${host}:${api}` };
+  const broker = await serve((socket) => {
+    socket.write('INFO ');
+    socket.on('data', (data) => (String(data) === 'quit' ? socket.end(data) : socket.write(data)));
+  });
+  const servers = { listBrokerUrls: () => [`mqtt://${host}:${broker}`] };
   const root = await startRelay('root', servers, tunnelsMax);
   await until(() => root.relay.route !== null);
   return root;
@@ -59,11 +61,13 @@ const openTunnel = (port: number, target = 'bus', headers = '', body = '') =>
 const waitForRoute = ({ relay }: { relay: Relay }, route: string) => until(() => String(relay.route) === route);
 
 describe('a relay', () => {
-  it('carries both tunnels over several hops, with their first and last bytes', async () => {
+  it('carries a tunnel over several hops, with its first and last bytes', async () => {
     const next = await startRelay('next', [(await startRoot()).port]);
     await waitForRoute(next, 'next,root');
-    await openTunnel(next.port, 'bus', '', 'early').receive(`${ok}INFO early`);
-    expect(await openTunnel(next.port, 'api').closed).toBe(`${ok}REST`);
+    const tunnel = openTunnel(next.port, 'bus', '', 'early');
+    await tunnel.receive(`${ok}INFO early`);
+    tunnel.socket.write('quit');
+    expect(await tunnel.closed).toBe(`${ok}INFO earlyquit`);
   });
 
   it('closes the tunnels of a lost neighbour, and uses another one', async () => {
@@ -93,14 +97,13 @@ describe('a relay', () => {
   it('has no route until a server of the broker accepts a connection', async () => {
     const ports = [await freePort(), await freePort()];
     const listBrokerUrls = () => ports.map((port) => `nats://${host}:${port}`);
-    const root = await startRelay('root', { listBrokerUrls, getApiUrl: () => undefined });
+    const root = await startRelay('root', { listBrokerUrls });
     expect(await openTunnel(root.port).closed).toContain(' 502 ');
     await serve(() => undefined, ports[1]);
     await until(async () => {
       await root.clock.advanceAsync(relayLimits.beatMs);
       return root.relay.route !== null;
     });
-    expect(await openTunnel(root.port, 'api').closed).toContain(' 502 ');
   });
 
   it('refuses more tunnels than its limit, until one closes', async () => {
@@ -109,13 +112,14 @@ describe('a relay', () => {
     await first.receive('INFO');
     expect(await openTunnel(port).closed).toContain(' 503 ');
     first.socket.destroy();
-    await until(async () => (await openTunnel(port, 'api').closed).includes('REST'));
+    await until(async () => (await openTunnel(port, 'bus', '', 'quit').closed).includes('INFO'));
   });
 });
 
 describe('a hostile neighbour', () => {
   it.each([
     ['another target', 403, 'example.com:22', ''],
+    ['the REST API as its target', 403, 'api', ''],
     ['an invalid name', 400, 'bus', 'Via: a b\r\n'],
     ['a cycle', 508, 'bus', 'Via: a, root\r\n'],
     ['too many hops', 508, 'bus', `Via: ${Array.from({ length: 32 }, (_, index) => `n${index}`).join(', ')}\r\n`],
@@ -159,7 +163,7 @@ describe('a hostile neighbour', () => {
 describe('the relay of a cluster', () => {
   function start(ports: number[]) {
     const [home, clock] = [createTestFolder(), new FakeClock()];
-    const servers = { listBrokerUrls: () => [], getApiUrl: () => undefined };
+    const servers = { listBrokerUrls: () => [] };
     const via = ports.map((port) => ({ host, port }));
     const env = { DAS_CONNECT_TIMEOUT_MS: '300' };
     const relay = new ClusterRelay({ name: 'me', home, via, env, servers, clock, note: () => undefined });

@@ -6,7 +6,7 @@ import { StartError } from '@das/platform/basics';
 import { type Route, canExtend, chooseNeighbour, isRoute } from '../core/routes.js';
 import { BrokerLink, type Servers } from './broker-link.js';
 import { Neighbour } from './neighbour.js';
-import { type Address, type Target, type Uplink, relayLimits } from './uplink.js';
+import { type Address, type Uplink, relayLimits } from './uplink.js';
 
 export interface RelayOptions {
   /** Name of the relay in routes: the name of a node. */
@@ -20,7 +20,7 @@ export interface RelayOptions {
   readonly tunnelsMax?: number;
 }
 
-/** Carries connections to the broker from neighbour to neighbour, as plain bytes. It checks no credentials; the broker and the API do. */
+/** Carries connections to the broker from neighbour to neighbour, as plain bytes. It checks no credentials; the broker does. */
 export class Relay {
   readonly #uplinks: readonly Uplink[];
   readonly #servers: Server[] = [];
@@ -69,7 +69,7 @@ export class Relay {
 
   /** Opens a loopback port that leads to the broker, for the services of this machine. Returns the port. */
   listenForServices(): Promise<number> {
-    const server = createServer((socket) => void this.#carry(socket, 'bus', [], () => undefined));
+    const server = createServer((socket) => void this.#carry(socket, [], () => undefined));
     return this.#listen(server, 0, '127.0.0.1');
   }
 
@@ -137,20 +137,20 @@ export class Relay {
       socket.destroySoon();
     };
     const via = headers.via?.split(/, ?/) ?? [];
-    if (target !== 'bus' && target !== 'api') return refuse(403);
+    if (target !== 'bus') return refuse(403);
     if (headers.via !== undefined && !isRoute(via)) return refuse(400);
     if (!canExtend(this.options.name, via)) return refuse(508);
     socket.unshift(head);
-    void this.#carry(socket, target, via, reply);
+    void this.#carry(socket, via, reply);
   }
 
   /** Connects a socket with a new tunnel, or closes it. `reply` receives the outcome as an HTTP status. */
-  async #carry(socket: Socket, target: Target, via: Route, reply: (status: number) => void): Promise<void> {
+  async #carry(socket: Socket, via: Route, reply: (status: number) => void): Promise<void> {
     const { name, tunnelsMax = relayLimits.tunnels } = this.options;
     const isFull = this.#tunnels >= tunnelsMax;
     const uplink = isFull ? undefined : chooseNeighbour(name, this.#uplinks);
     this.#tunnels += 1;
-    const tunnel = await uplink?.open(target, [...via, name]).catch(() => undefined);
+    const tunnel = await uplink?.open([...via, name]).catch(() => undefined);
     if (tunnel === undefined || socket.destroyed) {
       this.#tunnels -= 1;
       tunnel?.destroy();

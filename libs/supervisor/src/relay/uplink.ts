@@ -6,15 +6,12 @@ export interface Address {
   readonly port: number;
 }
 
-/** The far end of a tunnel: the broker, or the REST API of the node whose relay connects to the broker. */
-export type Target = 'bus' | 'api';
-
 /** The next step from a relay towards the broker: a neighbour, or the broker itself. */
 export interface Uplink extends Offer {
   /** Checks the connection, and opens it again if necessary. The relay calls it every {@link relayLimits.beatMs}. */
   check(): void;
-  /** Opens a tunnel. `via`: the relays that the tunnel has passed. Rejects if the tunnel is refused or the time is over. */
-  open(target: Target, via: Route): Promise<Socket>;
+  /** Opens a tunnel to the broker. `via`: the relays that the tunnel has passed. Rejects if the tunnel is refused or the time is over. */
+  open(via: Route): Promise<Socket>;
   /** Returns the reason why the relay has no route through this uplink. */
   describe(): string;
   close(): void;
@@ -39,7 +36,7 @@ export const relayLimits = {
 } as const;
 
 /** Returns the host and the port of a URL. */
-export function toAddress(url: string, defaultPort = 80): Address {
+export function toAddress(url: string, defaultPort: number): Address {
   const { hostname, port } = new URL(url);
   return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || defaultPort) };
 }
