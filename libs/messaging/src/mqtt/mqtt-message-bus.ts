@@ -3,10 +3,10 @@ import type { IPublishPacket } from 'mqtt';
 import { createBusUnavailableFault } from '../bus-faults.js';
 import { ConnectionListeners } from '../connection-listeners.js';
 import { type BusLog, silentLog } from '../log.js';
-import type { BusHandler, BusMessage, MessageBus, Subscription } from '../ports/message-bus.js';
+import type { BusHandler, BusMessage, MessageBus, Reply, Subscription } from '../ports/message-bus.js';
 import { createErrorReply } from '../rpc.js';
 import { RunningHandlers } from '../running-handlers.js';
-import { MqttConnection, inboxId } from './mqtt-connection.js';
+import { MqttConnection, type ReplyAddress, inboxId } from './mqtt-connection.js';
 import { type MqttOptions, openClient } from './open-client.js';
 import { isPublishable, toFilter, toMessage } from './packets.js';
 
@@ -165,12 +165,24 @@ class MqttMessageBus implements MessageBus {
 
   async #deliver(connection: MqttConnection, packet: IPublishPacket, handler: BusHandler): Promise<void> {
     const { responseTopic: topic, correlationData } = packet.properties ?? {};
+    const send = (reply: Reply): void => {
+      if (topic !== undefined) this.#reply(connection, { topic, correlationData }, reply);
+    };
     try {
-      const reply = await handler(toMessage(packet), topic !== undefined);
-      if (topic !== undefined) connection.reply({ topic, correlationData }, reply ?? { payload: new Uint8Array(0) });
+      send((await handler(toMessage(packet), topic !== undefined)) ?? { payload: new Uint8Array(0) });
     } catch (error) {
       if (topic === undefined) this.log.error({ topic: packet.topic, err: error }, 'handler failed');
-      else connection.reply({ topic, correlationData }, createErrorReply(error));
+      else send(createErrorReply(error));
+    }
+  }
+
+  /** If the reply cannot be sent, for example because it is too large, the caller gets that error instead. */
+  #reply(connection: MqttConnection, to: ReplyAddress, reply: Reply): void {
+    try {
+      connection.reply(to, reply);
+    } catch (error) {
+      this.log.warn({ err: error }, 'a reply could not be sent');
+      connection.reply(to, createErrorReply(error));
     }
   }
 }

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
-import { limits } from '@das/contracts';
+import { Fault, limits } from '@das/contracts';
 import { SystemClock, createId } from '@das/platform';
 import { type Mosquitto, mosquittoServer, skipsMosquitto, startMosquitto } from '@das/testing';
 import { connectAsync } from 'mqtt';
@@ -52,6 +52,26 @@ async function connect({ url, token }: Pick<Mosquitto, 'url' | 'token'>): Promis
     await stock.publishAsync('h/x', 'friendly', { properties: { responseTopic: 'my/reply' } });
     expect(await replied).toBe('my/reply');
     expect(seen.got.map(decodePayload)).toEqual(['friendly']);
+  });
+
+  it('survives a request whose error is too large for a reply', async () => {
+    const bus = await connect(broker());
+    await bus.subscribe('e.x', {}, () => Promise.reject(new Fault('INTERNAL', 'x'.repeat(limits.payloadBytesMax))));
+    const reply = await bus.request(message('e.x', ''), patient);
+    expect(decodePayload(reply)).toContain('PAYLOAD_TOO_LARGE');
+  });
+
+  it('replies to a request with empty properties and a very long response topic', async () => {
+    const [bus, stock] = [await connect(broker()), await connectStockClient()];
+    await bus.subscribe('o.x', {}, echo);
+    const responseTopic = `my/${'r'.repeat(65_000)}`;
+    await stock.subscribeAsync('my/+');
+    const replied = new Promise((resolve) => stock.once('message', resolve));
+    const userProperties = { '': '', ['__proto__']: 'x', 'das-body': '-1', 'das-seq': ['', ''] };
+    await stock.publishAsync('o/x', '', {
+      properties: { responseTopic, correlationData: Buffer.alloc(0), userProperties },
+    });
+    expect(await replied).toBe(responseTopic);
   });
 
   it('gets no retained and no oversized messages, and the first value of a repeated header', async () => {
