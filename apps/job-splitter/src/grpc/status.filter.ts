@@ -20,6 +20,9 @@ const statuses: Readonly<Record<number, StatusObject['code']>> = {
   507: status.RESOURCE_EXHAUSTED,
 };
 
+/** Maximum size of the text of a status (bytes). Encoding can triple it, and clients refuse trailers above 8 KiB. */
+const detailsBytesMax = 2_000;
+
 /** Converts errors of gRPC handlers to a status. The trailer `das-code` contains the error code. */
 @Catch()
 @Injectable()
@@ -47,5 +50,7 @@ function toStatus(fault: Fault): StatusObject {
   // FAILED_PRECONDITION tells a client not to repeat the call.
   const code = fault.status === 409 && fault.retryable ? status.ABORTED : (statuses[fault.status] ?? status.INTERNAL);
   const parts = [message, details.expected && `expected ${details.expected}`, hint];
-  return { code, details: parts.filter(Boolean).join('; '), metadata };
+  // The conversion also replaces half of a surrogate pair, for which grpc-js would throw.
+  const text = Buffer.from(parts.filter(Boolean).join('; ')).toString('utf8', 0, detailsBytesMax);
+  return { code, details: text, metadata };
 }
