@@ -1,7 +1,7 @@
 import { type BodyOf, reporterPresence } from '@das/contracts';
 import type { Cancel, Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, NODE_ID } from '@das/platform';
+import { BUS, CLOCK, ENVIRONMENT, type Env, NODE_ID, isExported } from '@das/platform';
 import { Inject, Injectable, type BeforeApplicationShutdown, type OnApplicationBootstrap } from '@nestjs/common';
 import { Reporters } from './core/reporters.js';
 
@@ -13,12 +13,15 @@ const announceMs = 1_000;
 const settleMs = 3_000;
 
 /**
- * Selects the node that sends alerts and traces for the whole cluster. This is the first node: the one whose name comes first in the
- * alphabet among all nodes with a running telemetry service.
+ * Selects the node that sends alerts for the whole cluster. This is the first node: the one whose name comes first in the
+ * alphabet among all nodes with a running telemetry service. The node that sends traces is selected in the same way, but only among the
+ * nodes that export traces.
  */
 @Injectable()
 export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdown {
   readonly #reporters: Reporters;
+  readonly #tracers: Reporters;
+  readonly #exportsTraces: boolean;
   #firstSince: number | undefined;
   #stop: Cancel = () => undefined;
 
@@ -26,8 +29,11 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(ENVIRONMENT) env: Env,
   ) {
     this.#reporters = new Reporters(node);
+    this.#tracers = new Reporters(node);
+    this.#exportsTraces = isExported(env, 'traces');
   }
 
   onApplicationBootstrap(): void {
@@ -37,12 +43,15 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
   beforeApplicationShutdown(): void {
     this.#stop();
     this.#reporters.remove(this.node);
-    if (this.bus.connected) this.bus.publish(reporterPresence, { node: this.node, stops: true });
+    this.#tracers.remove(this.node);
+    if (this.bus.connected) this.bus.publish(reporterPresence, { node: this.node, stops: true, exportsTraces: false });
   }
 
-  record({ node, stops }: BodyOf<typeof reporterPresence>): void {
+  record({ node, stops, exportsTraces }: BodyOf<typeof reporterPresence>): void {
     if (stops) this.#reporters.remove(node);
     else if (node !== this.node) this.#reporters.record(node, this.clock.monotonic());
+    if (!exportsTraces) this.#tracers.remove(node);
+    else if (node !== this.node) this.#tracers.record(node, this.clock.monotonic());
   }
 
   /**
@@ -51,6 +60,11 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
    */
   isFirst(): boolean {
     return this.bus.connected && this.#reporters.isFirst(this.clock.monotonic());
+  }
+
+  /** Returns whether this node sends the traces of jobs. Returns false while the bus is disconnected. */
+  sendsTraces(): boolean {
+    return this.bus.connected && this.#tracers.isFirst(this.clock.monotonic());
   }
 
   /**
@@ -67,6 +81,9 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     if (!this.bus.connected) return;
     const now = this.clock.monotonic();
     this.#reporters.record(this.node, now);
-    if (this.#reporters.mustAnnounce(now)) this.bus.publish(reporterPresence, { node: this.node, stops: false });
+    const exportsTraces = this.#exportsTraces;
+    if (exportsTraces) this.#tracers.record(this.node, now);
+    if (this.#reporters.mustAnnounce(now) || (exportsTraces && this.#tracers.mustAnnounce(now)))
+      this.bus.publish(reporterPresence, { node: this.node, stops: false, exportsTraces });
   }
 }

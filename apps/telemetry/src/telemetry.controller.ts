@@ -79,7 +79,7 @@ export class TelemetryController {
   @HandlesAnnouncement(jobEnded)
   onJobEnded({ job, state }: BodyOf<typeof jobEnded>): void {
     this.view.recordJobEnd(state, this.clock.monotonic());
-    if (isJobEnded(state as JobState) && this.reporter.isFirst()) this.traces.traceJob(job);
+    if (isJobEnded(state as JobState) && this.reporter.sendsTraces()) this.traces.traceJob(job);
   }
 
   @HandlesAnnouncement(memberLeft)

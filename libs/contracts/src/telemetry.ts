@@ -19,11 +19,12 @@ export const serviceLog = defineAnnouncement('telemetry.log', serviceLogLineSche
 
 /**
  * Announces that the telemetry service of a node can report alerts and traces for the cluster. The two nodes whose names come first in the
- * alphabet publish this message every second. Every node publishes it once before it stops.
+ * alphabet publish this message every second, and so do the first two nodes that export traces. Every node publishes it once before it
+ * stops.
  */
 export const reporterPresence = defineAnnouncement(
   'telemetry.presence',
-  z.object({ node: nodeIdSchema, stops: z.boolean() }),
+  z.object({ node: nodeIdSchema, stops: z.boolean(), exportsTraces: z.boolean() }),
 );
 
 export const nodeStatusSchema = z.object({
