@@ -274,8 +274,8 @@ export function addJob(state: AssignerState, job: TrackedJob): void {
  */
 export const countFailedItems = ({ counts, failedStored }: TrackedJob): number => Math.max(counts.failed, failedStored);
 
-export function countSlots(state: AssignerState): number {
+export function countSlots(state: AssignerState, isCounted: (node: TrackedNode) => boolean = () => true): number {
   let slots = 0;
-  for (const node of state.nodes.values()) if (!node.draining && !node.drained) slots += node.slots;
+  for (const node of state.nodes.values()) if (!node.draining && !node.drained && isCounted(node)) slots += node.slots;
   return slots;
 }

@@ -18,6 +18,14 @@ describe('the reason why a job waits', () => {
     expect(find(cluster)).toEqual({ code: 'slots', text });
   });
 
+  it('counts only the slots of the nodes that fit, because other nodes may be idle', () => {
+    const cluster = Scenario.withNode(8);
+    const heartbeat = { ...createHeartbeat(parseNodeId('node-2'), 2, []), labels: { gpu: 'a100' } };
+    cluster.do({ kind: 'heartbeat', heartbeat });
+    cluster.load(createJobRecord('j', 100, { spec: { options: { ...options, placement: { gpu: [] } } } }));
+    expect(find(cluster)?.text).toBe('All 2 slots of the nodes that fit are busy. This job has 2.');
+  });
+
   it('names the rate of a job, because its items wait for their start in their slots', () => {
     const cluster = Scenario.withNode(2);
     cluster.load(createJobRecord('j', 100, { spec: { options: { ...options, rate: '2/s' } } }));

@@ -72,22 +72,36 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   const open = nodes.filter((node) => canAssign(job, node, now) && hasRoom(state, node, now));
   const rooms = open.map((node) => findRoom(node, job, findNextPending(job)));
   if (rooms.includes('fits') || rooms.includes('gathers')) return undefined;
-  if (!rooms.includes('blocked')) return explainSlots(job, context);
+  if (!rooms.includes('blocked'))
+    return explainSlots(
+      job,
+      context,
+      countSlots(state, (node) => isSuitable(job, node)),
+    );
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
   };
 }
 
-/** Explains that all slots are busy. Slots are divided among the jobs in proportion to their priorities. */
-function explainSlots({ record, liveSlots }: TrackedJob, { slots, priorities }: WaitingContext): Waiting {
+/**
+ * Explains that all slots are busy. Slots are divided among the jobs in proportion to their priorities.
+ * @param suitable Number of slots on the nodes that fit the job. The share is omitted if other nodes exist, because it refers to all nodes.
+ */
+function explainSlots(
+  { record, liveSlots }: TrackedJob,
+  { slots, priorities }: WaitingContext,
+  suitable: number,
+): Waiting {
   const share = Math.max(1, Math.round((slots * record.spec.options.priority) / priorities));
-  const all = slots === 1 ? 'The only slot is' : `All ${slots} slots are`;
+  const [where, priority] =
+    suitable < slots ? [' of the nodes that fit', ''] : ['', `; its priority gives it ${share} of ${slots}`];
+  const all = suitable === 1 ? `The only slot${where} is` : `All ${suitable} slots${where} are`;
   // Attempts that wait for a slot or for their commit are live too.
-  const used = Math.min(liveSlots, slots);
+  const used = Math.min(liveSlots, suitable);
   const { rate } = record.spec.options;
   const pace = rate === undefined ? '' : ` Its rate is ${rate}, and items wait for their start in a slot.`;
-  const text = `${all} busy. This job has ${used}; its priority gives it ${share} of ${slots}.${pace}`;
+  const text = `${all} busy. This job has ${used}${priority}.${pace}`;
   return { code: 'slots', text };
 }
 
