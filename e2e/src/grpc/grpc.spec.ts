@@ -68,6 +68,9 @@ unless(findMissingClient(), 'gRPC clients')('gRPC', () => {
       ...getSettings(),
       DAS_SCRIPT_READ_PATHS: shared,
       DAS_LABELS: 'site=a',
+      // Jobs get a trace ID even if no collector listens.
+      OTEL_TRACES_EXPORTER: 'zipkin',
+      OTEL_EXPORTER_ZIPKIN_ENDPOINT: 'http://127.0.0.1:1',
       NODE_OPTIONS: `-r ${folder}/probe.cjs`,
     },
     nodeEnv: (node) =>
@@ -108,6 +111,11 @@ unless(findMissingClient(), 'gRPC clients')('gRPC', () => {
 
   it('is loaded only by nodes with DAS_GRPC_PORT', () =>
     expect([1, 2, 3].map((node) => existsSync(join(folder, `loaded-node-${node}`)))).toEqual([true, true, false]));
+
+  it('gives each job a trace', async () => {
+    const { id } = await call('JobService/Start', { command: 'printenv', args: ['TRACEPARENT'] });
+    expect(await readText(id)).toMatch(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01\n$/);
+  });
 
   it('lists, deregisters and registers workers', async () => {
     const workers = await until('all workers have an ID', async () => {

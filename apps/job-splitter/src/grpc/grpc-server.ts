@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import { fileURLToPath } from 'node:url';
 import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
 import { type ServiceContext, StartError } from '@das/platform';
@@ -60,6 +61,11 @@ export class GrpcServer extends ServerGrpc {
     this.#stopHealth = this.context.clock.callEvery(healthEveryMs, () => void this.#updateHealth());
     this.context.log.info({ address: this.#address }, 'gRPC server started');
     return server;
+  }
+
+  /** Binds a call to the context in which the service started. It contains the tracer, and a connection of grpc-js does not inherit it. */
+  override createUnaryServiceMethod(handler: (...args: unknown[]) => unknown) {
+    return super.createUnaryServiceMethod(AsyncResource.bind(handler));
   }
 
   override close(): Promise<void> {
