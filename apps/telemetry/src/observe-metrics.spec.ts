@@ -5,7 +5,7 @@ import { observeMetrics } from './observe-metrics.js';
 it('exports the names, units and values of the samples, and sends the last ones at the shutdown', async () => {
   process.env['OTEL_METRICS_EXPORTER'] = 'console';
   const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);
-  const { meter, shutdown } = (await loadSdk()).exportMetrics({ node: 'a', service: 'telemetry' });
+  const { meter, shutdown } = (await loadSdk()).exportMetrics({ node: 'a', service: 'telemetry' }, 60_000);
   observeMetrics(meter, (): Sample[] => [
     { metric: metrics.slots, attributes: { node: 'a' }, value: 3 },
     { metric: metrics.log, attributes: { level: 'warn' }, value: 1 },

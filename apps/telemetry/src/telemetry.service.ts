@@ -56,9 +56,7 @@ export class TelemetryService implements OnApplicationBootstrap, OnApplicationSh
       this.log.info({ url: this.#listener.url }, `metrics are available at ${this.#listener.url}`);
     }
     if (!isExported(this.env, 'metrics')) return;
-    // The SDK reads the interval only from the environment, and has another default.
-    process.env['OTEL_METRIC_EXPORT_INTERVAL'] = String(everyMs);
-    const started = (await loadSdk()).exportMetrics({ node: this.node, service: 'telemetry' });
+    const started = (await loadSdk()).exportMetrics({ node: this.node, service: 'telemetry' }, everyMs);
     observeMetrics(started.meter, listSamples);
     this.#export = started;
   }

@@ -173,7 +173,7 @@ describe('the store in Postgres', () => {
       trips.at(-1)!.push(typeof statement === 'string' ? statement : (statement as { text: string }).text);
       pending.add(statement);
       return query.call(this, statement).finally(() => pending.delete(statement));
-    } as never);
+    });
     try {
       const [job, part] = await s.start();
       expect(await s.commit(job, part, { more: { mayEndJob: true } })).toMatchObject({ ended: true });

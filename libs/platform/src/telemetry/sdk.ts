@@ -57,8 +57,10 @@ const createResource = ({ node, service }: ServiceIdentity) =>
     'das.node': node,
   });
 
-/** Starts to export the metrics of a service. */
-export function exportMetrics(identity: ServiceIdentity): Export & { readonly meter: Meter } {
+/** Starts to export the metrics of a service, every `intervalMs`. */
+export function exportMetrics(identity: ServiceIdentity, intervalMs: number): Export & { readonly meter: Meter } {
+  // The SDK reads the interval only from the environment, and has another default.
+  process.env['OTEL_METRIC_EXPORT_INTERVAL'] = String(intervalMs);
   const sdk = startSdk(identity, { spanProcessors: [], logRecordProcessors: [] });
   const meter = metrics.getMeter(scope);
   releaseGlobals();
