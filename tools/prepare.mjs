@@ -28,6 +28,18 @@ function fail(...lines) {
   process.exit(1);
 }
 
+/** Without this check, the compiler would end with a stack trace. */
+function checkWritable() {
+  try {
+    accessSync(root, constants.W_OK);
+  } catch {
+    fail(
+      `error: the clone ${root} must be built, but you cannot write to it`,
+      `hint: its owner can build it with: node ${join(root, 'tools/prepare.mjs')}`,
+    );
+  }
+}
+
 function checkNode() {
   const [major, minor] = process.versions.node.split('.').map(Number);
   if (major > nodeMin[0] || (major === nodeMin[0] && minor >= nodeMin[1])) return;
@@ -92,6 +104,7 @@ async function installPackages() {
   const lockText = readFileSync(join(root, 'package-lock.json'), 'utf8');
   const stamp = sha256(lockText);
   if (readText(stampFile) === stamp) return;
+  checkWritable();
   if (!matchesLock(lockText)) {
     console.error('The first start in a clone installs packages and builds the project. This can take a few minutes.');
     if (!(await runStep('installing packages (npm ci)', 'npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error'])))
@@ -258,6 +271,7 @@ function buildFingerprint() {
 
 async function build() {
   if (readText(buildStampFile) === buildFingerprint()) return;
+  checkWritable();
   if (!(await runStep('building the services and the web page', 'npm', ['run', 'build', '--silent'])))
     fail('error: the build failed');
   writeStamp(buildStampFile, buildFingerprint());
