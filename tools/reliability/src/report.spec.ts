@@ -50,7 +50,7 @@ describe('the report of many runs', () => {
     ]);
     const slow = { ...leader(1_000), name: 'two at once', newLeaderMs: 30_000, reassignedMs: [30_000] };
     expect(findMissedBounds(summarizeRuns([run([slow])]), 'bully')).toEqual([]);
-    expect(findMissedBounds(summarizeRuns([run([leader(8_000)])]), 'lease')).toHaveLength(1);
+    expect(findMissedBounds(summarizeRuns([run([leader(4_000)])]), 'lease')).toHaveLength(1);
     expect(findMissedBounds(summarizeRuns([run([], { wallMs: 12_600 })]), 'bully')).toEqual([
       'extra wall time (median): 11.0 % instead of at most 10.0 %',
     ]);
