@@ -157,6 +157,8 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   for (const child of children)
     for (const kept of addPart(state, job, child, now).live.values()) kept.endsAt = Number.POSITIVE_INFINITY;
   updateCounts(job, finished);
+  // If the attempt ran twice, its first run may have created other parts than this one reports.
+  if (finished.outcome === 'alreadyCommitted') startReload(state, finished.attempt.job);
 }
 
 /**

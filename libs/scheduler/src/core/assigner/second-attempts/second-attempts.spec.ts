@@ -219,3 +219,13 @@ describe('the median of the items', () => {
     expect(times.findMedian()).toBe(512);
   });
 });
+
+describe('an attempt that ran twice', () => {
+  it.each([
+    ['committed', []],
+    ['alreadyCommitted', ['j']],
+  ] as const)('with the outcome %s reloads %j, to find the parts that its first run has created', (outcome, loads) => {
+    const job = new SlowJob({}, null);
+    expect(job.finish(job.first, { outcome }).loads).toEqual(loads);
+  });
+});
