@@ -30,6 +30,11 @@ export const projects = {
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'ignore', 'iconv-lite'], node: true },
   'libs/input': { das: [], npm: ['lossless-json', 'csv-parse'], node: true },
   'libs/objects': { das: ['kernel', 'contracts', 'bundles'], npm: ['@aws-sdk/client-s3'], node: true },
+  'libs/authority': {
+    das: ['kernel', 'contracts'],
+    npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
+    node: true,
+  },
   'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
   'libs/store': { das: ['kernel', 'contracts'], npm: [], node: true },
   // This library can be published separately, so it imports no other library of this repository.

@@ -6,6 +6,7 @@ export * from './values/job-defaults.js';
 export * from './values/language.js';
 export * from './values/resources.js';
 export * from './values/needs.js';
+export * from './values/node-credential.js';
 export * from './values/node-limits.js';
 export * from './values/placeholders.js';
 export * from './values/placement.js';

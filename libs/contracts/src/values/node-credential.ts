@@ -1,0 +1,35 @@
+import { z } from 'zod';
+
+/**
+ * The rights of a node on the message bus. A `worker` only runs parts. A `control` node also accepts jobs and can lead. A `store` node is a
+ * control node with a connection to the database. An `authority` node is a store node that reads `authority.json`.
+ */
+export const nodeRoleSchema = z.enum(['worker', 'control', 'store', 'authority']);
+export type NodeRole = z.infer<typeof nodeRoleSchema>;
+
+/** The name in the certificate of the NATS server. Nodes verify this name, whatever the address of the server is. */
+export const busTlsName = 'bus.das.internal';
+
+/** The content of DAS_CREDENTIAL_FILE: all that a node needs to prove its identity. Keys and certificates are PEM. */
+export const nodeCredentialSchema = z.object({
+  name: z.string(),
+  role: nodeRoleSchema,
+  /** Times in ms since 1970. */
+  issuedAt: z.number(),
+  expiresAt: z.number(),
+  /** The certificate of the cluster's CA. */
+  ca: z.string(),
+  /** The private key of the node. It also identifies the node to the authority if the broker is not NATS. */
+  natsSeed: z.string(),
+  /** Omitted if the broker does not know the authority: MQTT, or a NATS server with a shared token. */
+  natsJwt: z.string().optional(),
+  /** The shared token of a broker that does not know the authority. */
+  busToken: z.string().optional(),
+  /** Encrypts the variables of jobs. */
+  variablesKey: z.string(),
+  /** Signs browser sessions. Workers have none. */
+  sessionKey: z.string().optional(),
+  /** The identity of the REST and gRPC servers. Workers have none. */
+  tls: z.object({ key: z.string(), certificate: z.string() }).optional(),
+});
+export type NodeCredential = z.infer<typeof nodeCredentialSchema>;
