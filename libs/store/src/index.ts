@@ -75,3 +75,4 @@ export { type SlotAttempt, listSlotAttempts } from './core/timeline/slot-attempt
 export { createEmptyUse } from './core/timeline/slot-use.js';
 export { type JobTimes, type StoredTimeline, createTimeline } from './core/timeline/timeline.js';
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';
+export * from './core/nodes.js';

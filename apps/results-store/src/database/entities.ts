@@ -211,6 +211,17 @@ export class FenceFloorEntity {
   @Column('bigint') fence!: number;
 }
 
+/** A node of a secured cluster. The row of a removed node stays, because its key must stay revoked. */
+@Entity('nodes')
+export class NodeEntity {
+  @PrimaryColumn('text') nats_key!: string;
+  @Column('text') name!: string;
+  @Column('text') role!: string;
+  @Column('text', { nullable: true }) invitation!: string | null;
+  @Column('bigint', { nullable: true }) joined_at!: number | null;
+  @Column('bigint', { nullable: true }) removed_at!: number | null;
+}
+
 /** A ticket that was used, or a session whose browser has signed out. */
 @Entity('revoked_credentials')
 export class RevokedCredentialEntity {
@@ -263,6 +274,7 @@ export const entities = [
   ObjectEntity,
   GoneObjectEntity,
   UserLockEntity,
+  NodeEntity,
   FenceFloorEntity,
   RevokedCredentialEntity,
   SubmissionKeyEntity,

@@ -123,6 +123,11 @@ const up = [
 
   `create table revoked_credentials (id text primary key, request text not null, until bigint not null)`,
 
+  `create table nodes (
+    nats_key text primary key, name text not null, role text not null, invitation text, joined_at bigint, removed_at bigint
+  )`,
+  `create unique index nodes_name on nodes (name) where removed_at is null`,
+
   // State events have no key, because their transaction adds them exactly once. `job` is an ID, or `cluster` for alerts.
   `create table events (
     seq bigint generated always as identity, stored_at bigint not null default ${now},

@@ -19,6 +19,7 @@ import * as jobRows from './reads/job-rows.js';
 import { deleteOldEvents } from './events/event-retention.js';
 import * as events from './events/events.js';
 import * as locks from './user-locks.js';
+import * as nodes from './nodes.js';
 import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
 import { changeJob } from './pace/change-job.js';
@@ -40,6 +41,7 @@ const handlers = {
   ...leases,
   ...jobRows,
   ...locks,
+  ...nodes,
   ...objects,
   ...output,
   ...plans,

@@ -18,6 +18,7 @@ export * from './input.js';
 export * from './job-changes.js';
 export * from './leader.js';
 export * from './locks.js';
+export * from './nodes.js';
 export * from './objects.js';
 export * from './outputs.js';
 export * from './starts.js';

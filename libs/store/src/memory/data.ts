@@ -10,6 +10,7 @@ import {
   type JobSpec,
   type JobState,
   type OutputRow,
+  type RegisteredNode,
   type StoredObject,
   type WeakSandbox,
   getOpenInput,
@@ -106,6 +107,8 @@ export interface MemoryData {
   readonly locks: Map<string, StoredLock>;
   /** The highest fencing token of all deleted locks. */
   fenceFloor: number;
+  /** The nodes that are not removed, by their name. */
+  readonly nodes: Map<string, RegisteredNode>;
   /** Revoked tickets and sessions, by their ID. */
   readonly revoked: Map<string, { readonly request: string; readonly until: number }>;
 }
@@ -121,6 +124,7 @@ export const createEmptyData = (): MemoryData => ({
   renewedAt: 0,
   locks: new Map(),
   fenceFloor: 0,
+  nodes: new Map(),
   revoked: new Map(),
 });
 

@@ -8,6 +8,7 @@ import * as input from './input.js';
 import * as terms from './terms.js';
 import * as output from './command-output.js';
 import * as locks from './locks.js';
+import * as nodes from './nodes.js';
 import * as objects from './objects.js';
 import * as rows from './rows.js';
 import { reserveStarts } from './starts.js';
@@ -21,6 +22,7 @@ const handlers = {
   ...events,
   ...input,
   ...locks,
+  ...nodes,
   ...objects,
   ...output,
   ...rows,

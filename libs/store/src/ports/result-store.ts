@@ -56,6 +56,8 @@ export const storeOperations = {
   reserveStarts: { operation: contracts.reserveStarts },
   revokeCredential: { operation: contracts.revokeCredential },
   checkCredential: { operation: contracts.checkCredential },
+  registerNode: { operation: contracts.registerNode },
+  findNode: { operation: contracts.findNode },
   claimTerm: { operation: contracts.claimTerm },
   renewTerm: { operation: contracts.renewTerm },
   currentTerm: { operation: contracts.currentTerm },
