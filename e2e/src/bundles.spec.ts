@@ -146,7 +146,7 @@ describe('a file of --include for a node without the disk of the store', () => {
     await writeFile(join(folder, 'far/model.bin'), Array<Buffer>(pages).fill(page));
     const nats = await connect({ servers: running.cluster.natsUrl, token: running.cluster.token });
     // The joined node has no storage, so it reads the pages from another node, but not on the bus.
-    const reads = nats.subscribe(readObjectPage.subject, { callback: () => undefined });
+    const reads = nats.subscribe(`${readObjectPage.subject}.*`, { callback: () => undefined });
     await nats.flush();
     // Each fetch begins in a new temporary folder of the cache.
     const fetches = [join(running.home, 'code/node-1'), join(home, 'code/far')].map((cache) => {

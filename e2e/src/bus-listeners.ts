@@ -31,7 +31,7 @@ export async function listenToNats(url: string, token: string, subjects: readonl
   };
 }
 
-const toTopic = (subject: string): string => subject.replaceAll('.', '/').replace('*', '+');
+const toTopic = (subject: string): string => subject.replaceAll('.', '/').replaceAll('*', '+');
 
 /** Listens with mosquitto_sub. It has subscribed when the first message has arrived. */
 export function listenToMqtt(url: string, token: string, subjects: readonly string[]): BusListener {
@@ -46,7 +46,8 @@ export function listenToMqtt(url: string, token: string, subjects: readonly stri
   const messages: BusListener['messages'][number][] = [];
   createInterface(child.stdout).on('line', (line) => {
     const [topic = '', hex = ''] = line.split(' ');
-    const subject = subjects.find((one) => new RegExp(`^${toTopic(one).replace('+', '[^/]+')}$`).test(topic)) ?? topic;
+    const subject =
+      subjects.find((one) => new RegExp(`^${toTopic(one).replaceAll('+', '[^/]+')}$`).test(topic)) ?? topic;
     messages.push({ subject, json: cutJson(Buffer.from(hex, 'hex'), / das-body:(\d+)/.exec(line)?.[1]) });
   });
   return {

@@ -8,12 +8,12 @@ interface PlainReply {
 }
 
 /**
- * Sends a request in plain JSON with a stock client of NATS or MQTT, like a program of a user. `subject` is the part of the subject after
- * `das.v1.`.
+ * Sends a request in plain JSON with a stock client of NATS or MQTT, like a program of a user. `subject` is the part of the subject between
+ * `das.v1.` and the sender.
  */
 export async function requestOverBus({ cluster }: TestCluster, subject: string, body: object) {
   const request = cluster.natsUrl.startsWith('mqtt') ? requestOverMqtt : requestOverNats;
-  const reply = await request(cluster.natsUrl, cluster.token, `das.v1.${subject}`, JSON.stringify(body));
+  const reply = await request(cluster.natsUrl, cluster.token, `das.v1.${subject}.me`, JSON.stringify(body));
   return { ...reply, json: <T>(): T => JSON.parse(reply.text) as T };
 }
 

@@ -55,7 +55,7 @@ it('a lock can be acquired and released over REST and NATS, and has only one hol
   const nats = await connect({ servers: running.cluster.natsUrl, token: running.cluster.token });
   try {
     const request = async (verb: string, body: object) =>
-      (await nats.request(`das.v1.locks.${verb}`, JSON.stringify(body), { timeout: 20_000 })).json<
+      (await nats.request(`das.v1.locks.${verb}.me`, JSON.stringify(body), { timeout: 20_000 })).json<
         LockView & Problem
       >();
     expect((await request('renew', { name: 'by-hand', token: mine.token, ttl: 90 })).fence).toBe(mine.fence);

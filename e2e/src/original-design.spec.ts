@@ -14,7 +14,7 @@ const rows = [...page.matchAll(/^\| (\w+) +\| `(das\.\S+)` +\| `(\w+)` +\| (.*)/
   ([, name = '', subject = '', exported = '', meaning = '']) => ({
     name,
     subject,
-    filter: subject.replace('{node}', '*'),
+    filter: subject.replaceAll(/\{\w+\}/g, '*'),
     definition: (contracts as Record<string, unknown>)[exported] as Definition,
     condition: /^With the (?:field )?`(\w+)`(?: `(\w+)`)?/.exec(meaning),
   }),
@@ -59,7 +59,7 @@ async function causeElection(running: TestCluster, listener: BusListener): Promi
 async function expectAllMessages(running: TestCluster, listener: BusListener): Promise<void> {
   await until('the client listens', async () => listener.messages.length > 0);
   // Services log a warning about an invalid announcement.
-  await listener.publish(contracts.memberLeft.subject, '{}');
+  await listener.publish(`${contracts.memberLeft.subject}.me`, '{}');
   await runJobs(running);
   await causeElection(running, listener);
   // After a timeout, the assertion names the missing messages.
@@ -70,7 +70,7 @@ async function expectAllMessages(running: TestCluster, listener: BusListener): P
 describe('the thirteen messages of docs/internals/original-design.md', () => {
   it('have the subjects of their definitions', () => {
     expect(rows).toHaveLength(13);
-    expect(rows.map(({ subject }) => subject)).toEqual(rows.map(({ definition }) => definition.subject));
+    expect(rows.map(({ subject }) => subject)).toEqual(rows.map(({ definition }) => `${definition.subject}.{sender}`));
   });
 
   it('reach a client of NATS, and match their schemas', async () => {

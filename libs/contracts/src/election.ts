@@ -18,6 +18,7 @@ export const electionCall = defineAnnouncement(
       .optional()
       .describe('to a leader of lower rank: the sender has been healthy for long enough and requests the leadership'),
   }),
+  { claims: ({ from }) => ({ node: from }) },
 );
 /**
  * Reply to {@link electionCall}: the sender objects and campaigns itself, or it names the current leader (message "OK" of the bully
@@ -31,6 +32,7 @@ export const electionOk = defineAnnouncement(
     round: z.string().max(64),
     leader: z.object({ node: nodeIdSchema, term: z.int() }).optional(),
   }),
+  { claims: ({ from }) => ({ node: from }) },
 );
 const votersList = z.array(nodeIdSchema).max(limits.votersMax);
 
@@ -53,6 +55,7 @@ export const coordinator = defineAnnouncement(
         "epoch of the leader's job-splitter instance that the term was claimed for; no other instance acts in this term",
       ),
   }),
+  { to: 'worker', claims: ({ leader }) => ({ node: leader }) },
 );
 
 const round = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
@@ -95,6 +98,7 @@ export const raftMessage = defineNodeAnnouncement(
       }),
     ]),
   }),
+  { claims: ({ from }) => ({ node: from }) },
 );
 /**
  * Notifies the election service of the same node that the job-splitter can lead. Sent every 500 ms. The epoch identifies one run of the
@@ -104,6 +108,7 @@ export const splitterHeartbeat = defineNodeAnnouncement(
   'election',
   'splitter-heartbeat',
   z.object({ epoch: z.string().max(64) }),
+  { local: true },
 );
 /** Returns the leader and its term, as the addressed node knows them. */
 export const getLeader = defineNodeOperation(

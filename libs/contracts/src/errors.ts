@@ -29,6 +29,8 @@ export const errorCodes = {
   INPUT_NOT_JSON: { status: 400, retryable: false, title: 'An item is not valid JSON' },
   INPUT_ITEM_TOO_LARGE: { status: 413, retryable: false, title: 'An item is too large' },
   UNAUTHORIZED: { status: 401, retryable: false, title: 'Missing or invalid token' },
+  BUS_FORBIDDEN: { status: 403, retryable: false, title: 'The credential does not permit this message' },
+  NOT_YOUR_ATTEMPT: { status: 403, retryable: false, title: 'The attempt or the job belongs to another node' },
   NOT_FOUND: { status: 404, retryable: false, title: 'Not found' },
   JOB_NOT_FOUND: { status: 404, retryable: false, title: 'Job not found' },
   NODE_NOT_FOUND: { status: 404, retryable: false, title: 'Node not found' },

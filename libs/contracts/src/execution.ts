@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { aboutSender } from './bus/access.js';
 import { fieldUseSchema } from './values/placeholders.js';
 import { pendingOutputSchema } from './values/pending-output.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
@@ -75,6 +76,7 @@ export const assignParts = defineNodeOperation(
     outcome: z.enum(['accepted', 'staleTerm', 'draining']),
     highestTerm: z.int().describe('highest term that this node has received'),
   }),
+  { to: 'worker' },
 );
 
 /** Returns how many attempts a node could start immediately. */
@@ -87,6 +89,7 @@ export const countFreeSlots = defineNodeOperation(
       .describe('count slots only if an idle worker has run this job, which proves that the node can run it'),
   }),
   z.object({ free: count('slots without an attempt') }),
+  { to: 'worker' },
 );
 
 /** Stops attempts that are no longer valid, e.g. because their part was assigned to another node. Their workers stop without a commit. */
@@ -95,6 +98,7 @@ export const stopAttempts = defineNodeOperation(
   'stop',
   z.object({ leaderRef: leaderRefSchema, attempts: z.array(attemptRefSchema).min(1).max(10_000) }),
   z.object({ outcome: z.enum(['stopped', 'staleTerm']), highestTerm: z.int() }),
+  { to: 'worker' },
 );
 
 /** The first syntax error of a script. */
@@ -134,6 +138,7 @@ export const inspectScript = defineNodeOperation(
     fieldUses: z.array(fieldUseSchema).readonly().optional().describe('for shell text: its names in braces'),
     fault: syntaxErrorSchema.optional(),
   }),
+  { to: 'worker' },
 );
 
 /** Notifies the leader that an attempt was committed, rejected or abandoned, so its slot is free. */
@@ -163,6 +168,7 @@ export const attemptFinished = defineAnnouncement(
       .optional()
       .describe('for `abandoned`: why this node cannot run any part of the job, and what to change on the node'),
   }),
+  aboutSender,
 );
 export type AttemptFinished = z.infer<typeof attemptFinished.body>;
 export type CommitRequest = z.infer<typeof commitPart.request>;
@@ -173,18 +179,23 @@ export type CommitReply = z.infer<typeof commitPart.reply>;
  * workers of the job.
  */
 export const jobEnded = defineAnnouncement(
-  'jobs.ended',
+  'store.job-ended',
   z.object({
     job: jobIdSchema,
     state: z.string(),
     belowGeneration: z.int().optional().describe('stop only attempts of generations below this one'),
-    result: inlineSchema.optional().describe('complete result, if it is small and was stored by a single commit'),
   }),
+  { from: 'store', to: 'worker' },
 );
+
+/** Precedes {@link jobEnded} if the result of the job is small and was stored by a single commit. Workers do not receive it. */
+export const jobResult = defineAnnouncement('store.job-result', z.object({ job: jobIdSchema, result: inlineSchema }), {
+  from: 'store',
+});
 
 /** Notifies the leader that it should read this job again. The message may be lost, so the leader also polls. */
 export const jobChanged = defineAnnouncement(
-  'jobs.changed',
+  'store.job-changed',
   z.object({
     job: jobIdSchema,
     created: jobRecordSchema.optional().describe('complete job, if it was just created and may run'),
@@ -197,6 +208,7 @@ export const jobChanged = defineAnnouncement(
       .optional()
       .describe('the only part of the created job or of the added items, if it is already assigned to a node'),
   }),
+  { from: 'store' },
 );
 
 export const nodeAttemptSchema = attemptRefSchema.extend({
@@ -224,10 +236,17 @@ export const drainNode = defineNodeOperation(
   'drain',
   z.object({ drained: z.boolean() }),
   z.object({ drained: z.boolean() }),
+  { to: 'worker' },
 );
 
 /** Returns whether a node is drained now. */
-export const getDrained = defineNodeOperation('execution', 'drained', z.object({}), z.object({ drained: z.boolean() }));
+export const getDrained = defineNodeOperation(
+  'execution',
+  'drained',
+  z.object({}),
+  z.object({ drained: z.boolean() }),
+  { to: 'worker' },
+);
 
 /** Heartbeat of an executor with its attempts. Published when the executor starts, and then every second. */
 export const executorHeartbeat = defineAnnouncement(
@@ -253,5 +272,6 @@ export const executorHeartbeat = defineAnnouncement(
       .describe('resources that control groups limit on this node; omitted if not known yet'),
     machine: machineLoadSchema.optional().describe('omitted by nodes of an earlier version'),
   }),
+  aboutSender,
 );
 export type ExecutorHeartbeat = z.infer<typeof executorHeartbeat.body>;

@@ -34,4 +34,5 @@ export const checkFolders = defineNodeOperation(
   'check-folders',
   folderRequestSchema,
   z.object({ refusal: folderRefusalSchema.optional().describe('omitted if the node permits all folders') }),
+  { to: 'worker' },
 );

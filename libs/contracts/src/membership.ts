@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { aboutSender } from './bus/access.js';
 import { nodeIdSchema } from './values/ids.js';
 import { labelsSchema } from './values/placement.js';
 import {
@@ -44,19 +45,20 @@ export type Member = z.infer<typeof memberSchema>;
 
 const memberSeen = z.object({ reportedBy: nodeIdSchema.describe('node that reports this'), member: memberSchema });
 export type MemberReport = z.infer<typeof memberSeen>;
+const aboutReporter = { from: 'worker', claims: ({ reportedBy }: MemberReport) => ({ node: reportedBy }) } as const;
 
 /* Each membership service notifies only the services on its own node. These messages may be lost, so receivers also poll listMembers. */
 
 /** A member joined, for the first time or again. */
-export const memberJoined = defineAnnouncement('membership.member-joined', memberSeen);
+export const memberJoined = defineAnnouncement('membership.member-joined', memberSeen, aboutReporter);
 /** A member does not reply to probes. It still counts as present and can refute the suspicion. */
-export const memberSuspected = defineAnnouncement('membership.member-suspected', memberSeen);
+export const memberSuspected = defineAnnouncement('membership.member-suspected', memberSeen, aboutReporter);
 /** A suspected member did not refute the suspicion in time. */
-export const memberDead = defineAnnouncement('membership.member-dead', memberSeen);
+export const memberDead = defineAnnouncement('membership.member-dead', memberSeen, aboutReporter);
 /** A member announced that it leaves the cluster. */
-export const memberLeft = defineAnnouncement('membership.member-left', memberSeen);
+export const memberLeft = defineAnnouncement('membership.member-left', memberSeen, aboutReporter);
 /** A member has new attributes, or refuted a suspicion (its state is `alive` again). */
-export const memberUpdated = defineAnnouncement('membership.member-updated', memberSeen);
+export const memberUpdated = defineAnnouncement('membership.member-updated', memberSeen, aboutReporter);
 
 /** Returns all members that this node knows, including itself. `dead` and `left` members are listed for ten minutes. */
 export const listMembers = defineNodeOperation(
@@ -64,6 +66,7 @@ export const listMembers = defineNodeOperation(
   'list',
   z.object({}),
   z.object({ members: z.array(memberSchema) }),
+  { to: 'worker' },
 );
 
 /**
@@ -78,6 +81,7 @@ export const nodeAttributes = defineNodeAnnouncement(
     restUrl: restUrl.optional(),
     slots: z.int().min(1).optional(),
   }),
+  { from: 'worker', to: 'worker', local: true, unchecked: 'it stays on its node' },
 );
 
 const frameSchema = z.object({
@@ -99,12 +103,16 @@ const frameSchema = z.object({
 export type GossipFrame = z.infer<typeof frameSchema>;
 
 /**
- * Carries gossip from or to a node that accepts no connections. In the subject, `{node}` is the IP address and port of the receiver, in
+ * Carries gossip from or to a node that accepts no connections. In the subject, `{address}` is the IP address and port of the receiver, in
  * hex.
  */
 export const gossipFrame: Announcement<GossipFrame> = {
-  ...defineAnnouncement('gossip.frame', frameSchema),
-  subject: 'das.v1.gossip.{node}',
+  ...defineAnnouncement('gossip.frame', frameSchema, {
+    from: 'worker',
+    to: 'worker',
+    unchecked: 'any member can send gossip, also over UDP',
+  }),
+  subject: 'das.v1.gossip.{address}',
 };
 
 /* ── discovery ───────────────────────────────────────────────────────────────────────── */
@@ -130,6 +138,7 @@ export const memberPresence = defineAnnouncement(
     label: gossipLabel.default(''),
     edition: keyEdition,
   }),
+  { ...aboutSender, to: 'worker' },
 );
 
 const newcomer = z.object({ node: nodeIdSchema.describe('node that sends the request') });
@@ -141,12 +150,12 @@ const welcome = z.object({
   keys: z.array(z.base64().max(64)).max(32).describe('gossip keys, the primary key first'),
 });
 /**
- * Returns the gossip address and keys of any node. Every client of the message bus may read the keys, because a client needs the cluster
- * token to connect to the bus.
+ * Returns the gossip address and keys of any control node. Every node may read the keys. Workers do not reply, because the caller would
+ * adopt their keys.
  */
-export const bootstrapGossip = defineOperation('membership.bootstrap', newcomer, welcome);
+export const bootstrapGossip = defineOperation('membership.bootstrap', newcomer, welcome, aboutSender);
 /** Returns the gossip address and keys of the given node. Used if the keys of that node are newer than the keys of the caller. */
-export const bootstrapGossipFrom = defineNodeOperation('membership', 'bootstrap', newcomer, welcome);
+export const bootstrapGossipFrom = defineNodeOperation('membership', 'bootstrap', newcomer, welcome, aboutSender);
 
 /* ── statistics ───────────────────────────────────────────────────────────────────────────── */
 
@@ -170,6 +179,7 @@ export const membershipStats = defineNodeOperation(
     members: memberCounts,
     notes: noteCounts,
   }),
+  { to: 'worker' },
 );
 export type MembershipStats = z.infer<typeof membershipStats.reply>;
 
@@ -180,6 +190,7 @@ export type MembershipStats = z.infer<typeof membershipStats.reply>;
 export const membershipMetrics = defineAnnouncement(
   'membership.metrics',
   z.object({ node: nodeIdSchema, startedAt: count, healthScore: count, members: memberCounts, notes: noteCounts }),
+  aboutSender,
 );
 export type MembershipMetrics = z.infer<typeof membershipMetrics.body>;
 
@@ -212,6 +223,7 @@ export const gossipKeys = defineNodeOperation(
     reason: z.string().max(300).optional(),
     keys: z.array(keySchema),
   }),
+  { to: 'worker' },
 );
 export type GossipKeysReply = z.infer<typeof gossipKeys.reply>;
 

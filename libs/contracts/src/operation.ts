@@ -1,4 +1,8 @@
 import type { z } from 'zod';
+import { type Access, type MessageAccess, completeAccess, hasRole } from './bus/access.js';
+import type { NodeRole } from './values/node-credential.js';
+
+/* On the bus, the name of the sender follows each subject of this file: `das.v1.store.commit-part.node-3`. */
 
 /**
  * A request with one reply. `subject` may contain `{node}`, the name of the node that receives the request. With `queue: true`, the service
@@ -15,6 +19,7 @@ export interface Operation<Request, Reply> {
   readonly queue: boolean;
   readonly request: z.ZodType<Request>;
   readonly reply: z.ZodType<Reply>;
+  readonly access: MessageAccess<Request>;
 }
 
 /**
@@ -26,9 +31,12 @@ export interface Announcement<Body> {
   readonly name: string;
   readonly subject: string;
   readonly body: z.ZodType<Body>;
+  readonly access: MessageAccess<Body>;
 }
 
 const prefix = 'das.v1';
+/** The roles that handle the requests of an area. */
+const receivers: Readonly<Record<string, NodeRole>> = { store: 'store', objects: 'store', authority: 'authority' };
 
 /**
  * Defines a request that one instance of the service handles, on any node (`das.v1.<area>.<verb>`). Callers can also address the instance
@@ -38,9 +46,11 @@ export function defineOperation<Request, Reply>(
   name: `${string}.${string}`,
   request: z.ZodType<Request>,
   reply: z.ZodType<Reply>,
+  declared: Access<NoInfer<Request>> = {},
 ): Operation<Request, Reply> {
+  const access = completeAccess(declared, receivers[name.slice(0, name.indexOf('.'))]);
   const near = `${prefix}.${name.replace('.', '.{node}.')}`;
-  return { kind: 'operation', name, subject: `${prefix}.${name}`, near, queue: true, request, reply };
+  return { kind: 'operation', name, subject: `${prefix}.${name}`, near, queue: true, request, reply, access };
 }
 
 /** Defines a request that only the service on the given node handles (`das.v1.<area>.<node>.<verb>`). */
@@ -49,28 +59,63 @@ export function defineNodeOperation<Request, Reply>(
   verb: string,
   request: z.ZodType<Request>,
   reply: z.ZodType<Reply>,
+  declared: Access<NoInfer<Request>> = {},
 ): Operation<Request, Reply> {
-  const name = `${area}.${verb}`;
-  return { kind: 'operation', name, subject: `${prefix}.${area}.{node}.${verb}`, queue: false, request, reply };
+  const [name, access] = [`${area}.${verb}`, completeAccess(declared, receivers[area])];
+  return { kind: 'operation', name, subject: `${prefix}.${area}.{node}.${verb}`, queue: false, request, reply, access };
 }
 
 /** Defines an announcement that subscribers on all nodes receive (`das.v1.<area>.<fact>`). */
-export function defineAnnouncement<Body>(name: `${string}.${string}`, body: z.ZodType<Body>): Announcement<Body> {
-  return { kind: 'announcement', name, subject: `${prefix}.${name}`, body };
+export function defineAnnouncement<Body>(
+  name: `${string}.${string}`,
+  body: z.ZodType<Body>,
+  declared: Access<NoInfer<Body>> = {},
+): Announcement<Body> {
+  return { kind: 'announcement', name, subject: `${prefix}.${name}`, body, access: completeAccess(declared) };
 }
 
 /**
  * Defines an announcement that only the services of the given node receive (`das.v1.<area>.<node>.<fact>`). If all nodes received such
  * messages, the traffic of an idle cluster would grow with the square of its size.
  */
-export function defineNodeAnnouncement<Body>(area: string, fact: string, body: z.ZodType<Body>): Announcement<Body> {
+export function defineNodeAnnouncement<Body>(
+  area: string,
+  fact: string,
+  body: z.ZodType<Body>,
+  declared: Access<NoInfer<Body>> = {},
+): Announcement<Body> {
   const name = `${area}.${fact}`;
-  return { kind: 'announcement', name, subject: `${prefix}.${area}.{node}.${fact}`, body };
+  return {
+    kind: 'announcement',
+    name,
+    subject: `${prefix}.${area}.{node}.${fact}`,
+    body,
+    access: completeAccess(declared),
+  };
 }
 
 /** Inserts the name of the node into a subject. Names contain no dots and no wildcards, so the result addresses exactly one node. */
 export function insertNode(subject: string, node: string): string {
-  return subject.replace('{node}', node);
+  return subject.replace(/\{(node|address)\}/, node);
+}
+
+/** Returns the last element of the subject of a message, which is the name of its sender. */
+export const parseSender = (subject: string): string => subject.slice(subject.lastIndexOf('.') + 1);
+
+/** Returns the prefix of the subjects on which a node or a client receives replies. */
+export const formatInbox = (kind: 'node' | 'client', name: string): string => `_INBOX.${kind}.${name}`;
+
+/**
+ * Returns the last element of the subject to which the node `self` subscribes: `*` for all senders, or `self`. Returns undefined if its
+ * role does not receive the message. A node always receives the announcements that it sends to everyone.
+ */
+export function findSenderFilter(
+  { kind, access }: Operation<unknown, unknown> | Announcement<unknown>,
+  role: NodeRole,
+  self: string,
+): string | undefined {
+  if (hasRole(role, access.to)) return access.local ? self : '*';
+  return kind === 'announcement' && access.from === 'worker' ? self : undefined;
 }
 
 /** Types of the messages of an operation or announcement. */

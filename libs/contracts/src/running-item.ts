@@ -46,6 +46,7 @@ export const listNodeItems = defineNodeOperation(
   'running',
   z.object({ job: jobIdSchema.optional(), limit: z.int().min(1).max(runningItemsMax) }),
   runningPageSchema,
+  { to: 'worker' },
 );
 
 /** Returns the stack of the oldest running item that matches. The reply is empty if none matches. */
@@ -54,6 +55,7 @@ export const takeStack = defineNodeOperation(
   'stack',
   z.object({ job: jobIdSchema, item: z.int().optional(), part: partIdSchema.optional() }),
   z.object({ found: itemStackSchema.optional() }),
+  { to: 'worker' },
 );
 
 /** Returns the name of a running item for messages: `item 7`, `gather`, `the import of the script`. */

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { aboutSender } from './bus/access.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { pendingOutputSchema } from './values/pending-output.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
@@ -15,7 +16,11 @@ export const serviceLogLineSchema = z.object({
 export type ServiceLogLine = z.infer<typeof serviceLogLineSchema>;
 
 /** A log line of a service, usually a warning or an error. All telemetry services receive it. */
-export const serviceLog = defineAnnouncement('telemetry.log', serviceLogLineSchema.extend({ node: nodeIdSchema }));
+export const serviceLog = defineAnnouncement(
+  'telemetry.log',
+  serviceLogLineSchema.extend({ node: nodeIdSchema }),
+  aboutSender,
+);
 
 /**
  * Announces that the telemetry service of a node can report alerts and traces for the cluster. The two nodes whose names come first in the
@@ -25,6 +30,7 @@ export const serviceLog = defineAnnouncement('telemetry.log', serviceLogLineSche
 export const reporterPresence = defineAnnouncement(
   'telemetry.presence',
   z.object({ node: nodeIdSchema, stops: z.boolean(), exportsTraces: z.boolean() }),
+  { claims: aboutSender.claims },
 );
 
 export const nodeStatusSchema = z.object({
@@ -135,6 +141,7 @@ export const defineHealth = (service: string) =>
       pid: z.int(),
       startedAt: z.number(),
     }),
+    { from: 'worker', to: 'worker', unchecked: 'a worker reaches only its own services' },
   );
 
 /** Number of log lines that each service keeps in memory. */
@@ -142,4 +149,6 @@ export const recentLogLinesMax = 100;
 
 /** Defines the request for the newest lines of the log of a service, oldest first. */
 export const defineRecentLog = (service: string) =>
-  defineNodeOperation(service, 'recent-log', z.object({}), z.object({ lines: z.array(serviceLogLineSchema) }));
+  defineNodeOperation(service, 'recent-log', z.object({}), z.object({ lines: z.array(serviceLogLineSchema) }), {
+    to: 'worker',
+  });

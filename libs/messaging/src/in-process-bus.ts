@@ -24,11 +24,11 @@ export class LocalHandlers {
   }
 
   /**
-   * Returns the handler for a subject if there is exactly one. If there are several, returns undefined, because the NATS server must then
+   * Returns the handler for a subject, or for all its senders, if there is exactly one. If there are several, returns undefined, because the NATS server must then
    * choose one of them.
    */
   find(subject: string): LocalHandler | undefined {
-    const handlers = this.#handlers.get(subject);
+    const handlers = this.#handlers.get(subject) ?? this.#handlers.get(subject.replace(/[^.]+$/, '*'));
     return handlers?.size === 1 ? [...handlers][0] : undefined;
   }
 }
@@ -70,7 +70,7 @@ export class InProcessBus implements MessageBus {
 
   async subscribe(subject: string, options: { readonly queue?: string }, handler: BusHandler): Promise<Subscription> {
     const subscription = await this.bus.subscribe(subject, options, handler);
-    if (options.queue !== undefined || /[*>]/.test(subject)) return subscription;
+    if (options.queue !== undefined || /\*\.|>/.test(subject)) return subscription;
     const running = new RunningHandlers();
     const remove = this.local.add(subject, (message) => handleLocally(running, message, handler));
     const own: Subscription = {

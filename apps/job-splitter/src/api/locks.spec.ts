@@ -34,7 +34,7 @@ describe('locks by REST and NATS', () => {
 
   const put = (name: string, body: object) => api.rest.put(`/v1/locks/${name}`).send(body);
   const remove = (name: string, token: string) => api.rest.delete(`/v1/locks/${name}`).query({ token });
-  const ask = <T>(verb: string, body: object): Promise<T> => api.ask(`das.v1.locks.${verb}`, body);
+  const ask = <T>(verb: string, body: object): Promise<T> => api.ask(`das.v1.locks.${verb}.me`, body);
 
   it('reject a field in the query, because it belongs in the body', async () => {
     expect((await put('stock?ttl=5', {})).body).toMatchObject({ status: 400, field: 'ttl' });

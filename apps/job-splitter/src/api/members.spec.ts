@@ -122,7 +122,7 @@ describe('members and gossip keys by REST', () => {
   it('shows an example if a change is malformed, over REST and NATS', async () => {
     const hint = 'send a value like {"action":"install","key":"<base64>"}';
     expect((await post({ action: 'use' })).body).toMatchObject({ hint });
-    expect(await api.ask('das.v1.gossip-keys.change', { action: 'use' })).toMatchObject({ hint });
+    expect(await api.ask('das.v1.gossip-keys.change.me', { action: 'use' })).toMatchObject({ hint });
   });
 
   it('rejects invalid JSON, and a body that is too large', async () => {

@@ -22,10 +22,10 @@ describe('an unmodified NestJS ClientProxy over NATS', () => {
   });
 
   const send = <T>(verb: string, body: object): Promise<T> =>
-    firstValueFrom(client.send<T>(`das.v1.jobs.${verb}`, body).pipe(timeout(5_000)));
+    firstValueFrom(client.send<T>(`das.v1.jobs.${verb}.me`, body).pipe(timeout(5_000)));
 
   it('receives the submitted job, which runs once although the client may retry', async () => {
-    const sent = client.send<JobView>('das.v1.jobs.submit', submission).pipe(timeout(5_000), retry(2));
+    const sent = client.send<JobView>('das.v1.jobs.submit.me', submission).pipe(timeout(5_000), retry(2));
     const job = await firstValueFrom(sent);
     expect([...api.store.jobs.keys()]).toEqual([job.id]);
     expect(await send<JobView>('get', { job: job.id })).toMatchObject({ id: job.id, items: { total: 3 } });
@@ -63,7 +63,7 @@ describe('an unmodified NestJS ClientProxy over NATS', () => {
   });
 
   it('receives JSON replies unchanged', async () => {
-    expect(await api.ask('das.v1.jobs.submit', { ...submission, name: '"pattern"' })).toMatchObject({
+    expect(await api.ask('das.v1.jobs.submit.me', { ...submission, name: '"pattern"' })).toMatchObject({
       name: '"pattern"',
       state: expect.any(String),
     });

@@ -287,7 +287,7 @@ describe('reading a job', () => {
     it('are returned by `jobs.events` by position and kind, which can wait for the next one', async () => {
       const job = await submitJob();
       const ask = (query: object) =>
-        api.ask<{ events: { seq: number }[] }>('das.v1.jobs.events', { job: getJobId(job), ...query });
+        api.ask<{ events: { seq: number }[] }>('das.v1.jobs.events.me', { job: getJobId(job), ...query });
       await api.events.append(state(job, 'running'));
       const first = await ask({});
       expect(first).toMatchObject({ events: [{ event: state(job, 'running') }], more: false });
@@ -356,11 +356,13 @@ describe('reading a job', () => {
     };
 
     it('submits, shows, lists and cancels a job as REST does', async () => {
-      const view = JSON.parse((await ask('das.v1.jobs.submit', mapJob)).text) as { id: string };
-      const seen = JSON.parse((await ask('das.v1.jobs.get', { job: view.id })).text) as unknown;
+      const view = JSON.parse((await ask('das.v1.jobs.submit.me', mapJob)).text) as { id: string };
+      const seen = JSON.parse((await ask('das.v1.jobs.get.me', { job: view.id })).text) as unknown;
       expect(seen).toEqual((await get(`/v1/jobs/${view.id}`)).body);
-      expect(JSON.parse((await ask('das.v1.jobs.list', { limit: 1 })).text)).toMatchObject({ jobs: [{ id: view.id }] });
-      expect(JSON.parse((await ask('das.v1.jobs.cancel', { job: 'last' })).text)).toMatchObject({
+      expect(JSON.parse((await ask('das.v1.jobs.list.me', { limit: 1 })).text)).toMatchObject({
+        jobs: [{ id: view.id }],
+      });
+      expect(JSON.parse((await ask('das.v1.jobs.cancel.me', { job: 'last' })).text)).toMatchObject({
         id: view.id,
         state: 'cancelled',
       });
@@ -373,7 +375,7 @@ describe('reading a job', () => {
       let all = '';
       let cursor: string | undefined;
       for (let pages = 0; pages === 0 || cursor !== undefined; pages++) {
-        const page = await ask('das.v1.jobs.results', { job: getJobId(job), cursor, waitMs: 1_000 });
+        const page = await ask('das.v1.jobs.results.me', { job: getJobId(job), cursor, waitMs: 1_000 });
         all += page.text;
         cursor = page.next;
       }
@@ -382,7 +384,7 @@ describe('reading a job', () => {
 
     it('rejects a cursor that the database cannot represent', async () => {
       api.store.end(await submitJob(), 'succeeded');
-      expect((await ask('das.v1.jobs.results', { job: 'last', cursor: '0.9999999999' })).text).toContain(
+      expect((await ask('das.v1.jobs.results.me', { job: 'last', cursor: '0.9999999999' })).text).toContain(
         'REQUEST_INVALID',
       );
     });
@@ -390,18 +392,18 @@ describe('reading a job', () => {
     it('reports errors with the same codes', async () => {
       const problemFor = async (subject: string, body: unknown) =>
         JSON.parse((await ask(subject, body)).text) as { code: string; field?: string };
-      expect(await problemFor('das.v1.jobs.submit', { code: { text: '' } })).toMatchObject({ code: 'SCRIPT_EMPTY' });
-      expect(await problemFor('das.v1.jobs.submit', { ...mapJob, retries: -1 })).toMatchObject({
+      expect(await problemFor('das.v1.jobs.submit.me', { code: { text: '' } })).toMatchObject({ code: 'SCRIPT_EMPTY' });
+      expect(await problemFor('das.v1.jobs.submit.me', { ...mapJob, retries: -1 })).toMatchObject({
         code: 'REQUEST_INVALID',
         field: 'retries',
       });
-      expect(await problemFor('das.v1.jobs.get', { job: parseJobId('j-none') })).toMatchObject({
+      expect(await problemFor('das.v1.jobs.get.me', { job: parseJobId('j-none') })).toMatchObject({
         code: 'JOB_NOT_FOUND',
       });
-      expect(await problemFor('das.v1.jobs.results', { job: getJobId(await submitJob()) })).toMatchObject({
+      expect(await problemFor('das.v1.jobs.results.me', { job: getJobId(await submitJob()) })).toMatchObject({
         code: 'JOB_UNFINISHED',
       });
-      expect(await problemFor('das.v1.jobs.results', { job: 'last', cursor: 'x' })).toMatchObject({
+      expect(await problemFor('das.v1.jobs.results.me', { job: 'last', cursor: 'x' })).toMatchObject({
         code: 'REQUEST_INVALID',
         field: 'cursor',
       });

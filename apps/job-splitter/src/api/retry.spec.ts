@@ -26,7 +26,7 @@ describe('the checks of a submission', () => {
 
   it('let a retry keep the options that it does not change', async () => {
     const job = await endJob({ ...map, retries: 7, priority: 5, limits: { cpuMs: 1_000, wallMs: 100 } });
-    const { id } = await api.ask<JobView>('das.v1.jobs.retry', { job, limits: { wallMs: 200 } });
+    const { id } = await api.ask<JobView>('das.v1.jobs.retry.me', { job, limits: { wallMs: 200 } });
     expect((await api.rest.get(`/v1/jobs/${id}/submission`)).body).toMatchObject({
       retries: 7,
       priority: 5,
@@ -52,7 +52,7 @@ describe('the checks of a submission', () => {
     ['retires', { ...map, retires: 1 }],
     ['job', { ...map, job: 'j-1' }],
   ])('refuse %s over REST and NATS if it would have no effect', async (field, submission) => {
-    const problems = [(await post('/v1/jobs', submission)).body, await api.ask('das.v1.jobs.submit', submission)];
+    const problems = [(await post('/v1/jobs', submission)).body, await api.ask('das.v1.jobs.submit.me', submission)];
     expect(problems).toMatchObject([{ field }, { field }]);
   });
 });

@@ -57,10 +57,10 @@ describe('the API', () => {
     const { body: job } = await api.rest.post('/v1/jobs').send({ code: { text: 'def main(params): pass' } });
     for (const { http, bus } of [operations.listParts, operations.listLogLines]) {
       const { body } = await get(toHttpRequest(http, { job: job.id }).target);
-      expect(await api.ask(bus.subject, { job: job.id })).toEqual(body);
+      expect(await api.ask(`${bus.subject}.me`, { job: job.id })).toEqual(body);
     }
-    expect(await api.ask('das.v1.cluster.leader', {})).toEqual((await get('/v1/leader')).body);
-    expect(await api.ask('das.v1.jobs.results', { job: job.id, follow: true })).toMatchObject({ field: 'follow' });
+    expect(await api.ask('das.v1.cluster.leader.me', {})).toEqual((await get('/v1/leader')).body);
+    expect(await api.ask('das.v1.jobs.results.me', { job: job.id, follow: true })).toMatchObject({ field: 'follow' });
   });
 
   it('returns a problem document for an unknown route', async () => {

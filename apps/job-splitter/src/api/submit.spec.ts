@@ -51,7 +51,7 @@ describe('submitting a job', () => {
     const json = `{"code":{"text":${JSON.stringify(text)}},"input":{"items":[9007199254740993,{"x":0.12345678901234567890}]},"params":{"id":12345678901234567890}}`;
     const { id } =
       way === 'NATS'
-        ? await api.ask<{ id: string }>('das.v1.jobs.submit', json)
+        ? await api.ask<{ id: string }>('das.v1.jobs.submit.me', json)
         : (await post().set('Content-Type', 'application/json').send(json)).body;
     const stored = api.store.job(id);
     expect(readInput(stored)).toBe('9007199254740993\n{"x":0.12345678901234567890}\n');
@@ -147,7 +147,7 @@ describe('submitting a job', () => {
       const first = await postWithKey('same', mapJob);
       const again = await postWithKey('"same"', mapJob);
       expect([again.status, again.headers.location, again.body]).toEqual([202, first.headers.location, first.body]);
-      expect(await api.ask('das.v1.jobs.submit', { ...mapJob, idempotencyKey: 'same' })).toEqual(first.body);
+      expect(await api.ask('das.v1.jobs.submit.me', { ...mapJob, idempotencyKey: 'same' })).toEqual(first.body);
       expect(api.store.jobs.size).toBe(before + 1);
     });
 

@@ -18,6 +18,7 @@ import {
   currentTerm,
   getJob,
   jobEnded,
+  jobResult,
   listJobRows,
   listJobs,
   listParts,
@@ -154,7 +155,9 @@ export class FakeStore {
   end(job: MemoryJob, state: JobState, options: { failure?: Failure; silently?: boolean; result?: string } = {}): void {
     const { failure, silently = false, result } = options;
     Object.assign(job, { state, failure, finishedAt: toEpochMs(job.createdAt + 5) });
-    if (!silently) this.bus.publish(jobEnded, { job: job.spec.job, state, result });
+    if (silently) return;
+    if (result !== undefined) this.bus.publish(jobResult, { job: job.spec.job, result });
+    this.bus.publish(jobEnded, { job: job.spec.job, state });
   }
 
   #checkFault(): void {

@@ -3,6 +3,7 @@ import {
   limits,
   jobEnded,
   jobChanged,
+  jobResult,
   commandOutputStored,
   eventsAdded,
   lockReleased,
@@ -68,11 +69,11 @@ export class ChangeNotifier {
       }
       case 'blockStored':
         return this.wakeSoon(announcement.body.job);
-      case 'jobEnded':
-        return this.bus.publish(jobEnded, {
-          ...announcement.body,
-          ...(announcement.hasResult && inline('result', raw)),
-        });
+      case 'jobEnded': {
+        const { result } = announcement.hasResult ? inline('result', raw) : {};
+        if (result !== undefined) this.bus.publish(jobResult, { job: announcement.body.job, result });
+        return this.bus.publish(jobEnded, announcement.body);
+      }
       case 'resultsStored': {
         const { body, rows } = announcement;
         const { lines } = rows ? inline('lines', raw) : {};

@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
-import { type BodyOf, commandOutputStored, jobEnded, resultsStored } from '@das/contracts';
+import { type BodyOf, commandOutputStored, jobEnded, jobResult, resultsStored } from '@das/contracts';
 import type { Cancel, JobId, Clock } from '@das/kernel';
 import { CLOCK, BUS, sleep } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
@@ -27,7 +27,7 @@ export class JobEndSignal {
   ) {}
 
   /**
-   * Resolves when the end of the job is announced (`jobs.ended`), or after `ms`. If {@link includesOutput} is true, also resolves when new
+   * Resolves when the end of the job is announced (`store.job-ended`), or after `ms`. If {@link includesOutput} is true, also resolves when new
    * output is stored.
    */
   wait(ms: number): Promise<void> {
@@ -58,12 +58,12 @@ export class JobEndSignal {
     this.notify();
   }
 
-  tell(state: string, result?: string): void {
+  tell(state: string, result = this.result): void {
     Object.assign(this, { state, result }).notify();
   }
 }
 
-/** Shares one subscription to `jobs.ended` among all waiting requests. Announcements may be lost, so callers also poll the store. */
+/** Shares one subscription to `store.job-ended` among all waiting requests. Announcements may be lost, so callers also poll the store. */
 @Injectable()
 export class JobSignals implements OnModuleInit, OnApplicationShutdown {
   readonly #waiting = new Map<JobId, Set<JobEndSignal>>();
@@ -79,12 +79,15 @@ export class JobSignals implements OnModuleInit, OnApplicationShutdown {
       await this.bus.subscribe(commandOutputStored, ({ job }) =>
         this.#waiting.get(job)?.forEach((signal) => signal.includesOutput && signal.notify()),
       ),
+      await this.bus.subscribe(jobResult, ({ job, result }) =>
+        this.#waiting.get(job)?.forEach((signal) => signal.tell('succeeded', result)),
+      ),
       await this.bus.subscribe(resultsStored, (commit) =>
         this.#waiting.get(commit.job)?.forEach((signal) => signal.includesOutput && signal.addCommit(commit)),
       ),
     );
-    const stop = await this.bus.subscribe(jobEnded, ({ job, state, belowGeneration, result }) => {
-      if (belowGeneration === undefined) this.#waiting.get(job)?.forEach((signal) => signal.tell(state, result));
+    const stop = await this.bus.subscribe(jobEnded, ({ job, state, belowGeneration }) => {
+      if (belowGeneration === undefined) this.#waiting.get(job)?.forEach((signal) => signal.tell(state));
     });
     this.#stops.push(stop);
   }

@@ -42,7 +42,7 @@ type MessageDefinition = Omit<Definition, 'upload' | 'headers'> & { readonly req
 const cursor = z.string().max(100).optional().describe('the header `das-next` of the previous page');
 const pageSchema = z.object({ next: z.string().optional() });
 
-/** Defines an operation that NATS offers as `das.v1.<name>`, and REST as `http`. One handler serves both. */
+/** Defines an operation that NATS offers as `das.v1.<name>.<sender>`, and REST as `http`. One handler serves both. */
 export function defineApiOperation<const D extends MessageDefinition>(
   name: `${string}.${string}`,
   definition: D,
@@ -50,7 +50,8 @@ export function defineApiOperation<const D extends MessageDefinition>(
   const { request, reply, paged } = definition;
   const replies = [...(reply ? [reply] : []), ...(paged ? [pageSchema] : [])];
   const message = paged ? request.extend({ cursor }) : request;
-  return { ...definition, bus: defineOperation(name, message, replies.length === 1 ? replies[0]! : z.union(replies)) };
+  const anyReply = replies.length === 1 ? replies[0]! : z.union(replies);
+  return { ...definition, bus: defineOperation(name, message, anyReply, { from: 'client', to: 'control' }) };
 }
 
 /** Defines an operation that needs HTTP itself: an upload, a stream, a file or a cookie. */

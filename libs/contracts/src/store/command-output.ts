@@ -34,6 +34,7 @@ export const appendCommandOutput = defineOperation(
       .describe('state of the command, if it has started or ended since the last request'),
   }),
   z.object({ outcome: z.enum(['stored', 'jobDeleted']) }),
+  { from: 'worker', claims: ({ job, run }) => ({ ran: job, node: run?.node }) },
 );
 
 /**
@@ -54,4 +55,6 @@ export const readCommandOutput = defineOperation(
 );
 
 /** Notifies clients that read the output of a command. The message may be lost, so they also poll. */
-export const commandOutputStored = defineAnnouncement('commands.output-stored', z.object({ job: jobIdSchema }));
+export const commandOutputStored = defineAnnouncement('store.command-output-stored', z.object({ job: jobIdSchema }), {
+  from: 'store',
+});

@@ -1,5 +1,6 @@
 import { z } from 'zod';
-import { eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
+import type { Claim } from '../bus/access.js';
+import { type JobEvent, clusterEvents, eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
 import { count, jobIdSchema } from '../values/ids.js';
 
@@ -7,6 +8,13 @@ import { count, jobIdSchema } from '../values/ids.js';
 
 /** Maximum number of events in one request or reply. */
 export const eventsPerMessageMax = 1_000;
+
+/** A worker writes only the logs and notes of its jobs. They can arrive after its attempts have ended. */
+const claimEvent = (event: JobEvent): Claim => ({
+  ran: event.job,
+  node: event.event === 'log' ? event.node : undefined,
+  needsControl: event.job === clusterEvents || !['log', 'note'].includes(event.event),
+});
 
 /**
  * Appends events in order, in one transaction for each job. An event is dropped if its job already has an event with the same `key`. The
@@ -16,6 +24,7 @@ export const appendEvents = defineOperation(
   'store.append-events',
   z.object({ events: z.array(z.object({ key: z.string().max(500), event: jobEventSchema })).max(eventsPerMessageMax) }),
   z.object({}),
+  { from: 'worker', claims: ({ events }) => events.map(({ event }) => claimEvent(event)) },
 );
 
 /** Returns one page of the events of a job after the position `after`, in order. */
@@ -38,4 +47,4 @@ export const findNewestEvent = defineOperation(
 );
 
 /** Notifies the followers of a job. The message may be lost, so they also poll. */
-export const eventsAdded = defineAnnouncement('store.events-added', z.object({ job: jobIdSchema }));
+export const eventsAdded = defineAnnouncement('store.events-added', z.object({ job: jobIdSchema }), { from: 'store' });

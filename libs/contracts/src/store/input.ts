@@ -119,6 +119,13 @@ export const appendBlock = defineOperation(
     job: jobRecordSchema.optional().describe('set together with `started`'),
     started: startedSchema,
   }),
+  {
+    from: 'worker',
+    claims: ({ job, attempt, isOpen, startOn }) => ({
+      attempt,
+      needsControl: attempt?.job !== job || isOpen === true || startOn !== undefined,
+    }),
+  },
 );
 
 /**
@@ -166,6 +173,7 @@ export const restartSplit = defineOperation(
   'store.restart-split',
   z.object({ attempt: attemptRefSchema, reason: z.string().max(1000) }),
   z.object({ outcome: z.enum(['restarted', 'staleAttempt', 'jobEnded']), generation: generation.optional() }),
+  { from: 'worker', claims: ({ attempt }) => ({ attempt }) },
 );
 
 /**
@@ -176,6 +184,7 @@ export const readItems = defineOperation(
   'store.read-items',
   z.object({ job: jobIdSchema, generation, from: count('first item'), to: count('end of the range (exclusive)') }),
   z.object({ from: z.number(), to: z.number() }),
+  { from: 'worker', claims: ({ job }) => ({ runs: job }) },
 );
 
 export const listBlocks = defineOperation(
@@ -189,6 +198,7 @@ export const listBlocks = defineOperation(
     blocks: z.array(blockHeadSchema.extend({ bytes: count('uncompressed size (bytes)') })),
     more: z.boolean(),
   }),
+  { from: 'worker', claims: ({ job }) => ({ runs: job }) },
 );
 
 /** Returns one page of a stored blob, e.g. a job's code, as raw bytes. */
@@ -196,4 +206,5 @@ export const readBlob = defineOperation(
   'store.read-blob',
   z.object({ digest: digestSchema, chunk: count('page number, from 0') }),
   z.object({ found: z.boolean(), chunks: z.int() }),
+  { from: 'worker', unchecked: 'a digest is its own permission' },
 );

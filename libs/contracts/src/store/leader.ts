@@ -57,6 +57,7 @@ export const savePlan = defineOperation(
     ended: z.array(endedAttemptSchema).max(10_000),
   }),
   z.object({ outcome: z.enum(['saved', 'staleTerm']), term: z.int(), stale: z.array(jobIdSchema) }),
+  { claims: ({ leaderRef }) => ({ node: leaderRef.leader }) },
 );
 
 /**
@@ -95,6 +96,7 @@ export const advanceJob = defineOperation(
       .optional()
       .describe('the current job; it may be `finalizing` if the request was for an end state'),
   }),
+  { claims: ({ leaderRef }) => ({ node: leaderRef.leader }) },
 );
 
 /**

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Claim } from '../bus/access.js';
 import { count, nodeIdSchema } from '../values/ids.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
 import { attemptRefSchema } from './attempt.js';
@@ -53,6 +54,12 @@ export type LockHolder = z.infer<typeof lockHolderSchema>;
 export const lockOwnerSchema = z.discriminatedUnion('kind', [attemptHolder, z.object({ kind: z.literal('client') })]);
 export type LockOwner = z.infer<typeof lockOwnerSchema>;
 
+const aboutHolder = {
+  from: 'worker',
+  claims: ({ holder }: { readonly holder: LockHolder }): Claim =>
+    holder.kind === 'attempt' ? { node: holder.node, attempt: holder } : { needsControl: true },
+} as const;
+
 const until = {
   expiresAt: count('time at which the lock expires (ms since 1970, database clock)'),
   leftMs: count('time from the reply until the lock expires (ms)'),
@@ -71,6 +78,7 @@ export const acquireLock = defineOperation(
     z.object({ outcome: z.literal('held'), by: lockOwnerSchema, ...until }),
     z.object({ outcome: z.literal('staleAttempt') }),
   ]),
+  aboutHolder,
 );
 
 const held = {
@@ -89,6 +97,7 @@ export const renewLock = defineOperation(
     z.object({ outcome: z.literal('renewed'), ...granted }),
     z.object({ outcome: z.literal('lost') }),
   ]),
+  aboutHolder,
 );
 
 /** Releases a lock. `notHeld`: the caller does not hold the lock, e.g. because it was already released. */
@@ -96,7 +105,11 @@ export const releaseLock = defineOperation(
   'store.release-lock',
   z.object(held),
   z.object({ outcome: z.enum(['released', 'notHeld']) }),
+  aboutHolder,
 );
 
 /** Notifies waiting clients that a lock was released. The message may be lost, so they also retry every second. */
-export const lockReleased = defineAnnouncement('locks.released', z.object({ name: lockNameSchema }));
+export const lockReleased = defineAnnouncement('store.lock-released', z.object({ name: lockNameSchema }), {
+  from: 'store',
+  to: 'worker',
+});

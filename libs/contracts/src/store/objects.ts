@@ -44,6 +44,7 @@ export const findObjects = defineOperation(
     partial: z.boolean().optional(),
   }),
   z.object({ objects: z.array(storedObjectSchema), partial: partialObjectSchema.optional() }),
+  { from: 'worker', claims: ({ job, heldBy }) => [{ ran: job }, { ran: heldBy }] },
 );
 
 /**
@@ -59,6 +60,7 @@ export const putObjectPage = defineOperation(
     sha256: digestSchema.optional().describe('name of the object, if it is already known'),
   }),
   z.object({}),
+  { from: 'worker', unchecked: 'a key is its own permission' },
 );
 
 /**
@@ -75,6 +77,7 @@ export const sealObject = defineOperation(
     job: jobIdSchema.optional().describe('job that refers to the object from now on'),
   }),
   z.object({ outcome: z.enum(['sealed', 'incomplete']) }),
+  { from: 'worker', claims: ({ job }) => ({ ran: job }) },
 );
 
 /** Returns one page as raw bytes. `found` is false if this copy was deleted. In this case, the caller must call `findObjects` again. */
@@ -82,13 +85,17 @@ export const readObjectPage = defineOperation(
   'objects.read',
   z.object({ key: storageKeySchema, page: count('number of the page, from 0') }),
   z.object({ found: z.boolean() }),
+  { from: 'worker', unchecked: 'a key is its own permission' },
 );
 
 /**
  * Reports that a copy is damaged or incomplete. Clients can then upload the object again, and the new copy replaces this one. If the copy
  * is an unfinished upload, clients can no longer continue it. A wrong report only causes one unnecessary upload.
  */
-export const doubtObject = defineOperation('objects.doubt', z.object({ key: storageKeySchema }), z.object({}));
+export const doubtObject = defineOperation('objects.doubt', z.object({ key: storageKeySchema }), z.object({}), {
+  from: 'worker',
+  unchecked: 'a key is its own permission',
+});
 
 /** Maximum number of addresses of one page server. */
 export const pageHostsMax = 8;
@@ -112,4 +119,5 @@ export const locatePages = defineOperation(
   'objects.locate',
   z.object({}),
   z.object({ node: nodeIdSchema.describe('node of the server'), address: pageAddressSchema }),
+  { from: 'worker', unchecked: 'the server needs the key of an object too' },
 );

@@ -114,6 +114,7 @@ export const stageOutput = defineOperation(
     rows: z.array(outputRowSchema).max(1024),
   }),
   z.object({ outcome: z.enum(['staged', 'staleAttempt', 'jobEnded']) }),
+  { from: 'worker', claims: ({ attempt }) => ({ attempt }) },
 );
 
 /**
@@ -153,6 +154,7 @@ export type ItemFailure = z.infer<typeof itemFailureSchema>;
  * Commits the outcome of an attempt. The raw bytes of the request are the rows of its output, in order. Each item of the part is in exactly
  * one of `done`, `failures`, `unfinished` and `kept`. The same transaction creates a pending part for each failed item with retries left,
  * and for each unfinished range. `kept` becomes a part whose first attempt is live on the same node.
+ * The transaction checks that the attempt belongs to `node`, so the check of the sender needs no query.
  */
 export const commitPart = defineOperation(
   'store.commit-part',
@@ -190,11 +192,12 @@ export const commitPart = defineOperation(
     commit: commitNumber.optional(),
     hasOtherRows: z.boolean().optional().describe('the commit also stored staged rows or the errors of items'),
   }),
+  { from: 'worker', claims: ({ node }) => ({ node }) },
 );
 
 /** Notifies the followers of a job that a commit has stored results of items. The message may be lost, so they also poll. */
 export const resultsStored = defineAnnouncement(
-  'jobs.results-stored',
+  'store.results-stored',
   z.object({
     job: jobIdSchema,
     generation,
@@ -203,6 +206,7 @@ export const resultsStored = defineAnnouncement(
     /** All results of the commit, if they are small. */
     output: z.object({ rows: z.array(outputRowSchema), lines: z.string().max(limits.inlineCharsMax) }).optional(),
   }),
+  { from: 'store' },
 );
 
 /**
@@ -229,4 +233,5 @@ export const readOutput = defineOperation(
     state: jobStateSchema,
     generation,
   }),
+  { from: 'worker', claims: ({ job }) => ({ runs: job }) },
 );

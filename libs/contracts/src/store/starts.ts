@@ -22,4 +22,5 @@ export const reserveStarts = defineOperation(
     rateRevision: z.int().describe('number of changes of the rate; a change makes earlier reservations void'),
     now: z.number().describe('time of the reservation (ms since 1970, database clock)'),
   }),
+  { from: 'worker', claims: ({ job }) => ({ runs: job }) },
 );

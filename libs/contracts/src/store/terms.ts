@@ -20,16 +20,19 @@ export const claimTerm = defineOperation(
       .describe(`grant only if the current term was not renewed for ${limits.termLeaseMs} ms, by the database clock`),
   }),
   termSchema.extend({ granted: z.boolean() }),
+  { claims: ({ node }) => ({ node }) },
 );
 /** Renews the term of a leader. `held` is false if the term is no longer current or belongs to another node. */
 export const renewTerm = defineOperation(
   'store.renew-term',
   z.object({ node: nodeIdSchema, term: z.int() }),
   termSchema.extend({ held: z.boolean() }),
+  { claims: ({ node }) => ({ node }) },
 );
 /** Returns the current term and the time since the leader last renewed the term (ms, database clock). */
 export const currentTerm = defineOperation(
   'store.current-term',
   z.object({}),
   termSchema.extend({ renewedAgoMs: z.number() }),
+  { from: 'worker', unchecked: 'the leader announces its term to all nodes' },
 );

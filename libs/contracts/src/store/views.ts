@@ -18,6 +18,7 @@ export const getJob = defineOperation(
   'store.get-job',
   z.object({ job: jobIdSchema }),
   z.object({ job: jobRecordSchema.optional(), counts: jobCountsSchema.optional() }),
+  { from: 'worker', claims: ({ job }) => ({ ran: job }) },
 );
 
 export const listJobs = defineOperation(

@@ -12,7 +12,7 @@ export const drainMs = 2_000;
  */
 export const termReadMs = 2_000;
 
-/** Converts the announcement `jobs.ended` to an event of the executor. */
+/** Converts the announcement `store.job-ended` to an event of the executor. */
 export function toJobEndedEvent({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): ExecutorEvent {
   return { kind: 'jobEnded', job, belowGeneration, succeeded: state === 'succeeded' };
 }

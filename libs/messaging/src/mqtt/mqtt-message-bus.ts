@@ -2,13 +2,14 @@ import type { Cancel } from '@das/kernel';
 import type { IPublishPacket } from 'mqtt';
 import { createBusUnavailableFault } from '../bus-faults.js';
 import { ConnectionListeners } from '../connection-listeners.js';
+import { mayReplyTo } from '../core/subjects.js';
 import { type BusLog, silentLog } from '../log.js';
 import type { BusHandler, BusMessage, MessageBus, Reply, Subscription } from '../ports/message-bus.js';
 import { createErrorReply } from '../rpc.js';
 import { RunningHandlers } from '../running-handlers.js';
 import { MqttConnection, type ReplyAddress, inboxId } from './mqtt-connection.js';
 import { type MqttOptions, openClient } from './open-client.js';
-import { isPublishable, toFilter, toMessage } from './packets.js';
+import { isPublishable, toFilter, toMessage, toSubject } from './packets.js';
 
 /** Pause between two tries to reconnect (ms). */
 const reconnectWaitMs = 200;
@@ -153,8 +154,8 @@ class MqttMessageBus implements MessageBus {
     const filter = this.#filtersById.get(id);
     if (filter === undefined) return;
     const topic = packet.properties?.responseTopic;
-    // A reply to such a topic would make the broker close the connection, and any client can send one.
-    if (topic !== undefined && !isPublishable(topic))
+    // Any client can name any topic. After a reply to an invalid one, the broker would close the connection.
+    if (topic !== undefined && !(isPublishable(topic) && mayReplyTo(toSubject(packet.topic), toSubject(topic), false)))
       return this.log.warn({ topic: packet.topic }, 'ignored a request with an invalid response topic');
     for (const handler of [...filter.handlers].slice(0, filter.isQueue ? 1 : undefined)) {
       // The members of a queue take turns.

@@ -9,6 +9,7 @@ const textBytesMax = 65_535;
 const levelsMax = 64;
 
 export const toTopic = (subject: string): string => subject.replaceAll('.', '/');
+export const toSubject = (topic: string): string => topic.replaceAll('/', '.');
 
 /** Converts the subject and the queue of a subscription to a filter. `>` becomes `+/#`, because `#` alone also matches the parent. */
 export function toFilter(subject: string, queue: string | undefined): string {
@@ -32,5 +33,5 @@ export function toMessage({ topic, payload, properties }: IPublishPacket): BusMe
   const headers = Object.entries(properties?.userProperties ?? {}).map(
     ([name, value]) => [name, typeof value === 'string' ? value : (value[0] ?? '')] as const,
   );
-  return { subject: topic.replaceAll('/', '.'), payload: payload as Buffer, ...readHeaders(headers) };
+  return { subject: toSubject(topic), payload: payload as Buffer, ...readHeaders(headers) };
 }

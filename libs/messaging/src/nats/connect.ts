@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net';
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
-import { type ConnectionOptions, type TlsOptions, connect } from '@nats-io/transport-node';
-import { type BusLog, silentLog } from '../log.js';
+import { type ConnectionOptions, type NatsConnection, type TlsOptions, connect } from '@nats-io/transport-node';
+import { formatInbox } from '@das/contracts';
+import type { BusLog } from '../log.js';
 import { getTlsName } from '../tunnel.js';
 import { NatsMessageBus } from './nats-message-bus.js';
 
@@ -11,6 +12,8 @@ export interface NatsOptions {
   readonly token?: string;
   /** Name of the connection in the monitoring of the NATS server: `<node>/<service>`. */
   readonly name: string;
+  /** The node that uses the connection. `isVerified`: the server enforces the names of senders, so replies go only to their inboxes. */
+  readonly sender?: { readonly node: string; readonly isVerified: boolean };
   /** Certificates. If set, TLS is required with any URL. */
   readonly tls?: TlsOptions;
   /** Loopback port that leads to the server. The client connects only to it, and TLS verifies the host of the first URL. */
@@ -68,20 +71,21 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     // Without this option, the client library creates a stack trace for each request, which reduces the request rate by a third (measured).
     // The error messages of this adapter contain the subject, so they are useful without a stack trace.
     noAsyncTraces: true,
+    ...(options.sender && { inboxPrefix: formatInbox('node', options.sender.node) }),
     ...(options.token === undefined ? {} : { token: options.token }),
     ...(tls === undefined ? {} : { tls: { ...tls, ...identityCheck } }),
   };
-  const log = options.log ?? silentLog;
+  const toBus = (connection: NatsConnection) => new NatsMessageBus(connection, options.log, options.sender?.isVerified);
   if (options.tunnelPort !== undefined) {
     const tunnel = { servers: `127.0.0.1:${options.tunnelPort}`, ignoreClusterUpdates: true };
     const name = tls && { tls: { ...tls, ...getTlsName(servers[0] ?? '') } };
-    return new NatsMessageBus(await connect({ ...settings, ...pings.single, ...tunnel, ...name }), log);
+    return toBus(await connect({ ...settings, ...pings.single, ...tunnel, ...name }));
   }
   if (servers.length === 1) {
     const connection = await connect({ ...settings, ...pings.single });
-    if ((connection.info?.connect_urls?.length ?? 0) <= 1) return new NatsMessageBus(connection, log);
+    if ((connection.info?.connect_urls?.length ?? 0) <= 1) return toBus(connection);
     // The server belongs to a cluster, and the pings of an open connection cannot be changed.
     await connection.close();
   }
-  return new NatsMessageBus(await connect({ ...settings, ...pings.cluster }), log);
+  return toBus(await connect({ ...settings, ...pings.cluster }));
 }

@@ -1,17 +1,24 @@
-import { type Fault, limits } from '@das/contracts';
+import { type Fault, limits, parseSender } from '@das/contracts';
 import { type Cancel, getErrorMessage } from '@das/kernel';
 import {
   type Msg,
   type MsgHdrs,
   type NatsConnection,
   NoRespondersError,
+  PermissionViolationError,
   RequestError,
   TimeoutError,
 } from '@nats-io/nats-core';
 import { MsgHdrsImpl } from '@nats-io/nats-core/internal';
 import { joinRaw } from '../codec.js';
-import { createBusUnavailableFault, createNoResponderFault, createTimeoutFault } from '../bus-faults.js';
+import {
+  createBusUnavailableFault,
+  createForbiddenFault,
+  createNoResponderFault,
+  createTimeoutFault,
+} from '../bus-faults.js';
 import { ConnectionListeners } from '../connection-listeners.js';
+import { matchesSubject, mayReplyTo } from '../core/subjects.js';
 import { type HeaderList, encodeHeaders, readHeaders, refuseTooLarge, encodeReplyHeaders } from '../headers.js';
 import { type BusLog, silentLog } from '../log.js';
 import type { BusHandler, BusMessage, MessageBus, Reply, Subscription } from '../ports/message-bus.js';
@@ -27,9 +34,11 @@ export class NatsMessageBus implements MessageBus {
   readonly #open = new Set<Subscription>();
   #closing: Promise<void> | undefined;
 
+  /** @param verifiesSenders whether the server permits only subjects that end in the name of the sender */
   constructor(
     readonly connection: NatsConnection,
     private readonly log: BusLog = silentLog,
+    private readonly verifiesSenders = false,
   ) {
     void this.#watch();
   }
@@ -70,7 +79,7 @@ export class NatsMessageBus implements MessageBus {
       queue: options.queue,
       callback: (error, msg) => {
         if (error) this.log.error({ subject, err: error }, 'the server rejected a subscription');
-        else void this.#deliver(msg, running, handler);
+        else if (this.#accept(msg, subject)) void this.#deliver(msg, running, handler);
       },
     });
     const own: Subscription = {
@@ -101,6 +110,14 @@ export class NatsMessageBus implements MessageBus {
     if (this.connected) await this.connection.flush().catch(() => undefined);
     this.#status.end();
     await this.connection.close();
+  }
+
+  /** Drops a message with a foreign reply subject. Also drops one that JetStream has delivered to a subscription for other subjects. */
+  #accept({ subject, reply }: Msg, filter: string): boolean {
+    if (matchesSubject(filter, subject) && (!reply || mayReplyTo(subject, reply, this.verifiesSenders))) return true;
+    const fields = { audit: true, node: parseSender(subject), action: subject, object: reply, outcome: 'refused' };
+    this.log.warn(fields, `dropped a message on ${subject}: its subject or its reply subject is not permitted`);
+    return false;
   }
 
   async #deliver(msg: Msg, running: RunningHandlers, handler: BusHandler): Promise<void> {
@@ -176,5 +193,7 @@ function toRequestFault(thrown: unknown, subject: string, timeoutMs: number): Fa
   if (thrown instanceof NoRespondersError || (thrown instanceof RequestError && thrown.isNoResponders())) {
     return createNoResponderFault(subject);
   }
+  if (thrown instanceof Error && [thrown, thrown.cause].some((error) => error instanceof PermissionViolationError))
+    return createForbiddenFault(subject);
   return createBusUnavailableFault(getErrorMessage(thrown));
 }

@@ -100,7 +100,7 @@ describe('BusStrategy', () => {
     const { app, module, caller } = await application();
     await app.listen();
     expect((await caller.request(add, { n: 1 })).body).toEqual({ n: 11 });
-    expect(module.get(Numbers).calls).toEqual(['n1/cli']);
+    expect(module.get(Numbers).calls).toEqual(['n1']);
     await app.close();
   });
 

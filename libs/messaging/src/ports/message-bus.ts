@@ -6,7 +6,7 @@ export interface Envelope {
   readonly id: string;
   /** Name of the operation or the announcement. */
   readonly type: string;
-  /** `<node>/<service>` of the sender, or `?` if the message names no sender. */
+  /** `<node>/<service>` of the sender, which is not verified. The verified name is at the end of the subject. */
   readonly from: string;
   readonly sentAt: number;
   /** A new value for every start of the sending service. Receivers use `epoch` and `seq` to detect lost and duplicate announcements. */
@@ -60,7 +60,8 @@ export interface MessageBus {
   /**
    * Sends a request and resolves to its reply.
    * @throws Fault SERVICE_UNAVAILABLE if there is no subscriber; PAYLOAD_TOO_LARGE if the request exceeds the size limit; REQUEST_TIMEOUT
-   * if no reply arrives in time; BUS_UNAVAILABLE if the connection is lost. After REQUEST_TIMEOUT and BUS_UNAVAILABLE, the receiver may
+   * if no reply arrives in time; BUS_FORBIDDEN if the server refuses the subject; BUS_UNAVAILABLE if the connection is lost.
+   * After REQUEST_TIMEOUT and BUS_UNAVAILABLE, the receiver may
    * have processed the request.
    */
   request(message: BusMessage, options: { readonly timeoutMs: number }): Promise<BusMessage>;

@@ -1,4 +1,4 @@
-import type { Announcement, Operation } from '@das/contracts';
+import type { Announcement, NodeRole, Operation } from '@das/contracts';
 import type { Cancel, NodeId } from '@das/kernel';
 
 export interface TypedReply<Body> {
@@ -9,6 +9,7 @@ export interface TypedReply<Body> {
 
 /** Information about a message for its handler, in addition to the body. */
 export interface CallContext {
+  /** The name of the node or client at the end of the subject. The NATS server of a secured cluster verifies it. */
   readonly from: string;
   readonly raw: Uint8Array;
   /** The body as JSON text. It contains every digit of long numbers, which can be rounded in the parsed body. */
@@ -37,12 +38,14 @@ export interface CallOptions {
 export interface ServiceBus {
   readonly node: NodeId;
   readonly service: string;
+  /** The role in the credential of the node. Undefined in a private cluster, where everyone has all rights. */
+  readonly role?: NodeRole | undefined;
   readonly connected: boolean;
   onConnection(listener: (connected: boolean) => void): Cancel;
   /**
    * Sends a request. If a try brings no reply, sends the request again with the same ID, until `timeoutMs` have passed. Each try waits for
    * at most `tryMs`.
-   * @throws Fault of the responding service, or SERVICE_UNAVAILABLE | REQUEST_TIMEOUT | BUS_UNAVAILABLE | PAYLOAD_TOO_LARGE.
+   * @throws Fault of the responding service, or SERVICE_UNAVAILABLE | REQUEST_TIMEOUT | BUS_UNAVAILABLE | BUS_FORBIDDEN | PAYLOAD_TOO_LARGE.
    */
   request<Request, Reply>(
     operation: Operation<Request, Reply>,

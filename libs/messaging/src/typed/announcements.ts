@@ -1,4 +1,4 @@
-import { type Announcement, parseValid } from '@das/contracts';
+import { type Announcement, parseSender, parseValid } from '@das/contracts';
 import { context } from '@opentelemetry/api';
 import { decodeBody } from '../codec.js';
 import { SenderSequences } from '../core/sender-sequences.js';
@@ -6,6 +6,7 @@ import type { BusLog } from '../log.js';
 import type { BusMessage, Envelope } from '../ports/message-bus.js';
 import type { CallContext } from '../ports/service-bus.js';
 import { callContext } from './call-context.js';
+import type { SenderCheck } from './senders.js';
 import { toLinkedContext } from './tracing.js';
 
 /**
@@ -29,17 +30,22 @@ export function createSubscriber<Body>(
   announcement: Announcement<Body>,
   listener: (body: Body, context: CallContext) => void,
   log: BusLog,
+  checkSender?: SenderCheck<Body>,
 ): (message: BusMessage) => Promise<undefined> {
   const sequences = new SenderSequences();
   const ownContext = context.active();
   return async (message) => {
-    const { from, epoch, seq } = message.envelope;
-    const check = epoch === undefined || seq === undefined ? 'next' : sequences.checkSequence(from ?? '?', epoch, seq);
+    const { from: service = '?', epoch, seq } = message.envelope;
+    const from = parseSender(message.subject);
+    // The headers are not verified. With them alone, a node could make the announcements of another one look like duplicates.
+    const check =
+      epoch === undefined || seq === undefined ? 'next' : sequences.checkSequence(`${from} ${service}`, epoch, seq);
     if (check === 'duplicate') return undefined;
     let failed = 'dropped an invalid announcement';
     try {
       const { body, raw } = decodeBody(message);
       const valid = parseValid(announcement.body, body, announcement.name);
+      checkSender?.(valid, from);
       failed = 'the handler of an announcement failed';
       const sender = toLinkedContext(message.envelope.traceparent, ownContext);
       context.with(sender, () => listener(valid, callContext(message, raw, check === 'gap')));

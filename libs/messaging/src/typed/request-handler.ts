@@ -1,4 +1,4 @@
-import { type Fault, type Operation, parseValid } from '@das/contracts';
+import { type Fault, type Operation, parseSender, parseValid } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type Tracer, context } from '@opentelemetry/api';
 import { decodeBody, encodeBody, encodeJson } from '../codec.js';
@@ -8,6 +8,7 @@ import type { TypedReply, CallContext } from '../ports/service-bus.js';
 import { toFault } from '../rpc.js';
 import { callContext } from './call-context.js';
 import { RunningRequests } from './running-requests.js';
+import type { SenderCheck } from './senders.js';
 import { SpanKind, toRemoteContext, runInSpan } from './tracing.js';
 import { validateReply } from './validate.js';
 
@@ -25,6 +26,7 @@ export function createRequestHandler<Request, Result>(
   handler: OperationHandler<Request, Result>,
   tracer: Tracer | undefined,
   log: BusLog,
+  checkSender?: SenderCheck<Request>,
 ): BusHandler {
   const running = new RunningRequests<Reply>();
   // Stores the tracing context of this service now. When the handler runs later, the context of a caller in the same process may be active
@@ -34,17 +36,22 @@ export function createRequestHandler<Request, Result>(
     try {
       const { body, raw } = decodeBody(message);
       const request = parseValid(operation.request, body, operation.name);
+      checkSender?.(request, parseSender(message.subject));
       return replyTo(message, operation, await handler(request, callContext(message, raw)));
     } catch (error) {
       throw reportFault(error, operation.name, message, log);
     }
   };
   return (message) =>
-    running.run(message.envelope.id, () => {
+    running.run(identifyRequest(message), () => {
       const sender = toRemoteContext(message.envelope.traceparent, ownContext);
       return runInSpan(tracer, operation.name, { kind: SpanKind.SERVER }, sender, () => handleMessage(message));
     });
 }
+
+/** The result contains the sender, so that the ID of a foreign request does not give access to its reply. */
+const identifyRequest = ({ subject, envelope: { id } }: BusMessage): string | undefined =>
+  id === undefined ? undefined : `${parseSender(subject)} ${id}`;
 
 /**
  * Converts an error of a handler to a fault. An error that is not a Fault is a bug, so it is logged here with its stack. The caller gets

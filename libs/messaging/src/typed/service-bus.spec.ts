@@ -73,7 +73,7 @@ describe('TypedServiceBus: the local instance', () => {
   it('is skipped for some time if it has no database', async () => {
     const far = await handleWith(responder, 2);
     let near = 0;
-    await raw.subscribe('das.v1.jobs.n1.double', {}, async () => {
+    await raw.subscribe('das.v1.jobs.n1.double.*', {}, async () => {
       near += 1;
       throw new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
     });
@@ -113,7 +113,7 @@ describe('TypedServiceBus: requests', () => {
     });
     expect((await caller.request(double, { n: 21 })).body).toEqual({ n: 42 });
     expect((await caller.request(double, {} as { n: number })).body).toEqual({ n: 2 });
-    expect(contexts[0]).toMatchObject({ from: 'n1/cli', traceparent: undefined });
+    expect(contexts[0]).toMatchObject({ from: 'n1', traceparent: undefined });
     expect(contexts[0]?.id).not.toBe('');
     expect(contexts[0]?.raw.byteLength).toBe(0);
   });
@@ -206,7 +206,7 @@ describe('TypedServiceBus: lost replies', () => {
   });
 
   it('accepts a reply that arrives after the timeout of its attempt, also from the local instance', async () => {
-    for (const subject of ['das.v1.jobs.double', 'das.v1.jobs.n1.double']) {
+    for (const subject of ['das.v1.jobs.double.*', 'das.v1.jobs.n1.double.*']) {
       const { caller, raw, clock } = bench();
       const replies: ((reply: BusMessage) => void)[] = [];
       await raw.subscribe(subject, {}, () => new Promise((resolve) => replies.push(resolve)));
@@ -219,7 +219,7 @@ describe('TypedServiceBus: lost replies', () => {
 
   it('ignores the fault of an attempt that was followed by another one', async () => {
     const faults: ((fault: Fault) => void)[] = [];
-    await raw.subscribe('das.v1.jobs.n1.double', {}, () => new Promise((_, reject) => faults.push(reject)));
+    await raw.subscribe('das.v1.jobs.n1.double.*', {}, () => new Promise((_, reject) => faults.push(reject)));
     const finishers: (() => void)[] = [];
     await responder.handle(double, ({ n }) => new Promise((resolve) => finishers.push(() => resolve({ n: n * 2 }))));
     const call = caller.request(double, { n: 4 }, { timeoutMs: 1_000, tryMs: 300 });
@@ -270,7 +270,7 @@ describe('TypedServiceBus: lost replies', () => {
       runs += 1;
       return new Promise((resolve) => (finish = resolve));
     });
-    const request = { subject: double.subject, envelope: { id: 'same' }, payload: json({ n: 1 }) };
+    const request = { subject: `${double.subject}.me`, envelope: { id: 'same' }, payload: json({ n: 1 }) };
     const replies = [1, 2].map(() => raw.request(request, { timeoutMs: 1_000 }));
     await flushPromises();
     finish({ n: 7 });
@@ -298,26 +298,26 @@ describe('TypedServiceBus: other NATS clients', () => {
 
   it('accepts plain JSON or an empty payload, and replies with plain JSON that matches the contract', async () => {
     await responder.handle(double, async ({ n }) => ({ n: n * 2, secret: 'x' }) as { n: number });
-    const reply = await requestPlain(double.subject, json({ n: 5 }));
+    const reply = await requestPlain(`${double.subject}.me`, json({ n: 5 }));
     expect(parsePayload(reply)).toEqual({ n: 10 });
     expect(reply.headers).toBeUndefined();
-    expect(parsePayload(await requestPlain(double.subject, new Uint8Array(0)))).toEqual({ n: 2 });
+    expect(parsePayload(await requestPlain(`${double.subject}.me`, new Uint8Array(0)))).toEqual({ n: 2 });
   });
 
   it('replies with only the raw block and with the fields of the body as headers, even if the block is empty', async () => {
     let raw = Buffer.from('{"a":1}\n');
     await responder.handle(page, async () => ({ body: { next: 'é-2', count: 3 }, raw }));
-    const reply = await requestPlain(page.subject, json({}));
+    const reply = await requestPlain(`${page.subject}.me`, json({}));
     expect(Buffer.from(reply.payload).toString()).toBe('{"a":1}\n');
     expect(reply.headers).toEqual({ 'das-next': 'é-2', 'das-count': '3' });
     raw = Buffer.alloc(0);
-    expect((await requestPlain(page.subject, json({}))).payload.byteLength).toBe(0);
+    expect((await requestPlain(`${page.subject}.me`, json({}))).payload.byteLength).toBe(0);
   });
 
   it('sends a fault as a problem document', async () => {
     await responder.handle(double, async ({ n }) => ({ n }));
     for (const payload of [json({ n: 'x' }), Buffer.from('{"n":')]) {
-      const reply = await requestPlain(double.subject, payload);
+      const reply = await requestPlain(`${double.subject}.me`, payload);
       expect(parsePayload(reply)).toMatchObject({
         type: 'urn:das-node:error:REQUEST_INVALID',
         code: 'REQUEST_INVALID',
@@ -331,7 +331,7 @@ describe('TypedServiceBus: other NATS clients', () => {
 
   it('rejects a message whose stated body length is too large', async () => {
     await responder.handle(double, async ({ n }) => ({ n }));
-    const invalid = { subject: double.subject, envelope: {}, payload: json({}), bodyBytes: 99 };
+    const invalid = { subject: `${double.subject}.me`, envelope: {}, payload: json({}), bodyBytes: 99 };
     expect(parsePayload(await raw.request(invalid, { timeoutMs: 1_000 }))).toMatchObject({ code: 'REQUEST_INVALID' });
   });
 });
@@ -371,7 +371,7 @@ describe('TypedServiceBus: announcements', () => {
 
   it('numbers announcements per sender and subject, and drops duplicates', async () => {
     const sent: BusMessage[] = [];
-    await raw.subscribe(heartbeat.subject, {}, async (message) => {
+    await raw.subscribe(`${heartbeat.subject}.*`, {}, async (message) => {
       sent.push(message);
       return undefined;
     });
@@ -414,9 +414,9 @@ describe('TypedServiceBus: announcements', () => {
 
   it('drops invalid announcements with a warning, and continues', async () => {
     const { received } = await subscribeTo();
-    await raw.publish({ subject: heartbeat.subject, envelope: {}, payload: json({ n: 'x' }) });
-    await raw.publish({ subject: heartbeat.subject, envelope: {}, payload: Buffer.from('no JSON') });
-    await raw.publish({ subject: heartbeat.subject, envelope: {}, payload: json({ n: 5 }) });
+    await raw.publish({ subject: `${heartbeat.subject}.me`, envelope: {}, payload: json({ n: 'x' }) });
+    await raw.publish({ subject: `${heartbeat.subject}.me`, envelope: {}, payload: Buffer.from('no JSON') });
+    await raw.publish({ subject: `${heartbeat.subject}.me`, envelope: {}, payload: json({ n: 5 }) });
     await flushPromises();
     expect(received).toEqual([5]);
     expect(lines.map(({ level, text }) => [level, text])).toEqual([

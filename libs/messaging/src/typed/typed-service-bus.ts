@@ -1,4 +1,11 @@
-import { type Announcement, type Fault, type Operation, insertNode } from '@das/contracts';
+import {
+  type Announcement,
+  type Fault,
+  type NodeRole,
+  type Operation,
+  findSenderFilter,
+  insertNode,
+} from '@das/contracts';
 import type { Cancel, Clock, NodeId } from '@das/kernel';
 import { type Tracer, context } from '@opentelemetry/api';
 import { createTimeoutFault } from '../bus-faults.js';
@@ -12,6 +19,7 @@ import { Numbering, createSubscriber } from './announcements.js';
 import { acceptNestPackets } from './nest-packets.js';
 import { type OperationHandler, createRequestHandler } from './request-handler.js';
 import { LocalFirstRouter } from './local-first-router.js';
+import { createSenderCheck } from './senders.js';
 import { SpanKind, getTraceparent, runInSpan } from './tracing.js';
 import { type Outcome, Tries } from './tries.js';
 import { validateReply } from './validate.js';
@@ -20,6 +28,8 @@ import { validateReply } from './validate.js';
 export interface BusIdentity {
   readonly node: NodeId;
   readonly service: string;
+  /** If set, the bus checks that senders speak only for themselves. A worker subscribes only to the messages that it may receive. */
+  readonly role?: NodeRole | undefined;
 }
 
 /** Default timeout of a request, including all tries (ms). */
@@ -31,6 +41,7 @@ export const callTryMs = 2_000;
 export class TypedServiceBus implements ServiceBus {
   readonly node: NodeId;
   readonly service: string;
+  readonly role: NodeRole | undefined;
   readonly #from: string;
   readonly #numbering: Numbering;
   readonly #log: BusLog;
@@ -47,6 +58,7 @@ export class TypedServiceBus implements ServiceBus {
   ) {
     this.node = identity.node;
     this.service = identity.service;
+    this.role = identity.role;
     this.#from = `${identity.node}/${identity.service}`;
     this.#numbering = new Numbering(createId());
     this.#log = options.log ?? silentLog;
@@ -72,7 +84,7 @@ export class TypedServiceBus implements ServiceBus {
   }
 
   publish<Body>(announcement: Announcement<Body>, body: Body, options: { readonly node?: NodeId } = {}): void {
-    const subject = insertNode(announcement.subject, options.node ?? this.node);
+    const subject = this.#address(announcement.subject, options.node);
     const envelope = { ...this.#createEnvelope(announcement.name), ...this.#numbering.takeNext(subject) };
     this.bus
       .publish({ subject, envelope, payload: encodeJson(body) })
@@ -83,20 +95,23 @@ export class TypedServiceBus implements ServiceBus {
     announcement: Announcement<Body>,
     listener: (body: Body, context: CallContext) => void,
   ): Promise<Cancel> {
-    const subject = insertNode(announcement.subject, this.node);
-    return this.#subscribe(subject, undefined, createSubscriber(announcement, listener, this.#log));
+    const checkSender = this.role && createSenderCheck(announcement, this.#log);
+    const subscriber = createSubscriber(announcement, listener, this.#log, checkSender);
+    return this.#subscribe(announcement, announcement.subject, undefined, subscriber);
   }
 
   async handle<Request, Reply>(
     operation: Operation<Request, Reply>,
     handler: OperationHandler<Request, Reply>,
   ): Promise<Cancel> {
-    const subject = insertNode(operation.subject, this.node);
+    const checkSender = this.role && createSenderCheck(operation, this.#log);
     const queue = operation.queue ? this.service : undefined;
-    const busHandler = acceptNestPackets(createRequestHandler(operation, handler, this.#tracer, this.#log));
-    const cancel = await this.#subscribe(subject, queue, busHandler);
+    const busHandler = acceptNestPackets(
+      createRequestHandler(operation, handler, this.#tracer, this.#log, checkSender),
+    );
+    const cancel = await this.#subscribe(operation, operation.subject, queue, busHandler);
     if (operation.near === undefined) return cancel;
-    const cancelNear = await this.#subscribe(insertNode(operation.near, this.node), undefined, busHandler);
+    const cancelNear = await this.#subscribe(operation, operation.near, undefined, busHandler);
     return () => (cancel(), cancelNear());
   }
 
@@ -112,7 +127,7 @@ export class TypedServiceBus implements ServiceBus {
     options: CallOptions,
   ): Promise<TypedReply<Reply>> {
     const message: BusMessage = {
-      subject: insertNode(operation.subject, options.node ?? this.node),
+      subject: this.#address(operation.subject, options.node),
       envelope: this.#createEnvelope(operation.name),
       ...encodeBody(body, options.raw),
     };
@@ -139,7 +154,7 @@ export class TypedServiceBus implements ServiceBus {
   ): Promise<BusMessage | undefined> {
     const subject = this.#router.findSubject(operation, this.node, this.clock.monotonic());
     if (subject === undefined) return undefined;
-    tries.add(this.#try({ ...message, subject }, timeoutMs));
+    tries.add(this.#try({ ...message, subject: this.#address(subject) }, timeoutMs));
     const { reply, fault } = await this.#waitForOutcome(tries, message, Math.min(tryMs, timeoutMs / 2));
     if (fault === undefined) return reply;
     if (fault.code === 'BUS_UNAVAILABLE') return undefined;
@@ -187,8 +202,22 @@ export class TypedServiceBus implements ServiceBus {
     return traceparent === undefined ? head : { ...head, traceparent };
   }
 
-  async #subscribe(subject: string, queue: string | undefined, handler: BusHandler): Promise<Cancel> {
-    const subscription = await this.bus.subscribe(subject, queue === undefined ? {} : { queue }, handler);
+  /** Returns the subject of a message from this node. */
+  #address(subject: string, receiver: string = this.node): string {
+    return `${insertNode(subject, receiver)}.${this.node}`;
+  }
+
+  /** A worker runs the same services as other nodes, and omits some subscriptions. For other roles, a refusal is an error in the log. */
+  async #subscribe(
+    message: Operation<unknown, unknown> | Announcement<unknown>,
+    subject: string,
+    queue: string | undefined,
+    handler: BusHandler,
+  ): Promise<Cancel> {
+    const sender = findSenderFilter(message, this.role === 'worker' ? 'worker' : 'authority', this.node);
+    if (sender === undefined) return () => undefined;
+    const filter = `${insertNode(subject, this.node)}.${sender}`;
+    const subscription = await this.bus.subscribe(filter, queue === undefined ? {} : { queue }, handler);
     return () => void closeQuietly(subscription, this.#log);
   }
 

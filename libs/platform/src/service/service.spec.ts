@@ -212,10 +212,10 @@ describe('over NATS', () => {
     open.push(service);
     const bus = await connectNats({ url: server().url, token: server().token, name: 'test' });
     open.push(bus);
-    const plain = await bus.connection.request(greet.subject, '{"name":"Ada"}', { timeout: 20_000 });
+    const plain = await bus.connection.request(`${greet.subject}.me`, '{"name":"Ada"}', { timeout: 20_000 });
     expect(plain.json()).toEqual({ text: 'Ada from n1' });
     await service.close();
-    await expect(bus.connection.request(greet.subject, '{}', { timeout: 5_000 })).rejects.toThrow();
+    await expect(bus.connection.request(`${greet.subject}.me`, '{}', { timeout: 5_000 })).rejects.toThrow();
   });
 
   it('waits for a server that is still starting', async () => {

@@ -8,13 +8,13 @@ export const tickMs = 500;
 /** Timeout of a request that assigns parts to a node (ms). */
 export const assignTimeoutMs = 2_000;
 
-/** Converts the announcement `jobs.changed` to an event. It contains a new job or new items, so the leader need not read them. */
+/** Converts the announcement `store.job-changed` to an event. It contains a new job or new items, so the leader need not read them. */
 export function toJobChangedEvent({ job, created, added, lines, part }: BodyOf<typeof jobChanged>): SchedulerEvent {
   if (added !== undefined) return { kind: 'itemsAdded', job, ...added, lines, part };
   return created === undefined ? { kind: 'jobChanged', job } : { kind: 'jobCreated', record: created, lines, part };
 }
 
-/** Converts the announcement `jobs.ended` to an event. If only earlier generations have ended, the leader must read the job again. */
+/** Converts the announcement `store.job-ended` to an event. If only earlier generations have ended, the leader must read the job again. */
 export function toJobEndedEvent({ job, belowGeneration, state }: BodyOf<typeof jobEnded>): SchedulerEvent {
   if (belowGeneration !== undefined) return { kind: 'jobsStale', jobs: [job] };
   return { kind: 'jobRemoved', job, succeeded: state === 'succeeded' };

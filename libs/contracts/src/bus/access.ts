@@ -1,0 +1,62 @@
+import type { JobId, NodeId } from '@das/kernel';
+import type { AttemptRef } from '../store/attempt.js';
+import { type NodeRole, nodeRoleSchema } from '../values/node-credential.js';
+
+/**
+ * The rights that the body of a message claims for its sender. The bus checks `node` for every sender. The store checks the other fields if
+ * the sender is a worker.
+ */
+export interface Claim {
+  /** The sender is this node. */
+  readonly node?: NodeId | undefined;
+  /** This attempt was assigned to the sender. */
+  readonly attempt?: AttemptRef | undefined;
+  /** The sender has an attempt of an open part of this job. */
+  readonly runs?: JobId | undefined;
+  /** The sender has or had an attempt of this job. */
+  readonly ran?: JobId | undefined;
+  /** The body uses a feature that only control nodes may use. */
+  readonly needsControl?: boolean;
+}
+
+/** Returns the claims of a body. It is a method, so that a message with a specific body is also a message with an unknown body. */
+type ListClaims<Body> = { list(body: Body): Claim | readonly Claim[] }['list'];
+
+/**
+ * Who may send and receive a message. A role includes the roles with more rights. A message that workers may send must state its `claims`,
+ * or give the reason why it has none in `unchecked`.
+ */
+export type Access<Body> = {
+  /** Default: `store` for requests in the areas `store` and `objects`, `authority` for requests in that area, otherwise `control`. */
+  readonly to?: NodeRole;
+  /** Only the services on the node of the sender receive this announcement. */
+  readonly local?: true;
+} & (
+  | { readonly from?: Exclude<NodeRole, 'worker'> | 'client'; readonly claims?: ListClaims<Body> }
+  | { readonly from: 'worker'; readonly claims: ListClaims<Body> }
+  | { readonly from: 'worker'; readonly unchecked: string; readonly claims?: undefined }
+);
+
+/** An {@link Access} with its defaults. Only clients may send a message with `from: 'client'`, so that no node can act as a user. */
+export interface MessageAccess<Body> {
+  readonly from: NodeRole | 'client';
+  readonly to: NodeRole;
+  readonly local: boolean;
+  listClaims(body: Body): readonly Claim[];
+}
+
+/** Fills in the defaults of a declaration. */
+export function completeAccess<Body>(access: Access<Body>, receiver: NodeRole = 'control'): MessageAccess<Body> {
+  const { from = 'control', to = receiver, local = false, claims } = access;
+  return { from, to, local, listClaims: (body) => [claims?.(body) ?? []].flat() };
+}
+
+/** Returns whether a role has all rights of the role `needed`. */
+export const hasRole = (role: NodeRole, needed: NodeRole): boolean =>
+  nodeRoleSchema.options.indexOf(role) >= nodeRoleSchema.options.indexOf(needed);
+
+/** The access of a message in which any node reports about itself. */
+export const aboutSender = {
+  from: 'worker',
+  claims: ({ node }: { readonly node: NodeId }): Claim => ({ node }),
+} as const;

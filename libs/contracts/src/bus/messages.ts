@@ -1,0 +1,11 @@
+/* All modules that define messages of the bus. The permissions of the roles are generated from their exports. */
+export * from '../api-bodies.js';
+export * from '../dashboard.js';
+export * from '../election.js';
+export * from '../events.js';
+export * from '../execution.js';
+export * from '../folders.js';
+export * from '../membership.js';
+export * from '../running-item.js';
+export * from '../store/index.js';
+export * from '../telemetry.js';

@@ -1,0 +1,37 @@
+import * as contracts from '../index.js';
+import { nodeRoleSchema } from '../values/node-credential.js';
+import { isMessage, listMessages, listPermissions } from './permissions.js';
+
+const { options: nodeRoles } = nodeRoleSchema;
+const roles = [...nodeRoles, 'client'] as const;
+
+describe('listPermissions', () => {
+  it('knows every message that the library exports', () => {
+    const known = new Set(listMessages());
+    const exported = Object.values<unknown>(contracts).filter(isMessage);
+    expect(exported.filter((message) => !known.has(message)).map(({ name }) => name)).toEqual([]);
+  });
+
+  it.each(roles)('lets the role %s send only in its own name', (role) => {
+    expect(listPermissions(role).publish.filter((subject) => !subject.endsWith('.{{name()}}'))).toEqual([]);
+  });
+
+  it('lets no node send the requests of clients, and no client send anything else', () => {
+    const ofClients = listPermissions('client').publish;
+    expect(listPermissions('authority').publish.filter((subject) => ofClients.includes(subject))).toEqual([]);
+  });
+
+  // A change of this snapshot changes what a stolen credential can do.
+  it('gives a worker only the reviewed subjects', () => {
+    expect(listPermissions('worker')).toMatchSnapshot();
+  });
+
+  it('reserves the requests to the store and to the authority for the nodes that handle them', () => {
+    const listReceivers = (subject: string) =>
+      roles.filter((role) => listPermissions(role).subscribe.includes(subject));
+    expect(listReceivers('das.v1.store.commit-part.*')).toEqual(['store', 'authority']);
+    expect(listReceivers('das.v1.objects.put.*')).toEqual(['store', 'authority']);
+    expect(listReceivers('das.v1.jobs.submit.*')).toEqual(['control', 'store', 'authority']);
+    expect(listPermissions('store').subscribe.filter((subject) => subject.includes('.authority.'))).toEqual([]);
+  });
+});
