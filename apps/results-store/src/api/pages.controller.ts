@@ -1,8 +1,8 @@
 import { type ReplyOf, locatePages } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
-import { HandlesRequest } from '@das/messaging';
+import type { Clock, NodeId } from '@das/kernel';
+import { type CallContext, HandlesRequest } from '@das/messaging';
 import { type PageServer, servePages } from '@das/objects';
-import { CommonSettings, NODE_ID, createListenError, createRandomKey } from '@das/platform';
+import { CLOCK, CommonSettings, NODE_ID, createListenError, createRandomKey } from '@das/platform';
 import type { ResultStore } from '@das/store';
 import { type BeforeApplicationShutdown, Controller, Inject, type OnModuleInit } from '@nestjs/common';
 import { StoreSettings } from '../config.js';
@@ -15,6 +15,7 @@ export class PagesController implements OnModuleInit, BeforeApplicationShutdown 
 
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(CLOCK) private readonly clock: Clock,
     @Inject(RESULT_STORE) private readonly store: ResultStore,
     private readonly common: CommonSettings,
     private readonly settings: StoreSettings,
@@ -30,13 +31,13 @@ export class PagesController implements OnModuleInit, BeforeApplicationShutdown 
   }
 
   @HandlesRequest(locatePages)
-  async locate(): Promise<ReplyOf<typeof locatePages>> {
-    return { node: this.node, address: (await this.open()).address };
+  async locate(_: object, { from }: CallContext): Promise<ReplyOf<typeof locatePages>> {
+    return { node: this.node, address: (await this.open()).grant(from) };
   }
 
   private open(): Promise<PageServer> {
     const [host, port] = [this.common.DAS_BIND, this.settings.DAS_OBJECTS_PORT];
-    this.#server ??= servePages(this.store, host, port, createRandomKey(32)).catch((error: unknown) => {
+    this.#server ??= servePages(this.store, host, port, createRandomKey(32), this.clock).catch((error: unknown) => {
       throw createListenError(error, host, port, 'DAS_OBJECTS_PORT');
     });
     return this.#server;

@@ -107,10 +107,11 @@ const pageAddressSchema = z.object({
     .max(pageHostsMax)
     .describe('IP addresses of the server, in the order in which to try them'),
   port: z.int().min(1).max(65_535).describe('TCP port of the server'),
+  identity: z.string().max(100).describe('name of the key, which the client sends in the handshake'),
   secret: z
     .string()
     .regex(/^[0-9a-f]{64}$/)
-    .describe('pre-shared key for TLS (hex); each start of the server has a new one'),
+    .describe('pre-shared key for TLS (hex); it belongs to the sender, and is valid for 20 minutes'),
 });
 export type PageAddress = z.infer<typeof pageAddressSchema>;
 

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { type AddressInfo, type Server, connect, createServer } from 'node:net';
+import { type AddressInfo, type Server, type Socket, connect, createServer } from 'node:net';
 import { Fault, type Operation, type PageAddress, limits } from '@das/contracts';
 import { MemoryResultStore } from '@das/store';
 import { FakeClock } from '@das/testing';
@@ -24,8 +24,8 @@ describe('an ObjectClient with a page server', () => {
     let ids = 0;
     [clock, busPages, warnings] = [new FakeClock(), 0, []];
     store = new MemoryResultStore(clock);
-    server = await servePages(store, '127.0.0.1', 0, randomBytes(32));
-    address = server.address;
+    server = await servePages(store, '127.0.0.1', 0, randomBytes(32), clock);
+    address = server.grant('node-2');
     const ask = async ({ name }: Operation<never, unknown>, body: never, raw = new Uint8Array()) => {
       if (name === 'objects.find') return { body: await store.findObjects(body), raw };
       if (name === 'objects.seal') return { body: await store.sealObject(body), raw };
@@ -53,7 +53,7 @@ describe('an ObjectClient with a page server', () => {
   const intercept = async (bytesMax = Infinity): Promise<Buffer[]> => {
     const seen: Buffer[] = [];
     proxy = createServer((near) => {
-      const far = connect(server.address.port, '127.0.0.1');
+      const far = connect(server.grant('node-2').port, '127.0.0.1');
       let bytes = 0;
       const cut = (): void => [near, far].forEach((socket) => socket.destroy());
       for (const socket of [near, far])
@@ -81,13 +81,41 @@ describe('an ObjectClient with a page server', () => {
   it('uses the bus if the key is wrong, warns once, and tries again after five minutes', async () => {
     address = { ...address, secret: '0'.repeat(64) };
     await storeAndRead();
-    address = server.address;
+    address = server.grant('node-2');
     clock.advance(299_000);
     await storeAndRead();
     expect([busPages, warnings]).toEqual([16, [expect.stringContaining(`127.0.0.1:${address.port}`)]]);
     clock.advance(1_000);
     await storeAndRead();
     expect(busPages).toBe(16);
+  });
+
+  it('refuses the key of another node, and an expired key', async () => {
+    const own = address;
+    address = { ...own, secret: server.grant('node-3').secret };
+    await storeAndRead();
+    address = own;
+    clock.advance(1_200_000);
+    await storeAndRead();
+    expect([busPages, warnings.length]).toEqual([16, 2]);
+  });
+
+  it('renews its key before it expires', async () => {
+    await storeAndRead();
+    clock.advance(1_200_000);
+    address = server.grant('node-2');
+    await storeAndRead();
+    expect([busPages, warnings]).toEqual([0, []]);
+  });
+
+  it('is served while strangers hold more connections than the server keeps', async () => {
+    const strangers = Array.from({ length: 300 }, () =>
+      connect(address.port, '127.0.0.1').on('error', () => undefined),
+    );
+    await once(strangers[0] as Socket, 'close');
+    await storeAndRead();
+    for (const socket of strangers) socket.destroy();
+    expect([busPages, warnings]).toEqual([0, []]);
   });
 
   it('sends a page again on the bus if its upload breaks', async () => {
@@ -110,8 +138,8 @@ describe('an ObjectClient with a page server', () => {
     await storeAndRead();
     server.close();
     await storeAndRead();
-    server = await servePages(store, '127.0.0.1', 0, randomBytes(32));
-    [address, busPages] = [server.address, 0];
+    server = await servePages(store, '127.0.0.1', 0, randomBytes(32), clock);
+    [address, busPages] = [server.grant('node-2'), 0];
     clock.advance(5_000);
     await storeAndRead();
     expect(busPages).toBe(0);

@@ -1,6 +1,7 @@
 import type { PageAddress, RequestOf, putObjectPage, readObjectPage } from '@das/contracts';
 import { type Clock, formatAddress, getErrorMessage } from '@das/kernel';
 import { PageConnections } from './page-connections.js';
+import { keyMs } from './page-wire.js';
 
 export interface DirectPagesOptions {
   /** Asks on the bus for a page server. Returns undefined if this node needs none. */
@@ -38,7 +39,7 @@ export class DirectPages {
 
   async #send(query: object, raw?: Uint8Array): Promise<Uint8Array | undefined> {
     if (this.options.clock.monotonic() >= this.#locateAt) {
-      this.#locateAt = Infinity;
+      this.#locateAt = this.options.clock.monotonic() + keyMs / 2;
       this.#connections = this.#locate();
     }
     const used = this.#connections;

@@ -32,7 +32,7 @@ export class PageConnections {
       // With a timeout, the agent closes an idle connection shortly before the server does.
       timeout: silenceMs,
       maxCachedSessions: 0,
-      pskCallback: () => ({ identity: 'das', psk: Buffer.from(address.secret, 'hex') }),
+      pskCallback: () => ({ identity: address.identity, psk: Buffer.from(address.secret, 'hex') }),
       // Node.js calls this function only if the server has sent a certificate instead of using the key.
       checkServerIdentity: () => new Error('the server does not know the key'),
       rejectUnauthorized: true,

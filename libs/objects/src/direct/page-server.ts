@@ -1,11 +1,12 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type PageAddress, type RequestOf, pageHostsMax, putObjectPage, readObjectPage } from '@das/contracts';
-import { toLocalHost } from '@das/kernel';
+import { type Clock, toLocalHost } from '@das/kernel';
 import { releasePage } from '../memory/page-pool.js';
+import { PageAdmission } from './page-admission.js';
 import { receivePage, tlsOptions } from './page-wire.js';
 
 /** The handlers of `objects.put` and `objects.read`. */
@@ -17,36 +18,40 @@ export interface PageStore {
 }
 
 export interface PageServer {
-  readonly address: PageAddress;
+  /** Returns the address with a new key for this node. */
+  readonly grant: (node: string) => PageAddress;
   readonly close: () => void;
 }
 
 /** Time after which a connection without the key is closed (ms). */
 const handshakeMs = 10_000;
-/** Each connection can hold a page in memory. Further clients use the bus. */
-const connectionsMax = 256;
 
 /**
- * Serves pages to the nodes that know `key`, which must be random. The returned address contains it.
+ * Serves pages to the nodes that have received a key. All keys are derived from `key`, which must be random.
  * @throws the system error if it cannot listen.
  */
-export async function servePages(store: PageStore, host: string, port: number, key: Uint8Array): Promise<PageServer> {
-  const secret = Buffer.from(key);
-  const options = { ...tlsOptions, pskCallback: () => secret, handshakeTimeout: handshakeMs };
+export async function servePages(
+  store: PageStore,
+  host: string,
+  port: number,
+  key: Uint8Array,
+  clock: Pick<Clock, 'monotonic'>,
+): Promise<PageServer> {
+  const admission = new PageAdmission(key, clock);
+  const options = { ...tlsOptions, pskCallback: admission.findKey.bind(admission), handshakeTimeout: handshakeMs };
   const server = createServer(options, (request, response) => {
+    if (!admission.isValid(request.socket)) return void request.socket.destroy();
     // The client repeats the request on the bus, which reports the fault.
     respond(store, request, response).catch(() => response.writeHead(503, { 'content-length': 0 }).end());
   });
-  server.maxConnections = connectionsMax;
-  const sockets = new Set<Socket>();
-  server.on('connection', (socket: Socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
+  admission.watch(server);
   await once(server.listen(port, host), 'listening');
   const bound = server.address() as AddressInfo;
   const close = (): void => {
     server.close();
-    for (const socket of sockets) socket.destroy();
+    admission.closeAll();
   };
-  return { address: { hosts: listHosts(bound), port: bound.port, secret: secret.toString('hex') }, close };
+  return { grant: (node) => ({ hosts: listHosts(bound), port: bound.port, ...admission.grant(node) }), close };
 }
 
 async function respond(store: PageStore, request: IncomingMessage, response: ServerResponse): Promise<void> {
