@@ -132,7 +132,7 @@ export const folders = {
     mqtt: ['ports'],
     nest: ['ports'],
   },
-  'libs/platform': { machine: [], service: ['telemetry'], telemetry: [] },
+  'libs/platform': { http: [], machine: [], service: ['http', 'telemetry'], telemetry: [] },
   'libs/input': { core: [] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': {
@@ -184,7 +184,7 @@ export const folders = {
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
   },
-  'libs/supervisor': { core: [], home: [], nats: [], postgres: ['nats'], relay: ['core'] },
+  'libs/supervisor': { client: [], core: [], home: [], nats: [], postgres: ['nats'], relay: ['core'] },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': { api: ['submission'], grpc: ['api', 'submission'], submission: [], leader: [] },
   'apps/executor': {

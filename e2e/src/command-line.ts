@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { dasProgram, type TestCluster } from './harness.js';
 
 export interface Ended {
@@ -34,7 +35,8 @@ export function startProgram(
   { input, env }: StartOptions = {},
 ): Started {
   const urls = running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(',');
-  const variables = { ...process.env, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile, ...env };
+  const trust = running.ca === undefined ? {} : { DAS_CA_FILE: join(running.home, 'ca.crt') };
+  const variables = { ...process.env, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile, ...trust, ...env };
   return startProcess(words, folder, variables, input);
 }
 

@@ -2,9 +2,9 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import type { JobView } from '@das/contracts';
-import type { Cluster } from '@das/supervisor';
+import { type Cluster, readHomeCa } from '@das/supervisor';
 import { startClusterOnTestBus, until as pollUntil } from '@das/testing';
-import { Rest } from './rest.js';
+import { Rest, createFetch } from './rest.js';
 
 export const repository = resolve(__dirname, '../..');
 const nodeProgram = process.env['DAS_NODE_PROGRAM'];
@@ -45,7 +45,8 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       ...(options.nodeEnv && { nodeEnv: options.nodeEnv }),
       env: { ...process.env, DAS_SLOTS: String(options.slots ?? 2), ...options.env },
     });
-    return Object.assign(new TestCluster(), { cluster, home });
+    const ca = await readHomeCa(home);
+    return Object.assign(new TestCluster(), { cluster, home, ca, ...(ca && { fetch: createFetch(ca) }) });
   } catch (error) {
     await rm(home, { recursive: true, force: true });
     throw error;
@@ -69,12 +70,16 @@ export function clusterForTests(options?: TestClusterOptions | (() => TestCluste
 export class TestCluster implements AsyncDisposable {
   readonly cluster!: Cluster;
   readonly home: string = '';
+  /** The certificate of the CA (PEM), if the cluster is secured: `env: { DAS_TLS: 'on' }`. */
+  readonly ca: string | undefined;
+  /** Trusts {@link ca}, and sends no token. */
+  readonly fetch: ReturnType<typeof createFetch> = (url, init) => fetch(url, init);
 
-  /** Returns a client that sends requests to a node. The first node has the number 1. */
-  node(number: number): Rest {
+  /** Returns a client that sends requests to a node. The first node has the number 1. The default token is the cluster's. */
+  node(number: number, token = this.cluster.token): Rest {
     const { rest } = this.cluster.getNode(`node-${number}`);
     if (rest === undefined) throw new Error(`node-${number} has no address`);
-    return new Rest(rest, this.cluster.token);
+    return new Rest(rest, token, this.fetch);
   }
   /** Waits until the given node reports that the job has ended. Resolves with the job. */
   waitForEnd(id: string, number = 1): Promise<JobView> {

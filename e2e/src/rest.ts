@@ -1,11 +1,18 @@
 import { type RequestAt, type Route, NodeClient, ProblemError } from '@das/client';
 import { type JobView, type NodeView, type PartView, api } from '@das/contracts';
+import { Agent } from 'undici';
 
 /** Returns the error with which the cluster rejects a request. @throws Error if the request does not fail in this way. */
 export async function getRejection(request: Promise<unknown>): Promise<ProblemError> {
   const outcome = await request.catch((error: unknown) => error);
   if (outcome instanceof ProblemError) return outcome;
   throw new Error('the cluster did not reject the request', { cause: outcome });
+}
+
+/** Returns a `fetch` that trusts only this CA (PEM). */
+export function createFetch(ca: string): (url: string, init?: RequestInit) => Promise<Response> {
+  const dispatcher = new Agent({ connect: { ca } }) as unknown as RequestInit['dispatcher'];
+  return (url, init) => fetch(url, { ...init, dispatcher });
 }
 
 /** The client of one node, with shortcuts for the requests that most tests send. */

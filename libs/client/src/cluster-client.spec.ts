@@ -2,6 +2,7 @@ import { api } from '@das/contracts';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { closeTestServers, startTestServer as serve } from '@das/testing/http';
+import { selectAddresses } from './addresses.js';
 import { ClusterClient } from './cluster-client.js';
 import { ProblemError, parseProblem } from './errors.js';
 import { followJob, readWithFailover } from './job-follower.js';
@@ -63,7 +64,7 @@ describe('a client of several nodes', () => {
     expect(client.urls).toEqual([url, other]);
   });
 
-  it('lets its token neither leave TLS nor reach the loopback ports of another machine', async () => {
+  it('learns only addresses that can prove who they are, or that are on its own machine', async () => {
     const announced = ['http://127.0.0.1:1', 'http://[::1]:2', 'http://b:3', 'https://c'];
     const nodes = announced.map((restUrl) => ({ state: 'alive', restUrl }));
     const tunnel = await serve((_, response) => response.end(JSON.stringify({ nodes })));
@@ -72,9 +73,11 @@ describe('a client of several nodes', () => {
       await client.learn();
       return client.urls.slice(1 + given.length);
     };
-    expect(await learn()).toEqual(['http://b:3', 'https://c']);
-    expect(await learn('http://localhost:1')).toEqual(announced);
-    expect(await learn('https://a')).toEqual(['https://c']);
+    expect(await learn()).toEqual([]);
+    expect(await learn('http://localhost:1')).toEqual(announced.slice(0, 2));
+    expect(await learn('https://a')).toEqual([]);
+    expect(await learn('https://c:2')).toEqual(['https://c']);
+    expect(selectAddresses(['https://a'], announced, true)).toEqual(['https://c']);
   });
 
   it('continues an interrupted result on another node without repeating a byte', async () => {

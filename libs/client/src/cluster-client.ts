@@ -3,7 +3,7 @@ import type { Clock } from '@das/kernel';
 import { selectAddresses } from './addresses.js';
 import { type Reply, readErrorText } from './body.js';
 import { type HttpInit, Client, joinUrl } from './client.js';
-import { NoClusterError, ProblemError, describeError, parseProblem } from './errors.js';
+import { NoClusterError, ProblemError, describeError, explainCertificateError, parseProblem } from './errors.js';
 import { responseTimeoutMs, watchNode } from './node-watch.js';
 
 /** Maximum time for retries while no node responds (ms). It is long enough for a node to restart. */
@@ -12,13 +12,20 @@ const roundPauseMs = 500;
 /** Maximum number of nodes that a client remembers. */
 const urlsMax = 64;
 
+interface ClusterAddress {
+  readonly urls: readonly string[];
+  readonly token: string | undefined;
+  /** The CA with which {@link ClusterClient.request} of a subclass verifies the nodes. */
+  readonly ca?: string | undefined;
+}
+
 /** Sends requests to one node of a cluster. If that node is unavailable, sends them to the next node. */
 export class ClusterClient extends Client<Reply> {
   readonly #urls: string[];
   #at = 0;
 
   constructor(
-    private readonly cluster: { readonly urls: readonly string[]; readonly token: string | undefined },
+    private readonly cluster: ClusterAddress,
     readonly clock: Clock,
     /** Prints a note for the user. */
     readonly note: (message: string) => void = () => undefined,
@@ -48,6 +55,7 @@ export class ClusterClient extends Client<Reply> {
   protected async send(target: string, init: HttpInit): Promise<Reply> {
     const began = this.clock.monotonic();
     const first = this.current;
+    let refused: NoClusterError | undefined;
     for (let tries = 1; ; tries++) {
       const url = this.current;
       const allTried = tries % this.#urls.length === 0;
@@ -58,7 +66,8 @@ export class ClusterClient extends Client<Reply> {
       } catch (thrown) {
         init.signal?.throwIfAborted();
         if (thrown instanceof ProblemError && thrown.problem.status !== 503) throw thrown;
-        if (allTried) this.#checkRetry(thrown, began);
+        refused ??= explainCertificateError(url, thrown);
+        if (allTried) this.#checkRetry(thrown, began, refused);
         this.leaveNode(url);
         if (allTried) await this.pause(roundPauseMs);
       }
@@ -103,7 +112,7 @@ export class ClusterClient extends Client<Reply> {
   async learn(signal?: AbortSignal): Promise<void> {
     const { nodes } = await this.call(api.listNodes, {}, { signal }).catch(() => ({ nodes: [] }));
     const announced = nodes.flatMap(({ restUrl, state }) => (state === 'alive' ? (restUrl ?? []) : []));
-    for (const url of selectAddresses(this.cluster.urls, announced))
+    for (const url of selectAddresses(this.cluster.urls, announced, this.cluster.ca !== undefined))
       if (!this.#urls.includes(url) && this.#urls.length < urlsMax) this.#urls.push(url);
   }
 
@@ -114,15 +123,16 @@ export class ClusterClient extends Client<Reply> {
    * Called after a request has failed on every known node. Prints a note before the first retry.
    * @throws an error if the request must not be retried, because no node has ever responded or the time for retries has expired.
    */
-  #checkRetry(thrown: unknown, began: number): void {
+  #checkRetry(thrown: unknown, began: number, refused: NoClusterError | undefined): void {
     const reason = thrown instanceof ProblemError ? thrown.message : describeError(thrown);
     // If no node has ever responded, there is probably no cluster. Retries would only delay the error.
-    if (!this.#hasResponded) throw thrown instanceof ProblemError ? thrown : this.createNoClusterError(reason);
+    if (!this.#hasResponded)
+      throw thrown instanceof ProblemError ? thrown : (refused ?? this.createNoClusterError(reason));
     if (this.clock.monotonic() - began >= failoverMs) {
       const tried = `no node responded for ${failoverMs / 1000} s (${this.#urls.join(', ')}: ${reason})`;
       throw thrown instanceof ProblemError
         ? thrown
-        : new NoClusterError(`lost the connection to the cluster: ${tried}`);
+        : (refused ?? new NoClusterError(`lost the connection to the cluster: ${tried}`));
     }
     if (!this.#searching) this.note(`no node responds (${reason}); retrying for up to ${failoverMs / 1000} s`);
     this.#searching = true;

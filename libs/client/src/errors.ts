@@ -47,3 +47,33 @@ export function describeError(thrown: unknown): string {
   const known = cause?.code ?? code;
   return known === 'ECONNREFUSED' ? 'connection refused' : (known ?? getErrorMessage(cause?.message ?? thrown));
 }
+
+const foreign = [
+  'is not from a CA that this client trusts',
+  'run `das login URL TOKEN` with a token from `das token create`, or set DAS_CA_FILE to a copy of ca.crt from the home of the cluster',
+] as const;
+
+/** The reason and the hint for each error code of TLS in Node.js. */
+const certificateFaults: Readonly<Record<string, readonly [string, string]>> = {
+  CERT_HAS_EXPIRED: ['has expired', 'check the clock of this machine, and run `das doctor` on the machine of the node'],
+  CERT_NOT_YET_VALID: [
+    'is not valid yet',
+    'correct the clock of this machine or of the node; `das doctor` compares them',
+  ],
+  ERR_TLS_CERT_ALTNAME_INVALID: [
+    'is for another name',
+    'use the address that the node printed at its start, or add this name with `das up --tls-name NAME`',
+  ],
+  CERT_SIGNATURE_FAILURE: foreign,
+  DEPTH_ZERO_SELF_SIGNED_CERT: foreign,
+  SELF_SIGNED_CERT_IN_CHAIN: foreign,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: foreign,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: foreign,
+};
+
+/** Returns an error with the reason and a hint if `thrown` means that the client has refused the certificate of `url`. */
+export function explainCertificateError(url: string, thrown: unknown): NoClusterError | undefined {
+  const fault = certificateFaults[describeError(thrown)];
+  if (fault === undefined) return undefined;
+  return new NoClusterError(`the certificate of ${url} ${fault[0]}, so the token was not sent; ${fault[1]}`);
+}

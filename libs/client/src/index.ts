@@ -5,7 +5,7 @@ export { ClusterClient } from './cluster-client.js';
 export { type CompletedItem, followCompleted, followCompletedLines } from './completed-items.js';
 export { Condition } from './condition.js';
 export { JobFeeder } from './job-feeder.js';
-export { NoClusterError, ProblemError, describeError } from './errors.js';
+export { NoClusterError, ProblemError, describeError, explainCertificateError } from './errors.js';
 export { followJob, readPastEvents, readWithFailover } from './job-follower.js';
 export { compareAfterMs, quietMs, watchNode, withWatch } from './node-watch.js';
 export { readServerEvents, splitLines } from './sse.js';

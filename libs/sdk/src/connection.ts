@@ -20,10 +20,10 @@ export class Connection extends ClusterClient {
 
   constructor(
     urls: readonly string[],
-    private readonly options: ConnectOptions,
+    private readonly options: ConnectOptions & { readonly ca?: string | undefined },
     clock: Clock = new SystemClock(),
   ) {
-    super({ urls, token: options.token }, clock, options.onNote);
+    super({ urls, token: options.token, ca: options.ca }, clock, options.onNote);
   }
 
   /** Checks the addresses and the token, and learns the other nodes. @throws ProblemError, NoClusterError. */

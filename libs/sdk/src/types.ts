@@ -21,9 +21,9 @@ export type Code<Item, Result, P = Params> = MapFunction<Item, Result, P> | Scri
 
 /** How to reach a cluster. */
 export interface ConnectOptions {
-  /** The address of a node, or of several. Default in Node.js: `DAS_URL`, or the cluster that `das up` started on this machine. */
+  /** The address of a node, or of several. Default in Node.js: `DAS_URL`, the cluster that runs on this machine, or the login. */
   readonly url?: string | readonly string[] | undefined;
-  /** The token of the cluster. Default in Node.js: `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster. */
+  /** The token of the cluster. Default in Node.js: `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster or the login. */
   readonly token?: string | undefined;
   /** Whether the client also uses the other nodes of the cluster if one fails (default: true). Set it to false behind a proxy. */
   readonly discover?: boolean;

@@ -101,6 +101,17 @@ export async function findSupervisor(home: string): Promise<ProcessIdentity | un
   return supervisor && (await isAlive(supervisor)) ? supervisor : undefined;
 }
 
+/** Returns the addresses of the nodes that run in the home now. The state of a killed cluster remains in the file, but does not count. */
+export async function listRunningUrls(home: string): Promise<string[]> {
+  const state = await readStoredState(home);
+  const here = identifyMachine();
+  if (state === undefined || !isSameBoot(state.machine, here)) return [];
+  const isRunning = async ({ process }: ClusterState['nodes'][number]): Promise<boolean> =>
+    sharesProcesses(state.machine, here) ? process !== undefined && isAlive(process) : isHomeLocked(home);
+  const ready = state.nodes.filter((node) => node.state === 'ready');
+  return (await Promise.all(ready.map(async (node) => ((await isRunning(node)) && node.rest) || []))).flat();
+}
+
 /** Returns the state only if its process IDs are valid in this process. */
 async function readVisibleState(home: string): Promise<ClusterState | undefined> {
   const state = await readStoredState(home);

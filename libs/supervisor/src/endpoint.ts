@@ -1,10 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { homedir, hostname } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
-import { UsageError, redactUrls, trimTrailingSlashes } from '@das/kernel';
-import { checkNotElsewhere, getStateFile, readState } from './cluster-state.js';
+import { DasError, UsageError, getErrorMessage, redactUrls, trimTrailingSlashes } from '@das/kernel';
+import { type Trust, splitPin } from '@das/platform/basics';
+import { createHomeAgent } from './client/home-agent.js';
+import { findPinnedCa, readCaFile } from './client/trust.js';
+import { checkNotElsewhere, findSupervisor, getStateFile, listRunningUrls, readState } from './cluster-state.js';
 import { HomeAccessError, checkHome, isOwnHome } from './home/home-access.js';
 import { readHomeRecord } from './home/home-record.js';
+import { type Login, getLoginFile, readLogin } from './home/login.js';
 import { getJoinHome } from './home/machine.js';
 
 /** The values of `--home` and `--url`. They take precedence over the environment. */
@@ -28,8 +33,8 @@ export interface Home {
   readonly startedBy?: 'up' | 'join' | undefined;
 }
 
-/** The addresses of a cluster and its token. */
-export interface Endpoint {
+/** The addresses of a cluster, its token, and how to recognize its nodes. */
+export interface Endpoint extends Trust {
   readonly urls: readonly string[];
   readonly token: string | undefined;
   /** Where the token comes from: the name of a variable or a file. Error messages contain this name. */
@@ -100,31 +105,64 @@ function getDefaultHome({ XDG_STATE_HOME: state = '', HOME: user }: Surroundings
 }
 
 /** Parses a list of base URLs, separated by commas. @throws UsageError. */
-function parseUrls(text: string): string[] {
+export function parseUrls(text: string): string[] {
   const urls = text.split(',').map((url) => trimTrailingSlashes(url.trim()));
   for (const url of urls) {
     if (!/^https?:\/\/[^\s/]+/.test(url) || url.includes('@'))
       throw new UsageError(`${JSON.stringify(redactUrls(url))} is not the URL of a node`, {
         field: 'DAS_URL',
-        expected: 'http://host:port, or several URLs separated by commas, without user and password',
+        expected:
+          'https://host:port or http://host:port, or several URLs separated by commas, without user and password',
       });
   }
   return urls;
 }
 
 /**
- * Returns the addresses and the token of a cluster. The addresses come from `--url` or `DAS_URL`. If neither is set, they come from the
- * state of the local cluster, which is stored in the home.
- * @throws UsageError, HomeAccessError; HomeInUseError if the cluster of the home runs on another machine.
+ * Returns the addresses, the token and the CA of a cluster. The addresses come from `--url` or `DAS_URL`, otherwise from the cluster that
+ * runs in the home, otherwise from `das login`. The CA comes from the pin of the token, from `DAS_CA_FILE`, or from the place of the
+ * addresses.
+ * @throws UsageError, HomeAccessError, PinMismatchError; HomeInUseError if the cluster of the home runs on another machine.
  */
 export async function resolveEndpoint(options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
+  const given = options.url ?? io.env['DAS_URL'];
+  const found = given ? await locateGiven(parseUrls(given), options, io) : await locateDefault(options, io);
+  const ca = (await readCaFile(io.env)) ?? found.ca;
+  const { token, pin } = splitPin(found.token ?? '');
+  if (pin === undefined || found.urls.length === 0) return { ...found, ca };
+  const pinned = await findPinnedCa(found.urls, pin, ca).catch((thrown: unknown) => {
+    if (thrown instanceof DasError || thrown instanceof UsageError) throw thrown;
+    const reason = (thrown as NodeJS.ErrnoException).code ?? getErrorMessage(thrown);
+    throw new Error(`no cluster at ${found.urls.join(', ')} (${reason}); check the address`, { cause: thrown });
+  });
+  return { ...found, token, ca: pinned };
+}
+
+/** Returns the login if a command without an address uses it: the home is not named by `--home`, and has no cluster with a token. */
+export async function findUsedLogin(options: EndpointOptions, io: Surroundings): Promise<Login | undefined> {
+  const login = options.home === undefined ? await readLogin(io.env) : undefined;
+  const home = login && resolveOwnHome(options, io);
+  if (home === undefined || resolveToken(home, io.env) === undefined) return login;
+  return (await findSupervisor(home).catch(() => 'elsewhere')) === undefined ? login : undefined;
+}
+
+async function locateGiven(urls: string[], options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
   const { env } = io;
-  const given = options.url ?? env['DAS_URL'];
-  if (given !== undefined && given !== '') {
-    // If the environment also contains the token, the command does not need the home. So it does not check who owns the home.
-    const isComplete = Boolean(env['DAS_TOKEN'] || env['DAS_TOKEN_FILE']);
-    return { urls: parseUrls(given), ...readKey(isComplete ? '' : resolveHome(options, io), env) };
-  }
+  const login = await readLogin(env);
+  if (login && urls.every((url) => login.urls.includes(url))) return { ...toEndpoint(login, env), urls };
+  // With a token in the environment, the command does not need the home. So it ignores the home of another user.
+  const home = hasToken(env) ? resolveOwnHome(options, io) : resolveHome(options, io);
+  const key = readKey(home ?? '', env);
+  if (home === undefined || !urls.some((url) => url.startsWith('https:'))) return { urls, ...key };
+  // Other addresses may lead to another cluster, or to a proxy with a public certificate.
+  const ports = (await listRunningUrls(home)).filter((url) => url.startsWith('https:')).map(getPort);
+  return { urls, ...key, ca: urls.some((url) => ports.includes(getPort(url))) ? await readHomeCa(home) : undefined };
+}
+
+async function locateDefault(options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
+  const { env } = io;
+  const login = await findUsedLogin(options, io);
+  if (login) return toEndpoint(login, env);
   const home = resolveHome(options, io);
   const urls = (await readState(home))?.nodes.flatMap((node) => node.rest ?? []) ?? [];
   if (urls.length === 0) await checkNotElsewhere(home);
@@ -132,8 +170,22 @@ export async function resolveEndpoint(options: EndpointOptions, io: Surroundings
   const named = Boolean(options.home ?? env['DAS_HOME']);
   const running = home === homes.join ? 'join' : 'up';
   const startedBy = urls.length > 0 ? running : await findSavedStart(homes);
-  return { urls, ...readKey(home, env), home: { path: homes.up, named, startedBy } };
+  const trust = { ca: await readHomeCa(home), plainAgent: createHomeAgent(home) };
+  return { urls, ...readKey(home, env), ...trust, home: { path: homes.up, named, startedBy } };
 }
+
+/** Returns the certificate of the CA of a home. A private cluster has none. */
+export const readHomeCa = (home: string): Promise<string | undefined> =>
+  readFile(join(home, 'ca.crt'), 'utf8').catch(() => undefined);
+
+const getPort = (url: string): string | undefined => /:(\d+)$/.exec(url)?.[1];
+
+const hasToken = (env: Surroundings['env']): boolean => Boolean(env['DAS_TOKEN'] || env['DAS_TOKEN_FILE']);
+
+const toEndpoint = (login: Login, env: Surroundings['env']): Endpoint => ({
+  ...login,
+  ...(hasToken(env) ? readKey('', env) : { tokenFrom: getLoginFile(env) }),
+});
 
 async function findSavedStart(homes: Homes): Promise<Home['startedBy']> {
   if ((await readHomeRecord(homes.join)).join !== undefined) return 'join';

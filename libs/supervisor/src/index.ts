@@ -34,9 +34,13 @@ export {
   type EndpointOptions,
   type Home,
   type Homes,
+  findUsedLogin,
+  parseUrls,
+  readHomeCa,
   resolveEndpoint,
   resolveHome,
   resolveHomes,
   resolveOwnHome,
   resolveToken,
 } from './endpoint.js';
+export { getLoginFile, readLogin, removeLogin, writeLogin } from './home/login.js';

@@ -26,7 +26,9 @@ export class ReadyProbe {
 
   async #check(rest: string): Promise<boolean> {
     try {
-      const response = await requestHttp(`${rest}/health/ready`, { signal: AbortSignal.timeout(probeTimeoutMs) });
+      // The node has just reported this port, and the request has no secret. So the probe works with any certificate.
+      const options = { isUnverified: true, signal: AbortSignal.timeout(probeTimeoutMs) };
+      const response = await requestHttp(`${rest}/health/ready`, options);
       const body = reasonsSchema.safeParse(JSON.parse(await response.text()));
       if (body.success) this.waitsFor = body.data.reasons.join('; ');
       return response.ok;

@@ -27,24 +27,26 @@ def home(tmp_path, monkeypatch):
     for name in ('DAS_URL', 'DAS_TOKEN', 'DAS_TOKEN_FILE', 'DAS_HOME'):
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv('PATH', '')
+    monkeypatch.setenv('HOME', str(tmp_path))
     (tmp_path / '.das').mkdir(0o700)
     (tmp_path / 'below').mkdir()
     monkeypatch.chdir(tmp_path / 'below')
     return tmp_path / '.das'
 
 
-def write_state(home, boot, url=NOWHERE):
-    state = {'state': 'ready', 'machine': {'boot': boot}, 'nodes': [{'rest': url}, {}]}
+def write_state(home, boot, url=NOWHERE, started=''):
+    node = {'rest': url, 'state': 'ready', 'process': {'pid': os.getpid(), 'started': started}}
+    state = {'state': 'ready', 'machine': {'boot': boot}, 'nodes': [node, {}]}
     (home / 'cluster.json').write_text(json.dumps(state))
     (home / 'token').write_text('secret\n')
 
 
 def test_the_nearest_home_counts_unless_variables_are_set(home, monkeypatch):
     write_state(home, _read_boot_id())
-    assert find_cluster() == ([NOWHERE], 'secret', home)
+    assert find_cluster() == ([NOWHERE], 'secret', home, None)
     monkeypatch.setenv('DAS_URL', 'http://a:1/, http://b:2')
-    assert find_cluster() == (['http://a:1', 'http://b:2'], 'secret', None)
-    assert find_cluster('http://c:3', 'given') == (['http://c:3'], 'given', None)
+    assert find_cluster() == (['http://a:1', 'http://b:2'], 'secret', None, None)
+    assert find_cluster('http://c:3', 'given') == (['http://c:3'], 'given', None, None)
 
 
 def test_without_a_cluster_the_error_lists_the_places(home):
@@ -85,6 +87,11 @@ def test_a_damaged_state_counts_as_no_cluster(home, text):
     assert find_cluster().urls == []
 
 
+def test_the_nodes_of_a_killed_cluster_do_not_count(home):
+    write_state(home, _read_boot_id(), started='1')
+    assert find_cluster().urls == []
+
+
 def test_no_error_shows_the_token(home):
     assert find_cluster(NOWHERE, 'secret\n').token == 'secret'
     with pytest.raises(ValueError, match=r'^the token must be one line of ASCII characters$'):
@@ -105,9 +112,11 @@ def test_the_ports_of_a_stopped_cluster_get_no_request(home):
 
 def test_the_token_goes_neither_out_of_tls_nor_to_the_loopback_ports_of_another_machine():
     announced = ['http://127.0.0.1:1', 'http://[::1]:2', 'http://b:3', 'https://c']
-    assert select_addresses(['http://localhost:1'], announced) == announced
-    assert select_addresses(['http://localhost:9', 'http://a:1'], announced) == ['http://b:3', 'https://c']
-    assert select_addresses(['https://a'], announced) == ['https://c']
+    assert select_addresses(['http://localhost:1'], announced) == announced[:2]
+    assert select_addresses(['http://localhost:9', 'http://a:1'], announced) == []
+    assert select_addresses(['https://a'], announced) == []
+    assert select_addresses(['https://a'], announced, has_ca=True) == ['https://c']
+    assert select_addresses(['https://c:2'], announced) == ['https://c']
 
 
 def test_the_next_node_is_used_and_a_wrong_token_is_refused(cluster):

@@ -1,23 +1,22 @@
 import { type HttpInit, type Reply, ClusterClient, NoClusterError, ProblemError } from '@das/client';
 import type { Clock } from '@das/kernel';
-import { requestHttp } from '@das/platform/basics';
+import { type Trust, requestHttp } from '@das/platform/basics';
 import { createClusterSilentError, createClusterUnknownError } from '../errors.js';
 import type { Endpoint } from './endpoint.js';
 
 /** The client of a command. Its errors name the commands, flags and variables with which the user can solve the problem. */
 export class CliClient extends ClusterClient {
   constructor(
-    private readonly endpoint: Endpoint,
+    readonly endpoint: Endpoint,
     clock: Clock,
     note?: (message: string) => void,
   ) {
     super(endpoint, clock, note);
   }
 
-  /** Avoids `fetch`, which takes longer to load than a short job takes to run. Only `fetch` can encode a form or a blob. */
+  /** Avoids `fetch`, which takes longer to load than a short job takes to run. */
   override request(url: string, init: HttpInit): Promise<Reply> {
-    const { body } = init;
-    return typeof body === 'object' ? super.request(url, init) : requestHttp(url, { ...init, body });
+    return requestHttp(url, { ...init, ...getTrust(this) });
   }
 
   /** If the node rejected the token, the error says where the token comes from. */
@@ -35,6 +34,11 @@ export class CliClient extends ClusterClient {
     const { home } = this.endpoint;
     return this.urls.length === 0 ? createClusterUnknownError(home) : createClusterSilentError(this.urls, reason, home);
   }
+}
+
+/** Returns how the requests of a client recognize the nodes. */
+export function getTrust(client: ClusterClient): Trust {
+  return client instanceof CliClient ? { ca: client.endpoint.ca, plainAgent: client.endpoint.plainAgent } : {};
 }
 
 /**

@@ -3,6 +3,7 @@ import type { EndpointOptions } from '@das/supervisor';
 export {
   type Endpoint,
   type Homes,
+  readHomeCa,
   resolveEndpoint,
   resolveHome,
   resolveHomes,

@@ -1,4 +1,11 @@
-import { type ClusterClient, NoClusterError, ProblemError, describeError, watchNode } from '@das/client';
+import {
+  type ClusterClient,
+  NoClusterError,
+  ProblemError,
+  describeError,
+  explainCertificateError,
+  watchNode,
+} from '@das/client';
 import { type JobView, api } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { createClusterSilentError, createUnansweredError, mayBeRunningHint } from '../errors.js';
@@ -133,6 +140,8 @@ class Sender {
 }
 
 function toUnanswered(node: string, thrown: unknown, isSent: boolean): Unanswered {
+  const refused = explainCertificateError(node, thrown);
+  if (refused !== undefined) return new Unanswered(refused, false);
   const reason = describeError(thrown);
   const isResponseLost = isSent && !isRefusal(thrown);
   return new Unanswered(

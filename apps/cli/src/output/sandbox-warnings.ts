@@ -1,7 +1,7 @@
 import { type NodeView, api } from '@das/contracts';
 import { waitUntil } from '@das/supervisor';
 import { CliClient } from '../client/cli-client.js';
-import { resolveToken } from '../client/endpoint.js';
+import { readHomeCa, resolveToken } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 
 /** Maximum time until the first heartbeats of ready nodes have arrived (ms). They are sent every second. */
@@ -14,7 +14,7 @@ export async function warnOfWeakSandboxes(
   started: readonly { readonly name: string; readonly rest?: string | undefined }[],
 ): Promise<void> {
   const client = new CliClient(
-    { urls: started.flatMap(({ rest }) => rest ?? []), token: resolveToken(home, {}) },
+    { urls: started.flatMap(({ rest }) => rest ?? []), token: resolveToken(home, {}), ca: await readHomeCa(home) },
     clock,
   );
   let known: NodeView[] = [];

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import socket
+import ssl
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -17,6 +18,7 @@ from .discovery import Endpoint, list_home_urls, select_addresses, start_cluster
 from .errors import NotReachable, Refused
 from .forks import reset_now_and_after_fork
 from .models import Node
+from .trust import create_context, explain_certificate
 
 T = TypeVar('T')
 
@@ -62,7 +64,8 @@ class Connection:
             nodes: list[Node] = [node for node in self.call('GET', '/v1/nodes')['nodes'] if node['state'] == 'alive']
             urls, announced = self.endpoint.urls, [node['restUrl'] for node in nodes if 'restUrl' in node]
             given = [url for url in urls if url not in self._learned]
-            learned = [url for url in select_addresses(given, announced) if url not in urls]
+            safe = select_addresses(given, announced, has_ca=self.endpoint.ca is not None)
+            learned = [url for url in safe if url not in urls]
             self._learned.update(learned)
             urls += learned
             self._nodes = (time.monotonic(), nodes)
@@ -90,6 +93,7 @@ class Connection:
         With `may_start`, starts the cluster of this machine if it does not run, for example because it was idle.
         """
         deadline = None
+        refused: NotReachable | None = None
         while True:
             urls, first, reason = self.endpoint.urls, self._current, None
             for index in range(first, first + len(urls)):
@@ -98,13 +102,15 @@ class Connection:
                 except (Refused, *NETWORK_ERRORS) as error:
                     if isinstance(error, Refused) and not _is_retryable(error):
                         raise
+                    if isinstance(error, ssl.SSLCertVerificationError):
+                        refused = explain_certificate(urls[index % len(urls)], error)
                     reason, self._current = str(error) or repr(error), (index + 1) % len(urls)
                     deadline = deadline or time.monotonic() + patience
-            if may_start and self.endpoint.home is not None:
+            if may_start and self.endpoint.home is not None and refused is None:
                 self.endpoint, may_start = start_cluster(self.endpoint), False
             elif not self._has_responded or time.monotonic() >= (deadline or 0):
                 hint = 'check the cluster with `das status`, or start it with `das up`'
-                raise NotReachable(f'no node responds at {", ".join(urls)} ({reason})', hint=hint)
+                raise refused or NotReachable(f'no node responds at {", ".join(urls)} ({reason})', hint=hint)
             else:
                 time.sleep(ROUND_PAUSE)
 
@@ -126,12 +132,17 @@ class Connection:
                 response.close()
                 http.close()
 
+    def _create(self, url: str) -> HTTPConnection:
+        parts = urlsplit(url)
+        if parts.scheme == 'https':
+            return HTTPSConnection(parts.netloc, timeout=SILENCE_MAX, context=create_context(self.endpoint.ca))
+        self._check_owner(url)
+        return HTTPConnection(parts.netloc, timeout=SILENCE_MAX)
+
     def _check_owner(self, url: str) -> None:
         """After the cluster of a home has stopped, another user can take its ports, get the token, and send pickles."""
         home = self.endpoint.home
-        # The nodes on other machines can outlive those of the home.
-        is_remote = url in self._learned and select_addresses([], [url])
-        if home is not None and not is_remote and url not in list_home_urls(home):
+        if home is not None and url not in list_home_urls(home):
             raise ConnectionRefusedError(f'the cluster in {home} has stopped')
 
     def _begin(
@@ -145,19 +156,17 @@ class Connection:
             try:
                 http, is_reused = self._idle[url].pop(), True
             except LookupError:
-                self._check_owner(url)
-                kind = HTTPSConnection if parts.scheme == 'https' else HTTPConnection
-                http, is_reused = kind(parts.netloc, timeout=SILENCE_MAX), False
+                http, is_reused = self._create(url), False
                 self._all.add(http)
             try:
                 # A node that refuses a large body responds and closes before it has read all of it.
-                with suppress(BrokenPipeError):
+                with suppress(BrokenPipeError, ssl.SSLEOFError):
                     http.request(method, parts.path + path, iter(body), headers)
                 return http, http.sock, http.getresponse()
             except BaseException as error:
                 http.close()
                 # Nodes close connections that were idle for a while.
-                if not (is_reused and isinstance(error, ConnectionError)):
+                if not (is_reused and isinstance(error, (ConnectionError, ssl.SSLEOFError))):
                     raise
 
 

@@ -106,7 +106,8 @@ class Session:
             )
         with suppress(OSError):
             if sock := self._socket:
-                sock.shutdown(socket.SHUT_RDWR)
+                # The method of a TLS socket would also remove the state that the reading thread uses.
+                socket.socket.shutdown(sock, socket.SHUT_RDWR)
 
     def join(self) -> None:
         """Waits until a closed session has delivered its last outcome."""

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { Cancel } from '@das/kernel';
-import { findSupervisor, getTokenFile, readHomeRecord, readState, waitUntil } from '@das/supervisor';
+import { findSupervisor, findUsedLogin, getTokenFile, readHomeRecord, readState, waitUntil } from '@das/supervisor';
 import { type GlobalOptions, type Homes, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError } from '../../errors.js';
@@ -30,7 +30,7 @@ const reading = [
 ];
 
 /**
- * Runs a command. If the command needs a client and no cluster runs in the home, starts one in the background first. That cluster stops
+ * Runs a command. If the command needs a client and there is neither a cluster in the home nor a login, starts one in the background first. That cluster stops
  * when it is idle, but not while the command runs.
  */
 export async function runWithCluster<Options extends GlobalOptions>(
@@ -43,6 +43,7 @@ export async function runWithCluster<Options extends GlobalOptions>(
   if (isRemote || io.program === undefined || ![...submitting, ...reading].includes(command)) return action(context);
   let stopReports: Cancel | undefined;
   const createClient: Context['createClient'] = async () => {
+    if ((await findUsedLogin(options, io)) !== undefined) return context.createClient();
     const homes = resolveHomes(options, io);
     await postponeIdleStop(homes.up, clock);
     stopReports ??= clock.callEvery(idleCheckMs, () => void postponeIdleStop(homes.up, clock));

@@ -11,7 +11,7 @@ import {
 } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { findLocalAddress } from '../../client/local-address.js';
-import { resolveHomes, resolveToken } from '../../client/endpoint.js';
+import { resolveHomes, readHomeCa, resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger, createValueError } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
@@ -202,7 +202,8 @@ async function serve(
 
 async function stopWhenIdle({ clock }: Context, cluster: Cluster, abort: AbortController): Promise<void> {
   const { home, token } = cluster;
-  const count = () => countJobs(new CliClient({ urls: cluster.urls, token }, clock));
+  const count = async () =>
+    countJobs(new CliClient({ urls: cluster.urls, token, ca: await readHomeCa(cluster.home) }, clock));
   const endWatch = await watchIdleCluster({ home, clock, count, onIdle: () => abort.abort() });
   if (abort.signal.aborted) endWatch();
   else abort.signal.addEventListener('abort', endWatch);

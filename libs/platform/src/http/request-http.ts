@@ -1,15 +1,26 @@
-import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
+import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { PassThrough, type Readable, pipeline } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { getCaMark } from './ca-mark.js';
 
 /** Maximum time for which a server may send nothing (ms). `fetch` has the same limit. */
 const silenceMsMax = 300_000;
 
-interface HttpOptions {
+/** How a client knows that it talks to the right server. */
+export interface Trust {
+  /** The only CA that is trusted for `https:` (PEM). Default: the certificates of Node.js. */
+  readonly ca?: string | undefined;
+  /** Accepts any certificate. The request must contain no secret. */
+  readonly isUnverified?: boolean;
+  /** Opens the connections for `http:`. */
+  readonly plainAgent?: Agent | undefined;
+}
+
+interface HttpOptions extends Trust {
   /** @default 'GET' */
   readonly method?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string | undefined;
+  readonly body?: string | Uint8Array | FormData | Blob | undefined;
   /** Aborts the request and the reading of the response body. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -25,12 +36,16 @@ interface HttpResponse {
   text(): Promise<string>;
 }
 
-/** Starts a request with the global agent, which keeps connections alive. Loads TLS only for `https:`. */
-export function startHttpRequest(address: string, options: RequestOptions): ClientRequest {
+/** Starts a request, and keeps its connection alive for the next one. Loads TLS only for `https:`. */
+export function startHttpRequest(address: string, options: RequestOptions, trust: Trust = {}): ClientRequest {
   const url = new URL(address);
-  const { request } =
-    url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
-  return request(url, options);
+  const { ca, isUnverified, plainAgent } = trust;
+  if (url.protocol !== 'https:')
+    return process.getBuiltinModule('node:http').request(url, { ...options, agent: plainAgent });
+  const verification = ca === undefined ? {} : { ca, ALPNProtocols: [getCaMark(ca), 'http/1.1'] };
+  // The agent has separate connections and sessions for each CA, and for unverified requests.
+  const tls = { ...verification, rejectUnauthorized: isUnverified !== true };
+  return process.getBuiltinModule('node:https').request(url, { ...options, ...tls });
 }
 
 /**
@@ -39,7 +54,7 @@ export function startHttpRequest(address: string, options: RequestOptions): Clie
  * @throws the reason of `signal`; the system's error if the connection fails.
  */
 export async function requestHttp(url: string, options: HttpOptions = {}): Promise<HttpResponse> {
-  const response = await send(url, options).catch((thrown: unknown) => {
+  const response = await send(url, await encodeBody(options)).catch((thrown: unknown) => {
     options.signal?.throwIfAborted();
     throw thrown;
   });
@@ -50,17 +65,26 @@ export async function requestHttp(url: string, options: HttpOptions = {}): Promi
   return { url, ok: status >= 200 && status < 300, status, headers: { get }, body, text: () => text(body) };
 }
 
-function send(url: string, options: HttpOptions): Promise<IncomingMessage> {
+type EncodedOptions = HttpOptions & { readonly body?: string | Uint8Array | undefined };
+
+/** Only a form or a blob loads the code of `fetch`. */
+async function encodeBody({ body, ...options }: HttpOptions): Promise<EncodedOptions> {
+  if (typeof body !== 'object' || ArrayBuffer.isView(body)) return { ...options, body };
+  const encoded = new Response(body);
+  const headers = { ...Object.fromEntries(encoded.headers), ...options.headers };
+  return { ...options, headers, body: new Uint8Array(await encoded.arrayBuffer()) };
+}
+
+function send(url: string, options: EncodedOptions): Promise<IncomingMessage> {
   const { method, headers, body, signal } = options;
   return new Promise((resolve, reject) => {
     let response: IncomingMessage | undefined;
     const length = body === undefined ? {} : { 'content-length': Buffer.byteLength(body) };
-    const request = startHttpRequest(url, {
-      method,
-      headers: { ...length, ...headers },
-      signal,
-      timeout: silenceMsMax,
-    });
+    const request = startHttpRequest(
+      url,
+      { method, headers: { ...length, ...headers }, signal, timeout: silenceMsMax },
+      options,
+    );
     request.on('response', (arrived) => resolve((response = arrived)));
     request.on('timeout', () => {
       // If data is waiting, the reader is slow, and not the server.
