@@ -7,6 +7,7 @@ import type { PostgresResultStore } from './operations/postgres-result-store.js'
 import { ChangeNotifier } from './api/change-notifier.js';
 import { RetentionTimer } from './api/retention-timer.js';
 import { RESULT_STORE } from './api/tokens.js';
+import { WorkerGuard } from './api/worker-guard.js';
 import { StoreController } from './api/store.controller.js';
 
 /** Reports whether the database replies. */
@@ -30,6 +31,7 @@ const createReadiness =
     { provide: READINESS, useFactory: createReadiness, inject: [RESULT_STORE] },
     ChangeNotifier,
     RetentionTimer,
+    WorkerGuard,
   ],
 })
 export class ResultsStoreModule implements OnModuleInit, OnApplicationShutdown {

@@ -143,7 +143,7 @@ describe('the results-store as a service', () => {
       ended: [],
     });
     expect(saved.body).toEqual({ outcome: 'saved', term, stale: [] });
-    const [request, raw] = shape.commitRequest(job, part);
+    const [request, raw] = shape.commitRequest(job, part, { node: parseNodeId('node-9') });
     expect((await bus.request(commitPart, request, { raw })).body.outcome).toBe('committed');
     const { body, raw: output } = await bus.request(readOutput, { job, kind: 'map', bucket: 0, skipFailed: false });
     expect([body.rows.length, decodeText(output)]).toEqual([1, createLines(0, 10)]);
@@ -230,7 +230,10 @@ describe('the results-store as a service', () => {
     expect(operations.length).toBeGreaterThan(20);
     for (const { name, subject } of operations) {
       // The request may succeed or be rejected. Only a subject without a handler returns SERVICE_UNAVAILABLE.
-      const request = connection.request({ subject, envelope: {}, payload: encodeText('{}') }, { timeoutMs: 5_000 });
+      const request = connection.request(
+        { subject: `${subject}.me`, envelope: {}, payload: encodeText('{}') },
+        { timeoutMs: 5_000 },
+      );
       await expect(request.then(() => name)).resolves.toBe(name);
     }
   });

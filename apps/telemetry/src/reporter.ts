@@ -15,7 +15,7 @@ const settleMs = 3_000;
 /**
  * Selects the node that sends alerts for the whole cluster. This is the first node: the one whose name comes first in the
  * alphabet among all nodes with a running telemetry service. The node that sends traces is selected in the same way, but only among the
- * nodes that export traces.
+ * nodes that export traces. Workers do not take part, because they receive only their own heartbeats.
  */
 @Injectable()
 export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdown {
@@ -37,6 +37,7 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
   }
 
   onApplicationBootstrap(): void {
+    if (this.bus.role === 'worker') return;
     this.#stop = this.clock.callEvery(announceMs, () => this.#announce());
   }
 
@@ -44,7 +45,8 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     this.#stop();
     this.#reporters.remove(this.node);
     this.#tracers.remove(this.node);
-    if (this.bus.connected) this.bus.publish(reporterPresence, { node: this.node, stops: true, exportsTraces: false });
+    if (this.bus.connected && this.bus.role !== 'worker')
+      this.bus.publish(reporterPresence, { node: this.node, stops: true, exportsTraces: false });
   }
 
   record({ node, stops, exportsTraces }: BodyOf<typeof reporterPresence>): void {

@@ -36,13 +36,13 @@ export class PrimesController {
     return { id };
   }
 
-  /** Submits the same job over NATS. This needs no code of DAS Node. */
+  /** Submits the same job over NATS. This needs no code of DAS Node. The subject ends in the name of the sender. */
   @Post('nats')
   async submitOverNats(@Query('blocks', ParseIntPipe) blocks: number): Promise<{ id: string }> {
     const code = { filename: 'primes.js', text: `export const map = ${countPrimes.toString()}` };
     const submission = { name: 'primes', code, input: { items: listBlocks(blocks) }, params };
     const { id } = await firstValueFrom(
-      this.nats.send<JobView>('das.v1.jobs.submit', submission).pipe(timeout(30_000)),
+      this.nats.send<JobView>('das.v1.jobs.submit.primes', submission).pipe(timeout(30_000)),
     );
     return { id };
   }

@@ -7,6 +7,7 @@ import { ChangeNotifier } from './change-notifier.js';
 import type { StoreSettings } from '../config.js';
 import { RetentionTimer } from './retention-timer.js';
 import { StoreController } from './store.controller.js';
+import { WorkerGuard } from './worker-guard.js';
 
 const job = parseJobId('job-1');
 
@@ -19,7 +20,8 @@ function recordAnnouncements(store = {} as ResultStore) {
   const bus = { publish } as unknown as ServiceBus;
   const clock = new FakeClock();
   const announcer = new ChangeNotifier(bus, clock, store);
-  return { published, clock, announcer, controller: new StoreController(store, announcer) as Handlers };
+  const guard = new WorkerGuard(bus, clock, {} as never, {} as never);
+  return { published, clock, announcer, controller: new StoreController(store, announcer, guard) as Handlers };
 }
 
 describe('the change notifier', () => {
@@ -76,7 +78,14 @@ describe('the notification of a new job', () => {
 
 describe('the end of a job after its last commit', () => {
   it.each([
-    ['with its result', { ended: true, whole: true }, [{ job, state: 'succeeded', result: '1\n' }]],
+    [
+      'with its result',
+      { ended: true, whole: true },
+      [
+        { job, result: '1\n' },
+        { job, state: 'succeeded' },
+      ],
+    ],
     ['without its result if the result has more rows', { ended: true }, [{ job, state: 'succeeded' }]],
     ['only if the job has ended', {}, []],
   ])('is announced %s', async (_, reply, expected) => {

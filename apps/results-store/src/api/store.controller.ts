@@ -10,6 +10,7 @@ import {
 import { Controller, Inject, type Type } from '@nestjs/common';
 import { ChangeNotifier } from './change-notifier.js';
 import { RESULT_STORE } from './tokens.js';
+import { WorkerGuard } from './worker-guard.js';
 
 /** Creates a controller that passes the requests of these operations to the store, and then announces their changes. */
 function createStoreController(names: readonly StoreOperationName[]): Type {
@@ -18,16 +19,23 @@ function createStoreController(names: readonly StoreOperationName[]): Type {
     constructor(
       @Inject(RESULT_STORE) readonly store: ResultStore,
       readonly notifier: ChangeNotifier,
+      readonly guard: WorkerGuard,
     ) {}
   }
   for (const name of names) {
-    const handle = async function (this: StoreController, request: never, { raw }: CallContext): Promise<unknown> {
-      const reply = await this.store[name](request, raw);
+    const operation = storeOperations[name].operation as Operation<never, unknown>;
+    const handle = async function (
+      this: StoreController,
+      request: never,
+      { raw, from }: CallContext,
+    ): Promise<unknown> {
+      const reply = await this.guard.run<never, unknown>(operation, request, from, () =>
+        this.store[name](request, raw),
+      );
       await this.notifier.announce(listAnnouncements(name, request, reply), raw);
       return reply;
     };
     Object.defineProperty(StoreController.prototype, name, { value: handle });
-    const operation = storeOperations[name].operation as Operation<never, unknown>;
     HandlesRequest(operation)(StoreController.prototype, name, { value: handle });
   }
   return StoreController;

@@ -112,7 +112,7 @@ async function checkCommit(
     };
   } catch (thrown) {
     const refusal = toStoreFault(thrown);
-    if (refusal instanceof Fault && refusal.code === 'REQUEST_INVALID') return refusal;
+    if (refusal instanceof Fault && ['REQUEST_INVALID', 'NOT_YOUR_ATTEMPT'].includes(refusal.code)) return refusal;
     throw thrown;
   }
 }

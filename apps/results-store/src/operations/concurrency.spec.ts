@@ -54,7 +54,7 @@ describe('the locks of the store', () => {
     const [part] = await s.assign(job, [0, 10]);
     await s.save(job, { attempts: [[part!, 2]] });
     await rival.query(`delete from open_parts`);
-    await rival.query(`insert into parts select from_item, to_item, job_no, 1, 1, 1, 0, 0, false, '[[1,"n",1,1,1,"twin"],[2,"n",1,1,1]]', ''
+    await rival.query(`insert into parts select from_item, to_item, job_no, 1, 1, 1, 0, 0, false, '[[1,"node-1",1,1,1,"twin"],[2,"node-1",1,1,1]]', ''
       from (select 0::bigint as from_item, 10::bigint as to_item, no as job_no from jobs) as j`);
     expect((await behindRival(s.commit(job, part!))).outcome).toBe('staleAttempt');
     expect(await s.readOutput(job)).toBe('');

@@ -24,6 +24,7 @@ import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
 import { changeJob } from './pace/change-job.js';
 import { reserveStarts } from './pace/reserve-starts.js';
+import { type StoredClaim, type Verdict, checkClaim } from './reads/claims.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
 import { abandonJob, deleteExpired, deleteJob } from './retention.js';
@@ -108,6 +109,11 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
     if (this.storage !== undefined) await objects.deleteObjects(this.db, this.storage, stop);
     await deleteOldEvents(this.db, stop);
     return deleted;
+  }
+
+  /** Returns whether the claim of a worker is true. */
+  checkClaim(node: string, claim: StoredClaim): Promise<Verdict> {
+    return checkClaim(this.db, node, claim);
   }
 
   /** @throws Fault STORE_UNAVAILABLE if the database is unavailable. */

@@ -53,7 +53,8 @@ export class AlertExchange {
 
   /** Publishes the changes, and stores them in the background. If the bus or the store is unavailable, a later call does that. */
   flush(): void {
-    if (!this.bus.connected) return;
+    // A worker may not publish or store alerts.
+    if (!this.bus.connected || this.bus.role === 'worker') return;
     for (const event of this.#unpublished.values()) this.bus.publish(alertChanged, event);
     this.#unpublished.clear();
     const end = (): undefined => (this.#syncing = undefined);

@@ -106,7 +106,7 @@ function createRequest(part: StoredPart, attempt: number, fates: readonly Fate[]
   const of = (fate: Fate) => runs.filter((run) => run.fate === fate).map(({ from, to }) => ({ from, to }));
   return {
     attempt: { job, generation: 1, part: part.part, attempt },
-    node: nodes[0]!,
+    node: part.attempts.find((one) => one.attempt === attempt)?.node ?? nodes[0]!,
     rows: of('done').map(({ from, to }) => ({ kind: 'map', bucket: 0, from, to, seq: 0, bytes: 1 })),
     done: of('done'),
     failures: [

@@ -1,6 +1,7 @@
 import {
   type CommitRequest,
   type Failure,
+  Fault,
   type ItemFailure,
   type Range,
   formatPartId,
@@ -68,11 +69,12 @@ export type CommitDecision =
 /**
  * Decides whether the commit of an attempt is accepted. This requires that its job has not ended, and that {@link mayCommit} holds.
  * It does not matter which term assigned the attempt.
- * @throws InvalidRequestError if the request does not partition the range of the part.
+ * @throws InvalidRequestError if the request does not partition the range of the part; Fault NOT_YOUR_ATTEMPT.
  */
 export function decideCommit({ job, part, request, now }: CommitInput): CommitDecision {
   const { generation, attempt: number } = request.attempt;
   const attempt = generation === job.generation ? part?.attempts.find((a) => a.attempt === number) : undefined;
+  if (attempt !== undefined && attempt.node !== request.node) throw createForeignAttemptFault(request);
   if (part && attempt?.state === 'committed') return decideRepeat(job, part, request);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   if (!part || !attempt || !mayCommit(part, number)) return { outcome: 'staleAttempt' };
@@ -88,6 +90,11 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   const kept = withAttempts(createPart(part.kind, request.kept.from, request.kept.to, part.tries), [successor]);
   return { ...committed, children: [kept, ...committed.children] };
 }
+
+const createForeignAttemptFault = ({ node, attempt: { job, part, attempt } }: CommitRequest): Fault =>
+  new Fault('NOT_YOUR_ATTEMPT', `attempt ${attempt} of ${part} of job ${job} was not assigned to ${node}`, {
+    hint: 'if the node has kept its name, its credential may be stolen; remove it with `das node remove`',
+  });
 
 /**
  * Returns whether a commit must not end the other live attempt of its part. A failure counts only if no other attempt runs, because that

@@ -148,9 +148,14 @@ function onItemsAdded(state: AssignerState, id: JobId, added: AddedItems, now: n
 function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now: number): void {
   const job = state.jobs.get(finished.attempt.job);
   if (job === undefined || job.record.generation !== finished.attempt.generation) return;
+  const part = job.parts.get(finished.attempt.part);
+  const owner = part?.live.get(finished.attempt.attempt)?.node;
+  if (owner !== undefined && owner !== finished.node) return;
   if (finished.outcome === 'abandoned' || finished.outcome === 'staleAttempt')
     return onAttemptAborted(state, job, finished, now);
-  if (finished.outcome === 'jobEnded') {
+  // A node can claim any attempt. If the leader does not know its owner, only the store can tell whether an open part or the job has ended.
+  const isUnproven = owner === undefined && (part !== undefined || finished.ended === true);
+  if (finished.outcome === 'jobEnded' || isUnproven) {
     startReload(state, finished.attempt.job);
     return;
   }
@@ -160,7 +165,6 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   if (finished.ended === true) return removeJob(state, finished.attempt.job, now, false);
   const children = finished.children.map((child) => withRetryDelay(job.record.spec.options, child));
   job.reload?.set(finished.attempt.part, [...(job.reload.get(finished.attempt.part) ?? []), ...children]);
-  const part = job.parts.get(finished.attempt.part);
   if (part === undefined) return;
   stopLosers(state, part, finished.attempt.attempt);
   removePart(state, job, part);

@@ -103,3 +103,28 @@ describe('a pending queue', () => {
     expect(queue.size).toBe(naive.length);
   });
 });
+
+describe('reports of a node that does not own the attempt', () => {
+  const record = createJobRecord();
+  const attempt = {
+    job: record.spec.job,
+    generation: 1,
+    part: openParts(1, true)[0]!.part,
+    attempt: 1,
+    node: nodes[1]!,
+  };
+
+  it.each([
+    [1, {}, false],
+    [1, { outcome: 'abandoned' as const }, false],
+    [2, {}, true],
+    [2, { ended: true }, true],
+  ])('end no part: attempt %i, %j', (number, report, isReloaded) => {
+    const scenario = Scenario.withNode(1);
+    scenario.load(record, {}, openParts(1, true));
+    scenario.finish({ ...attempt, attempt: number }, report);
+    const job = scenario.state.jobs.get(attempt.job);
+    expect(job?.parts.get(attempt.part)?.live.get(1)?.node).toBe(nodes[0]);
+    expect(job?.reload !== undefined).toBe(isReloaded);
+  });
+});

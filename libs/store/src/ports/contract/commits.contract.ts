@@ -20,6 +20,12 @@ export function commitRules(given: NewScenario): void {
       expect(await s.readOutput(job)).toBe(mapRow(0, 10).text);
     });
 
+    it('refuses the commit of a node for the attempt of another node', async () => {
+      const [job, part] = await s.start();
+      await expect(s.commit(job, part, { node: node2 })).rejects.toMatchObject({ code: 'NOT_YOUR_ATTEMPT' });
+      expect((await s.commit(job, part)).outcome).toBe('committed');
+    });
+
     it('rejects an attempt that was ended, that does not exist, or that belongs to another generation', async () => {
       const [job, part] = await s.start();
       await s.save(job, { ended: [[part, 1]] });

@@ -76,6 +76,8 @@ export class Scenario {
 
   term = 0;
   #writeSeq = 0;
+  /** The node of each saved attempt. A commit names it by default. */
+  readonly #nodes = new Map<string, NodeId>();
   constructor(
     readonly store: ResultStore,
     readonly other: ResultStore,
@@ -138,6 +140,7 @@ export class Scenario {
     store = this.store,
   ) {
     const { parts = [], cut, attempts = [], ended = [] } = acts;
+    for (const [part, attempt] of attempts) this.#nodes.set(`${job} ${part} ${attempt}`, node);
     return store.savePlan({
       leaderRef: this.leaderRef(term),
       parts: parts.map((part) => ({ job, generation, ...parseName(part) })),
@@ -155,7 +158,8 @@ export class Scenario {
     generation = 1,
   ): [RequestOf<typeof commitPart>, Uint8Array] {
     const { from, to, kind } = parseName(part);
-    const { done = [[from, to]], failed = [], unfinished = [], node = node1 } = outcome;
+    const { done = [[from, to]], failed = [], unfinished = [] } = outcome;
+    const node = outcome.node ?? this.#nodes.get(`${job} ${part} ${attempt}`) ?? node1;
     const rows = outcome.rows ?? (kind === 'map' ? done.map(([f, t]) => mapRow(f, t)) : []);
     return [
       {

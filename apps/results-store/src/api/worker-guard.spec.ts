@@ -1,0 +1,95 @@
+import * as contracts from '@das/contracts';
+import type { AttemptRef, NodeRole, Operation } from '@das/contracts';
+import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
+import type { Logger } from '@das/platform';
+import { Scenario } from '@das/store/contract';
+import { FakeClock } from '@das/testing';
+import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
+import { WorkerGuard } from './worker-guard.js';
+
+const database = storeDatabasePerTest();
+const [own, owner, other] = [parseNodeId('store'), parseNodeId('node-1'), parseNodeId('node-11')];
+const clock = new FakeClock();
+const log = { info: () => undefined } as unknown as Logger;
+let store: PostgresResultStore;
+let scenario: Scenario;
+let guard: WorkerGuard;
+let job: JobId;
+let attempt: AttemptRef;
+
+beforeEach(async () => {
+  store = await testStore(database.url);
+  guard = new WorkerGuard({ node: own, role: 'store' }, clock, log, store);
+  scenario = new Scenario(store, store);
+  await scenario.lead();
+  const [started, part] = await scenario.start();
+  [job, attempt] = [started, { job: started, generation: 1, part, attempt: 1 }];
+});
+afterEach(() => store.close());
+
+const isAccepted = (operation: Operation<unknown, unknown>, request: object, sender: string): Promise<boolean> =>
+  guard
+    .run(operation, request, sender, () => Promise.resolve())
+    .then(
+      () => true,
+      (error: unknown) => (expect(error).toMatchObject({ code: 'NOT_YOUR_ATTEMPT' }), false),
+    );
+const register = (role: NodeRole) => store.registerNode({ name: other, role, natsKey: `U${'A'.repeat(55)}` });
+const toEvents = (event: string, of: string = job) => ({ events: [{ event: { event, job: of } }] });
+
+it('accepts requests about an attempt or its job only from the node of the attempt', async () => {
+  const holder = { ...attempt, kind: 'attempt' };
+  const requests = [
+    ...(['readItems', 'listBlocks', 'readOutput', 'reserveStarts', 'getJob'] as const).map(
+      (name) => [name, { job }] as const,
+    ),
+    ...(['appendCommandOutput', 'sealObject', 'findObjects'] as const).map((name) => [name, { job }] as const),
+    ...(['stageOutput', 'restartSplit', 'appendBlock'] as const).map((name) => [name, { job, attempt }] as const),
+    ...(['acquireLock', 'renewLock', 'releaseLock'] as const).map((name) => [name, { holder }] as const),
+    ['findObjects', { heldBy: job }] as const,
+    ['appendEvents', toEvents('note')] as const,
+  ];
+  for (const [name, request] of requests) {
+    const verdicts = [owner, other, 'node-.'].map((sender) => isAccepted(contracts[name], request, sender));
+    expect([name, ...(await Promise.all(verdicts))]).toEqual([name, true, false, false]);
+  }
+  expect(await isAccepted(contracts.stageOutput, { attempt: { ...attempt, attempt: 2 } }, owner)).toBe(false);
+  expect(await isAccepted(contracts.stageOutput, { attempt: { ...attempt, generation: 2 } }, owner)).toBe(false);
+});
+
+it('refuses the features of control nodes to a worker', async () => {
+  const requests = [
+    [contracts.appendBlock, { job }],
+    [contracts.appendBlock, { job: 'j-other', attempt }],
+    [contracts.appendBlock, { job, attempt, isOpen: true }],
+    [contracts.acquireLock, { holder: { kind: 'client' } }],
+    [contracts.appendEvents, toEvents('state')],
+    [contracts.appendEvents, toEvents('note', contracts.clusterEvents)],
+  ] as const;
+  for (const [operation, request] of requests) expect(await isAccepted(operation, request, owner)).toBe(false);
+  await register('control');
+  for (const [operation, request] of requests) expect(await isAccepted(operation, request, other)).toBe(true);
+});
+
+it('takes the role from the table of nodes', async () => {
+  await register('worker');
+  expect(await isAccepted(contracts.readItems, { job }, other)).toBe(false);
+  expect(await isAccepted(contracts.readItems, { job }, own)).toBe(true);
+});
+
+it('lets a worker read for 10 s after its commit, and write its logs later too', async () => {
+  expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(true);
+  await scenario.commit(job, attempt.part);
+  expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(true);
+  clock.advance(10_000);
+  expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(false);
+  expect(await isAccepted(contracts.appendEvents, toEvents('log'), owner)).toBe(true);
+  expect(await isAccepted(contracts.stageOutput, { attempt }, owner)).toBe(true);
+});
+
+it('leaves the reply about a deleted job to the store, and checks a commit without a query', async () => {
+  expect(await isAccepted(contracts.getJob, { job: parseJobId('j-deleted') }, other)).toBe(true);
+  guard = new WorkerGuard({ node: own, role: 'store' }, clock, log, {} as PostgresResultStore);
+  expect(await isAccepted(contracts.commitPart, { attempt, node: other }, other)).toBe(true);
+});

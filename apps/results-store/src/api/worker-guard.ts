@@ -1,0 +1,110 @@
+import { type Claim, Fault, type Operation, hasRole } from '@das/contracts';
+import { type Clock, type NodeId, deleteOldest } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, LOGGER, type Logger } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import type { PostgresResultStore } from '../operations/postgres-result-store.js';
+import type { StoredClaim } from '../operations/reads/claims.js';
+import { RESULT_STORE } from './tokens.js';
+
+/** Time for which the guard remembers a role or a true claim (ms). */
+const rememberedMs = 10_000;
+/** Maximum number of remembered roles, and of remembered claims. */
+const rememberedMax = 10_000;
+
+/**
+ * Checks the claims that an operation declares, if its sender is a worker. A sender that is not in the table of nodes counts as a worker.
+ * A private cluster has no roles, so nothing is checked there.
+ */
+@Injectable()
+export class WorkerGuard {
+  readonly #roles = new Map<string, { readonly isControl: boolean; readonly until: number }>();
+  readonly #trueUntil = new Map<string, number>();
+
+  constructor(
+    @Inject(BUS) private readonly bus: Pick<ServiceBus, 'node' | 'role'>,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly log: Logger,
+    @Inject(RESULT_STORE) private readonly store: Pick<PostgresResultStore, 'findNode' | 'checkClaim'>,
+  ) {}
+
+  /**
+   * Calls `perform` if the sender may send the request. Every refusal is a line in the audit log, also that of a commit by `perform`.
+   * @throws Fault NOT_YOUR_ATTEMPT; the faults of the store.
+   */
+  async run<Request, Reply>(
+    operation: Operation<Request, unknown>,
+    request: Request,
+    sender: string,
+    perform: () => Promise<Reply>,
+  ): Promise<Reply> {
+    try {
+      if (this.bus.role !== undefined && sender !== this.bus.node) await this.#check(operation, request, sender);
+      return await perform();
+    } catch (error) {
+      if (error instanceof Fault && error.code === 'NOT_YOUR_ATTEMPT')
+        this.log.info(
+          { audit: true, node: sender, action: operation.name, object: error.message, outcome: 'refused' },
+          error.message,
+        );
+      throw error;
+    }
+  }
+
+  async #check<Request>(
+    { name, access }: Operation<Request, unknown>,
+    request: Request,
+    sender: string,
+  ): Promise<void> {
+    const claims = access.listClaims(request);
+    const needsControl = claims.some((claim) => claim.needsControl === true);
+    const stored = new Map(claims.flatMap(listStoredClaims).map((claim) => [formatClaim(claim), claim]));
+    if ((!needsControl && stored.size === 0) || (await this.#isControl(sender))) return;
+    if (needsControl) throw createRefusal(`${sender} is a worker, and only control nodes may send this ${name}`);
+    for (const [text, claim] of stored)
+      if (!(await this.#isTrue(sender, text, claim))) throw createRefusal(`${name}: ${sender} does not have ${text}`);
+  }
+
+  /** An unknown sender is not remembered, because a node that starts may register a moment later. */
+  async #isControl(sender: string): Promise<boolean> {
+    const known = this.#roles.get(sender);
+    if (known !== undefined && this.clock.monotonic() < known.until) return known.isControl;
+    const { node } = await this.store.findNode({ name: sender as NodeId });
+    if (node === undefined) return false;
+    const isControl = hasRole(node.role, 'control');
+    remember(this.#roles, sender, { isControl, until: this.clock.monotonic() + rememberedMs });
+    return isControl;
+  }
+
+  async #isTrue(sender: string, text: string, claim: StoredClaim): Promise<boolean> {
+    const [key, now] = [`${sender} ${text}`, this.clock.monotonic()];
+    if (now < (this.#trueUntil.get(key) ?? now)) return true;
+    const verdict = await this.store.checkClaim(sender, claim);
+    if (verdict === 'true') remember(this.#trueUntil, key, now + rememberedMs);
+    return verdict !== 'false';
+  }
+}
+
+function remember<Value>(entries: Map<string, Value>, key: string, value: Value): void {
+  entries.delete(key);
+  deleteOldest(entries.set(key, value), rememberedMax);
+}
+
+const listStoredClaims = ({ attempt, runs, ran }: Claim): StoredClaim[] => [
+  ...(attempt ? [{ attempt }] : []),
+  ...(runs ? [{ runs }] : []),
+  ...(ran ? [{ ran }] : []),
+];
+
+/** The text identifies the claim. */
+function formatClaim(claim: StoredClaim): string {
+  if ('runs' in claim) return `a live attempt of job ${claim.runs}`;
+  if ('ran' in claim) return `any attempt of job ${claim.ran}`;
+  const { job, generation, part, attempt } = claim.attempt;
+  return `attempt ${attempt} of ${part} in generation ${generation} of job ${job}`;
+}
+
+const createRefusal = (message: string): Fault =>
+  new Fault('NOT_YOUR_ATTEMPT', message, {
+    hint: 'this is expected shortly after an attempt has ended; otherwise, remove the node with `das node remove`',
+  });
