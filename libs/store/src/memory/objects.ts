@@ -1,4 +1,4 @@
-import type { StoredObject } from '@das/contracts';
+import { Fault, type StoredObject } from '@das/contracts';
 import { checkPage } from '../ports/request-checks.js';
 import type { JobId } from '@das/kernel';
 import type { MemoryOperation, MemoryContext } from './data.js';
@@ -37,6 +37,8 @@ export const findObjects: MemoryOperation<'findObjects'> = (context, { objects, 
 export const putObjectPage: MemoryOperation<'putObjectPage'> = ({ data }, { key, page, confirmed, sha256 }, raw) => {
   checkPage(raw);
   const copy = data.objects.get(key) ?? { sha256, pages: new Map(), confirmed: 0, isDoubted: false, stored: undefined };
+  if (copy.stored !== undefined)
+    throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
   copy.pages.set(page, new Uint8Array(raw));
   copy.confirmed = Math.max(copy.confirmed, confirmed);
   data.objects.set(key, copy);

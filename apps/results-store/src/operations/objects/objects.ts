@@ -115,9 +115,15 @@ async function putHeldPage(
       sql`update objects set pages = greatest(pages, ${confirmed}), touched_at = ${nowMs} where key = ${key} and not sealed returning 1`,
     );
     if (open.length === 0) throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
-  }
+  } else await checkNotSealed(db, key);
   await storage.put(key, page, raw);
   return {};
+}
+
+/** Each reader of an object knows its key, also a worker. It must not be able to change the object. */
+async function checkNotSealed(db: Database, key: string): Promise<void> {
+  const sealed = await db.query(sql`select 1 from objects where key = ${key} and sealed`);
+  if (sealed.length > 0) throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
 }
 
 export async function sealObject(
@@ -137,7 +143,9 @@ export async function sealObject(
     );
     const good = copies.find(({ doubted }) => !doubted);
     if (good !== undefined) {
-      if (good.key !== key) await discard(query, [key]);
+      // The key of a stored object is no upload, so the caller cannot delete that object.
+      const stored = await query(sql`select 1 from objects where key = ${key} and sealed`);
+      if (stored.length === 0) await discard(query, [key]);
       return 'sealed';
     }
     const sealed = await query(

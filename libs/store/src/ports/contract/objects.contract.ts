@@ -35,6 +35,19 @@ export function objectRules(given: NewScenario): void {
       expect((await store.findObjects({ objects: [name] })).objects).toEqual([{ ...head, key: 'o-1' }]);
     });
 
+    it('cannot be changed or deleted with the key that their readers know', async () => {
+      const { store } = await given();
+      const second = { ...head, sha256: sha256('another'), key: 'o-2' };
+      for (const object of [{ ...head, key: 'o-1' }, second]) {
+        await store.putObjectPage({ key: object.key, page: 0, confirmed: 0 }, encodeText('a'));
+        await store.sealObject(object);
+      }
+      for (const page of [0, 1])
+        await expect(store.putObjectPage({ key: 'o-2', page, confirmed: 0 }, encodeText('b'))).rejects.toThrow('ended');
+      await store.sealObject({ ...head, key: 'o-2' });
+      expect((await store.findObjects({ objects: [second.sha256] })).objects).toEqual([second]);
+    });
+
     it('are replaced by a repeated upload if they are damaged, and can still be read until then', async () => {
       const { store } = await given();
       const upload = async (key: string) => {
