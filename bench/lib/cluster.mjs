@@ -5,8 +5,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { Agent } from 'undici';
 import { NodeClient } from '../../libs/client/dist/index.js';
 import { api } from '../../libs/contracts/dist/index.js';
+import { readHomeCa } from '../../libs/supervisor/dist/index.js';
 import { startClusterOnTestBus } from '../../libs/testing/dist/test-bus.js';
 
 /**
@@ -39,7 +41,7 @@ export async function withCluster({ nodes, slots, program, nodeEnv, env = {} }, 
       ...(nodeEnv === undefined ? {} : { nodeEnv }),
     });
     try {
-      return await Promise.race([use(createClient(cluster), cluster), rejectOnAbort(signal)]);
+      return await Promise.race([use(createClient(cluster, await readHomeCa(home)), cluster), rejectOnAbort(signal)]);
     } finally {
       await cluster.stop();
     }
@@ -75,9 +77,12 @@ export async function rejectOnAbort(signal) {
 /**
  * Returns a client that sends REST requests to the first node.
  * @param {Cluster} cluster
+ * @param {string | undefined} ca
  */
-function createClient(cluster) {
-  const client = new NodeClient(cluster.urls[0], { authorization: `Bearer ${cluster.token}` });
+function createClient(cluster, ca) {
+  const trust = /** @type {object} */ ({ dispatcher: new Agent({ connect: { ca } }) });
+  const headers = { authorization: `Bearer ${cluster.token}` };
+  const client = new NodeClient(cluster.urls[0], headers, (url, init) => fetch(url, { ...init, ...trust }));
   return Object.assign(client, {
     /** Runs a job. Returns its result and the wall time from the submission to the last byte of the result (ms). */
     async measureJob(submission) {
