@@ -1,0 +1,87 @@
+// Servers that are not nodes of the cluster must get no token from any client.
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { type RequestListener, type Server, createServer as createPlainServer } from 'node:http';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { computePin } from '@das/platform/basics';
+import { identify, identifyMachine } from '@das/supervisor';
+import { writeFiles } from '../harness.js';
+import { createCertificate, expectClients } from './three-clients.js';
+
+const token = 'das_aaaaaaaaaa_secret';
+let folder: string;
+let ca: string;
+let foreignCa: string;
+let server: Server;
+let tokens: Set<string>;
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'das-e2e-'));
+  ca = (await createCertificate(folder, 'ca')).cert;
+  foreignCa = (await createCertificate(folder, 'foreign')).cert;
+});
+afterEach(() => void server.close());
+afterAll(() => rm(folder, { recursive: true, force: true }));
+
+/** Starts a server that records tokens. It has TLS with `certificate`. Returns its address. */
+async function serve(certificate?: Parameters<typeof createCertificate>[2], shownCa = ca): Promise<string> {
+  tokens = new Set();
+  const respond: RequestListener = ({ url, headers }, response) => {
+    if (headers.authorization !== undefined) tokens.add(headers.authorization);
+    response.end(url === '/v1/ca' ? shownCa : '{"nodes":[]}');
+  };
+  server = certificate
+    ? createServer(await createCertificate(folder, 'node', certificate), respond)
+    : createPlainServer(respond);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return `${certificate ? 'https' : 'http'}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const pinned = (url: string) => ({ DAS_URL: url, DAS_TOKEN: `${token}.${computePin(ca)}` });
+
+it('a server with a certificate of the pinned CA gets the token, without the pin', async () => {
+  await expectClients(folder, pinned(await serve({ ca: 'ca' })));
+  expect([...tokens]).toEqual([`Bearer ${token}`]);
+});
+
+it.each([
+  ['an expired', { ca: 'ca', days: -1 }, /has expired.*das doctor/s],
+  ['a foreign', { ca: 'foreign' }, /is not from a CA that this client trusts.*das login/s],
+  ['a wrongly named', { ca: 'ca', host: 'DNS:other' }, /is for another name.*--tls-name/s],
+])('%s certificate is refused with its reason', async (_, certificate, error) => {
+  await expectClients(folder, { DAS_URL: await serve(certificate), DAS_TOKEN: token, DAS_CA_FILE: 'ca.crt' }, error);
+  expect([...tokens]).toEqual([]);
+});
+
+it('a server with another CA is refused', async () => {
+  const url = await serve({ ca: 'foreign' }, foreignCa);
+  await expectClients(folder, pinned(url), /is not the one of the token.*das token create/s);
+  expect([...tokens]).toEqual([]);
+});
+
+it('a server cannot append its own CA to the pinned one', async () => {
+  await expectClients(folder, pinned(await serve({ ca: 'foreign' }, ca + foreignCa)), /is not from a CA/);
+  expect([...tokens]).toEqual([]);
+});
+
+it('a token with a pin is not sent without TLS', async () => {
+  await expectClients(folder, pinned(await serve()), /cluster with TLS.*use https:/s);
+  expect([...tokens]).toEqual([]);
+});
+
+it('the port of a killed cluster gets no token', async () => {
+  const [rest, self] = [await serve(), await identify(process.pid)];
+  const writeHome = (nodeProcess: unknown): Promise<void> => {
+    const nodes = [{ name: 'node-1', rest, state: 'ready', process: nodeProcess }];
+    const state = { version: 1, state: 'ready', supervisor: self, tokenFile: '', machine: identifyMachine(), nodes };
+    return writeFiles(folder, { 'home/token': token, 'home/cluster.json': JSON.stringify(state) });
+  };
+  await writeHome({ ...self, started: '1' });
+  await expectClients(folder, { DAS_HOME: 'home', PATH: '' }, /no cluster|does not respond/);
+  expect([...tokens]).toEqual([]);
+  await writeHome(self);
+  await expectClients(folder, { DAS_HOME: 'home' });
+});

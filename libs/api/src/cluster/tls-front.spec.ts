@@ -1,0 +1,65 @@
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { type Server, createServer } from 'node:http';
+import { type AddressInfo, connect } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import { requestHttp } from '@das/platform/basics';
+import { FakeClock } from '@das/testing';
+import { TlsFront } from './tls-front.js';
+
+/** Creates a certificate that is its own CA. */
+function createIdentity(name: string, key = 'ec -pkeyopt ec_paramgen_curve:P-256') {
+  const words = `req -x509 -newkey ${key} -noenc -subj /CN=${name} -addext subjectAltName=IP:127.0.0.1 -keyout -`;
+  const text = execFileSync('openssl', words.split(' '), { encoding: 'utf8', stdio: 'pipe' });
+  const at = text.indexOf('-----BEGIN CERTIFICATE');
+  return { key: text.slice(0, at), cert: text.slice(at) };
+}
+
+describe('a TlsFront', () => {
+  const [first, second, own] = [createIdentity('first'), createIdentity('second'), createIdentity('own', 'rsa:2048')];
+  let server: Server;
+  let front: TlsFront;
+  let clock: FakeClock;
+  let port: number;
+  beforeEach(async () => {
+    server = createServer((request, response) => request.pipe(response));
+    front = new TlsFront(server, (clock = new FakeClock()), own);
+    front.renew(first, first.cert);
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    port = (server.address() as AddressInfo).port;
+  });
+  afterEach(async () => {
+    front.closeConnections();
+    await once(server.close(), 'close');
+  });
+  const echo = async (ca: string, body = 'a') =>
+    (await requestHttp(`https://127.0.0.1:${port}`, { method: 'POST', body, ca })).text();
+
+  it("presents the cluster's certificate to clients of its CA, and the user's certificate to others", async () => {
+    const body = 'x'.repeat(300_000);
+    expect((await echo(first.cert, body)).length).toBe(body.length);
+    expect(await echo(own.cert)).toBe('a');
+    const browser = connectTls({ port, host: '127.0.0.1', ca: own.cert });
+    await once(browser, 'secureConnect');
+    browser.destroy();
+  });
+
+  it('uses a renewed certificate for new connections, and keeps the open ones', async () => {
+    await echo(first.cert);
+    await expect(echo(second.cert)).rejects.toMatchObject({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
+    front.renew(second, second.cert);
+    expect([await echo(second.cert), await echo(first.cert)]).toEqual(['a', 'a']);
+  });
+
+  it('tells a client without TLS what to change', async () => {
+    const response = await requestHttp(`http://127.0.0.1:${port}/v1/jobs`);
+    expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('by https://')]);
+  });
+
+  it('closes a connection that sends nothing', async () => {
+    const silent = connect(port, '127.0.0.1');
+    await once(server, 'connection');
+    clock.advance(10_000);
+    await once(silent, 'close');
+  });
+});

@@ -1,0 +1,76 @@
+import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
+import { type Server as TlsServer, createServer } from 'node:tls';
+import type { Clock } from '@das/kernel';
+import { getCaMark } from '@das/platform/basics';
+
+/** A certificate with its private key (PEM). */
+export interface TlsIdentity {
+  readonly cert: string | Buffer;
+  readonly key: string | Buffer;
+}
+
+/** A connection that has not completed its handshake in this time is closed (ms). */
+const handshakeMs = 10_000;
+/** A record of TLS begins with its type, two bytes for the version, and two for the length. */
+const [handshakeType, lengthOffset, headerBytes] = [22, 3, 5];
+
+const plainText = 'This port uses TLS. Replace http:// by https:// in the address.\n';
+const plainReply = `HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: ${plainText.length}\r\nConnection: close\r\n\r\n${plainText}`;
+
+/**
+ * Puts TLS in front of an HTTP server. Unlike `https.Server`, it reads the first record itself. So it can explain the mistake to a client
+ * without TLS, and choose between two certificates for the same name.
+ */
+export class TlsFront {
+  readonly #sockets = new Set<Socket>();
+  readonly #ofCluster: TlsServer;
+  readonly #ofUser: TlsServer | undefined;
+  #mark = '';
+
+  /** With `own`, only clients that ask for the cluster's CA get its certificate. Call {@link renew} before the server listens. */
+  constructor(
+    server: Server,
+    private readonly clock: Pick<Clock, 'callAfter'>,
+    own: TlsIdentity | undefined,
+  ) {
+    const listeners = server.listeners('connection') as ((socket: Socket) => void)[];
+    const create = (identity?: TlsIdentity): TlsServer =>
+      createServer({ ...identity, handshakeTimeout: handshakeMs }, (socket) => {
+        for (const listener of listeners) listener.call(server, socket);
+      }).on('tlsClientError', (_error, socket) => socket.destroy());
+    this.#ofCluster = create();
+    this.#ofUser = own && create(own);
+    server.removeAllListeners('connection').on('connection', (socket: Socket) => this.#accept(socket));
+  }
+
+  /** Uses this certificate of the CA `ca` for new connections. Open connections continue. */
+  renew(identity: TlsIdentity, ca: string): void {
+    this.#ofCluster.setSecureContext(identity);
+    this.#mark = getCaMark(ca);
+  }
+
+  /** Closes all connections, also those that the HTTP server does not know yet. */
+  closeConnections(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #accept(socket: Socket): void {
+    const close = (): void => void socket.destroy();
+    const cancel = this.clock.callAfter(handshakeMs, close);
+    this.#sockets.add(socket);
+    socket.on('error', close).once('end', close);
+    socket.once('close', () => (cancel(), this.#sockets.delete(socket)));
+    let hello = Buffer.alloc(0);
+    const read = (chunk: Buffer): void => {
+      hello = Buffer.concat([hello, chunk]);
+      if (hello[0] !== handshakeType) return void socket.off('data', read).end(plainReply);
+      if (hello.length < headerBytes || hello.length < headerBytes + hello.readUInt16BE(lengthOffset)) return;
+      cancel();
+      socket.off('data', read).off('end', close).pause().unshift(hello);
+      const chosen = hello.includes(this.#mark) ? undefined : this.#ofUser;
+      (chosen ?? this.#ofCluster).emit('connection', socket);
+    };
+    socket.on('data', read);
+  }
+}
