@@ -108,7 +108,6 @@ export const splitterHeartbeat = defineNodeAnnouncement(
   'election',
   'splitter-heartbeat',
   z.object({ epoch: z.string().max(64) }),
-  { local: true },
 );
 /** Returns the leader and its term, as the addressed node knows them. */
 export const getLeader = defineNodeOperation(

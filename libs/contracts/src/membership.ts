@@ -81,7 +81,7 @@ export const nodeAttributes = defineNodeAnnouncement(
     restUrl: restUrl.optional(),
     slots: z.int().min(1).optional(),
   }),
-  { from: 'worker', to: 'worker', local: true, unchecked: 'it stays on its node' },
+  { from: 'worker', to: 'worker', unchecked: 'a worker reaches only its own services' },
 );
 
 const frameSchema = z.object({

@@ -107,14 +107,14 @@ export const formatInbox = (kind: 'node' | 'client', name: string): string => `_
 
 /**
  * Returns the last element of the subject to which the node `self` subscribes: `*` for all senders, or `self`. Returns undefined if its
- * role does not receive the message. A node always receives the announcements that it sends to everyone.
+ * role does not receive the message. A worker also receives its own announcements.
  */
 export function findSenderFilter(
   { kind, access }: Operation<unknown, unknown> | Announcement<unknown>,
   role: NodeRole,
   self: string,
 ): string | undefined {
-  if (hasRole(role, access.to)) return access.local ? self : '*';
+  if (hasRole(role, access.to)) return '*';
   return kind === 'announcement' && access.from === 'worker' ? self : undefined;
 }
 

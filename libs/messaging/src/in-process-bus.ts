@@ -24,8 +24,8 @@ export class LocalHandlers {
   }
 
   /**
-   * Returns the handler for a subject, or for all its senders, if there is exactly one. If there are several, returns undefined, because the NATS server must then
-   * choose one of them.
+   * Returns the handler for a subject, or for all its senders, if there is exactly one. If there are several, returns undefined, because the
+   * NATS server must then choose one of them.
    */
   find(subject: string): LocalHandler | undefined {
     const handlers = this.#handlers.get(subject) ?? this.#handlers.get(subject.replace(/[^.]+$/, '*'));

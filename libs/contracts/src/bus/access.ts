@@ -29,8 +29,6 @@ type ListClaims<Body> = { list(body: Body): Claim | readonly Claim[] }['list'];
 export type Access<Body> = {
   /** Default: `store` for requests in the areas `store` and `objects`, `authority` for requests in that area, otherwise `control`. */
   readonly to?: NodeRole;
-  /** Only the services on the node of the sender receive this announcement. */
-  readonly local?: true;
 } & (
   | { readonly from?: Exclude<NodeRole, 'worker'> | 'client'; readonly claims?: ListClaims<Body> }
   | { readonly from: 'worker'; readonly claims: ListClaims<Body> }
@@ -41,14 +39,13 @@ export type Access<Body> = {
 export interface MessageAccess<Body> {
   readonly from: NodeRole | 'client';
   readonly to: NodeRole;
-  readonly local: boolean;
   listClaims(body: Body): readonly Claim[];
 }
 
 /** Fills in the defaults of a declaration. */
 export function completeAccess<Body>(access: Access<Body>, receiver: NodeRole = 'control'): MessageAccess<Body> {
-  const { from = 'control', to = receiver, local = false, claims } = access;
-  return { from, to, local, listClaims: (body) => [claims?.(body) ?? []].flat() };
+  const { from = 'control', to = receiver, claims } = access;
+  return { from, to, listClaims: (body) => [claims?.(body) ?? []].flat() };
 }
 
 /** Returns whether a role has all rights of the role `needed`. */

@@ -47,10 +47,10 @@ const listSubjects = (message: Message): string[] =>
   );
 
 function listSent(message: Message, role: NodeRole): string[] {
-  const { from, to, local } = message.access;
+  const { from, to } = message.access;
   if (from === 'client' || !hasRole(role, from)) return [];
   // A worker never addresses another worker by its name.
-  const receiver = local || (role === 'worker' && to === 'worker') ? self : '*';
+  const receiver = role === 'worker' && to === 'worker' ? self : '*';
   return listSubjects(message).map((subject) => `${insertNode(subject, receiver)}.${self}`);
 }
 

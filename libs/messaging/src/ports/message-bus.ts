@@ -61,8 +61,7 @@ export interface MessageBus {
    * Sends a request and resolves to its reply.
    * @throws Fault SERVICE_UNAVAILABLE if there is no subscriber; PAYLOAD_TOO_LARGE if the request exceeds the size limit; REQUEST_TIMEOUT
    * if no reply arrives in time; BUS_FORBIDDEN if the server refuses the subject; BUS_UNAVAILABLE if the connection is lost.
-   * After REQUEST_TIMEOUT and BUS_UNAVAILABLE, the receiver may
-   * have processed the request.
+   * After REQUEST_TIMEOUT and BUS_UNAVAILABLE, the receiver may have processed the request.
    */
   request(message: BusMessage, options: { readonly timeoutMs: number }): Promise<BusMessage>;
   /**
