@@ -14,3 +14,14 @@ export const nodeIdentity = {
   python: z.string().max(40).optional().describe('version of the Python for scripts without a virtual environment'),
   drained: z.boolean().optional().describe('an operator has drained the node, so it only runs commands that name it'),
 };
+
+/**
+ * Returns whether nodes of two versions can work together: each release works with the previous one. A release is a major and a minor
+ * number. The first release of a major number follows every release of the major number before it. An invalid version fits no other.
+ */
+export function areVersionsCompatible(one: string, other: string): boolean {
+  const parse = (version: string) => /^(\d+)\.(\d+)\./.exec(version)?.slice(1).map(Number) ?? [];
+  const follows = ([major = NaN, minor = NaN]: number[], [oldMajor = NaN, oldMinor = NaN]: number[]): boolean =>
+    major === oldMajor ? [0, 1].includes(minor - oldMinor) : major === oldMajor + 1 && minor === 0;
+  return follows(parse(one), parse(other)) || follows(parse(other), parse(one));
+}
