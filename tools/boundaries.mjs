@@ -128,7 +128,7 @@ export const folders = {
     ports: [],
     typed: ['core', 'ports'],
     memory: ['core', 'ports'],
-    nats: ['ports'],
+    nats: ['core', 'ports'],
     mqtt: ['ports'],
     nest: ['ports'],
   },

@@ -28,7 +28,8 @@ export class LocalHandlers {
    * NATS server must then choose one of them.
    */
   find(subject: string): LocalHandler | undefined {
-    const handlers = this.#handlers.get(subject) ?? this.#handlers.get(subject.replace(/[^.]+$/, '*'));
+    const handlers =
+      this.#handlers.get(subject) ?? this.#handlers.get(`${subject.slice(0, subject.lastIndexOf('.'))}.*`);
     return handlers?.size === 1 ? [...handlers][0] : undefined;
   }
 }

@@ -76,3 +76,4 @@ export { createEmptyUse } from './core/timeline/slot-use.js';
 export { type JobTimes, type StoredTimeline, createTimeline } from './core/timeline/timeline.js';
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';
 export * from './core/nodes.js';
+export type { ClaimChecker, ClaimVerdict, StoredClaim } from './ports/claims.js';

@@ -2,9 +2,8 @@ import { type Claim, Fault, type Operation, hasRole } from '@das/contracts';
 import { type Clock, type NodeId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, LOGGER, type Logger } from '@das/platform';
+import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store';
 import { Inject, Injectable } from '@nestjs/common';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
-import type { StoredClaim } from '../operations/reads/claims.js';
 import { RESULT_STORE } from './tokens.js';
 
 /** Time for which the guard remembers a role or a true claim (ms). */
@@ -25,7 +24,7 @@ export class WorkerGuard {
     @Inject(BUS) private readonly bus: Pick<ServiceBus, 'node' | 'role'>,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
-    @Inject(RESULT_STORE) private readonly store: Pick<PostgresResultStore, 'findNode' | 'checkClaim'>,
+    @Inject(RESULT_STORE) private readonly store: Pick<ResultStore, 'findNode'> & ClaimChecker,
   ) {}
 
   /**

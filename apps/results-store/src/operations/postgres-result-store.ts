@@ -1,6 +1,6 @@
 import { Fault } from '@das/contracts';
 import type { ObjectStorage } from '@das/objects';
-import { type ResultStore, StoreAdapter } from '@das/store';
+import { type ClaimChecker, type ClaimVerdict, type ResultStore, type StoredClaim, StoreAdapter } from '@das/store';
 import type { JobId } from '@das/kernel';
 import type { Database } from '../database/database.js';
 import { sql } from '../database/sql.js';
@@ -24,7 +24,7 @@ import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
 import { changeJob } from './pace/change-job.js';
 import { reserveStarts } from './pace/reserve-starts.js';
-import { type StoredClaim, type Verdict, checkClaim } from './reads/claims.js';
+import { checkClaim } from './reads/claims.js';
 import { readOutput } from './reads/read-output.js';
 import { readTimeline } from './reads/timeline.js';
 import { abandonJob, deleteExpired, deleteJob } from './retention.js';
@@ -67,7 +67,7 @@ function requireStorage(storage: ObjectStorage | undefined): ObjectStorage {
 /**
  * The store in Postgres. Any number of instances can share one database. They keep no state except a cache of blocks, which never change.
  */
-export class PostgresResultStore extends StoreAdapter<Database> implements ResultStore {
+export class PostgresResultStore extends StoreAdapter<Database> implements ResultStore, ClaimChecker {
   readonly #commits: GroupCommit<CommitTask, CommitReply>;
 
   /**
@@ -111,8 +111,7 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
     return deleted;
   }
 
-  /** Returns whether the claim of a worker is true. */
-  checkClaim(node: string, claim: StoredClaim): Promise<Verdict> {
+  checkClaim(node: string, claim: StoredClaim): Promise<ClaimVerdict> {
     return checkClaim(this.db, node, claim);
   }
 

@@ -1,5 +1,3 @@
-import { formatInbox, parseSender } from '@das/contracts';
-
 /** Returns whether a subject matches a pattern. `*` matches one token. `>` at the end of the pattern matches one or more tokens. */
 export function matchesSubject(pattern: string, subject: string): boolean {
   if (pattern === subject) return true;
@@ -10,14 +8,4 @@ export function matchesSubject(pattern: string, subject: string): boolean {
     if (at >= tokens.length || (token !== '*' && token !== tokens[at])) return false;
   }
   return patternTokens.length === tokens.length;
-}
-
-/**
- * Returns whether a service may send the reply to a request on `subject` to `replyTo`. The sender chooses `replyTo`. Without this rule, it
- * could make the service deliver a message to any subject. If the server does not verify senders, clients may use any inbox.
- */
-export function mayReplyTo(subject: string, replyTo: string, isVerified: boolean): boolean {
-  if (!isVerified) return !replyTo.startsWith('das.v1.');
-  const sender = parseSender(subject);
-  return (['node', 'client'] as const).some((kind) => replyTo.startsWith(`${formatInbox(kind, sender)}.`));
 }

@@ -18,10 +18,11 @@ import {
   createTimeoutFault,
 } from '../bus-faults.js';
 import { ConnectionListeners } from '../connection-listeners.js';
-import { matchesSubject, mayReplyTo } from '../core/subjects.js';
+import { matchesSubject } from '../core/subjects.js';
 import { type HeaderList, encodeHeaders, readHeaders, refuseTooLarge, encodeReplyHeaders } from '../headers.js';
 import { type BusLog, silentLog } from '../log.js';
 import type { BusHandler, BusMessage, MessageBus, Reply, Subscription } from '../ports/message-bus.js';
+import { mayReplyTo } from '../reply-rule.js';
 import { createErrorReply } from '../rpc.js';
 import { RunningHandlers } from '../running-handlers.js';
 

@@ -2,7 +2,7 @@ import { type NodeRole, aboutSender, defineAnnouncement, defineOperation, nodeId
 import { parseNodeId } from '@das/kernel';
 import { FakeClock, flushPromises } from '@das/testing';
 import { z } from 'zod';
-import { mayReplyTo } from '../core/subjects.js';
+import { mayReplyTo } from '../reply-rule.js';
 import { MemoryHub } from '../memory/hub.js';
 import { TypedServiceBus } from './typed-service-bus.js';
 

@@ -1,7 +1,6 @@
 import {
   type CommitRequest,
   type Failure,
-  Fault,
   type ItemFailure,
   type Range,
   formatPartId,
@@ -9,7 +8,7 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { checkCommit } from './commit-check.js';
-import { createRequestError } from './invalid-request.js';
+import { ForeignAttemptError, createRequestError } from './invalid-request.js';
 import {
   type JobFacts,
   type StoredAttempt,
@@ -69,12 +68,12 @@ export type CommitDecision =
 /**
  * Decides whether the commit of an attempt is accepted. This requires that its job has not ended, and that {@link mayCommit} holds.
  * It does not matter which term assigned the attempt.
- * @throws InvalidRequestError if the request does not partition the range of the part; Fault NOT_YOUR_ATTEMPT.
+ * @throws InvalidRequestError if the request does not partition the range of the part; ForeignAttemptError.
  */
 export function decideCommit({ job, part, request, now }: CommitInput): CommitDecision {
   const { generation, attempt: number } = request.attempt;
   const attempt = generation === job.generation ? part?.attempts.find((a) => a.attempt === number) : undefined;
-  if (attempt !== undefined && attempt.node !== request.node) throw createForeignAttemptFault(request);
+  if (attempt !== undefined && attempt.node !== request.node) throw new ForeignAttemptError(request);
   if (part && attempt?.state === 'committed') return decideRepeat(job, part, request);
   if (isJobEnded(job.state)) return { outcome: 'jobEnded' };
   if (!part || !attempt || !mayCommit(part, number)) return { outcome: 'staleAttempt' };
@@ -90,11 +89,6 @@ export function decideCommit({ job, part, request, now }: CommitInput): CommitDe
   const kept = withAttempts(createPart(part.kind, request.kept.from, request.kept.to, part.tries), [successor]);
   return { ...committed, children: [kept, ...committed.children] };
 }
-
-const createForeignAttemptFault = ({ node, attempt: { job, part, attempt } }: CommitRequest): Fault =>
-  new Fault('NOT_YOUR_ATTEMPT', `attempt ${attempt} of ${part} of job ${job} was not assigned to ${node}`, {
-    hint: 'if the node has kept its name, its credential may be stolen; remove it with `das node remove`',
-  });
 
 /**
  * Returns whether a commit must not end the other live attempt of its part. A failure counts only if no other attempt runs, because that

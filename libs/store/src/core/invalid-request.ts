@@ -1,3 +1,4 @@
+import type { CommitRequest } from '@das/contracts';
 import { DasError } from '@das/kernel';
 
 /** Thrown if a request breaks a rule of the store. Nothing has changed, and the same request will fail again. */
@@ -14,3 +15,14 @@ export class InvalidRequestError extends DasError {
 
 export const createRequestError = (field: string, expected: string): InvalidRequestError =>
   new InvalidRequestError(field, expected);
+
+/** Thrown if a node commits the attempt of another node. Nothing has changed. */
+export class ForeignAttemptError extends DasError {
+  readonly code = 'NOT_YOUR_ATTEMPT';
+  readonly retryable = false;
+  constructor({ node, attempt: { job, part, attempt } }: CommitRequest) {
+    super(`attempt ${attempt} of ${part} of job ${job} was not assigned to ${node}`, {
+      hint: 'the credential of this node may be stolen; remove the node with `das node remove`',
+    });
+  }
+}

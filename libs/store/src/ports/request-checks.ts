@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type BlockHead, Fault, type JobSpec, type OutputRow, limits } from '@das/contracts';
-import { InvalidRequestError } from '../core/invalid-request.js';
+import { ForeignAttemptError, InvalidRequestError } from '../core/invalid-request.js';
 import { countLines } from '../core/pages.js';
 
 /** The functions in this file check raw bytes. Each adapter calls them before it stores the bytes. */
@@ -79,5 +79,7 @@ function toRequestFault({ message, field, expected }: InvalidRequestError): Faul
 }
 
 /** Converts an {@link InvalidRequestError} to a fault. Returns all other errors unchanged. */
-export const toStoreFault = (thrown: unknown): unknown =>
-  thrown instanceof InvalidRequestError ? toRequestFault(thrown) : thrown;
+export function toStoreFault(thrown: unknown): unknown {
+  if (thrown instanceof ForeignAttemptError) return new Fault(thrown.code, thrown.message, { hint: thrown.hint });
+  return thrown instanceof InvalidRequestError ? toRequestFault(thrown) : thrown;
+}

@@ -1,19 +1,13 @@
 import { type AttemptRef, nodeIdSchema } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { mayCommit } from '@das/store';
+import { type ClaimVerdict, type StoredClaim, mayCommit } from '@das/store';
 import type { Database } from '../../database/database.js';
 import type { OpenPartEntity } from '../../database/entities.js';
 import { type Sql, sql } from '../../database/sql.js';
 import { openPart, toPartKey } from '../../tables/part-rows.js';
 
-/** A claim of a worker that only the database can confirm. The fields have the meaning of those in `Claim`. */
-export type StoredClaim = { readonly attempt: AttemptRef } | { readonly runs: JobId } | { readonly ran: JobId };
-
-/** `obsolete`: the job or the generation no longer exists. The request cannot read or change anything, and its reply says so. */
-export type Verdict = 'true' | 'false' | 'obsolete';
-
 /** Returns whether a claim of a node is true. */
-export async function checkClaim(db: Database, node: string, claim: StoredClaim): Promise<Verdict> {
+export async function checkClaim(db: Database, node: string, claim: StoredClaim): Promise<ClaimVerdict> {
   // The name becomes part of a regular expression.
   if (!nodeIdSchema.safeParse(node).success) return 'false';
   if ('attempt' in claim) return checkAttempt(db, node, claim.attempt);
@@ -30,7 +24,7 @@ export async function checkClaim(db: Database, node: string, claim: StoredClaim)
 /** Matches the beginning of a stored attempt: its number and its node. */
 const matchAttempt = (node: string, attempt?: number): Sql => sql`p.attempts ~ ${`\\[${attempt ?? '\\d+'},"${node}",`}`;
 
-async function checkAttempt(db: Database, node: string, attempt: AttemptRef): Promise<Verdict> {
+async function checkAttempt(db: Database, node: string, attempt: AttemptRef): Promise<ClaimVerdict> {
   const key = toPartKey(0, attempt.generation, attempt.part);
   if (key === undefined) return 'false';
   const condition = sql`p.generation = ${key.g} and p.kind = ${key.k} and p.from_item = ${key.f} and p.to_item = ${key.t}
@@ -40,7 +34,11 @@ async function checkAttempt(db: Database, node: string, attempt: AttemptRef): Pr
 }
 
 /** Searches open and ended parts in one statement, so that it also finds a part that ends at this moment. */
-async function findPart(db: Database, job: JobId, condition: Sql): Promise<{ verdict: Verdict; generation: number }> {
+async function findPart(
+  db: Database,
+  job: JobId,
+  condition: Sql,
+): Promise<{ verdict: ClaimVerdict; generation: number }> {
   const [row] = await db.query<{ found: boolean; generation: number }>(
     sql`select generation, exists (select from open_parts p where p.job_no = j.no and ${condition})
        or exists (select from parts p where p.job_no = j.no and ${condition}) as found from jobs j where id = ${job}`,

@@ -105,7 +105,7 @@ describe('a pending queue', () => {
 });
 
 describe('reports of a node that does not own the attempt', () => {
-  const record = createJobRecord();
+  const record = createJobRecord('job', 1, { cut: 1 });
   const attempt = {
     job: record.spec.job,
     generation: 1,
