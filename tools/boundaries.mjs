@@ -36,7 +36,7 @@ export const projects = {
     node: true,
   },
   'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
-  'libs/store': { das: ['kernel', 'contracts'], npm: [], node: true },
+  'libs/store': { das: ['kernel', 'contracts'], npm: ['pg', 'pg-copy-streams', 'tar', 'zod'], node: true },
   // This library can be published separately, so it imports no other library of this repository.
   'libs/memberlist': { das: [], npm: [], node: true },
   'libs/election': { das: ['kernel', 'contracts'], npm: [], node: true },
@@ -71,7 +71,7 @@ export const projects = {
   'apps/node': { das: ['kernel', 'platform'], npm: ['zod', 'reflect-metadata'], node: true },
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`.
-    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'sandbox', 'bundles', 'input'],
+    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'sandbox', 'bundles', 'input', 'store'],
     npm: ['commander', 'cli-progress', 'p-map', 'tinyglobby', 'zod'],
     node: true,
   },
@@ -145,7 +145,7 @@ export const folders = {
     cache: ['client', 'memory'],
   },
   'libs/scheduler': { core: [] },
-  'libs/store': { core: [], ports: ['core'], memory: ['core', 'ports'] },
+  'libs/store': { core: [], ports: ['core'], memory: ['core', 'ports'], database: [], backup: ['database'] },
   'libs/memberlist': {
     core: [],
     ports: ['core'],

@@ -37,6 +37,26 @@ export function addClusterCommands(program: Command, bound: Bind): void {
   addStartCommands(program, bound);
   addStatusCommands(program, bound);
   addMembershipCommands(program, bound);
+  addMaintenanceCommands(program, bound);
+}
+
+function addMaintenanceCommands(program: Command, bound: Bind): void {
+  program
+    .command('restart')
+    .description('restart the nodes of this machine with the installed version; NATS and Postgres keep running')
+    .option('--rolling', 'restart one node at a time and the leader last, so that the cluster stays available')
+    .action(bound(async () => (await import('./commands/maintenance/restart.js')).restartNodes));
+  program
+    .command('backup <file>')
+    .description('write the jobs, results and keys of the cluster to a new .tar.gz file; jobs can keep running')
+    .option('--objects', 'also include the code and the files of ended jobs (default: only of unfinished jobs)')
+    .option('--no-secrets', 'omit the token, the authority and the gossip keys')
+    .action(bound(async () => (await import('./commands/maintenance/backup.js')).backUp));
+  program
+    .command('restore [file]')
+    .description('fill an empty home and an empty database from a backup')
+    .option('--database-only', 'without a file: prepare the database in DAS_DATABASE_URL after pg_restore')
+    .action(bound(async () => (await import('./commands/maintenance/backup.js')).restore));
 }
 
 function addStartCommands(program: Command, bound: Bind): void {

@@ -1,7 +1,7 @@
 import { limits } from '@das/contracts';
 import { createSettings, integerSetting } from '@das/platform';
 import { z } from 'zod';
-import { databaseUrlForm, parseHosts } from './database-hosts.js';
+import { databaseUrlForm, parseHosts } from '@das/store/database';
 
 const isDatabaseUrl = (url: string): boolean => {
   try {

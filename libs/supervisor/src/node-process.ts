@@ -193,8 +193,10 @@ export class NodeProcess implements NodeHandle {
     if (!this.#mustRun) return;
     const { revive, note } = this.options;
     this.#setState('down');
-    note(`${this.name} exited unexpectedly (${exit ?? 'unknown'})${revive ? '; restarting it' : ''}`);
-    if (revive) void this.#restartUntilReady(livedMs);
+    // A node exits with 0 only after a signal to stop, which `das restart` sends.
+    const how = exit === 0 ? 'was stopped by a signal' : `exited unexpectedly (${exit ?? 'unknown'})`;
+    note(`${this.name} ${how}${revive ? '; restarting it' : ''}`);
+    if (revive) void this.#restartUntilReady(exit === 0 ? Infinity : livedMs);
   }
 
   async #restartUntilReady(livedMs: number): Promise<void> {

@@ -1,12 +1,11 @@
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, StartError, sleep } from '@das/platform';
+import { migrations, migrationsTable, parseDatabaseName, parseHosts } from '@das/store/database';
 import pg, { type Pool, type PoolConfig } from 'pg';
-import { DataSource } from 'typeorm';
+import { DataSource, type MigrationInterface, type QueryRunner } from 'typeorm';
 import type { StoreConfig } from '../config.js';
 import { entities } from './entities.js';
-import { parseHosts, parseDatabaseName } from '../database-hosts.js';
 import { getErrorCode } from './database.js';
-import { migrations } from './migrations.js';
 import { PrimaryPool } from './primary-pool.js';
 
 /** Pause before another try to connect to Postgres, in milliseconds. */
@@ -128,13 +127,25 @@ export function createDataSource(pool: Pool, log: Pick<Logger, 'warn'>): DataSou
     type: 'postgres',
     driver: { ...pg, Pool: getPool },
     entities,
-    migrations,
-    migrationsTableName: 'das_migrations',
+    migrations: migrations.map(toMigrationClass),
+    migrationsTableName: migrationsTable,
     synchronize: false,
     installExtensions: false,
     poolErrorHandler: (error: unknown) => log.warn({ err: getErrorMessage(error) }, 'a database connection was lost'),
   });
 }
+
+const toMigrationClass = ({ name, statements }: (typeof migrations)[number]) =>
+  class implements MigrationInterface {
+    readonly name = name;
+    async up(runner: QueryRunner): Promise<void> {
+      for (const statement of statements) await runner.query(statement);
+    }
+    async down(runner: QueryRunner): Promise<void> {
+      const tables = statements.flatMap((statement) => /^create table (\w+)/.exec(statement)?.[1] ?? []);
+      await runner.query(`drop table ${tables.join()}`);
+    }
+  };
 
 /** Closes the pool, unless TypeORM has already closed it after a failed start. */
 async function endPool(pool: Pool): Promise<void> {

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { now } from '@das/store/database';
 import type { QueryConfig } from 'pg';
 import sql, { Sql, empty, raw } from 'sql-template-tag';
 import { type ObjectLiteral, Raw, type SelectQueryBuilder } from 'typeorm';
@@ -13,7 +14,7 @@ export { type Sql, empty, raw, sql };
 export const inline = (constant: number): Sql => raw(String(constant));
 
 /** Current time of the database in milliseconds. All store instances share this clock. */
-export const nowMs = sql`(extract(epoch from clock_timestamp()) * 1000)::bigint`;
+export const nowMs = raw(now);
 
 /** Matches times (ms) that are more than `ms` ago. Postgres can use an index, because the subquery reads the clock only once. */
 export const isOlderThan = (ms: number) => Raw((column) => `${column} < (select ${nowMs.text} - ${Math.round(ms)})`);

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import type { MigrationInterface, QueryRunner } from 'typeorm';
-import { nowMs } from './sql.js';
 
-const now = nowMs.text;
+/** SQL for the current time of the database (ms). */
+export const now = '(extract(epoch from clock_timestamp()) * 1000)::bigint';
 
 /**
  * Tables with one row per part are optimized for size. Columns with a fixed width come first, starting with the widest. No column is null,
@@ -137,17 +136,11 @@ const up = [
   `create index events_stored_at on events (stored_at)`,
 ];
 
-class Initial implements MigrationInterface {
-  // With the digest, the migration runs again on the tables of another version, and fails. Otherwise single statements would fail later.
-  readonly name = `Initial_${createHash('sha256').update(up.join()).digest('hex').slice(0, 8)}_1763769600000`;
-  async up(runner: QueryRunner): Promise<void> {
-    for (const statement of up) await runner.query(statement);
-  }
-  async down(runner: QueryRunner): Promise<void> {
-    const tables = up.flatMap((statement) => /^create table (\w+)/.exec(statement)?.[1] ?? []);
-    await runner.query(`drop table ${tables.join()}`);
-  }
-}
-
 /** Migrations in order. Each runs once per database. Never change a released migration; append a new one. */
-export const migrations = [Initial];
+export const migrations: readonly { readonly name: string; readonly statements: readonly string[] }[] = [
+  // With the digest, the migration runs again on the tables of another version, and fails. Otherwise single statements would fail later.
+  { name: `Initial_${createHash('sha256').update(up.join()).digest('hex').slice(0, 8)}_1763769600000`, statements: up },
+];
+
+/** The table in which TypeORM records the migrations that have run. */
+export const migrationsTable = 'das_migrations';

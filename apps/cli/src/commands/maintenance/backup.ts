@@ -1,0 +1,117 @@
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { formatBytes } from '@das/kernel';
+import { checkBackup, raiseFences, restoreBackup, useDatabase, writeBackup } from '@das/store/backup';
+import { checkHome, checkHomeIsFree, createHome, updateHomeRecord, useHomeDatabase } from '@das/supervisor';
+import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+import { withSavedSettings } from '../up/saved-start.js';
+
+/** `das backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
+export async function backUp(
+  given: Context<GlobalOptions & { objects?: boolean; secrets?: boolean }>,
+  path: string,
+): Promise<void> {
+  const { objects: allObjects = false, secrets: hasSecrets = true } = given.options;
+  const context = await withSavedSettings(given);
+  const { home, storage, url } = locateData(context);
+  if (url === undefined && !existsSync(join(home, 'postgres', 'data')))
+    throw new UsageError(`${home} has no database`, {
+      hint: 'run the command on the machine of `das up`, or set --home or DAS_DATABASE_URL',
+    });
+  if (storage !== 'postgres' && !storage.startsWith('/')) {
+    const says = `a backup cannot include the objects in DAS_OBJECTS=${storage}`;
+    if (allObjects) throw new UsageError(says, { field: '--objects', hint: 'back up that storage separately' });
+    context.note(`${says}; jobs need them after a restore, so back up that storage separately`);
+  }
+  const file = resolve(context.io.cwd, path);
+  const secrets = hasSecrets ? await readSecrets(home, context) : new Map<string, Buffer>();
+  const objects = await runOnDatabase(context, (url, signal) =>
+    useDatabase(url, (db) => writeBackup(db, { file, storage, allObjects, secrets, signal })),
+  );
+  if (objects.omitted > 0) context.note(`objects of ended jobs omitted: ${objects.omitted}; --objects includes them`);
+  if (objects.missing > 0) context.note(`objects that are missing in ${storage} and in the backup: ${objects.missing}`);
+  const { size: bytes } = await stat(file);
+  await context.print({ file, bytes, objects }, `wrote ${file} (${formatBytes(bytes)})`);
+}
+
+/** `das restore FILE`: fills an empty home and an empty database. It checks the whole file first. */
+export async function restore(context: Context<GlobalOptions & { databaseOnly?: boolean }>, path: string) {
+  if ((context.options.databaseOnly === true) === (path !== ''))
+    throw new UsageError('expected either a file or --database-only');
+  if (path === '') return prepareDatabase(await withSavedSettings(context));
+  const { home, storage, url } = locateData(context);
+  const file = resolve(context.io.cwd, path);
+  await checkHomeIsEmpty(home);
+  const manifest = await checkBackup(file);
+  checkStorage(manifest.storage, storage);
+  createHome(home);
+  const objects = await runOnDatabase(context, (url, signal) =>
+    useDatabase(url, (db) => restoreBackup(db, { file, manifest, home, storage, signal })),
+  ).catch(async (thrown: unknown) => {
+    // If another command has taken the home, the folder is its database.
+    await checkHomeIsFree(home);
+    if (url === undefined) await rm(join(home, 'postgres'), { recursive: true, force: true });
+    throw thrown;
+  });
+  if (storage.startsWith('/')) await mkdir(storage, { recursive: true, mode: 0o700 });
+  const settings = Object.entries(context.io.env).flatMap(([name, value]) =>
+    value && /^DAS_(DATABASE_URL|OBJECTS|PG_BIN)$/.test(name) ? [[name, value] as const] : [],
+  );
+  await updateHomeRecord(home, { up: { options: {}, settings: Object.fromEntries(settings) } });
+  if (objects.lost > 0)
+    context.note(`objects that the backup lacks: ${objects.lost}; unfinished jobs need ${objects.needed} of them`);
+  if (!existsSync(join(home, 'token')))
+    context.note('the backup has no token; jobs with --env need the old one, so set DAS_TOKEN for the first start');
+  await context.print({ home, objects }, `restored ${file} in ${home}; start the cluster with \`das up\``);
+}
+
+async function prepareDatabase(context: Context): Promise<void> {
+  const { url } = locateData(context);
+  if (url === undefined)
+    throw new UsageError('--database-only needs the restored database', { field: 'DAS_DATABASE_URL' });
+  await useDatabase(url, raiseFences);
+  await context.print({ raised: true }, 'raised the fences of all locks; start the nodes now');
+}
+
+function locateData({ options, io }: Context): { home: string; storage: string; url: string | undefined } {
+  if (options.url !== undefined) throw new UsageError('this command works on a home, not on a URL', { field: '--url' });
+  const [home, url] = [resolveHomes(options, io).up, io.env['DAS_DATABASE_URL'] || undefined];
+  checkHome(home);
+  return { home, url, storage: io.env['DAS_OBJECTS'] || (url === undefined ? join(home, 'objects') : 'postgres') };
+}
+
+async function runOnDatabase<T>(context: Context, work: (url: string, signal: AbortSignal) => Promise<T>): Promise<T> {
+  const [{ io, clock }, { home, url }, abort] = [context, locateData(context), new AbortController()];
+  const stopListening = io.onInterrupt(() => abort.abort());
+  const run = (found: string) => work(found, abort.signal);
+  const running = url === undefined ? useHomeDatabase({ home, bin: io.env['DAS_PG_BIN'], clock }, run) : run(url);
+  return running.finally(stopListening);
+}
+
+async function readSecrets(home: string, { io }: Context): Promise<Map<string, Buffer>> {
+  const keyrings = (await readdir(join(home, 'gossip')).catch(() => [])).filter((name) => name.endsWith('.keyring'));
+  const secrets = new Map<string, Buffer>();
+  for (const name of ['token', 'authority.json', ...keyrings.map((keyring) => `gossip/${keyring}`)]) {
+    const named = name === 'authority.json' && io.env['DAS_AUTHORITY'];
+    if (named || existsSync(join(home, name))) secrets.set(name, await readFile(named || join(home, name)));
+  }
+  return secrets;
+}
+
+/** The user may have copied the folder of the objects already. A failed restore leaves the file `lock`. */
+async function checkHomeIsEmpty(home: string): Promise<void> {
+  const used = existsSync(home) ? (await readdir(home)).find((name) => !['objects', 'lock'].includes(name)) : undefined;
+  if (used !== undefined)
+    throw new UsageError(`${home} is not empty: it contains ${used}`, { hint: 'choose a new folder with --home' });
+}
+
+function checkStorage(old: string, storage: string): void {
+  if (old === 'postgres' || old === storage || (old.startsWith('/') && storage.startsWith('/'))) return;
+  throw new UsageError(`the cluster of this backup has its objects in ${old}`, {
+    field: 'DAS_OBJECTS',
+    expected: old.startsWith('/') ? 'a folder' : old,
+  });
+}

@@ -1,0 +1,59 @@
+import { join } from 'node:path';
+import { api } from '@das/contracts';
+import { type ClusterState, findSupervisor, isAlive, readState, signalProcess, waitUntil } from '@das/supervisor';
+import { type GlobalOptions, resolveHome } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+
+type Node = ClusterState['nodes'][number];
+
+/** Maximum time for a node to stop and to become ready again (ms). It is longer than the sum of the supervisor's limits. */
+const restartWithinMs = 90_000;
+
+/** `das restart`: stops the nodes of the home with a signal. Their supervisor starts them again. */
+export async function restartNodes(context: Context<GlobalOptions & { rolling?: boolean }>): Promise<void> {
+  const { options, io } = context;
+  if (options.url !== undefined) throw new UsageError('only local nodes can be restarted', { field: '--url' });
+  const home = resolveHome(options, io);
+  const state = (await findSupervisor(home)) && (await readState(home));
+  if (state?.state !== 'ready')
+    throw new UsageError(`no cluster is ready in ${home}`, { hint: 'start it with `das up` or `das join`' });
+  const restarted: string[] = [];
+  const restart = async (name: string): Promise<void> => {
+    await restartNode(context, home, name);
+    restarted.push(name);
+    context.note(`${name} is ready again`);
+  };
+  if (options.rolling !== true) await Promise.all(state.nodes.map(({ name }) => restart(name)));
+  while (restarted.length < state.nodes.length) await restart(await chooseNext(context, home, restarted));
+  await context.print({ home, restarted }, `restarted ${restarted.join(', ')}`);
+}
+
+const readNodes = async (home: string): Promise<Node[]> => (await readState(home))?.nodes ?? [];
+
+/** Asks for the leader before each step, because a restarted node can win an election. */
+async function chooseNext(context: Context, home: string, restarted: readonly string[]): Promise<string> {
+  const nodes = await readNodes(home);
+  const down = nodes.find(({ state }) => state !== 'ready');
+  if (down) throw createNotReadyError(home, down.name);
+  const left = nodes.map(({ name }) => name).filter((name) => !restarted.includes(name));
+  const { leader } = left.length > 1 ? await (await context.createClient()).call(api.getLeader, {}) : {};
+  const next = left.find((name) => name !== leader);
+  if (next === undefined) throw new Error(`the cluster in ${home} has stopped`);
+  return next;
+}
+
+async function restartNode({ clock }: Context, home: string, name: string): Promise<void> {
+  const find = async () => (await readNodes(home)).find((node) => node.name === name);
+  const old = (await find())?.process;
+  if (old && (await isAlive(old))) signalProcess(old.pid, 'SIGTERM');
+  const isBack = async (): Promise<boolean> => {
+    const node = await find();
+    if (node === undefined) throw new Error(`the cluster in ${home} has stopped`);
+    return node.state === 'ready' && node.process !== undefined && node.process.pid !== old?.pid;
+  };
+  if (!(await waitUntil(isBack, { clock, withinMs: restartWithinMs }))) throw createNotReadyError(home, name);
+}
+
+const createNotReadyError = (home: string, name: string): Error =>
+  new Error(`${name} is not ready, so no further node is restarted; see ${join(home, 'log', `${name}.log`)}`);

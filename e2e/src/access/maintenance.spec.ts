@@ -1,0 +1,80 @@
+import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { chmod, mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { startProcess } from '../command-line.js';
+import { dasProgram, parseLines, writeFiles } from '../harness.js';
+
+/** Items from 2 on wait for the file `go`. The second module makes the code an object. */
+const files = {
+  'job.py': `import os, time, factor
+def map(item):
+    while item >= 2 and not os.path.exists(os.environ['GATE']): time.sleep(0.05)
+    return item * factor.value
+`,
+  'factor.py': 'value = 3\n',
+};
+let folder: string;
+let job: string;
+
+const tryDas = (home: string, ...words: string[]) =>
+  startProcess([process.execPath, dasProgram, '--home', join(folder, home), ...words], join(folder, 'code'), {
+    ...process.env,
+    DAS_SLOTS: '1',
+    GATE: join(folder, 'gate/go'),
+  }).ended;
+async function das(home: string, ...words: string[]): Promise<string> {
+  const { code, stdout, stderr } = await tryDas(home, ...words);
+  if (code !== 0) throw new Error(`das ${words.join(' ')}: ${stderr}`);
+  return stdout.trim();
+}
+
+beforeAll(async () => {
+  folder = await mkdtemp(join(tmpdir(), 'das-e2e-'));
+  await chmod(folder, 0o755);
+  await writeFiles(join(folder, 'code'), files);
+  await mkdir(join(folder, 'gate'));
+  await das('old', 'up', '--nodes', '2', '--detach');
+  const gate = ['--env', 'GATE', '--read', join(folder, 'gate')];
+  job = await das('old', 'run', 'job.py', '--range', '0:6', ...gate, '--detach');
+});
+afterAll(async () => {
+  await Promise.all(['old', 'new'].map((home) => tryDas(home, 'down')));
+  await rm(folder, { recursive: true, force: true });
+});
+
+it('restarts the nodes one by one and the leader last, and a client that follows a job continues', async () => {
+  const follower = tryDas('old', 'results', job, '--follow');
+  const { leader } = JSON.parse(await das('old', '--json', 'leader')) as { leader: string };
+  const { restarted } = JSON.parse(await das('old', '--json', 'restart', '--rolling')) as { restarted: string[] };
+  expect(restarted).toEqual([expect.any(String), leader]);
+  await das('old', 'backup', '../running.tar.gz');
+  writeFileSync(join(folder, 'gate/go'), '');
+  expect(parseLines((await follower).stdout)).toEqual([0, 3, 6, 9, 12, 15]);
+});
+
+it('backs up a stopped cluster, and overwrites neither a file nor a home', async () => {
+  await das('old', 'down');
+  await das('old', 'backup', '../stopped.tar.gz', '--no-secrets');
+  const token = readFileSync(join(folder, 'old/token'), 'utf8').trim();
+  expect(gunzipSync(readFileSync(join(folder, 'stopped.tar.gz'))).includes(token)).toBe(false);
+  expect((await tryDas('old', 'backup', '../stopped.tar.gz')).stderr).toContain('exists already');
+  expect((await tryDas('old', 'restore', '../stopped.tar.gz')).stderr).toContain('is not empty');
+});
+
+it('refuses a changed file before it creates the home', async () => {
+  const changed = gunzipSync(readFileSync(join(folder, 'running.tar.gz'))).toString('latin1').replace('PGCOPY', 'PGCOPX');
+  writeFileSync(join(folder, 'changed.tar.gz'), gzipSync(Buffer.from(changed, 'latin1')));
+  expect((await tryDas('new', 'restore', '../changed.tar.gz')).stderr).toContain('its SHA-256 differs');
+  expect(existsSync(join(folder, 'new'))).toBe(false);
+});
+
+it('completes a job from a backup that was taken while it ran, with its code and its variables', async () => {
+  await rm(join(folder, 'old'), { recursive: true });
+  expect(statSync(join(folder, 'running.tar.gz')).mode & 0o777).toBe(0o600);
+  await das('new', 'restore', '../running.tar.gz');
+  expect(readdirSync(join(folder, 'new/objects'))).toHaveLength(1);
+  await das('new', 'up', '--detach');
+  expect(parseLines(await das('new', 'results', job, '--follow'))).toEqual([0, 3, 6, 9, 12, 15]);
+});

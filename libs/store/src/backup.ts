@@ -1,0 +1,4 @@
+/** Backups of a cluster. They have their own entry point, because they load the driver of Postgres and `tar`. */
+export { writeBackup } from './backup/write-backup.js';
+export { checkBackup, raiseFences, restoreBackup } from './backup/restore-backup.js';
+export { useDatabase } from './backup/session.js';

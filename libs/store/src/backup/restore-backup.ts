@@ -1,0 +1,138 @@
+import { existsSync } from 'node:fs';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import type pg from 'pg';
+import copyStreams from 'pg-copy-streams';
+import { migrations, migrationsTable } from '../database/migrations.js';
+import { BackupError, type Entry, createDamageError, readEntries } from './archive.js';
+import { type Manifest, entryNames, formatTable, manifestName, manifestSchema } from './manifest.js';
+import { listOuterObjects, listTables } from './session.js';
+
+/** More than the number of fences that a cluster gives between two backups. */
+const fenceStep = 1_000_000;
+
+/** Reads a whole backup, and writes nothing. @throws BackupError if the file is damaged, or if this version cannot restore it. */
+export async function checkBackup(file: string, signal?: AbortSignal): Promise<Manifest> {
+  let manifest: Manifest | undefined;
+  for await (const { name, data } of readEntries(file)) {
+    signal?.throwIfAborted();
+    if (manifest === undefined) manifest = parseManifest(file, { name, data });
+    else if (!Object.values(entryNames).some((pattern) => pattern.test(name)))
+      throw createDamageError(file, `it contains ${JSON.stringify(name)}`);
+  }
+  if (manifest === undefined) throw createDamageError(file, 'it is empty');
+  if (manifest.migrations.every((name, index) => migrations[index]?.name === name)) return manifest;
+  throw new BackupError(`${file} has tables that this version of DAS Node does not know`, {
+    hint: 'restore it with the version that wrote it',
+  });
+}
+
+function parseManifest(file: string, { name, data }: Entry): Manifest {
+  try {
+    return manifestSchema.parse(name === manifestName && JSON.parse(data.toString()));
+  } catch {
+    throw createDamageError(file, 'it has no valid manifest');
+  }
+}
+
+export interface RestoreOptions {
+  readonly file: string;
+  /** The result of {@link checkBackup}. */
+  readonly manifest: Manifest;
+  readonly home: string;
+  /** DAS_OBJECTS of the new cluster. */
+  readonly storage: string;
+  readonly signal?: AbortSignal;
+}
+
+/**
+ * Restores a backup in one transaction. The next start of a results-store runs newer migrations. Returns the numbers of objects that are
+ * neither in the backup nor in the storage: all of them, and those that unfinished jobs need.
+ * @throws BackupError if the database has tables. After any error, the database is unchanged and the new files are removed.
+ */
+export async function restoreBackup(db: pg.Client, options: RestoreOptions): Promise<{ lost: number; needed: number }> {
+  const { manifest, storage } = options;
+  await db.query('begin');
+  await createTables(db, manifest);
+  const created = new Set<string>();
+  try {
+    await loadEntries(db, options, created);
+    for (const { name, value } of manifest.sequences) await db.query('select setval($1, $2)', [name, value]);
+    await raiseFences(db);
+    const counts = manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : { lost: 0, needed: 0 };
+    await db.query('commit');
+    return counts;
+  } catch (thrown) {
+    for (const path of created) await rm(path, { recursive: true, force: true });
+    throw thrown;
+  }
+}
+
+async function createTables(db: pg.Client, manifest: Manifest): Promise<void> {
+  const [used] = await listTables(db);
+  if (used !== undefined)
+    throw new BackupError(`the database is in use: it has the table ${used.name}`, {
+      hint: 'nothing was restored; set DAS_DATABASE_URL to an empty database, on which no node has started',
+    });
+  await db.query(
+    `create table ${migrationsTable} (id serial primary key, "timestamp" bigint not null, name varchar not null)`,
+  );
+  for (const { statements } of migrations.slice(0, manifest.migrations.length))
+    for (const statement of statements) await db.query(statement);
+  // Migrations insert some rows, which the backup also has.
+  await db.query(`truncate ${(await listTables(db)).map(({ name }) => `"${name}"`).join()}`);
+}
+
+async function loadEntries(db: pg.Client, options: RestoreOptions, created: Set<string>): Promise<void> {
+  const entries = readEntries(options.file);
+  let next = await entries.next();
+  /** Returns the data of the entry `<name>/0` and of its successors. */
+  async function* readGroup(name: string): AsyncGenerator<Buffer> {
+    do {
+      options.signal?.throwIfAborted();
+      yield (next.value as Entry).data;
+      next = await entries.next();
+    } while (!next.done && next.value.name.startsWith(`${name}/`));
+  }
+  for (next = await entries.next(); !next.done; ) {
+    const { name } = next.value;
+    const table = options.manifest.tables.find((known) => known.name === entryNames.table.exec(name)?.[1]);
+    const [key, secret] = [entryNames.object.exec(name)?.[1], entryNames.secret.exec(name)?.[1]];
+    if (table) {
+      const rows = db.query(copyStreams.from(`copy ${formatTable(table)} from stdin (format binary)`));
+      await pipeline(readGroup(dirname(name)), rows);
+    } else if (key !== undefined && options.storage.startsWith('/')) {
+      const [path, data] = [join(options.storage, key), readGroup(dirname(name))];
+      // A key names one content forever, so a file that exists is the same object.
+      if (existsSync(path)) while (!(await data.next()).done);
+      else await createFile(path, data, 0o444, created);
+    } else if (secret === undefined) throw createDamageError(options.file, `it contains ${JSON.stringify(name)}`);
+    else await createFile(join(options.home, secret), readGroup(name), 0o600, created);
+  }
+}
+
+async function createFile(path: string, data: AsyncIterable<Buffer>, mode: number, created: Set<string>) {
+  if (existsSync(path)) throw new BackupError(`${path} exists already`, { hint: 'choose another --home' });
+  created.add((await mkdir(dirname(path), { recursive: true, mode: 0o700 })) ?? path);
+  await writeFile(path, data, { flag: 'wx', mode, flush: true });
+}
+
+/** Deletes the rows of objects without bytes. Otherwise clients would never upload these objects again. */
+async function forgetLostObjects(db: pg.Client, folder: string): Promise<{ lost: number; needed: number }> {
+  const counts = { lost: 0, needed: 0 };
+  for await (const { key, sealed, isNeeded } of listOuterObjects(db)) {
+    if (existsSync(join(folder, key))) continue;
+    await db.query('delete from objects where key = $1', [key]);
+    if (sealed) counts.lost += 1;
+    if (sealed && isNeeded) counts.needed += 1;
+  }
+  return counts;
+}
+
+/** Raises the fences of all locks above those that the cluster can have given after the backup. */
+export async function raiseFences(db: pg.Client): Promise<void> {
+  await db.query(`with raised as (
+      update fence_floor set fence = greatest(fence, (select max(fence) from user_locks)) + ${fenceStep} returning fence)
+    update user_locks set fence = (select fence from raised)`);
+}

@@ -1,0 +1,89 @@
+import { createWriteStream, existsSync } from 'node:fs';
+import { open, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import type pg from 'pg';
+import copyStreams from 'pg-copy-streams';
+import { migrationsTable, now } from '../database/migrations.js';
+import { BackupError, type Entry, packEntries, splitStream } from './archive.js';
+import { type Manifest, formatTable, manifestName, manifestSchema } from './manifest.js';
+import { listOuterObjects, listTables } from './session.js';
+
+export interface BackupOptions {
+  readonly file: string;
+  /** DAS_OBJECTS of the cluster. Objects are copied only from a folder. */
+  readonly storage: string;
+  /** Whether the objects of ended jobs are included too. */
+  readonly allObjects: boolean;
+  /** The contents of secret files, by their path in the home. */
+  readonly secrets: ReadonlyMap<string, Buffer>;
+  readonly signal?: AbortSignal;
+}
+
+/** The numbers of objects that a backup has included, has omitted as requested, and has not found. */
+export type ObjectCounts = Record<'included' | 'omitted' | 'missing', number>;
+
+/**
+ * Writes one snapshot of all tables to a new file (0600). The file gets its name only when it is complete.
+ * @throws BackupError; errors of the database and of the file system.
+ */
+export async function writeBackup(db: pg.Client, options: BackupOptions): Promise<ObjectCounts> {
+  const { file, signal } = options;
+  if (existsSync(file)) throw new BackupError(`${file} exists already`, { hint: 'choose another name' });
+  await db.query('begin isolation level repeatable read read only');
+  const manifest = await readManifest(db, options.storage);
+  const counts = { included: 0, omitted: 0, missing: 0 };
+  const partial = `${file}.${process.pid}.partial`;
+  try {
+    const output = createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true });
+    // Most data is compressed already, so a higher level gains little.
+    const gzip = createGzip({ level: 1 });
+    await pipeline(packEntries(listEntries(db, manifest, options, counts)), gzip, output, { signal });
+    await db.query('commit');
+    await rename(partial, file);
+  } finally {
+    await rm(partial, { force: true });
+  }
+  return counts;
+}
+
+async function readManifest(db: pg.Client, storage: string): Promise<Manifest> {
+  const tables = await listTables(db);
+  if (!tables.some(({ name }) => name === migrationsTable))
+    throw new BackupError('the database has no tables of DAS Node', { hint: 'check --home and DAS_DATABASE_URL' });
+  const { rows } = await db.query<object>(
+    `select ${now}::float8 as "createdAt", current_setting('server_version') as postgres,
+       array(select name::text from ${migrationsTable} order by id) as migrations,
+       array(select json_build_object('name', sequencename, 'value', last_value::text) from pg_sequences
+         where schemaname = current_schema() and last_value is not null) as sequences`,
+  );
+  return manifestSchema.parse({ format: 1, ...rows[0], tables, storage });
+}
+
+async function* listEntries(
+  db: pg.Client,
+  manifest: Manifest,
+  { storage, allObjects, secrets }: BackupOptions,
+  counts: ObjectCounts,
+): AsyncGenerator<Entry> {
+  yield { name: manifestName, data: Buffer.from(JSON.stringify(manifest, undefined, 2)) };
+  for (const [path, data] of secrets) yield { name: `home/${path}`, data };
+  for (const table of manifest.tables) {
+    const rows = db.query(copyStreams.to(`copy ${formatTable(table)} to stdout (format binary)`));
+    yield* splitStream(`tables/${table.name}`, rows);
+  }
+  if (!storage.startsWith('/')) return;
+  for await (const { key, sealed, isNeeded } of listOuterObjects(db)) {
+    if (!sealed) continue;
+    const isWanted = allObjects || isNeeded;
+    const handle = isWanted ? await open(join(storage, key)).catch(ignoreMissing) : undefined;
+    if (handle) yield* splitStream(`objects/${key}`, handle.createReadStream());
+    counts[handle ? 'included' : isWanted ? 'missing' : 'omitted'] += 1;
+  }
+}
+
+/** The retention can delete an object after the snapshot. */
+function ignoreMissing(thrown: NodeJS.ErrnoException): undefined {
+  if (thrown.code !== 'ENOENT') throw thrown;
+}

@@ -1,0 +1,3 @@
+/** The schema and the URL of the Postgres database. The results-store and backups share them. */
+export * from './database/database-hosts.js';
+export * from './database/migrations.js';

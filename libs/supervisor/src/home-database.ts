@@ -1,0 +1,38 @@
+import { mkdir, readFile, realpath } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Clock } from '@das/kernel';
+import { claimHome, findSupervisor, identifySelf, getTokenFile, removeState } from './cluster-state.js';
+import { startPostgres } from './postgres/postgres.js';
+import { nodeRole } from './postgres/role.js';
+import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
+import { ServerReaper } from './server-reaper.js';
+
+/**
+ * Runs `work` with the URL of the home's own Postgres. If no cluster runs, takes the home and runs only Postgres for this time. Its data
+ * folder is created if it is missing. `bin` is DAS_PG_BIN.
+ * @throws HomeInUseError, HomeAccessError; the errors of {@link startPostgres}.
+ */
+export async function useHomeDatabase<T>(
+  { home, bin, clock }: { readonly home: string; readonly bin: string | undefined; readonly clock: Clock },
+  work: (url: string) => Promise<T>,
+): Promise<T> {
+  const dir = join(home, 'postgres');
+  if (await findSupervisor(home)) {
+    const password = (await readFile(join(dir, 'node-password'), 'utf8')).trim();
+    const socketFolder = encodeURIComponent(await realpath(join(dir, 'socket')));
+    return work(`postgres://${nodeRole}:${password}@/postgres?host=${socketFolder}`);
+  }
+  const state = { version: 1, state: 'starting', tokenFile: getTokenFile(home) } as const;
+  const release = await claimHome(home, { ...state, supervisor: await identifySelf(), nodes: [] }, clock);
+  const reaper = new ServerReaper();
+  try {
+    await mkdir(dir, { recursive: true, mode: 0o711 });
+    const server = await startPostgres({ dir, socketFolder: await openSocketFolder(dir), bin });
+    reaper.watch([{ pid: server.pid, signal: 'INT' }]);
+    return await work(server.url).finally(() => server.stop());
+  } finally {
+    await reaper.dismiss();
+    await removeSocketFolder(dir);
+    await removeState(home).finally(release);
+  }
+}
