@@ -1,0 +1,106 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { type TestPostgres, queryOnce, startTestPostgres } from '@das/testing';
+import { migrations } from '../database/migrations.js';
+import { type Entry, packEntries, readEntries } from './archive.js';
+import { checkBackup, restoreBackup } from './restore-backup.js';
+import { listTables, useDatabase } from './session.js';
+import { writeBackup } from './write-backup.js';
+
+const large = randomBytes(5_000_000);
+const rows = `
+  create table das_migrations (id serial primary key, "timestamp" bigint not null, name varchar not null);
+  insert into das_migrations ("timestamp", name) values (1, '${migrations[0]?.name}');
+  insert into jobs (id, state, sealed, items, retries, reduces, code, spec, finished_at)
+    values ('a', 'running', true, 1, 0, false, 'code', '{}', null), ('b', 'succeeded', true, 1, 0, false, 'old', '{}', 1);
+  insert into job_objects values (1, 'input');
+  insert into objects (key, sha256, sealed) select name, name, true from unnest(array['code', 'input', 'old']) name;
+  insert into blobs (digest, chunk, data) select 'x', n, convert_to(repeat(n::text, 2000000), 'utf8') from generate_series(1, 3) n;
+  insert into user_locks values ('lock', 7, 0, null)`;
+
+const root = mkdtempSync(join(tmpdir(), 'das-backup-'));
+afterAll(() => rmSync(root, { recursive: true }));
+let postgres: TestPostgres;
+let source: string;
+beforeAll(async () => {
+  postgres = await startTestPostgres();
+  source = (await postgres.freshDatabase()).url;
+  await queryOnce(source, [...migrations.flatMap(({ statements }) => statements), rows].join(';'));
+}, 60_000);
+afterAll(() => postgres?.close());
+
+async function backUp(allObjects = false) {
+  const folder = mkdtempSync(join(root, 'test-'));
+  const [file, storage] = [join(folder, 'backup.tar.gz'), join(folder, 'old')];
+  mkdirSync(storage);
+  for (const key of ['code', 'input', 'old']) writeFileSync(join(storage, key), key === 'input' ? large : key);
+  const secrets = new Map([['gossip/node-1.keyring', Buffer.from('key')]]);
+  const counts = await useDatabase(source, (db) => writeBackup(db, { file, storage, allObjects, secrets }));
+  return { file, counts, home: join(folder, 'home'), storage: join(folder, 'home/objects') };
+}
+async function restore(url: string, places: { file: string; home: string; storage: string }) {
+  const manifest = await checkBackup(places.file);
+  return useDatabase(url, (db) => restoreBackup(db, { ...places, manifest }));
+}
+async function rewrite(file: string, change: (entries: Entry[]) => Entry[]): Promise<void> {
+  const [entries, chunks]: [Entry[], Buffer[]] = [[], []];
+  for await (const entry of readEntries(file)) entries.push(entry);
+  for await (const chunk of packEntries(change(entries))) chunks.push(chunk);
+  writeFileSync(file, gzipSync(Buffer.concat(chunks), { level: 0 }));
+}
+
+it('restores equal tables, sequences, objects and keys, and raises the fences', async () => {
+  const [backup, { url }] = [await backUp(true), await postgres.freshDatabase()];
+  expect(await restore(url, backup)).toEqual({ lost: 0, needed: 0 });
+  for (const { name } of await useDatabase(source, listTables)) {
+    const digests = `select '${name}', md5(t::text) from ${name} t order by 2`;
+    if (!/fence|locks/.test(name)) expect(await queryOnce(url, digests)).toEqual(await queryOnce(source, digests));
+  }
+  const next = `select nextval('jobs_no_seq')::int as no, l.fence::int, f.fence::int as floor from user_locks l, fence_floor f`;
+  expect(await queryOnce(url, next)).toEqual([{ no: 3, fence: 1_000_007, floor: 1_000_007 }]);
+  expect(readFileSync(join(backup.storage, 'input')).equals(large)).toBe(true);
+  expect(readFileSync(join(backup.home, 'gossip/node-1.keyring'), 'utf8')).toBe('key');
+});
+
+it('always includes the objects of unfinished jobs, and forgets the omitted ones', async () => {
+  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  expect(backup.counts).toEqual({ included: 2, omitted: 1, missing: 0 });
+  expect(await restore(url, backup)).toEqual({ lost: 1, needed: 0 });
+  expect(await queryOnce(url, 'select key from objects order by 1')).toEqual([{ key: 'code' }, { key: 'input' }]);
+});
+
+it('refuses a used database before it writes a file', async () => {
+  const backup = await backUp();
+  await expect(restore(source, backup)).rejects.toThrow('the database is in use');
+  expect(existsSync(backup.home)).toBe(false);
+});
+
+it('leaves no table and no file if the database rejects rows', async () => {
+  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  await rewrite(backup.file, (entries) => [...entries, { name: 'tables/jobs/0', data: Buffer.from('wrong') }]);
+  mkdirSync(backup.home);
+  await expect(restore(url, backup)).rejects.toThrow('COPY');
+  expect([await useDatabase(url, listTables), readdirSync(backup.home)]).toEqual([[], []]);
+});
+
+it('refuses truncated and changed files, hostile names, and the tables of another version', async () => {
+  const { file } = await backUp();
+  await rewrite(file, (entries) => entries.slice(0, 3));
+  const good = readFileSync(file);
+  const changed = gzipSync(Buffer.from(gunzipSync(good).toString('latin1').replace('PGCOPY', 'PGCOPX'), 'latin1'));
+  for (const bad of [good.subarray(0, -1), good.subarray(0, 900), Buffer.alloc(0), changed]) {
+    writeFileSync(file, bad);
+    await expect(checkBackup(file)).rejects.toThrow('is not an intact backup');
+  }
+  for (const name of ['../token', '/etc/passwd', 'objects/../0', 'home/home.json', 'home/gossip/../x.keyring']) {
+    writeFileSync(file, good);
+    await rewrite(file, (entries) => [...entries, { name, data: Buffer.from('x') }]);
+    await expect(checkBackup(file)).rejects.toThrow(`it contains "${name}"`);
+  }
+  writeFileSync(file, good);
+  await rewrite(file, ([first]) => [{ ...first!, data: Buffer.from(String(first?.data).replace('Initial', 'Other')) }]);
+  await expect(checkBackup(file)).rejects.toThrow('does not know');
+});
