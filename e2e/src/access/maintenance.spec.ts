@@ -37,7 +37,7 @@ beforeAll(async () => {
   await mkdir(join(folder, 'gate'));
   await das('old', 'up', '--nodes', '2', '--detach');
   const gate = ['--env', 'GATE', '--read', join(folder, 'gate')];
-  job = await das('old', 'run', 'job.py', '--range', '0:6', ...gate, '--detach');
+  job = await das('old', 'run', 'job.py', '--range', '0:6', '--include', 'factor.py', ...gate, '--detach');
 });
 afterAll(async () => {
   await Promise.all(['old', 'new'].map((home) => tryDas(home, 'down')));
@@ -64,7 +64,9 @@ it('backs up a stopped cluster, and overwrites neither a file nor a home', async
 });
 
 it('refuses a changed file before it creates the home', async () => {
-  const changed = gunzipSync(readFileSync(join(folder, 'running.tar.gz'))).toString('latin1').replace('PGCOPY', 'PGCOPX');
+  const changed = gunzipSync(readFileSync(join(folder, 'running.tar.gz')))
+    .toString('latin1')
+    .replace('PGCOPY', 'PGCOPX');
   writeFileSync(join(folder, 'changed.tar.gz'), gzipSync(Buffer.from(changed, 'latin1')));
   expect((await tryDas('new', 'restore', '../changed.tar.gz')).stderr).toContain('its SHA-256 differs');
   expect(existsSync(join(folder, 'new'))).toBe(false);

@@ -29,7 +29,7 @@ const countPadding = (bytes: number): number => (blockBytes - (bytes % blockByte
 export async function* splitStream(name: string, source: AsyncIterable<Buffer>): AsyncGenerator<Entry> {
   let [data, filled, number] = [Buffer.allocUnsafe(entryBytesMax), 0, 0];
   for await (const chunk of source)
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       if (filled === entryBytesMax) {
         yield { name: `${name}/${number++}`, data };
         [data, filled] = [Buffer.allocUnsafe(entryBytesMax), 0];
@@ -64,7 +64,8 @@ export async function* readEntries(file: string): AsyncGenerator<Entry> {
   try {
     for (;;) {
       const { cksumValid, type, path: name = '', size = -1 } = new Header(await read(blockBytes));
-      if (!cksumValid || type !== 'File' || size < 0 || size > entryBytesMax) throw new Error('it has an invalid entry');
+      if (!cksumValid || type !== 'File' || size < 0 || size > entryBytesMax)
+        throw new Error('it has an invalid entry');
       const data = (await read(size + countPadding(size))).subarray(0, size);
       if (name === checksumName) {
         if (data.toString() !== hash.digest('hex')) throw new Error('its SHA-256 differs');
@@ -93,7 +94,7 @@ function createReader(stream: AsyncIterable<Buffer>): (bytes: number, mayEnd?: b
   let rest: Buffer = Buffer.alloc(0);
   return async (bytes, mayEnd = false) => {
     const parts = [rest];
-    for (let length = rest.length; length < bytes; ) {
+    for (let length = rest.length; length < bytes;) {
       const next = await chunks.next();
       if (next.done === true && mayEnd) break;
       if (next.done === true) throw new Error('it is incomplete');

@@ -95,7 +95,7 @@ async function loadEntries(db: pg.Client, options: RestoreOptions, created: Set<
       next = await entries.next();
     } while (!next.done && next.value.name.startsWith(`${name}/`));
   }
-  for (next = await entries.next(); !next.done; ) {
+  for (next = await entries.next(); !next.done;) {
     const { name } = next.value;
     const table = options.manifest.tables.find((known) => known.name === entryNames.table.exec(name)?.[1]);
     const [key, secret] = [entryNames.object.exec(name)?.[1], entryNames.secret.exec(name)?.[1]];
