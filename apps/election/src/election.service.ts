@@ -88,11 +88,11 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
 
   /**
    * Passes a report of the membership service to the strategy: a node is alive, has failed or has left. The report may be wrong. Ignores
-   * foreign members, because they can neither vote nor lead.
+   * foreign members and workers, because they can neither vote nor lead.
    */
-  handleMember({ node, state, version }: Member): void {
+  handleMember({ node, state, version, role }: Member): void {
     const kind = state === 'dead' ? 'memberDead' : state === 'left' ? 'memberLeft' : 'memberAlive';
-    if (version !== undefined) this.handle({ kind, node });
+    if (version !== undefined && role !== 'worker') this.handle({ kind, node });
   }
 
   /**

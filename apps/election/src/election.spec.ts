@@ -116,7 +116,7 @@ describe('the election service', () => {
     expect(new Set(coordinators.all.map((message) => message.leader))).toEqual(new Set([a]));
   });
 
-  it('sends no messages to foreign members', async () => {
+  it('sends no messages to foreign members and workers', async () => {
     const asked: string[] = [];
     await bus.subscribe(electionCall, ({ to }) => asked.push(to));
     await start(a);
@@ -129,6 +129,14 @@ describe('the election service', () => {
       labels: {},
     };
     bus.publish(memberJoined, { reportedBy: a, member: { ...foreign, address: '127.0.0.1:1' } });
+    const worker = {
+      ...foreign,
+      node: parseNodeId('w'),
+      address: '127.0.0.1:2',
+      version: '1',
+      role: 'worker',
+    } as const;
+    bus.publish(memberJoined, { reportedBy: a, member: worker });
     sendSplitterHeartbeats(bus, clock, [a]);
     await clock.advanceAsync(2_000);
     expect([asked, coordinators.all.at(-1)?.leader]).toEqual([[], a]);
@@ -137,7 +145,7 @@ describe('the election service', () => {
     await clock.advanceAsync(10_000);
     store.away = false;
     await clock.advanceAsync(5_000);
-    expect(asked).toContain('z');
+    expect(new Set(asked)).toEqual(new Set(['z']));
   });
 
   it('ignores replies and heartbeats for other nodes', async () => {

@@ -12,15 +12,17 @@ export async function startInProcess(
   env: Environment,
   database?: Promise<void>,
 ): Promise<RunningNode> {
-  // The services of one process cannot share a health port, so none of them opens it. The API reports the health of the node.
-  const serviceEnv = { ...env, DAS_HEALTH_PORT: undefined };
+  // The services of one process cannot share a health port. The API reports the health of the node, and on a worker the executor does.
+  const isWorker = names.length > 1 && !names.includes('job-splitter');
+  const start = (name: ServiceName) =>
+    startNamed(name, isWorker && name === 'executor' ? env : { ...env, DAS_HEALTH_PORT: undefined });
   // The executor mostly waits for the test of its sandbox. In a running cluster it must not start early, because it would get work at once.
-  const executor = database && names.includes('executor') ? startNamed('executor', serviceEnv) : undefined;
+  const executor = database && names.includes('executor') ? start('executor') : undefined;
   const early = executor?.catch(() => undefined);
   const running: RunningService[] = [];
   try {
     if (database) await Promise.allSettled(names.map(loadService)).then(() => database);
-    for (const name of names) running.push(await ((name === 'executor' && executor) || startNamed(name, serviceEnv)));
+    for (const name of names) running.push(await ((name === 'executor' && executor) || start(name)));
   } catch (thrown) {
     const started = await early;
     if (started && !running.includes(started)) running.push(started);

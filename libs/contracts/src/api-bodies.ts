@@ -17,6 +17,7 @@ import {
 import { changeableOptionsSchema, jobOptionsSchema, venvSchema } from './job-options.js';
 import { listOptionFields } from './values/option.js';
 import { languages } from './values/language.js';
+import { nodeRoleSchema } from './values/node-credential.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { fileItemSchema } from './objects.js';
 import { limits } from './values/limits.js';
@@ -201,6 +202,7 @@ export type JobView = z.infer<typeof jobViewSchema>;
 export const nodeViewSchema = z.object({
   name: nodeIdSchema,
   state: memberStateSchema,
+  role: nodeRoleSchema.optional().describe('as the node reports it; omitted in a cluster without credentials'),
   leader: z.boolean(),
   ...nodeIdentity,
   restUrl: z.string().optional(),

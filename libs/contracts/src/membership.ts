@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { aboutSender } from './bus/access.js';
 import { nodeIdSchema } from './values/ids.js';
+import { nodeRoleSchema } from './values/node-credential.js';
 import { labelsSchema } from './values/placement.js';
 import {
   type Announcement,
@@ -28,6 +29,7 @@ export const memberSchema = z.object({
   sinceMs: z.number().describe('time in this state (ms)'),
   version: z.string().max(60).optional().describe('software version; omitted for a foreign member'),
   startedAt: count.optional().describe('start of its membership service (ms since 1970, clock of the member)'),
+  role: nodeRoleSchema.optional().describe('as the member reports it; omitted in a cluster without credentials'),
   restUrl: restUrl.optional(),
   slots: count.optional(),
   services: z.array(z.string().max(40)).max(32).describe('running services of the node'),

@@ -41,5 +41,7 @@ export function formatNodes(list: readonly NodeView[]): string {
       .join(','),
     node.version,
   ]);
-  return formatTable(columns, rows);
+  if (list.every(({ role }) => role === undefined)) return formatTable(columns, rows);
+  const withRoles = rows.map((row, at) => row.toSpliced(2, 0, list[at]?.role ?? ''));
+  return formatTable(columns.toSpliced(2, 0, 'ROLE'), withRoles);
 }

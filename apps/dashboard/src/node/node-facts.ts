@@ -32,7 +32,7 @@ export function listResources(node: NodeView): Fact[] {
 
 /** Lists the labels and the settings of a node. `now` is in ms since 1970. */
 export function listDetails(
-  { labels = {}, python, sandbox, version, restUrl, startedAt, state, route }: NodeView,
+  { labels = {}, python, sandbox, version, restUrl, startedAt, state, route, role }: NodeView,
   now: number,
 ): Fact[] {
   const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
@@ -41,7 +41,7 @@ export function listDetails(
     ['Python', python ?? 'unknown'],
     ['Sandbox', sandbox ?? 'unknown'],
     ['Version', version],
-    ['Address', restUrl ?? 'unknown'],
+    role === 'worker' ? ['Role', 'worker: it only runs parts, and has no API'] : ['Address', restUrl ?? 'unknown'],
     ['Gossip', state],
     ['Route', route?.join(' > ') ?? 'direct'],
     ['Started', formatKnown(startedAt, (at) => `${formatAge(now - at)} ago`)],

@@ -1,10 +1,11 @@
-import type { Labels } from '@das/contracts';
+import { type Labels, type NodeRole, nodeRoleSchema } from '@das/contracts';
 
 /** The attributes that a node of this product publishes about itself in its gossip metadata. */
 export interface MemberFacts {
   readonly version: string;
   /** Time at which the node's membership service started (ms since 1970, by the clock of that node). */
   readonly startedAt: number;
+  readonly role?: NodeRole | undefined;
   readonly restUrl?: string | undefined;
   readonly slots?: number | undefined;
   readonly services: readonly string[];
@@ -42,11 +43,11 @@ export function encodeMeta(given: MemberFacts, bytesMax: number): { bytes: Uint8
   return { bytes: toJsonBytes({ ...facts, labels: {}, restUrl: undefined }), dropped: ['labels', 'restUrl'] };
 }
 
-function toJsonBytes({ version, startedAt, restUrl, slots, services, labels, route }: MemberFacts): Uint8Array {
+function toJsonBytes({ version, startedAt, role, restUrl, slots, services, labels, route }: MemberFacts): Uint8Array {
   const s = services.map((name) => codes[name] ?? '').join('');
   const l = Object.keys(labels).length === 0 ? undefined : labels;
   return new TextEncoder().encode(
-    JSON.stringify({ f: format, v: version, t: startedAt, u: restUrl, n: slots, s, l, r: route }),
+    JSON.stringify({ f: format, v: version, t: startedAt, o: role, u: restUrl, n: slots, s, l, r: route }),
   );
 }
 
@@ -62,6 +63,7 @@ export function decodeMeta(bytes: Uint8Array): MemberFacts | undefined {
   return {
     version,
     startedAt,
+    role: nodeRoleSchema.safeParse(given['o']).data,
     restUrl,
     slots,
     services: [...new Set(services)],

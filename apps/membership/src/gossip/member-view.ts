@@ -23,7 +23,7 @@ function toNodeId(name: string): NodeId {
  * gossip uses (ms).
  */
 export function toMember(member: Gossiped, now: number, rttMs?: number): Member {
-  const { version, startedAt, restUrl, slots, route, services = [], labels = {} } = decodeMeta(member.meta) ?? {};
+  const { version, startedAt, role, restUrl, slots, route, services = [], labels = {} } = decodeMeta(member.meta) ?? {};
   return {
     node: toNodeId(member.name),
     state: member.state,
@@ -35,6 +35,7 @@ export function toMember(member: Gossiped, now: number, rttMs?: number): Member 
     ...omitUndefined({
       version,
       startedAt,
+      role,
       restUrl,
       slots,
       route: route && [...route],

@@ -1,4 +1,4 @@
-import type { BodyOf, Labels, nodeAttributes } from '@das/contracts';
+import type { BodyOf, Labels, NodeRole, nodeAttributes } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { type ServiceContext, attributesEveryMs } from '@das/platform';
 import { membershipLimits } from '../limits.js';
@@ -27,6 +27,7 @@ export class PublishedAttributes {
     private readonly context: Pick<ServiceContext, 'bus' | 'clock'>,
     private readonly labels: Labels,
     private readonly notes: GossipNotes,
+    private readonly role?: NodeRole,
   ) {
     this.startedAt = context.clock.now();
     this.#services = new LocalServices(context.bus.service, membershipLimits.serviceSilentMs);
@@ -88,6 +89,7 @@ export class PublishedAttributes {
     return {
       version,
       startedAt: this.startedAt,
+      role: this.role,
       restUrl: this.#restUrl,
       slots: this.#slots,
       services,

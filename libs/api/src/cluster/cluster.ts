@@ -157,6 +157,7 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
   return {
     name: member.node,
     state: member.state,
+    ...(member.role && { role: member.role }),
     leader: member.node === leader,
     restUrl: member.restUrl,
     ...(load?.id === undefined ? {} : { id: load.id }),

@@ -1,16 +1,19 @@
 import { type Socket, connect } from 'node:net';
 import type { Clock } from '@das/kernel';
 import type { Route } from '../core/routes.js';
-import { type Address, type Uplink, relayLimits, toAddress } from './uplink.js';
+import { type Address, type Target, type Uplink, relayLimits, toAddress } from './uplink.js';
 
 /** The servers to which a relay without neighbours connects. */
 export interface Servers {
   /** Returns the URLs of the servers of the broker, the nearest first. */
   listBrokerUrls(): readonly string[];
+  /** Returns the base URLs of the REST API, the nearest first. */
+  listApiUrls?(): readonly string[];
 }
 
 const defaultPorts: Readonly<Record<string, number>> = { 'mqtt:': 1883, 'mqtts:': 8883 };
 const natsPort = 4222;
+const httpsPort = 443;
 
 /** The uplink of a relay without neighbours. After a failed connection it has no route, until a server of the broker accepts one. */
 export class BrokerLink implements Uplink {
@@ -29,13 +32,26 @@ export class BrokerLink implements Uplink {
   check(): void {
     if (this.route || this.#isProbing) return;
     this.#isProbing = true;
-    void this.open()
+    void this.#openBroker()
       .then((socket) => socket.destroy())
       .catch(() => undefined)
       .finally(() => (this.#isProbing = false));
   }
 
-  async open(): Promise<Socket> {
+  open(_via: Route, target: Target): Promise<Socket> {
+    return target === 'bus' ? this.#openBroker() : this.#openApi();
+  }
+
+  async #openApi(): Promise<Socket> {
+    // Without TLS, a relay would open an API that listens only on loopback to everyone, in clear text.
+    for (const url of this.servers.listApiUrls?.().filter((one) => one.startsWith('https:')) ?? []) {
+      const socket = await this.#connect(toAddress(url, httpsPort)).catch(() => undefined);
+      if (socket) return socket;
+    }
+    throw new Error('no API accepts a connection');
+  }
+
+  async #openBroker(): Promise<Socket> {
     const failures = this.#failures;
     try {
       const socket = await this.#connect(this.#broker);

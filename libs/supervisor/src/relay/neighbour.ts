@@ -2,7 +2,7 @@ import { type ClientRequest, type IncomingMessage, type RequestOptions, request 
 import type { Socket } from 'node:net';
 import { type Clock, formatAddress } from '@das/kernel';
 import { type Route, hopsMax, parseRouteLine } from '../core/routes.js';
-import { type Address, type Uplink, relayLimits } from './uplink.js';
+import { type Address, type Target, type Uplink, relayLimits } from './uplink.js';
 
 const notRelay = 'not a relay (its reply is invalid)';
 const silent = 'silent (no reply; a firewall may drop the packets)';
@@ -42,8 +42,8 @@ export class Neighbour implements Uplink {
     if (!this.#following) this.#follow();
   }
 
-  async open(via: Route): Promise<Socket> {
-    const opening = this.#send({ method: 'CONNECT', path: 'bus', headers: { via: via.join(', ') } });
+  async open(via: Route, target: Target): Promise<Socket> {
+    const opening = this.#send({ method: 'CONNECT', path: target, headers: { via: via.join(', ') } });
     const cancel = this.clock.callAfter(relayLimits.openMs, () => opening.destroy());
     this.#tunnels.add(opening);
     try {
@@ -51,7 +51,8 @@ export class Neighbour implements Uplink {
       this.#tunnels.add(socket.once('close', () => this.#tunnels.delete(socket)));
       return socket;
     } catch (error) {
-      this.#avoidedUntil = this.clock.monotonic() + relayLimits.avoidMs;
+      // Strangers can request tunnels to the API, so their failure must not change the route to the broker.
+      if (target === 'bus') this.#avoidedUntil = this.clock.monotonic() + relayLimits.avoidMs;
       throw error;
     } finally {
       cancel();

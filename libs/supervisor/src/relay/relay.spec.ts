@@ -6,6 +6,7 @@ import { FakeClock, until } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { freePort } from '../nats/probe.js';
 import { ClusterRelay } from './cluster-relay.js';
+import { newcomerLimits } from './newcomers.js';
 import { Relay, type RelayOptions } from './relay.js';
 import { relayLimits } from './uplink.js';
 
@@ -42,7 +43,11 @@ async function startRoot(tunnelsMax?: number) {
     socket.write('INFO ');
     socket.on('data', (data) => (String(data) === 'quit' ? socket.end(data) : socket.write(data)));
   });
-  const servers = { listBrokerUrls: () => [`mqtt://${host}:${broker}`] };
+  const [plain, api] = [await serve((socket) => socket.write('PLAIN')), await serve((socket) => socket.write('API'))];
+  const servers = {
+    listBrokerUrls: () => [`mqtt://${host}:${broker}`],
+    listApiUrls: () => [`http://${host}:${plain}`, `https://${host}:${api}`],
+  };
   const root = await startRelay('root', servers, tunnelsMax);
   await until(() => root.relay.route !== null);
   return root;
@@ -68,6 +73,40 @@ describe('a relay', () => {
     await tunnel.receive(`${ok}INFO early`);
     tunnel.socket.write('quit');
     expect(await tunnel.closed).toBe(`${ok}INFO earlyquit`);
+  });
+
+  it('leads to an API with TLS, for a limited time', async () => {
+    const root = await startRoot();
+    const next = await startRelay('next', [root.port]);
+    await waitForRoute(next, 'next,root');
+    const tunnel = openTunnel(next.port, 'api');
+    await tunnel.receive('API');
+    tunnel.socket.write('busy');
+    await root.clock.advanceAsync(newcomerLimits.apiMs);
+    expect(await tunnel.closed).toBe(`${ok}API`);
+  });
+
+  it('closes a silent tunnel, and keeps a used one', async () => {
+    const { port, clock } = await startRoot();
+    const [silent, used] = [openTunnel(port), openTunnel(port)];
+    await Promise.all([silent.receive('INFO'), used.receive('INFO')]);
+    used.socket.write('one');
+    await used.receive('one');
+    await clock.advanceAsync(newcomerLimits.provenMs);
+    await silent.closed;
+    used.socket.write('two');
+    await used.receive('two');
+  });
+
+  it('limits the connections of one address that are not proven', async () => {
+    const { port } = await startRoot();
+    const follow = () => send(port, 'GET /v1/route HTTP/1.1\r\nHost: x\r\n\r\n');
+    await Promise.all(Array.from({ length: newcomerLimits.perAddress }, () => once(follow().socket, 'data')));
+    expect(await follow().closed).toBe('');
+    const other = connect({ port, host, localAddress: '127.0.0.2' });
+    cleanUps.push(() => other.destroy());
+    other.write('CONNECT bus HTTP/1.1\r\n\r\n');
+    expect(String(await once(other, 'data'))).toContain(ok);
   });
 
   it('closes the tunnels of a lost neighbour, and uses another one', async () => {
@@ -119,7 +158,7 @@ describe('a relay', () => {
 describe('a hostile neighbour', () => {
   it.each([
     ['another target', 403, 'example.com:22', ''],
-    ['the REST API as its target', 403, 'api', ''],
+    ['an unknown target', 403, 'database', ''],
     ['an invalid name', 400, 'bus', 'Via: a b\r\n'],
     ['a cycle', 508, 'bus', 'Via: a, root\r\n'],
     ['too many hops', 508, 'bus', `Via: ${Array.from({ length: 32 }, (_, index) => `n${index}`).join(', ')}\r\n`],

@@ -6,7 +6,8 @@ import { StartError } from '@das/platform/basics';
 import { type Route, canExtend, chooseNeighbour, isRoute } from '../core/routes.js';
 import { BrokerLink, type Servers } from './broker-link.js';
 import { Neighbour } from './neighbour.js';
-import { type Address, type Uplink, relayLimits } from './uplink.js';
+import { Newcomers } from './newcomers.js';
+import { type Address, type Target, type Uplink, relayLimits } from './uplink.js';
 
 export interface RelayOptions {
   /** Name of the relay in routes: the name of a node. */
@@ -20,12 +21,13 @@ export interface RelayOptions {
   readonly tunnelsMax?: number;
 }
 
-/** Carries connections to the broker from neighbour to neighbour, as plain bytes. It checks no credentials; the broker does. */
+/** Carries connections to the broker and to the API from neighbour to neighbour, as plain bytes. It checks no credentials; the servers do. */
 export class Relay {
   readonly #uplinks: readonly Uplink[];
   readonly #servers: Server[] = [];
   readonly #sockets = new Set<Socket>();
   readonly #followers = new Set<ServerResponse>();
+  readonly #newcomers: Newcomers;
   readonly #cancelBeats: Cancel;
   #cancelGathering: Cancel | undefined;
   #line = 'null\n';
@@ -36,6 +38,7 @@ export class Relay {
   /** Starts to look for a route. Call {@link close} at the end. */
   constructor(private readonly options: RelayOptions) {
     const { upstream, clock } = options;
+    this.#newcomers = new Newcomers(clock);
     const onChange = (): void => this.#updateRoute();
     this.#uplinks =
       'listBrokerUrls' in upstream
@@ -61,15 +64,16 @@ export class Relay {
     const { lineBytes, openMs, tunnels } = relayLimits;
     const limits = { maxHeaderSize: lineBytes, requestTimeout: openMs, connectionsCheckingInterval: openMs };
     const server = createHttpServer(limits, (request, response) => this.#sendRoutes(request, response));
+    server.on('connection', (socket) => this.#newcomers.admit(socket));
     server.on('connect', (request, socket, head) => this.#acceptTunnel(request, socket as Socket, head));
     // A neighbour needs one connection for the route, and at least one tunnel.
     server.maxConnections = 2 * tunnels;
     return this.#listen(server, port, host);
   }
 
-  /** Opens a loopback port that leads to the broker, for the services of this machine. Returns the port. */
-  listenForServices(): Promise<number> {
-    const server = createServer((socket) => void this.#carry(socket, [], () => undefined));
+  /** Opens a loopback port that leads to the target, for the services of this machine. Returns the port. */
+  listenForServices(target: Target = 'bus'): Promise<number> {
+    const server = createServer((socket) => void this.#carry(socket, target, [], () => undefined));
     return this.#listen(server, 0, '127.0.0.1');
   }
 
@@ -137,20 +141,21 @@ export class Relay {
       socket.destroySoon();
     };
     const via = headers.via?.split(/, ?/) ?? [];
-    if (target !== 'bus') return refuse(403);
+    if (target !== 'bus' && target !== 'api') return refuse(403);
     if (headers.via !== undefined && !isRoute(via)) return refuse(400);
     if (!canExtend(this.options.name, via)) return refuse(508);
     socket.unshift(head);
-    void this.#carry(socket, via, reply);
+    this.#newcomers.watchTunnel(socket, target);
+    void this.#carry(socket, target, via, reply);
   }
 
   /** Connects a socket with a new tunnel, or closes it. `reply` receives the outcome as an HTTP status. */
-  async #carry(socket: Socket, via: Route, reply: (status: number) => void): Promise<void> {
+  async #carry(socket: Socket, target: Target, via: Route, reply: (status: number) => void): Promise<void> {
     const { name, tunnelsMax = relayLimits.tunnels } = this.options;
     const isFull = this.#tunnels >= tunnelsMax;
     const uplink = isFull ? undefined : chooseNeighbour(name, this.#uplinks);
     this.#tunnels += 1;
-    const tunnel = await uplink?.open([...via, name]).catch(() => undefined);
+    const tunnel = await uplink?.open([...via, name], target).catch(() => undefined);
     if (tunnel === undefined || socket.destroyed) {
       this.#tunnels -= 1;
       tunnel?.destroy();

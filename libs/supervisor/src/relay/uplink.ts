@@ -6,12 +6,15 @@ export interface Address {
   readonly port: number;
 }
 
+/** The end of a tunnel: the broker, or the REST API of a control node. */
+export type Target = 'bus' | 'api';
+
 /** The next step from a relay towards the broker: a neighbour, or the broker itself. */
 export interface Uplink extends Offer {
   /** Checks the connection, and opens it again if necessary. The relay calls it every {@link relayLimits.beatMs}. */
   check(): void;
-  /** Opens a tunnel to the broker. `via`: the relays that the tunnel has passed. Rejects if the tunnel is refused or the time is over. */
-  open(via: Route): Promise<Socket>;
+  /** Opens a tunnel. `via`: the relays that the tunnel has passed. Rejects if the tunnel is refused or the time is over. */
+  open(via: Route, target: Target): Promise<Socket>;
   /** Returns the reason why the relay has no route through this uplink. */
   describe(): string;
   close(): void;
