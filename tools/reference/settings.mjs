@@ -66,6 +66,10 @@ the next start ([details](../guides/cluster/start.md)). A variable \`DAS_…\` t
 
 ## Command line
 
+### \`DAS_CA_FILE\`
+
+File with the certificate of the cluster's CA, such as a copy of \`ca.crt\` from its home. Clients then trust only this CA. The pin of a token takes precedence.
+
 ### \`DAS_URL\`
 
 Nodes that \`das\` connects to: base URLs, separated by commas. \`--url\` has priority. Default: the local cluster in \`DAS_HOME\`.

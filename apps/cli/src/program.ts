@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
+import { addAccessCommands } from './access-commands.js';
 import type { GlobalOptions } from './client/endpoint.js';
 import { addClusterCommands } from './cluster-commands.js';
 import { runWithCluster } from './commands/up/implicit-cluster.js';
@@ -20,7 +21,10 @@ export function buildProgram(io: ProcessIo, version: string): Command {
       '--home <dir>',
       'folder of the local cluster (default: DAS_HOME, or .das in the current folder or above, or ~/.local/state/das/HOST)',
     )
-    .option('--url <urls>', 'URLs of nodes, separated by commas (default: DAS_URL, or the nodes of the local cluster)')
+    .option(
+      '--url <urls>',
+      'URLs of nodes, separated by commas (default: DAS_URL, the nodes of the local cluster, or the login)',
+    )
     .option('--json', 'print results, progress and errors as JSON')
     .addHelpText('after', `\nMessages name pages such as docs/reference/settings.md. These pages are in ${docsFolder}`)
     .exitOverride()
@@ -38,6 +42,7 @@ export function buildProgram(io: ProcessIo, version: string): Command {
   addClusterCommands(program, bindAction);
   addSubmitCommands(program, bindAction);
   addJobCommands(program, bindAction);
+  addAccessCommands(program, bindAction);
   addSetupCommands(program, bindAction);
   for (const command of program.commands) command.showHelpAfterError(formatHelpHint(`das ${command.name()}`));
   return program;

@@ -1,6 +1,7 @@
 // Servers that are not nodes of the cluster must get no token from any client.
+import { existsSync } from 'node:fs';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { type RequestListener, type Server, createServer as createPlainServer } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -8,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { computePin } from '@das/platform/basics';
 import { identify, identifyMachine } from '@das/supervisor';
-import { writeFiles } from '../harness.js';
-import { createCertificate, expectClients } from './three-clients.js';
+import { dasProgram, writeFiles } from '../harness.js';
+import { createCertificate, expectClients, runAsUser } from './three-clients.js';
 
 const token = 'das_aaaaaaaaaa_secret';
 let folder: string;
@@ -45,6 +46,20 @@ const pinned = (url: string) => ({ DAS_URL: url, DAS_TOKEN: `${token}.${computeP
 it('a server with a certificate of the pinned CA gets the token, without the pin', async () => {
   await expectClients(folder, pinned(await serve({ ca: 'ca' })));
   expect([...tokens]).toEqual([`Bearer ${token}`]);
+});
+
+it('all clients use the login, and `das run` then starts no cluster', async () => {
+  const das = (words: string[], input?: string) =>
+    runAsUser([process.execPath, dasProgram, ...words], folder, {}, input);
+  const { DAS_URL, DAS_TOKEN } = pinned(await serve({ ca: 'ca' }));
+  expect(await das(['login', DAS_URL], `${DAS_TOKEN}\n`)).toMatchObject({ code: 0, stderr: '' });
+  expect((await stat(join(folder, '.config/das/login.json'))).mode & 0o777).toBe(0o600);
+  await expectClients(folder, {});
+  expect([...tokens]).toEqual([`Bearer ${token}`]);
+  server.close().closeAllConnections();
+  expect((await das(['run', '--range', '1', '--', 'true'])).stderr).toContain(`no cluster at ${DAS_URL}`);
+  expect(existsSync(join(folder, '.local/state/das'))).toBe(false);
+  expect((await das(['logout'])).stdout).toContain('deleted');
 });
 
 it.each([

@@ -73,7 +73,9 @@ def parse_urls(given: str | Sequence[str]) -> list[str]:
     """Returns base URLs from a list, or from a text with commas. Raises `ValueError`."""
     urls = [url.strip().rstrip('/') for url in (given.split(',') if isinstance(given, str) else given)]
     if not all(re.fullmatch(r'https?://[^\s/@]+(/[^\s@]*)?', url) for url in urls):
-        raise ValueError('the URL of a node must look like https://host:port or http://host:port, without user and password')
+        raise ValueError(
+            'the URL of a node must look like https://host:port or http://host:port, without user and password'
+        )
     return urls
 
 
@@ -133,7 +135,9 @@ def start_cluster(endpoint: Endpoint) -> Endpoint:
     places = f'DAS_URL is not set, and no cluster runs in {endpoint.home} (DAS_HOME, the nearest .das, or the default)'
     program = shutil.which('das')
     if program is None:
-        raise NotReachable(f'no cluster found: {places}', hint='start one with `das up`, run `das login`, or pass url= and token=')
+        raise NotReachable(
+            f'no cluster found: {places}', hint='start one with `das up`, run `das login`, or pass url= and token='
+        )
     # Without a display, `das open` only makes sure that the cluster runs.
     env = {name: value for name, value in os.environ.items() if name not in ('DISPLAY', 'WAYLAND_DISPLAY')}
     command = [program, 'open', '--home', str(endpoint.home)]

@@ -1,0 +1,53 @@
+import { createInterface } from 'node:readline';
+import { Writable } from 'node:stream';
+import { api } from '@das/contracts';
+import { findUsedLogin, getLoginFile, readLogin, removeLogin, resolveEndpoint, writeLogin } from '@das/supervisor';
+import { CliClient } from '../../client/cli-client.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+
+/** `das login URL [TOKEN]`: checks the token, and stores it with the addresses and the CA. */
+export async function logIn(context: Context, url: string, [, given]: readonly string[]): Promise<void> {
+  const { io, options, clock } = context;
+  const text = (given ?? (await askForToken(context))).trim();
+  if (!/^[!-~]+$/.test(text))
+    throw new UsageError('the token is empty or has invalid characters', {
+      hint: 'copy the line that `das token create` printed',
+    });
+  const endpoint = await resolveEndpoint({ ...options, url }, { cwd: io.cwd, env: { ...io.env, DAS_TOKEN: text } });
+  const client = new CliClient({ ...endpoint, tokenFrom: undefined }, clock);
+  await client.call(api.getSession, {});
+  await client.learn();
+  // A later command cannot know whether a plain port still belongs to the cluster, so only the user may name one.
+  const urls = client.urls.filter((known) => endpoint.urls.includes(known) || known.startsWith('https:'));
+  await writeLogin(io.env, { urls, token: endpoint.token ?? text, ca: endpoint.ca });
+  await context.print({ urls }, `logged in at ${client.current}`);
+  if (io.env['DAS_URL']) context.note('commands use DAS_URL instead of the login; unset it');
+  else if (io.env['DAS_TOKEN'] || io.env['DAS_TOKEN_FILE'])
+    context.note('commands use DAS_TOKEN or DAS_TOKEN_FILE instead of this token; unset it');
+  else if ((await findUsedLogin({}, io)) === undefined)
+    context.note('commands use the cluster of this machine while it runs; stop it with `das down`');
+}
+
+/** Reads one line. A terminal does not show it. */
+async function askForToken({ io }: Context): Promise<string> {
+  const terminal = !io.piped && io.terminal;
+  if (terminal) io.err('Paste the token, and press Enter. It is not shown.');
+  const output = new Writable({ write: (_chunk, _encoding, done) => done() });
+  const lines = createInterface({ input: io.stdin, output, terminal });
+  try {
+    for await (const line of lines) return line;
+    return '';
+  } finally {
+    lines.close();
+  }
+}
+
+/** `das logout`: forgets the login, even a damaged one. */
+export async function logOut(context: Context): Promise<void> {
+  const { env } = context.io;
+  const existed = (await readLogin(env).catch(() => 'damaged')) !== undefined;
+  await removeLogin(env);
+  const text = `deleted ${getLoginFile(env)}; its token is valid until an admin runs \`das token revoke\``;
+  await context.print({ existed }, existed ? text : 'there is no login');
+}
