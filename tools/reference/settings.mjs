@@ -72,7 +72,7 @@ File with the certificate of the cluster's CA, such as a copy of \`ca.crt\` from
 
 ### \`DAS_URL\`
 
-Nodes that \`das\` connects to: base URLs, separated by commas. \`--url\` has priority. Default: the local cluster in \`DAS_HOME\`.
+Nodes that \`das\` connects to: base URLs, separated by commas. \`--url\` has priority. Default: the local cluster in \`DAS_HOME\`, otherwise the login.
 
 ### \`DAS_PG_BIN\`
 

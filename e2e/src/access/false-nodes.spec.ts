@@ -13,6 +13,14 @@ import { dasProgram, writeFiles } from '../harness.js';
 import { createCertificate, expectClients, runAsUser } from './three-clients.js';
 
 const token = 'das_aaaaaaaaaa_secret';
+const revoked = {
+  type: 't',
+  title: 't',
+  status: 401,
+  code: 'UNAUTHORIZED',
+  detail: 'the token was revoked',
+  hint: 'run `das login` with a new one',
+};
 let folder: string;
 let ca: string;
 let foreignCa: string;
@@ -32,6 +40,7 @@ async function serve(certificate?: Parameters<typeof createCertificate>[2], show
   tokens = new Set();
   const respond: RequestListener = ({ url, headers }, response) => {
     if (headers.authorization !== undefined) tokens.add(headers.authorization);
+    if (headers.authorization === 'Bearer revoked') return void response.writeHead(401).end(JSON.stringify(revoked));
     response.end(url === '/v1/ca' ? shownCa : '{"nodes":[]}');
   };
   server = certificate
@@ -57,7 +66,8 @@ it('all clients use the login, and `das run` then starts no cluster', async () =
   await expectClients(folder, {});
   expect([...tokens]).toEqual([`Bearer ${token}`]);
   server.close().closeAllConnections();
-  expect((await das(['run', '--range', '1', '--', 'true'])).stderr).toContain(`no cluster at ${DAS_URL}`);
+  await writeFiles(folder, { 'job.py': 'print(1)' });
+  expect((await das(['run', 'job.py'])).stderr).toContain(`no cluster at ${DAS_URL}`);
   expect(existsSync(join(folder, '.local/state/das'))).toBe(false);
   expect((await das(['logout'])).stdout).toContain('deleted');
 });
@@ -69,6 +79,10 @@ it.each([
 ])('%s certificate is refused with its reason', async (_, certificate, error) => {
   await expectClients(folder, { DAS_URL: await serve(certificate), DAS_TOKEN: token, DAS_CA_FILE: 'ca.crt' }, error);
   expect([...tokens]).toEqual([]);
+});
+
+it('all clients show why a node has refused a token, and its hint', async () => {
+  await expectClients(folder, { DAS_URL: await serve(), DAS_TOKEN: 'revoked' }, /was revoked.*das login/s);
 });
 
 it('a server with another CA is refused', async () => {

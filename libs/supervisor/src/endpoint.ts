@@ -39,6 +39,8 @@ export interface Endpoint extends Trust {
   readonly token: string | undefined;
   /** Where the token comes from: the name of a variable or a file. Error messages contain this name. */
   readonly tokenFrom?: string | undefined;
+  /** True if `das login` has stored the addresses. */
+  readonly isLogin?: boolean;
   /** The home folder that contains the addresses. Undefined if the user specified the addresses. */
   readonly home?: Home | undefined;
 }
@@ -184,6 +186,7 @@ const hasToken = (env: Surroundings['env']): boolean => Boolean(env['DAS_TOKEN']
 
 const toEndpoint = (login: Login, env: Surroundings['env']): Endpoint => ({
   ...login,
+  isLogin: true,
   ...(hasToken(env) ? readKey('', env) : { tokenFrom: getLoginFile(env) }),
 });
 

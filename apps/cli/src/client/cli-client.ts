@@ -22,16 +22,24 @@ export class CliClient extends ClusterClient {
   /** If the node rejected the token, the error says where the token comes from. */
   override createError(status: number, text: string): ProblemError {
     const error = super.createError(status, text);
-    const { tokenFrom } = this.endpoint;
+    const { tokenFrom, isLogin } = this.endpoint;
     if (error.problem.code !== 'UNAUTHORIZED' || tokenFrom === undefined) return error;
     const detail = `the cluster at ${this.current} rejected the token from ${tokenFrom}`;
-    const hint = 'set DAS_TOKEN, DAS_TOKEN_FILE or --home; `das up` printed the path of the token file';
+    // The node knows such a token, so its reason and its hint are the better ones.
+    if (/expired|revoked/.test(error.message))
+      return new ProblemError({ ...error.problem, detail: `${detail}: ${error.message}` });
+    const hint = isLogin
+      ? 'run `das login` with a new token, or `das logout`'
+      : 'set DAS_TOKEN, DAS_TOKEN_FILE or --home; `das up` printed the path of the token file';
     const { field: _field, expected: _expected, ...rest } = error.problem;
     return new ProblemError({ ...rest, detail, hint });
   }
 
   protected override createNoClusterError(reason: string): NoClusterError {
-    const { home } = this.endpoint;
+    const { home, isLogin } = this.endpoint;
+    const hint =
+      'these addresses come from `das login`; to use a cluster on this machine, run `das up` or `das logout`';
+    if (isLogin) return new NoClusterError(`no cluster at ${this.urls.join(', ')} (${reason})`, { hint });
     return this.urls.length === 0 ? createClusterUnknownError(home) : createClusterSilentError(this.urls, reason, home);
   }
 }

@@ -8,6 +8,7 @@ export const settingNames: readonly string[] = [
   'DAS_ALLOW_READ',
   'DAS_ALLOW_WRITE',
   'DAS_BIND',
+  'DAS_CA_FILE',
   'DAS_CODE_CACHE',
   'DAS_CODE_CACHE_BYTES_MAX',
   'DAS_CONNECT_TIMEOUT_MS',

@@ -15,7 +15,7 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
       hint: 'copy the line that `das token create` printed',
     });
   const endpoint = await resolveEndpoint({ ...options, url }, { cwd: io.cwd, env: { ...io.env, DAS_TOKEN: text } });
-  const client = new CliClient({ ...endpoint, tokenFrom: undefined }, clock);
+  const client = new CliClient({ ...endpoint, tokenFrom: undefined, isLogin: false }, clock);
   await client.call(api.getSession, {});
   await client.learn();
   // A later command cannot know whether a plain port still belongs to the cluster, so only the user may name one.
