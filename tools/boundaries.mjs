@@ -31,7 +31,7 @@ export const projects = {
   'libs/input': { das: [], npm: ['lossless-json', 'csv-parse'], node: true },
   'libs/objects': { das: ['kernel', 'contracts', 'bundles'], npm: ['@aws-sdk/client-s3'], node: true },
   'libs/authority': {
-    das: ['kernel', 'contracts'],
+    das: ['kernel', 'contracts', 'platform', 'messaging'],
     npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
     node: true,
   },

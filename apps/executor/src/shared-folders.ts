@@ -69,6 +69,9 @@ const listSecrets = (config: ExecutorConfig, env: Env, node: string): Setting[] 
   toSettings({
     DAS_HOME: config.DAS_HOME,
     DAS_TOKEN_FILE: env['DAS_TOKEN_FILE'],
+    DAS_AUTHORITY: env['DAS_AUTHORITY'],
+    DAS_CREDENTIAL_FILE: env['DAS_CREDENTIAL_FILE'],
+    DAS_NATS_CREDS: env['DAS_NATS_CREDS'],
     DAS_GOSSIP_KEYRING_FILE: env['DAS_GOSSIP_KEYRING_FILE'],
     DAS_TLS_KEY: env['DAS_TLS_KEY'],
     DAS_OBJECTS: isAbsolute(config.DAS_OBJECTS ?? '') ? config.DAS_OBJECTS : undefined,

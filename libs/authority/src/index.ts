@@ -1,1 +1,5 @@
-export {};
+export { type Authority, createAuthority, loadAuthority, saveAuthority } from './authority.js';
+export { createClientKeys, createNatsKeys, issueClientCertificate, issueNatsCredential } from './client-credentials.js';
+export { toNatsKey } from './nats-keys.js';
+export { type NodeKeys, createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
+export { computePin } from './pin.js';

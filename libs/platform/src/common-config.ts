@@ -45,6 +45,7 @@ export const commonConfig = z.object({
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',
   ),
   DAS_NATS_TOKEN: z.string().max(1000).optional().describe('Token for NATS. Default: the contents of DAS_TOKEN_FILE.'),
+  DAS_NATS_CREDS: textSetting('File with a NATS credential (.creds) that all nodes share, for a NATS server with accounts of its own.'),
   DAS_MQTT_URL: mqttUrl
     .optional()
     .describe(
@@ -66,6 +67,29 @@ export const commonConfig = z.object({
     .max(1000)
     .optional()
     .describe('Bearer token that the REST API requires. Default: the contents of DAS_TOKEN_FILE.'),
+  DAS_AUTHORITY: textSetting(
+    'File with the keys that issue all credentials (docs/reference/credentials.md). A node that has it issues its own credential. `das up` sets it to `<home>/authority.json` if other machines can connect.',
+  ),
+  DAS_CREDENTIAL_FILE: textSetting(
+    'File with the credential of this node. `das join` sets it. Default with DAS_AUTHORITY: `<home>/credentials/<node>.json`.',
+  ),
+  DAS_CREDENTIAL_LIFETIME_MS: integerSetting(
+    { min: 6_000, max: 31_536_000_000, default: 2_592_000_000 },
+    'Lifetime of the credentials that this node issues to nodes (ms). A node renews its credential after two thirds of this time.',
+  ),
+  DAS_BUS_AUTH: z
+    .enum(['authority', 'shared'])
+    .optional()
+    .describe(
+      'For a node with DAS_AUTHORITY. authority: NATS knows the authority and verifies each sender. shared: all nodes use one token or credential. Default: shared with DAS_MQTT_URL, DAS_NATS_TOKEN or DAS_NATS_CREDS, and for `das up --nats` without DAS_AUTHORITY.',
+    ),
+  DAS_TLS: z
+    .enum(['auto', 'on', 'off'])
+    .default('auto')
+    .describe(
+      'auto: `das up` uses TLS and credentials if other machines can connect. on: also on loopback. off: REST has no TLS, because a proxy provides it.',
+    ),
+  DAS_TLS_NAMES: textSetting('Further host names and addresses for the certificate of this node, separated by commas.'),
   DAS_CONNECT_TIMEOUT_MS: integerSetting(
     { min: 100, max: 600_000, default: 10_000 },
     'Time for which a starting service tries to connect to the message bus (ms). After the first connection, it reconnects without a limit.',

@@ -1,6 +1,7 @@
 export * from './basics.js';
 export { type NodeAttributes, attributesEveryMs } from './service/attributes.js';
 export { type CommonConfig, type Tokens, commonConfig, loadCommonConfig, loadTokens } from './common-config.js';
+export { CredentialFile, getCredentialPath, readCredential, writeCredential } from './credentials/credential-file.js';
 export { type LogFields, type LogLevel, type Logger, type LoggerOptions, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';
 export { NestLogger } from './service/nest-logger.js';
@@ -27,7 +28,7 @@ export {
 } from './service/service.js';
 export { BUS, CLOCK, DESCRIBE_NODE, ENVIRONMENT, EVENT_LOG, LOGGER, NEW_ID, NODE_ID } from './service/tokens.js';
 export { CommonSettings, createSettings } from './service/settings.js';
-export { SecretBox, loadSecretBox } from './secret-box.js';
+export { SecretBox, deriveKey, loadSecretBox, loadVariablesKey } from './secret-box.js';
 export { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
 export { type Health, checkHealth, createListenError, getBaseUrl } from './service/health.js';
 export { type StartOptions, startService } from './service/start-service.js';

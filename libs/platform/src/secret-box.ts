@@ -1,16 +1,17 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
 import { type CommonConfig, loadTokens } from './common-config.js';
+import { getCredentialPath, readCredential } from './credentials/credential-file.js';
 
 const algorithm = 'aes-256-gcm';
 const [keyBytes, nonceBytes, tagBytes] = [32, 12, 16];
 
-/** Encrypts the secrets of jobs. The keys are derived from the token of the cluster, which every node has, but the database does not. */
+/** Encrypts the secrets of jobs. Every node has the key, but the database does not. */
 export class SecretBox {
   readonly #cipherKey: Buffer;
   readonly #digestKey: Buffer;
 
-  constructor(token: string) {
-    const derive = (purpose: string): Buffer => Buffer.from(hkdfSync('sha256', token, '', purpose, keyBytes));
+  constructor(key: string) {
+    const derive = (purpose: string): Buffer => Buffer.from(hkdfSync('sha256', key, '', purpose, keyBytes));
     this.#cipherKey = derive('das secrets: cipher 1');
     this.#digestKey = derive('das secrets: digest 1');
   }
@@ -22,7 +23,7 @@ export class SecretBox {
     return Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]).toString('base64');
   }
 
-  /** Returns the text. Returns undefined if it was changed, or sealed for another owner or with another token. */
+  /** Returns the text. Returns undefined if it was changed, or sealed for another owner or with another key. */
   open(owner: string, sealed: string): string | undefined {
     const bytes = Buffer.from(sealed, 'base64');
     try {
@@ -35,18 +36,30 @@ export class SecretBox {
     }
   }
 
-  /** Returns a digest with which nobody can test guesses of the text without the token. */
+  /** Returns a digest with which nobody can test guesses of the text without the key. */
   digest(text: string): string {
     return createHmac('sha256', this.#digestKey).update(text).digest('hex');
   }
 }
 
+/** Derives a key (base64url) from the token of the cluster. The key reveals neither the token nor the key of another purpose. */
+export const deriveKey = (token: string, purpose: 'variables' | 'sessions'): string =>
+  Buffer.from(hkdfSync('sha256', token, '', `das key: ${purpose} 1`, keyBytes)).toString('base64url');
+
 /**
- * Returns the box of a service, or undefined if the cluster has no token. The token of NATS has priority, because all services share it.
+ * Derives the key for the variables of jobs, or returns undefined without a token. The token of NATS has priority, because all services
+ * share it.
  * @throws ConfigError if the token file cannot be read.
  */
-export function loadSecretBox(config: CommonConfig): SecretBox | undefined {
+export function loadVariablesKey(config: CommonConfig): string | undefined {
   const { nats, rest } = loadTokens(config);
   const token = nats ?? rest;
-  return token === undefined ? undefined : new SecretBox(token);
+  return token === undefined ? undefined : deriveKey(token, 'variables');
+}
+
+/** Returns the box of a service, or undefined if the node has neither a credential nor a token. @throws ConfigError. */
+export function loadSecretBox(config: CommonConfig): SecretBox | undefined {
+  const path = getCredentialPath(config);
+  const key = path === undefined ? loadVariablesKey(config) : readCredential(path).variablesKey;
+  return key === undefined ? undefined : new SecretBox(key);
 }

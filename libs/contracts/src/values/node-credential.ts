@@ -33,3 +33,9 @@ export const nodeCredentialSchema = z.object({
   tls: z.object({ key: z.string(), certificate: z.string() }).optional(),
 });
 export type NodeCredential = z.infer<typeof nodeCredentialSchema>;
+
+/** A credential as the authority issues it: without the private keys, which only the node has. */
+export const issuedCredentialSchema = nodeCredentialSchema
+  .omit({ natsSeed: true, tls: true })
+  .extend({ certificate: z.string().optional() });
+export type IssuedCredential = z.infer<typeof issuedCredentialSchema>;

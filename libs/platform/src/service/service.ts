@@ -2,6 +2,7 @@ import type { DynamicModule, INestApplication, Type } from '@nestjs/common';
 import type { Clock, NodeId } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import type { NodeAttributes } from './attributes.js';
+import type { CredentialFile } from '../credentials/credential-file.js';
 import type { Logger } from '../logging.js';
 
 export const serviceNames = [
@@ -25,6 +26,7 @@ export interface ServiceContext {
   readonly bus: ServiceBus;
   readonly events: EventLog;
   readonly log: Logger;
+  readonly credential: CredentialFile;
   /** Creates a random ID of 22 characters of `[A-Za-z0-9_-]`. */
   readonly createId: () => string;
   /** Publishes attributes of this node to the cluster while the service runs. */

@@ -13,6 +13,7 @@ import { AttributesPublisher } from './attributes.js';
 import { SystemClock } from '../clock.js';
 import { type CommonConfig, loadCommonConfig } from '../common-config.js';
 import type { Env } from '../config.js';
+import { CredentialFile, getCredentialPath } from '../credentials/credential-file.js';
 import { connectToNats } from './connect.js';
 import { connectToMqtt } from './connect-mqtt.js';
 import { checkHealth, listenForHealth } from './health.js';
@@ -184,6 +185,8 @@ async function createContext(
   { definition, env, config, log, tracing, closers, options }: StartContext,
   clock: Clock,
 ): Promise<{ context: ServiceContext; attributes: AttributesPublisher }> {
+  const credential = new CredentialFile(getCredentialPath(config));
+  closers.add(() => credential.close());
   const bus = options.transport?.bus ?? (await connectToBus(config, definition.name, clock, log, closers));
   const identity = { node: config.DAS_NODE, service: definition.name };
   const typed = new TypedServiceBus(bus, identity, clock, createId, { log, tracer: tracing.tracer });
@@ -192,7 +195,7 @@ async function createContext(
   closers.add(() => events.close());
   const attributes = new AttributesPublisher(typed, clock);
   const describe: ServiceContext['describe'] = (facts) => attributes.describe(facts);
-  return { context: { ...identity, clock, bus: typed, events, log, createId, describe, env }, attributes };
+  return { context: { ...identity, clock, bus: typed, events, log, credential, createId, describe, env }, attributes };
 }
 
 async function connectToBus(config: CommonConfig, service: string, clock: Clock, log: Logger, closers: Closers) {

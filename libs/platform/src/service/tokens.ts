@@ -1,3 +1,5 @@
+import type { InjectionToken } from '@nestjs/common';
+import { CredentialFile } from '../credentials/credential-file.js';
 import type { ServiceContext } from './service.js';
 
 /** Injection tokens for the members of {@link ServiceContext}. All modules of a service can inject them. */
@@ -11,12 +13,13 @@ export const DESCRIBE_NODE = Symbol('describe');
 export const ENVIRONMENT = Symbol('Environment');
 
 /** The token of each member of the service context. The member `service` has no token, because each service knows its own name. */
-export const contextTokens: Readonly<Record<Exclude<keyof ServiceContext, 'service'>, symbol>> = {
+export const contextTokens: Readonly<Record<Exclude<keyof ServiceContext, 'service'>, InjectionToken>> = {
   node: NODE_ID,
   clock: CLOCK,
   bus: BUS,
   events: EVENT_LOG,
   log: LOGGER,
+  credential: CredentialFile,
   createId: NEW_ID,
   describe: DESCRIBE_NODE,
   env: ENVIRONMENT,

@@ -1,0 +1,78 @@
+import { readFileSync, unwatchFile, watchFile } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
+import { type Cancel, getErrorMessage } from '@das/kernel';
+import type { CommonConfig } from '../common-config.js';
+import { ConfigError } from '../config.js';
+import { replaceFile } from '../replace-file.js';
+
+/** Interval at which the file is checked (ms). Polling also works for mounted files, which send no events. */
+const checkEveryMs = 1_000;
+
+/** Returns the path of the node's credential, or undefined in private mode. */
+export const getCredentialPath = (
+  config: Pick<CommonConfig, 'DAS_CREDENTIAL_FILE' | 'DAS_AUTHORITY' | 'DAS_HOME' | 'DAS_NODE'>,
+): string | undefined =>
+  config.DAS_CREDENTIAL_FILE ??
+  (config.DAS_AUTHORITY === undefined ? undefined : join(config.DAS_HOME, 'credentials', `${config.DAS_NODE}.json`));
+
+/** Reads a credential. @throws ConfigError if the file is unreadable or damaged. The message never quotes the file. */
+export function readCredential(path: string): NodeCredential {
+  let reason = `${path} is damaged`;
+  try {
+    return nodeCredentialSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
+  } catch (error) {
+    if (error instanceof Error && 'errno' in error) reason = `cannot be read: ${getErrorMessage(error)}`;
+  }
+  const message = `${reason}; run \`das node invite\` in the cluster, and the printed \`das join\` on this machine`;
+  throw new ConfigError([{ variable: 'DAS_CREDENTIAL_FILE', message }]);
+}
+
+/** Writes a credential atomically with mode 0600, and creates its folder. */
+export async function writeCredential(path: string, credential: NodeCredential): Promise<void> {
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  await replaceFile(path, `${JSON.stringify(credential, undefined, 2)}\n`);
+}
+
+/** The credential of this node. It follows its file, so all processes of a node notice a renewal. Every module can inject it. */
+export class CredentialFile {
+  #current: NodeCredential | undefined;
+  readonly #listeners = new Set<(credential: NodeCredential) => void>();
+
+  /** Without a path, the node is in private mode. @throws ConfigError if the file is unreadable or damaged. */
+  constructor(readonly path?: string) {
+    if (path === undefined) return;
+    this.#current = readCredential(path);
+    watchFile(path, { interval: checkEveryMs, persistent: false }, this.reload);
+  }
+
+  /** Undefined in private mode. */
+  get current(): NodeCredential | undefined {
+    return this.#current;
+  }
+
+  /** Calls the listener after each change. */
+  onChange(listener: (credential: NodeCredential) => void): Cancel {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Reads the file now. If it is missing or damaged, the last credential stays, because it is valid until it expires. */
+  readonly reload = (): void => {
+    if (this.path === undefined) return;
+    let fresh: NodeCredential;
+    try {
+      fresh = readCredential(this.path);
+    } catch {
+      return;
+    }
+    if (JSON.stringify(fresh) === JSON.stringify(this.#current)) return;
+    this.#current = fresh;
+    for (const listener of this.#listeners) listener(fresh);
+  };
+
+  close(): void {
+    if (this.path !== undefined) unwatchFile(this.path, this.reload);
+  }
+}
