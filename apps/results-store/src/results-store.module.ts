@@ -1,4 +1,13 @@
-import { CLOCK, ENVIRONMENT, LOGGER, READINESS, type Readiness } from '@das/platform';
+import {
+  CLOCK,
+  CommonSettings,
+  ENVIRONMENT,
+  LOGGER,
+  READINESS,
+  type Readiness,
+  hashToken,
+  loadTokens,
+} from '@das/platform';
 import { Inject, Module, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { getErrorMessage } from '@das/kernel';
 import { StoreSettings } from './config.js';
@@ -38,9 +47,13 @@ export class ResultsStoreModule implements OnModuleInit, OnApplicationShutdown {
   constructor(
     @Inject(RESULT_STORE) private readonly store: PostgresResultStore,
     private readonly retention: RetentionTimer,
+    private readonly settings: CommonSettings,
   ) {}
 
-  onModuleInit(): void {
+  /** Nodes without the cluster's token find it in the store. Requests that change tokens also need it there. */
+  async onModuleInit(): Promise<void> {
+    const { rest } = loadTokens(this.settings);
+    if (rest) await this.store.setClusterToken(hashToken(rest));
     this.retention.start();
   }
 

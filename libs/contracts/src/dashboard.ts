@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { tokenIdSchema, tokenScopesSchema, userNameSchema } from './access/tokens.js';
 import { count, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { syntaxErrorSchema } from './execution.js';
 import { failureSchema, functionsSchema, jobStateSchema, notesSchema } from './job.js';
@@ -189,10 +190,14 @@ export const logLinesSchema = z.object({
 });
 export type LogLines = z.infer<typeof logLinesSchema>;
 
-/** The node that serves the web page, and a ticket. With the ticket, the page can log in to another node if this node fails. */
+/** The caller, the node that serves the web page, and a ticket. With the ticket, the page can log in to another node if this node fails. */
 export const sessionViewSchema = z.object({
   node: nodeIdSchema,
   cluster: z.string().describe('8 digits that identify the cluster'),
+  user: userNameSchema,
+  tokenId: tokenIdSchema,
+  scopes: tokenScopesSchema,
+  expiresAt: z.number().optional().describe('time at which the token expires (ms since 1970)'),
   ticket: z.string().describe('signs a browser in once, on any node, within ten minutes'),
   requests: z
     .array(z.string())
@@ -202,8 +207,8 @@ export const sessionViewSchema = z.object({
 });
 export type SessionView = z.infer<typeof sessionViewSchema>;
 export const sessionRequestSchema = z.union([
-  z.strictObject({ token: z.string().min(1).max(1_000).describe('token of the cluster') }),
-  z.strictObject({ ticket: z.string().min(1).max(200).describe('ticket of GET /v1/session') }),
+  z.strictObject({ token: z.string().min(1).max(1_000).describe('a token, with or without the pin of the CA') }),
+  z.strictObject({ ticket: z.string().min(1).max(1_000).describe('ticket of GET /v1/session') }),
 ]);
 /** The response to a sign-in. It also sets a cookie, which is valid only together with the secret. */
 export const signedInSchema = z.object({

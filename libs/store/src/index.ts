@@ -77,3 +77,4 @@ export { type JobTimes, type StoredTimeline, createTimeline } from './core/timel
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';
 export * from './core/nodes.js';
 export type { ClaimChecker, ClaimVerdict, StoredClaim } from './ports/claims.js';
+export * from './ports/token-rules.js';

@@ -8,6 +8,7 @@ import {
   eventsAdded,
   lockReleased,
   resultsStored,
+  tokensChanged,
 } from '@das/contracts';
 import { type Clock, type JobId, assertNever } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -85,6 +86,8 @@ export class ChangeNotifier {
         return this.bus.publish(lockReleased, announcement.body);
       case 'eventsAdded':
         return this.bus.publish(eventsAdded, announcement.body);
+      case 'tokensChanged':
+        return this.bus.publish(tokensChanged, {});
       default:
         return assertNever(announcement);
     }

@@ -1,5 +1,6 @@
 import type { JobId } from '@das/kernel';
 import { Column, Entity, PrimaryColumn } from 'typeorm';
+import { RevokedCredentialEntity, TokenEntity } from './access-entities.js';
 
 /*
  * The tables as TypeORM entities. The migrations define the tables, and a test checks that the entities match. Properties have the names of
@@ -222,14 +223,6 @@ export class NodeEntity {
   @Column('bigint', { nullable: true }) removed_at!: number | null;
 }
 
-/** A ticket that was used, or a session whose browser has signed out. */
-@Entity('revoked_credentials')
-export class RevokedCredentialEntity {
-  @PrimaryColumn('text') id!: string;
-  @Column('text') request!: string;
-  @Column('bigint') until!: number;
-}
-
 /** An event of a job, as JSON. */
 @Entity('events')
 class EventEntity {
@@ -277,5 +270,6 @@ export const entities = [
   NodeEntity,
   FenceFloorEntity,
   RevokedCredentialEntity,
+  TokenEntity,
   SubmissionKeyEntity,
 ];

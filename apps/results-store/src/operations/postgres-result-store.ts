@@ -10,7 +10,8 @@ import * as code from './code.js';
 import { createJob } from './create-job.js';
 import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
 import { commitBatch, commitTask } from './commits.js';
-import * as credentials from './credentials.js';
+import * as credentials from './access/credentials.js';
+import * as tokens from './access/tokens.js';
 import { GroupCommit } from './group-commit.js';
 import * as input from './input.js';
 import * as items from './reads/items.js';
@@ -47,6 +48,7 @@ const handlers = {
   ...output,
   ...plans,
   ...terms,
+  ...tokens,
   ...views,
   abandonJob,
   changeJob,
@@ -113,6 +115,10 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
 
   checkClaim(node: string, claim: StoredClaim): Promise<ClaimVerdict> {
     return checkClaim(this.db, node, claim);
+  }
+
+  setClusterToken(hash: string): Promise<void> {
+    return tokens.setClusterToken(this.db, hash);
   }
 
   /** @throws Fault STORE_UNAVAILABLE if the database is unavailable. */

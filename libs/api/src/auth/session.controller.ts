@@ -45,7 +45,15 @@ export class SessionController {
   getSession(_: object, @Res({ passthrough: true }) response: SessionResponse): SessionView {
     response.set('Cache-Control', 'no-store');
     const ticket = this.sessions.createTicket(response.locals.session);
-    return { node: this.node, cluster: this.keys.cluster, ticket, requests };
+    return {
+      user: 'admin',
+      tokenId: 'cluster',
+      scopes: ['admin'],
+      node: this.node,
+      cluster: this.keys.cluster,
+      ticket,
+      requests,
+    };
   }
 
   /** Starts a session. @throws Fault UNAUTHORIZED if `token` is not the token of the cluster. */

@@ -1,9 +1,7 @@
 import { z } from 'zod';
+import type { Scope } from '../access/scopes.js';
 import { type Operation, defineOperation } from '../operation.js';
 import type { HttpRoute } from './http.js';
-
-/** The permission that a caller needs. `open` needs no credentials. The token of the cluster and its sessions have every scope. */
-export type Scope = 'open' | 'read' | 'submit' | 'admin';
 
 /** One row of the table of the public API. */
 export interface ApiOperation {

@@ -8,3 +8,4 @@ export * from './objects.js';
 export * from './cluster.js';
 export * from './locks.js';
 export * from './page.js';
+export * from './tokens.js';

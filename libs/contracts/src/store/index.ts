@@ -23,5 +23,6 @@ export * from './objects.js';
 export * from './outputs.js';
 export * from './starts.js';
 export * from './timeline.js';
+export * from './tokens.js';
 export * from './views.js';
 export * from './terms.js';

@@ -19,6 +19,7 @@ export type Announcement =
   | { readonly kind: 'commandOutputStored'; readonly body: BodyOf<typeof contracts.commandOutputStored> }
   | { readonly kind: 'lockReleased'; readonly body: BodyOf<typeof contracts.lockReleased> }
   | { readonly kind: 'eventsAdded'; readonly body: BodyOf<typeof contracts.eventsAdded> }
+  | { readonly kind: 'tokensChanged' }
   /** The last commit of `split` was rejected. The service must read the job and call {@link listSplitAnnouncements}. */
   | { readonly kind: 'splitRejected'; readonly attempt: AttemptRef };
 
@@ -34,6 +35,7 @@ type Name =
   | 'cancelJob'
   | 'appendCommandOutput'
   | 'appendEvents'
+  | 'revokeToken'
   | 'releaseLock';
 type Rule<N extends Name> = (
   request: RequestOf<(typeof contracts)[N]>,
@@ -111,6 +113,7 @@ const rules: { readonly [N in Name]: Rule<N> } = {
       : [],
   appendCommandOutput: ({ job }) => [{ kind: 'commandOutputStored', body: { job } }],
   appendEvents: ({ events }) => [...new Set(events.map(({ event }) => event.job))].map(announceEvents),
+  revokeToken: (_, { token }) => (token === undefined ? [] : [{ kind: 'tokensChanged' }]),
   releaseLock: ({ name }, { outcome }) => (outcome === 'released' ? [{ kind: 'lockReleased', body: { name } }] : []),
 };
 

@@ -120,6 +120,12 @@ const up = [
   `create table fence_floor (id smallint primary key, fence bigint not null)`,
   `insert into fence_floor values (1, 0)`,
 
+  // `scopes` is separated by commas. Only invitations have `uses_left` and `node_role`.
+  `create table tokens (
+    id text primary key, hash bytea not null unique, user_name text not null, scopes text not null, note text not null default '',
+    uses_left integer, node_role text, created_by text not null, created_at bigint not null, expires_at bigint, used_at bigint,
+    revoked_at bigint
+  )`,
   `create table revoked_credentials (id text primary key, request text not null, until bigint not null)`,
 
   `create table nodes (

@@ -24,6 +24,7 @@ import type { StoredLock } from '../core/locks.js';
 import { getOverdue } from '../core/open-jobs.js';
 import { getDefinedHooks } from '../core/outcome.js';
 import type { ResultStore } from '../ports/result-store.js';
+import type { StoredToken } from '../ports/token-rules.js';
 
 export interface MemoryRow extends OutputRow {
   readonly failed: boolean;
@@ -109,6 +110,8 @@ export interface MemoryData {
   fenceFloor: number;
   /** The nodes that are not removed, by their name. */
   readonly nodes: Map<string, RegisteredNode>;
+  /** Tokens by their ID. */
+  readonly tokens: Map<string, { readonly hash: string; readonly token: StoredToken }>;
   /** Revoked tickets and sessions, by their ID. */
   readonly revoked: Map<string, { readonly request: string; readonly until: number }>;
 }
@@ -125,6 +128,7 @@ export const createEmptyData = (): MemoryData => ({
   locks: new Map(),
   fenceFloor: 0,
   nodes: new Map(),
+  tokens: new Map(),
   revoked: new Map(),
 });
 

@@ -13,6 +13,7 @@ import * as objects from './objects.js';
 import * as rows from './rows.js';
 import { reserveStarts } from './starts.js';
 import { readTimeline } from './timeline.js';
+import * as tokens from './tokens.js';
 import * as views from './views.js';
 import * as work from './work.js';
 
@@ -27,6 +28,7 @@ const handlers = {
   ...output,
   ...rows,
   ...terms,
+  ...tokens,
   ...views,
   ...work,
   changeJob,
@@ -56,6 +58,10 @@ export class MemoryResultStore extends StoreAdapter<MemoryContext> implements Re
   /** Deletes locks that were unused for `keptMs`, but keeps their highest fence. The store with a database does this periodically. */
   forgetLocks(keptMs: number): void {
     locks.deleteIdleLocks(this.#context, keptMs);
+  }
+
+  async setClusterToken(hash: string): Promise<void> {
+    tokens.setClusterToken(this.#context, hash);
   }
 
   async close(): Promise<void> {}

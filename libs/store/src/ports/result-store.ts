@@ -58,6 +58,10 @@ export const storeOperations = {
   checkCredential: { operation: contracts.checkCredential },
   registerNode: { operation: contracts.registerNode },
   findNode: { operation: contracts.findNode },
+  findToken: { operation: contracts.findToken },
+  createToken: { operation: contracts.createToken },
+  listTokens: { operation: contracts.listTokens },
+  revokeToken: { operation: contracts.revokeToken },
   claimTerm: { operation: contracts.claimTerm },
   renewTerm: { operation: contracts.renewTerm },
   currentTerm: { operation: contracts.currentTerm },
@@ -88,6 +92,8 @@ type StoreHandlers<Context> = {
  * does not exist; REQUEST_INVALID if the request breaks a rule.
  */
 export interface ResultStore extends StoreMethods {
+  /** Stores the hash of the cluster's token. No message can do this, because its sender would become an admin. */
+  setClusterToken(hash: string): Promise<void>;
   close(): Promise<void>;
 }
 

@@ -1,7 +1,7 @@
 import { revokedKeptMs } from '@das/contracts';
-import { RevokedCredentialEntity } from '../database/entities.js';
-import { isOlderThan } from '../database/sql.js';
-import type { StoreOperation } from './operation.js';
+import { RevokedCredentialEntity } from '../../database/access-entities.js';
+import { isOlderThan } from '../../database/sql.js';
+import type { StoreOperation } from '../operation.js';
 
 /** Also deletes the expired rows. The table has one row for each sign-in and sign-out of two days, so it needs no index for that. */
 export const revokeCredential: StoreOperation<'revokeCredential'> = (db, { id, request, until }) =>
