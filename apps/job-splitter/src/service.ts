@@ -1,6 +1,6 @@
 import type { Server } from 'node:http';
 import { apiConfig, discardRemainingBody } from '@das/api';
-import { type ServiceDefinition, commonConfig, loadConfig } from '@das/platform';
+import { type ServiceDefinition, commonConfig, hasRestTls, loadConfig } from '@das/platform';
 import { loadGrpcConfig } from './grpc/grpc.config.js';
 import { JobSplitterModule } from './job-splitter.module.js';
 
@@ -37,5 +37,6 @@ export const service: ServiceDefinition = {
   getHttpAddress: ({ env }) => ({
     host: loadConfig(commonConfig, env).DAS_BIND,
     port: loadConfig(apiConfig, env).DAS_REST_PORT,
+    scheme: hasRestTls(env) ? 'https' : 'http',
   }),
 };

@@ -8,6 +8,7 @@ export { readUpload } from './body/upload-body.js';
 export { Cluster } from './cluster/cluster.js';
 export { checkKeyChange } from './cluster/gossip-key-rules.js';
 export { Nodes } from './cluster/nodes.js';
+export { readClientCa, readOwnIdentity } from './cluster/tls-files.js';
 export { readItemLines } from './jobs/item-texts.js';
 export { JobEndSignal, JobSignals } from './jobs/job-end-signals.js';
 export { JobLeases } from './jobs/job-leases.js';

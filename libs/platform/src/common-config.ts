@@ -154,3 +154,6 @@ function readToken(path: string): string {
   if (text !== '') return text;
   throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: `${path} is empty; expected the cluster token` }]);
 }
+
+/** Returns whether the REST API of a node uses TLS. Each node of a secured cluster does, unless a proxy in front has TLS. */
+export const hasRestTls = (env: Env): boolean => Boolean(env['DAS_CREDENTIAL_FILE']) && env['DAS_TLS'] !== 'off';

@@ -1,7 +1,14 @@
 export * from './basics.js';
 export { type NodeAttributes, attributesEveryMs } from './service/attributes.js';
-export { type CommonConfig, type Tokens, commonConfig, loadCommonConfig, loadTokens } from './common-config.js';
 export { CredentialFile, getCredentialPath, readCredential, writeCredential } from './credentials/credential-file.js';
+export {
+  type CommonConfig,
+  type Tokens,
+  commonConfig,
+  hasRestTls,
+  loadCommonConfig,
+  loadTokens,
+} from './common-config.js';
 export { type LogFields, type LogLevel, type Logger, type LoggerOptions, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';
 export { NestLogger } from './service/nest-logger.js';

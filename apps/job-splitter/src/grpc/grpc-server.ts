@@ -1,14 +1,12 @@
 import { AsyncResource } from 'node:async_hooks';
 import { fileURLToPath } from 'node:url';
-import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
+import { type Cancel, getErrorMessage } from '@das/kernel';
 import { type ServiceContext, StartError } from '@das/platform';
 import * as grpc from '@grpc/grpc-js';
 import * as protoLoader from '@grpc/proto-loader';
 import { ReflectionService } from '@grpc/reflection';
 import { ServerGrpc } from '@nestjs/microservices';
 import { HealthImplementation } from 'grpc-health-check';
-import type { GrpcConfig } from './grpc.config.js';
-import { readTlsFiles } from './tls-files.js';
 
 /** The relative path is the same from `src/` and from `dist/`, and the bundle keeps the URL of each module. */
 const protoPath = fileURLToPath(new URL('../../proto/das.proto', import.meta.url));
@@ -25,15 +23,12 @@ export class GrpcServer extends ServerGrpc {
   #status = 'NOT_SERVING';
   #stopHealth: Cancel = () => undefined;
 
-  /** @throws ConfigError if a certificate or the key is not usable. */
   constructor(
-    host: string,
-    config: GrpcConfig,
+    url: string,
+    credentials: grpc.ServerCredentials,
     private readonly context: Pick<ServiceContext, 'clock' | 'log'>,
     private readonly checkReadiness: () => Promise<readonly string[]>,
   ) {
-    const url = formatAddress(host, config.DAS_GRPC_PORT);
-    const { cert, key, ca } = readTlsFiles(config, context.clock.now());
     super({
       url,
       package: 'das.v1',
@@ -41,7 +36,7 @@ export class GrpcServer extends ServerGrpc {
       // Without `keepCase`, reflection would report other field names than the file has.
       loader: { keepCase: true, defaults: true, longs: Number },
       keepalive,
-      credentials: grpc.ServerCredentials.createSsl(ca, [{ cert_chain: cert, private_key: key }], true),
+      credentials,
       // Reflection omits the health service, because its .proto has a `map`. With that, every call of grpcurl fails.
       onLoadPackageDefinition: (definition: protoLoader.PackageDefinition, server: grpc.Server) =>
         new ReflectionService(definition).addToServer(server),

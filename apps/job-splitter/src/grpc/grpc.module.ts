@@ -1,7 +1,9 @@
 import { ApiModule, Cluster } from '@das/api';
-import { CommonSettings, type ServiceContext } from '@das/platform';
+import { formatAddress } from '@das/kernel';
+import { CommonSettings, CredentialFile, type ServiceContext } from '@das/platform';
 import { type INestApplication, Module } from '@nestjs/common';
 import { SubmissionModule } from '../api/submission.module.js';
+import { createGrpcCredentials } from './grpc-credentials.js';
 import { GrpcServer } from './grpc-server.js';
 import type { GrpcConfig } from './grpc.config.js';
 import { JobServiceController } from './job-service.controller.js';
@@ -17,6 +19,8 @@ export class GrpcModule {}
  */
 export function connectGrpc(app: INestApplication, config: GrpcConfig, context: ServiceContext): void {
   const cluster = app.get(Cluster);
-  const strategy = new GrpcServer(app.get(CommonSettings).DAS_BIND, config, context, () => cluster.checkReadiness());
+  const address = formatAddress(app.get(CommonSettings).DAS_BIND, config.DAS_GRPC_PORT);
+  const credentials = createGrpcCredentials(config, app.get(CredentialFile), context.clock.now());
+  const strategy = new GrpcServer(address, credentials, context, () => cluster.checkReadiness());
   app.connectMicroservice({ strategy }, { inheritAppConfig: true });
 }

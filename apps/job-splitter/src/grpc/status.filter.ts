@@ -9,6 +9,7 @@ import { type Observable, throwError } from 'rxjs';
 const statuses: Readonly<Record<number, StatusObject['code']>> = {
   400: status.INVALID_ARGUMENT,
   401: status.UNAUTHENTICATED,
+  403: status.PERMISSION_DENIED,
   404: status.NOT_FOUND,
   408: status.DEADLINE_EXCEEDED,
   409: status.FAILED_PRECONDITION,

@@ -1,4 +1,5 @@
-import { api } from '@das/contracts';
+import { Fault, api } from '@das/contracts';
+import { CredentialFile } from '@das/platform';
 import { Controller, Header, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { openApiDocument } from '../operations/openapi.js';
@@ -6,7 +7,7 @@ import { Serves } from '../operations/serves.js';
 import { Metrics } from '../shared/metrics.js';
 import { Cluster } from './cluster.js';
 
-/** The health and the metrics of this process, and the OpenAPI document. */
+/** The health and the metrics of this process, the CA, and the OpenAPI document. */
 @Controller()
 export class ProcessController {
   /** Created by the first request, because this takes 0.1 s of CPU time. */
@@ -15,6 +16,7 @@ export class ProcessController {
   constructor(
     private readonly cluster: Cluster,
     private readonly metrics: Metrics,
+    private readonly credential: CredentialFile,
   ) {}
 
   @Serves(api.isLive)
@@ -32,6 +34,16 @@ export class ProcessController {
   @Header('Content-Type', 'text/plain; version=0.0.4; charset=utf-8')
   getMetrics(): string {
     return this.metrics.format();
+  }
+
+  @Serves(api.getCa)
+  @Header('Content-Type', 'text/plain')
+  getCa(): string {
+    const { current } = this.credential;
+    if (current !== undefined) return current.ca;
+    throw new Fault('NOT_FOUND', 'this cluster is private, so it has no CA', {
+      hint: 'start it with `das up --bind ADDRESS`, or with DAS_TLS=on',
+    });
   }
 
   @Serves(api.getOpenApi)

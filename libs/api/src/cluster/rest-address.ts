@@ -3,14 +3,32 @@ import type { AddressInfo } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { type BeforeApplicationShutdown, Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { HttpAdapterHost } from '@nestjs/core';
-import { formatAddress, toLocalHost } from '@das/kernel';
-import { type ServiceContext, LOGGER, type Logger, DESCRIBE_NODE } from '@das/platform';
+import { type Clock, formatAddress, toLocalHost } from '@das/kernel';
+import {
+  type ServiceContext,
+  CLOCK,
+  CredentialFile,
+  ENVIRONMENT,
+  type Env,
+  LOGGER,
+  type Logger,
+  DESCRIBE_NODE,
+  StartError,
+  hasRestTls,
+} from '@das/platform';
 import { ApiSettings } from '../shared/config.js';
+import { readOwnIdentity } from './tls-files.js';
+import { TlsFront } from './tls-front.js';
 
-/** Publishes the address of this API to the cluster. */
+/** Gives this API its TLS, and publishes its address to the cluster. */
 @Injectable()
 export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShutdown {
+  #front: TlsFront | undefined;
+
   constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(ENVIRONMENT) private readonly env: Env,
+    private readonly credential: CredentialFile,
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(DESCRIBE_NODE) private readonly describe: ServiceContext['describe'],
     private readonly settings: ApiSettings,
@@ -19,6 +37,7 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
 
   onApplicationBootstrap(): void {
     const server = this.getServer();
+    if (hasRestTls(this.env)) this.#front = this.startTls(server);
     server.once('listening', () => this.announce(server.address()));
   }
 
@@ -28,6 +47,23 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
   beforeApplicationShutdown(): void {
     this.getServer().close();
     this.getServer().closeAllConnections();
+    this.#front?.closeConnections();
+  }
+
+  /** @throws ConfigError if the user's certificate is not usable; StartError if the node has no certificate. */
+  private startTls(server: Server): TlsFront {
+    if (this.credential.current?.tls === undefined)
+      throw new StartError('the credential of this node has no certificate, so it cannot serve the API', {
+        hint: 'join with an invitation from `das node invite --role control`',
+      });
+    const front = new TlsFront(server, this.clock, readOwnIdentity(this.settings, this.clock.now()));
+    const renew = (): void => {
+      const { current } = this.credential;
+      if (current?.tls !== undefined) front.renew({ cert: current.tls.certificate, key: current.tls.key }, current.ca);
+    };
+    renew();
+    server.once('close', this.credential.onChange(renew));
+    return front;
   }
 
   private getServer(): Server {
@@ -36,16 +72,17 @@ export class RestAddress implements OnApplicationBootstrap, BeforeApplicationShu
 
   private announce(address: string | AddressInfo | null): void {
     if (address === null || typeof address === 'string') return;
-    const rest = this.settings.DAS_REST_URL ?? toBaseUrl(address, findOutwardAddress(address));
+    const scheme = this.#front === undefined ? 'http' : 'https';
+    const rest = this.settings.DAS_REST_URL ?? `${scheme}://${toHostAndPort(address, findOutwardAddress(address))}`;
     this.log.info({ rest }, `the API listens on ${rest}`);
     this.describe({ restUrl: rest });
   }
 }
 
-/** Returns the URL for other nodes. They cannot connect to a wildcard address, so it is replaced by an address of this machine. */
-function toBaseUrl({ address, port }: AddressInfo, outward: string | undefined): string {
+/** Returns the address for other nodes. They cannot connect to a wildcard address, so it is replaced by an address of this machine. */
+function toHostAndPort({ address, port }: AddressInfo, outward: string | undefined): string {
   const local = toLocalHost(address);
-  return `http://${formatAddress(local === address ? address : (outward ?? local), port)}`;
+  return formatAddress(local === address ? address : (outward ?? local), port);
 }
 
 /** Returns an address of this machine that other nodes can reach: an IPv4 address, or an IPv6 address if there is no other. */

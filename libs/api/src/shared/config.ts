@@ -1,4 +1,4 @@
-import { createSettings, integerSetting } from '@das/platform';
+import { createSettings, integerSetting, textSetting } from '@das/platform';
 import { z } from 'zod';
 
 /** Settings of the API, in addition to the settings of all services. */
@@ -10,6 +10,10 @@ export const apiConfig = z.object({
     .refine((url) => !url.includes('@'), 'expected no user and password, because all nodes and clients see this URL')
     .optional()
     .describe('Base URL at which clients and other nodes reach this node. Default: the address that it listens on.'),
+  DAS_TLS_CERT: textSetting(
+    "PEM file with your own certificate for REST, which browsers trust. Clients that know the cluster's CA still get the certificate of this CA.",
+  ),
+  DAS_TLS_KEY: textSetting('PEM file with the private key of that certificate, without a passphrase.'),
   DAS_CORS_ORIGINS: z
     .string()
     .transform((list) => list.split(',').map((origin) => origin.trim()))

@@ -120,6 +120,14 @@ export const getMetrics = defineRoute({
   download: { 'text/plain': text },
 });
 
+export const getCa = defineRoute({
+  summary: "Get the certificate of the cluster's CA (PEM). Compare it with the pin of your token before you trust it.",
+  http: 'GET /v1/ca',
+  scope: 'open',
+  request: anyQuery,
+  download: { 'text/plain': text },
+});
+
 export const getOpenApi = defineRoute({
   summary: 'Get this document.',
   http: 'GET /openapi.json',

@@ -77,8 +77,8 @@ export function createListenError(error: unknown, host: string, port: number, se
 }
 
 /** Returns the base URL for clients on this machine. */
-export function getBaseUrl(server: Server, host: string): string {
+export function getBaseUrl(server: Server, host: string, scheme = 'http'): string {
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
-  return `http://${formatAddress(toLocalHost(host), port)}`;
+  return `${scheme}://${formatAddress(toLocalHost(host), port)}`;
 }

@@ -55,7 +55,7 @@ export async function startApplication(
       return { app, url: undefined };
     });
   }
-  const { host, port } = definition.getHttpAddress(context);
+  const { host, port, scheme } = definition.getHttpAddress(context);
   const app = await NestFactory.create<NestExpressApplication>(root, { ...options, bodyParser: false });
   // Do not reveal the framework to clients.
   app.disable('x-powered-by');
@@ -64,7 +64,7 @@ export async function startApplication(
     app.connectMicroservice({ strategy }, { inheritAppConfig: true });
     await app.startAllMicroservices();
     await listen(app, host, port);
-    return { app, url: getBaseUrl(app.getHttpServer(), host) };
+    return { app, url: getBaseUrl(app.getHttpServer(), host, scheme) };
   });
 }
 

@@ -41,7 +41,11 @@ export interface ServiceDefinition {
   /** Returns the Nest module of the service. Called after the service has connected to the message bus. */
   getModule(context: ServiceContext): Type | DynamicModule | Promise<DynamicModule>;
   /** Returns the address on which the service listens for HTTP requests. Omitted if the service has no HTTP API. */
-  getHttpAddress?(context: ServiceContext): { readonly host: string; readonly port: number };
+  getHttpAddress?(context: ServiceContext): {
+    readonly host: string;
+    readonly port: number;
+    readonly scheme?: 'http' | 'https';
+  };
   /**
    * Configures the HTTP application before it listens: body parsers, filters and middleware. Without this function, the application accepts
    * JSON bodies up to the size limit of a submission.

@@ -3,32 +3,47 @@ import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import { getErrorMessage, parseTime } from '@das/kernel';
 import { ConfigError } from '@das/platform';
-import type { TlsPaths } from './grpc.config.js';
+import type { ApiSettings } from '../shared/config.js';
 
-/** The contents of the files for mutual TLS. */
-export type TlsFiles = Readonly<Record<'cert' | 'key' | 'ca', Buffer>>;
+type OwnPaths = Pick<ApiSettings, 'DAS_TLS_CERT' | 'DAS_TLS_KEY'>;
 
 const renewHint = 'create a new one as docs/guides/integrate/grpc.md shows';
 
 /**
- * Reads and checks the files at the time `now` (ms since 1970). With a wrong file, the server would start, and its clients would see only
- * a failed handshake.
+ * Reads and checks the user's own certificate at the time `now` (ms since 1970). Returns undefined if there is none. With a wrong file, a
+ * server would start, and its clients would see only a failed handshake.
  * @throws ConfigError with the setting, the cause and the next step.
  */
-export function readTlsFiles(paths: TlsPaths, now: number): TlsFiles {
-  const check = <T>(variable: keyof TlsPaths, act: (path: string) => T): T => {
-    try {
-      return act(paths[variable]);
-    } catch (error) {
-      throw new ConfigError([{ variable, message: `${paths[variable]} ${getErrorMessage(error)}` }]);
-    }
-  };
-  const [cert, key, ca] = [check('DAS_TLS_CERT', read), check('DAS_TLS_KEY', read), check('DAS_TLS_CA', read)];
-  const own = check('DAS_TLS_CERT', () => findValid(parseCertificates(cert).slice(0, 1), now));
-  check('DAS_TLS_KEY', () => checkKey(key, own, paths.DAS_TLS_CERT));
-  check('DAS_TLS_CA', () => findValid(listAuthorities(ca), now));
-  check('DAS_TLS_CERT', () => explain(() => createSecureContext({ cert, key, ca }), 'is refused by TLS', renewHint));
-  return { cert, key, ca };
+export function readOwnIdentity(paths: OwnPaths, now: number): Record<'cert' | 'key', Buffer> | undefined {
+  const { DAS_TLS_CERT: certPath, DAS_TLS_KEY: keyPath } = paths;
+  if (certPath === undefined && keyPath === undefined) return undefined;
+  if (certPath === undefined || keyPath === undefined) {
+    const variable = certPath === undefined ? 'DAS_TLS_CERT' : 'DAS_TLS_KEY';
+    throw new ConfigError([{ variable, message: 'is missing; set both DAS_TLS_CERT and DAS_TLS_KEY, or neither' }]);
+  }
+  const checkCert = <T>(act: () => T): T => check('DAS_TLS_CERT', certPath, act);
+  const [cert, key] = [checkCert(() => read(certPath)), check('DAS_TLS_KEY', keyPath, () => read(keyPath))];
+  const own = checkCert(() => findValid(parseCertificates(cert).slice(0, 1), now));
+  check('DAS_TLS_KEY', keyPath, () => checkKey(key, own, certPath));
+  checkCert(() => explain(() => createSecureContext({ cert, key }), 'is refused by TLS', renewHint));
+  return { cert, key };
+}
+
+/** Reads and checks the file of DAS_TLS_CA, like {@link readOwnIdentity}. */
+export function readClientCa(path: string, now: number): Buffer {
+  return check('DAS_TLS_CA', path, () => {
+    const ca = read(path);
+    findValid(listAuthorities(ca), now);
+    return ca;
+  });
+}
+
+function check<T>(variable: string, path: string, act: () => T): T {
+  try {
+    return act();
+  } catch (error) {
+    throw new ConfigError([{ variable, message: `${path} ${getErrorMessage(error)}` }]);
+  }
 }
 
 function explain<T>(act: () => T, problem: string, hint: string): T {
