@@ -4,6 +4,7 @@ import type { Bind } from './context.js';
 /** Defines the commands for logins and tokens. */
 export function addAccessCommands(program: Command, bound: Bind): void {
   const loadLogin = () => import('./commands/access/login.js');
+  const loadTokens = () => import('./commands/access/tokens.js');
   program
     .command('login <url> [token]')
     .summary('use a cluster on other machines; `das token create` prints the complete command')
@@ -15,4 +16,25 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .command('logout')
     .description('forget the login; its token stays valid')
     .action(bound(async () => (await loadLogin()).logOut));
+  program
+    .command('whoami')
+    .description('show the cluster that commands use, your user and your scopes')
+    .action(bound(async () => (await loadLogin()).printCaller));
+  const token = program.command('token').description('manage the tokens of users');
+  token
+    .command('create <user>')
+    .description('create a token, and print it once')
+    .option('--scope <scopes>', 'what the token permits, separated by commas (default: submit,network)')
+    .option('--expires <duration>', 'time after which the token is invalid, such as 12h or 30d (default: never)')
+    .option('--note <text>', 'purpose of the token, for `das token list`')
+    .option('--certificate', 'also write USER.crt, USER.key and ca.crt for gRPC to the current folder')
+    .action(bound(async () => (await loadTokens()).createToken));
+  token
+    .command('list')
+    .description('list the tokens, without their secrets')
+    .action(bound(async () => (await loadTokens()).printTokens));
+  token
+    .command('revoke <id>')
+    .description('make a token invalid, with its sessions and its certificate')
+    .action(bound(async () => (await loadTokens()).revokeToken));
 }

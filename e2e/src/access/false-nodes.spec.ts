@@ -41,7 +41,7 @@ async function serve(certificate?: Parameters<typeof createCertificate>[2], show
   const respond: RequestListener = ({ url, headers }, response) => {
     if (headers.authorization !== undefined) tokens.add(headers.authorization);
     if (headers.authorization === 'Bearer revoked') return void response.writeHead(401).end(JSON.stringify(revoked));
-    response.end(url === '/v1/ca' ? shownCa : '{"nodes":[]}');
+    response.end(url === '/v1/ca' ? shownCa : '{"nodes":[],"scopes":[]}');
   };
   server = certificate
     ? createServer(await createCertificate(folder, 'node', certificate), respond)

@@ -156,4 +156,4 @@ function readToken(path: string): string {
 }
 
 /** Returns whether the REST API of a node uses TLS. Each node of a secured cluster does, unless a proxy in front has TLS. */
-export const hasRestTls = (env: Env): boolean => Boolean(env['DAS_CREDENTIAL_FILE']) && env['DAS_TLS'] !== 'off';
+export const hasRestTls = (env: Env): boolean => Boolean(env['DAS_CREDENTIAL_FILE'] || env['DAS_AUTHORITY']) && env['DAS_TLS'] !== 'off';

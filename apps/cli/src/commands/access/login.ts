@@ -11,17 +11,15 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
   const { io, options, clock } = context;
   const text = (given ?? (await askForToken(context))).trim();
   if (!/^[!-~]+$/.test(text))
-    throw new UsageError('the token is empty or has invalid characters', {
-      hint: 'copy the line that `das token create` printed',
-    });
+    throw new UsageError('the token is empty or has invalid characters', { hint: 'copy the line that `das token create` printed' });
   const endpoint = await resolveEndpoint({ ...options, url }, { cwd: io.cwd, env: { ...io.env, DAS_TOKEN: text } });
   const client = new CliClient({ ...endpoint, tokenFrom: undefined, isLogin: false }, clock);
-  await client.call(api.getSession, {});
+  const caller = await readCaller(client);
   await client.learn();
   // A later command cannot know whether a plain port still belongs to the cluster, so only the user may name one.
   const urls = client.urls.filter((known) => endpoint.urls.includes(known) || known.startsWith('https:'));
   await writeLogin(io.env, { urls, token: endpoint.token ?? text, ca: endpoint.ca });
-  await context.print({ urls }, `logged in at ${client.current}`);
+  await context.print(caller, `logged in as ${formatCaller(caller)}`);
   if (io.env['DAS_URL']) context.note('commands use DAS_URL instead of the login; unset it');
   else if (io.env['DAS_TOKEN'] || io.env['DAS_TOKEN_FILE'])
     context.note('commands use DAS_TOKEN or DAS_TOKEN_FILE instead of this token; unset it');
@@ -51,3 +49,18 @@ export async function logOut(context: Context): Promise<void> {
   const text = `deleted ${getLoginFile(env)}; its token is valid until an admin runs \`das token revoke\``;
   await context.print({ existed }, existed ? text : 'there is no login');
 }
+
+/** `das whoami`: prints the user, the scopes and the cluster. */
+export async function printCaller(context: Context): Promise<void> {
+  const caller = await readCaller(await context.createClient());
+  await context.print(caller, formatCaller(caller));
+}
+
+/** Omits the ticket, which is a secret. */
+async function readCaller(client: Awaited<ReturnType<Context['createClient']>>) {
+  const { user, scopes } = await client.call(api.getSession, {});
+  return { user, scopes, url: client.current };
+}
+
+const formatCaller = ({ user, scopes, url }: Awaited<ReturnType<typeof readCaller>>): string =>
+  `${user} at ${url}, with the scopes ${scopes.join(', ')}`;

@@ -18,6 +18,7 @@ export function withNodeSettings<Options extends StartOptions>(context: Context<
     ...resolvePaths(context),
     ...(gpus !== undefined && { DAS_GPUS: gpus || 'none' }),
     ...(options.outboundOnly && { DAS_GOSSIP_NETWORK: 'bus' }),
+    ...(options.tlsName && { DAS_TLS_NAMES: options.tlsName.join(',') }),
     ...(env && { DAS_SCRIPT_ENV: env.join(',') }),
     ...(allowRead && { DAS_ALLOW_READ: formatFolders(allowRead, '--allow-read', context) }),
     ...(allowWrite && { DAS_ALLOW_WRITE: formatFolders(allowWrite, '--allow-write', context) }),

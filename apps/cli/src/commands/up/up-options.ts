@@ -9,6 +9,7 @@ export interface StartOptions extends GlobalOptions {
   readonly split?: boolean | undefined;
   /** Names of the variables that all jobs get. */
   readonly env?: readonly string[];
+  readonly tlsName?: readonly string[];
   readonly allowRead?: readonly string[];
   readonly allowWrite?: readonly string[];
   /** Ignores the options and settings of the last start. */

@@ -1,0 +1,38 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { createClientKeys, issueClientCertificate, loadAuthority } from '@das/authority';
+import type { ClusterClient } from '@das/client';
+import { type TokenRecord, api } from '@das/contracts';
+import { resolveHomes } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+
+/**
+ * Checks that this machine can issue a client certificate, and that no file would be overwritten. Returns the function that writes the
+ * files for a token to the current folder.
+ * @throws UsageError; ProblemError if the cluster has no CA.
+ */
+export async function prepareCertificate(context: Context, client: ClusterClient, user: string): Promise<(token: TokenRecord) => Promise<void>> {
+  const { io, options, clock } = context;
+  const ca = await (await client.open(api.getCa, {})).text();
+  const file = io.env['DAS_AUTHORITY'] || join(resolveHomes(options, io).up, 'authority.json');
+  const authority = existsSync(file) ? await loadAuthority(file) : undefined;
+  if (authority?.ca.certificate !== ca)
+    throw new UsageError(`--certificate needs the authority of the cluster, which is not in ${file}`, {
+      hint: 'run the command on the machine that has run `das up`, or set DAS_AUTHORITY',
+    });
+  const toPath = (name: string): string => join(io.cwd, basename(name));
+  const [certificatePath, keyPath, caPath] = [toPath(`${user}.crt`), toPath(`${user}.key`), toPath('ca.crt')];
+  const hasCa = existsSync(caPath) && readFileSync(caPath, 'utf8') === ca;
+  const taken = [certificatePath, keyPath, ...(hasCa ? [] : [caPath])].find((path) => existsSync(path));
+  if (taken !== undefined) throw new UsageError(`${taken} exists`, { hint: 'move it, or run the command in another folder' });
+  return async ({ id: tokenId, expiresAt }) => {
+    const { key, certificateRequest } = await createClientKeys();
+    const certificate = await issueClientCertificate(authority, { tokenId, expiresAt, certificateRequest, now: clock.now() });
+    await writeFile(keyPath, key, { flag: 'wx', mode: 0o600 });
+    await writeFile(certificatePath, certificate, { flag: 'wx' });
+    if (!hasCa) await writeFile(caPath, ca, { flag: 'wx' });
+    context.note(`wrote ${user}.crt, ${user}.key and ca.crt for gRPC`);
+  };
+}
