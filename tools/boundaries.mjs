@@ -71,7 +71,18 @@ export const projects = {
   'apps/node': { das: ['kernel', 'platform'], npm: ['zod', 'reflect-metadata'], node: true },
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`.
-    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor', 'sandbox', 'bundles', 'input', 'store'],
+    das: [
+      'kernel',
+      'contracts',
+      'client',
+      'platform',
+      'supervisor',
+      'sandbox',
+      'bundles',
+      'input',
+      'store',
+      'authority',
+    ],
     npm: ['commander', 'cli-progress', 'p-map', 'tinyglobby', 'zod'],
     node: true,
   },

@@ -21,7 +21,11 @@ const addNodeOptions = (command: Command): Command =>
       '--relay-port <port>',
       'let other machines reach the cluster through this port, with `das join --via`; it is open on --bind, or on all addresses',
     )
-    .option('--tls-name <name>', 'further host name or address for the certificates of the nodes; can be repeated', collect)
+    .option(
+      '--tls-name <name>',
+      'further host name or address for the certificates of the nodes; can be repeated',
+      collect,
+    )
     .option('--split', 'run each service in its own process')
     .option('--env <name>', 'variable of your shell that all jobs on this machine get; can be repeated', collect)
     .option('--allow-read <dir>', describeAllow('--read'), collect)

@@ -45,7 +45,9 @@ export const commonConfig = z.object({
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',
   ),
   DAS_NATS_TOKEN: z.string().max(1000).optional().describe('Token for NATS. Default: the contents of DAS_TOKEN_FILE.'),
-  DAS_NATS_CREDS: textSetting('File with a NATS credential (.creds) that all nodes share, for a NATS server with accounts of its own.'),
+  DAS_NATS_CREDS: textSetting(
+    'File with a NATS credential (.creds) that all nodes share, for a NATS server with accounts of its own.',
+  ),
   DAS_MQTT_URL: mqttUrl
     .optional()
     .describe(
@@ -156,4 +158,5 @@ function readToken(path: string): string {
 }
 
 /** Returns whether the REST API of a node uses TLS. Each node of a secured cluster does, unless a proxy in front has TLS. */
-export const hasRestTls = (env: Env): boolean => Boolean(env['DAS_CREDENTIAL_FILE'] || env['DAS_AUTHORITY']) && env['DAS_TLS'] !== 'off';
+export const hasRestTls = (env: Env): boolean =>
+  Boolean(env['DAS_CREDENTIAL_FILE'] || env['DAS_AUTHORITY']) && env['DAS_TLS'] !== 'off';

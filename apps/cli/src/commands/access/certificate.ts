@@ -13,7 +13,11 @@ import { UsageError } from '../../core/parse.js';
  * files for a token to the current folder.
  * @throws UsageError; ProblemError if the cluster has no CA.
  */
-export async function prepareCertificate(context: Context, client: ClusterClient, user: string): Promise<(token: TokenRecord) => Promise<void>> {
+export async function prepareCertificate(
+  context: Context,
+  client: ClusterClient,
+  user: string,
+): Promise<(token: TokenRecord) => Promise<void>> {
   const { io, options, clock } = context;
   const ca = await (await client.open(api.getCa, {})).text();
   const file = io.env['DAS_AUTHORITY'] || join(resolveHomes(options, io).up, 'authority.json');
@@ -26,10 +30,16 @@ export async function prepareCertificate(context: Context, client: ClusterClient
   const [certificatePath, keyPath, caPath] = [toPath(`${user}.crt`), toPath(`${user}.key`), toPath('ca.crt')];
   const hasCa = existsSync(caPath) && readFileSync(caPath, 'utf8') === ca;
   const taken = [certificatePath, keyPath, ...(hasCa ? [] : [caPath])].find((path) => existsSync(path));
-  if (taken !== undefined) throw new UsageError(`${taken} exists`, { hint: 'move it, or run the command in another folder' });
+  if (taken !== undefined)
+    throw new UsageError(`${taken} exists`, { hint: 'move it, or run the command in another folder' });
   return async ({ id: tokenId, expiresAt }) => {
     const { key, certificateRequest } = await createClientKeys();
-    const certificate = await issueClientCertificate(authority, { tokenId, expiresAt, certificateRequest, now: clock.now() });
+    const certificate = await issueClientCertificate(authority, {
+      tokenId,
+      expiresAt,
+      certificateRequest,
+      now: clock.now(),
+    });
     await writeFile(keyPath, key, { flag: 'wx', mode: 0o600 });
     await writeFile(certificatePath, certificate, { flag: 'wx' });
     if (!hasCa) await writeFile(caPath, ca, { flag: 'wx' });

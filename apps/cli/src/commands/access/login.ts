@@ -11,7 +11,9 @@ export async function logIn(context: Context, url: string, [, given]: readonly s
   const { io, options, clock } = context;
   const text = (given ?? (await askForToken(context))).trim();
   if (!/^[!-~]+$/.test(text))
-    throw new UsageError('the token is empty or has invalid characters', { hint: 'copy the line that `das token create` printed' });
+    throw new UsageError('the token is empty or has invalid characters', {
+      hint: 'copy the line that `das token create` printed',
+    });
   const endpoint = await resolveEndpoint({ ...options, url }, { cwd: io.cwd, env: { ...io.env, DAS_TOKEN: text } });
   const client = new CliClient({ ...endpoint, tokenFrom: undefined, isLogin: false }, clock);
   const caller = await readCaller(client);

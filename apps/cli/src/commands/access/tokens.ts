@@ -1,5 +1,5 @@
-import { type TokenRecord, api } from '@das/contracts';
-import { formatTime, toDurationMs } from '@das/kernel';
+import { type TokenRecord, api, optionUnits } from '@das/contracts';
+import { toIsoString } from '@das/kernel';
 import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatShellWords, formatTable } from '../../core/format.js';
@@ -18,14 +18,18 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   const validMs = expires === undefined ? undefined : parseExpiry(expires);
   const client = await context.createClient();
   // Check first, so that a failure leaves no token behind.
-  const issue = certificate ? await (await import('./certificate.js')).prepareCertificate(context, client, user) : undefined;
+  const issue = certificate
+    ? await (await import('./certificate.js')).prepareCertificate(context, client, user)
+    : undefined;
   // The node validates the scopes.
   const scopes = scope?.split(',').map((name) => name.trim()) as TokenRecord['scopes'] | undefined;
   const created = await client.call(api.createToken, { user, scopes, validMs, note });
   const { nodes } = await client.call(api.listNodes, {}).catch(() => ({ nodes: [] }));
   // A node that listens on all addresses has a loopback address in the home, which is useless on another machine.
   const { port, protocol } = new URL(client.current);
-  const announced = nodes.flatMap(({ restUrl }) => (restUrl?.startsWith(protocol) && restUrl.endsWith(`:${port}`) ? restUrl : []));
+  const announced = nodes.flatMap(({ restUrl }) =>
+    restUrl?.startsWith(protocol) && restUrl.endsWith(`:${port}`) ? restUrl : [],
+  );
   const isReplaced = created.token.includes('.') && /\/\/(127\.0\.0\.1|\[::1\]):/.test(client.current);
   const url = (isReplaced ? announced[0] : undefined) ?? client.current;
   await context.print({ ...created, url }, formatShellWords(['das', 'login', url, created.token]));
@@ -34,16 +38,25 @@ export async function createToken(context: Context<CreateOptions>, user: string)
 }
 
 function parseExpiry(text: string): number {
-  const ms = toDurationMs(text);
-  if (ms === undefined || ms < 1) throw createValueError(text, 'a duration', '--expires', 'a number with a unit, such as 12h or 30d');
-  return ms;
+  const { parse, noun, expected } = optionUnits.duration;
+  const ms = parse(text);
+  if (typeof ms === 'number') return ms;
+  throw createValueError(text, noun, '--expires', expected);
 }
 
 /** `das token list`: prints the tokens and the invitations. */
 export async function printTokens(context: Context): Promise<void> {
   const list = await (await context.createClient()).call(api.listTokens, {});
-  const toText = (ms: number | undefined): string => (ms === undefined ? 'never' : formatTime(ms));
-  const rows = list.tokens.map(({ id, user, scopes, state, expiresAt, usedAt, note }) => [id, user, scopes.join(','), state, toText(expiresAt), toText(usedAt), note]);
+  const toText = (ms: number | undefined): string => (ms === undefined ? 'never' : toIsoString(ms));
+  const rows = list.tokens.map(({ id, user, scopes, state, expiresAt, usedAt, note }) => [
+    id,
+    user,
+    scopes.join(','),
+    state,
+    toText(expiresAt),
+    toText(usedAt),
+    note,
+  ]);
   const columns = ['ID', 'USER', 'SCOPES', 'STATE', 'EXPIRES', 'USED', 'NOTE'];
   await context.print(list, rows.length === 0 ? 'no tokens' : formatTable(columns, rows));
 }
