@@ -49,7 +49,7 @@ export const projects = {
     node: true,
   },
   'libs/supervisor': {
-    das: ['kernel', 'contracts', 'platform'],
+    das: ['kernel', 'contracts', 'platform', 'authority'],
     npm: ['pg', 'zod'],
     node: true,
   },
@@ -68,7 +68,7 @@ export const projects = {
   },
   'apps/results-store': { das: [...services, 'store', 'objects'], npm: [...common, ...database], node: true },
   'apps/telemetry': { das: services, npm: [...common, ...tracing], node: true },
-  'apps/node': { das: ['kernel', 'platform'], npm: ['zod', 'reflect-metadata'], node: true },
+  'apps/node': { das: ['kernel', 'platform', 'authority'], npm: ['zod', 'reflect-metadata'], node: true },
   'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`.
     das: [
@@ -143,7 +143,7 @@ export const folders = {
     mqtt: ['ports'],
     nest: ['ports'],
   },
-  'libs/platform': { http: [], machine: [], service: ['http', 'telemetry'], telemetry: [] },
+  'libs/platform': { credentials: [], http: [], machine: [], service: ['credentials', 'http', 'telemetry'], telemetry: [] },
   'libs/input': { core: [] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': {

@@ -10,8 +10,10 @@ import {
 } from '@das/platform';
 import { sortByStartOrder, nodeConfig } from './config.js';
 import { onParentExit, notifySupervisor, waitForDatabase } from './control.js';
+import { writeOwnCredential } from './own-credential.js';
 import { checkPorts } from './ports.js';
 import type { Environment, RunningNode } from './running-node.js';
+import { serviceFlag } from './service-process.js';
 import { startInProcess } from './single.js';
 import { startSplit } from './split.js';
 
@@ -60,6 +62,8 @@ async function startNode(env: Environment, database: Promise<void> | undefined):
     log.error({ err }, 'unexpected error; the node exits');
     process.exit(exitFailed);
   });
+  // The process of one service uses the credential that its parent has written.
+  if (!process.argv.includes(serviceFlag)) await writeOwnCredential(common, env);
   const services = sortByStartOrder(DAS_NODE_SERVICES);
   if (DAS_NODE_PROCESSES === 'single') return startInProcess(services, env, database);
   await database;

@@ -18,6 +18,9 @@ const healthyAfterMs = 60_000;
 /** Maximum duration of an orderly stop (ms). After this time, the process is killed. */
 const stopTimeoutMs = 10_000;
 
+/** The argument that marks the process of one service. */
+export const serviceFlag = '--service';
+
 export interface ServiceProcessOptions {
   readonly name: ServiceName;
   readonly program: string;
@@ -93,7 +96,7 @@ export class ServiceProcess {
   async #spawn(): Promise<ChildProcess> {
     const { name, program, env, pidFile } = this.options;
     const port = this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port };
-    const child = spawn(process.execPath, [program], {
+    const child = spawn(process.execPath, [program, serviceFlag], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       env: { ...env, ...port, DAS_NODE_PROCESSES: 'single', DAS_NODE_SERVICES: name },
     });

@@ -3,3 +3,6 @@ export { createClientKeys, createNatsKeys, issueClientCertificate, issueNatsCred
 export { toNatsKey } from './nats-keys.js';
 export { type NodeKeys, createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 export { computePin } from './pin.js';
+export { issueBusIdentity, renderNatsAccess } from './nats-server.js';
+export { issueOwnCredential, listOwnHosts } from './own-credential.js';
+export { revokeNatsKeys } from './revoke.js';

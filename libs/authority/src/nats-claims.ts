@@ -1,5 +1,6 @@
 // The only file that uses the library for the claims (JWTs) of NATS.
-import { encodeUser } from '@nats-io/jwt';
+import { listPermissions } from '@das/contracts';
+import { type Account, decode, encodeAccount, encodeOperator, encodeUser, newScopedSigner } from '@nats-io/jwt';
 import type { Authority, BusRole } from './authority.js';
 import { checkSenderName, createRefusal } from './names.js';
 import { isUserKey, toKeyPair, toNatsKey } from './nats-keys.js';
@@ -24,3 +25,41 @@ export async function signUser({ nats }: Authority, { name, role, natsKey, expir
   const user = { issuer_account: toNatsKey(nats.account) };
   return encodeUser(checkSenderName(name), natsKey, toKeyPair(nats.roles[role]), user, options);
 }
+
+/** The revoked public keys. Each has the time until which credentials for it are refused (seconds since 1970). */
+export type Revocations = Readonly<Record<string, number>>;
+
+const unlimited = { subs: -1, data: -1, payload: -1 };
+const limits = { ...unlimited, conn: -1, leaf: 0, imports: -1, exports: -1, wildcards: true };
+/** The receiver of a request may reply once, within two minutes (ns). */
+const resp = { max: 1, ttl: 120e9 };
+
+/** Signs the account of the cluster, with the permissions of this version. */
+export function signAccount({ nats }: Authority, revocations: Revocations): Promise<string> {
+  const signing_keys = Object.entries(nats.roles).map(([role, seed]) => {
+    const { publish, subscribe } = listPermissions(role as BusRole);
+    return newScopedSigner(toNatsKey(seed), role, { pub: { allow: publish }, sub: { allow: subscribe }, resp, ...unlimited });
+  });
+  const account = { limits, signing_keys, revocations };
+  return encodeAccount('das', toNatsKey(nats.account), account, { signer: toKeyPair(nats.operator) });
+}
+
+/** Returns the revocations of a signed account. @throws Error unless this authority has signed it. */
+export function readRevocations({ nats }: Authority, jwt: string): Revocations {
+  const claims = decode<Account>(jwt);
+  if (claims.iss !== toNatsKey(nats.operator)) throw new Error('the NATS account belongs to another authority');
+  return claims.nats.revocations ?? {};
+}
+
+/** Signs the operator, and the account in which the server accepts changes. */
+export async function signSystem({ nats }: Authority): Promise<{ operator: string; system: string }> {
+  const [signer, system] = [toKeyPair(nats.operator), toNatsKey(nats.system)];
+  return {
+    operator: await encodeOperator('das', signer, { system_account: system }),
+    system: await encodeAccount('SYS', system, { limits }, { signer }),
+  };
+}
+
+/** Signs a credential that may change accounts at the server. */
+export const signSystemUser = ({ nats }: Authority, natsKey: string, expiresAt: number): Promise<string> =>
+  encodeUser('authority', natsKey, toKeyPair(nats.system), {}, { exp: toSeconds(expiresAt) });

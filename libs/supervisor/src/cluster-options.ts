@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Clock } from '@das/kernel';
 import type { Gpu } from '@das/platform/basics';
 import type { RelayChoices } from './relay/cluster-relay.js';
+import { getAuthorityFile } from './home/secured-home.js';
 
 export interface ClusterOptions extends RelayChoices {
   /** Folder for all files of the cluster: data, logs, token and state. It is created if it is missing. */
@@ -86,8 +87,27 @@ export function readMqttUrl({ DAS_MQTT_URL: url }: ClusterOptions['env']): strin
 }
 
 /** Returns true if jobs can only come from this machine, where only this user has the token. */
-const isPrivate = ({ natsUrl, relayPort, bind = '127.0.0.1' }: ClusterOptions): boolean =>
-  natsUrl === undefined && relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
+const isPrivate = (options: ClusterOptions): boolean => options.natsUrl === undefined && isLocal(options);
+
+const isLocal = ({ relayPort, bind = '127.0.0.1' }: ClusterOptions): boolean =>
+  relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
+
+/** Returns whether the nodes have the authority. Nodes that join another cluster get their credentials from it. */
+export function needsAuthority(options: ClusterOptions): boolean {
+  if (options.databaseUrl === 'none' || ('joined' in options && options.joined)) return false;
+  return !isLocal(options) || options.env['DAS_TLS'] === 'on' || Boolean(options.env['DAS_AUTHORITY']);
+}
+
+function createAuthorityEnvironment(options: ClusterOptions, home: string): Record<string, string | undefined> {
+  const { env, natsUrl } = options;
+  if (!needsAuthority(options)) return { DAS_AUTHORITY: undefined };
+  const ofOtherServer = env['DAS_BUS_AUTH'] || (env['DAS_AUTHORITY'] ? undefined : 'shared');
+  return {
+    DAS_AUTHORITY: getAuthorityFile(home, env),
+    DAS_CREDENTIAL_FILE: undefined,
+    DAS_BUS_AUTH: natsUrl === undefined ? 'authority' : ofOtherServer,
+  };
+}
 
 /** Returns the environment variables of a node. */
 export function createNodeEnvironment(
@@ -117,6 +137,8 @@ export function createNodeEnvironment(
     DAS_NATS_TOKEN: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_TOKEN'],
     DAS_TOKEN_FILE: node.tokenFile,
     DAS_NODE: node.name,
+    DAS_NATS_CREDS: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_CREDS'],
+    ...createAuthorityEnvironment(options, node.home),
     DAS_SLOTS:
       options.env['DAS_SLOTS'] || String(divideCores(availableParallelism(), options.nodes.length, node.index)),
     DAS_GPUS: divideGpus(node.gpus, options.nodes.length, node.index),

@@ -2,10 +2,11 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
 import { type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
-import { type ClusterOptions, createNodeEnvironment, isMqttUrl, nodeProgram, readMqttUrl } from './cluster-options.js';
+import { type ClusterOptions, createNodeEnvironment, isMqttUrl, needsAuthority, nodeProgram, readMqttUrl } from './cluster-options.js';
 import { type ClusterState, identifySelf, getTokenFile } from './cluster-state.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord } from './home/home-record.js';
+import { type SecuredHome, secureHome } from './home/secured-home.js';
 import { HomeWatch } from './home-watch.js';
 import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
@@ -81,6 +82,7 @@ class LocalCluster implements Cluster {
   #servers: Promise<unknown> = Promise.resolve();
   #ownDatabaseUrl: string | undefined;
   #storedToken: Promise<StoredToken> | undefined;
+  #secured: SecuredHome | undefined;
   #watch: HomeWatch | undefined;
   #announced: AnnouncedServers | undefined;
   #relay: ClusterRelay | undefined;
@@ -130,6 +132,8 @@ class LocalCluster implements Cluster {
     // Creates keyrings only if the cluster starts its own NATS server. An existing server may already connect other nodes. The new nodes
     // then request the keyring from these nodes.
     if (this.options.natsUrl === undefined) await ensureKeyrings(this.home, this.options.nodes);
+    if (needsAuthority(this.options)) this.#secured = await secureHome(this.home, this.options.env, this.#clock.now());
+    if (this.#stopped) return;
     this.#serverReaper = new ServerReaper();
     const { database } = await this.#startServers(record);
     if (this.#stopped) return;
@@ -216,7 +220,7 @@ class LocalCluster implements Cluster {
     const dir = await this.#createFolder('nats');
     const host = this.options.bind ?? '127.0.0.1';
     const port = await chooseNatsPort(this.options, record);
-    const options = { dir, token: this.token, host, port };
+    const options = { dir, token: this.token, host, port, renderAccess: this.#secured?.prepareNats };
     this.nats = new WatchedServer('NATS', await startNatsServer(options), this.#watchOptions);
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
     // supervisor is killed while it starts another one.

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
-import { type ConnectionOptions, type NatsConnection, type TlsOptions, connect } from '@nats-io/transport-node';
-import { formatInbox } from '@das/contracts';
+import { type ConnectionOptions, type NatsConnection, type TlsOptions, connect, credsAuthenticator, jwtAuthenticator } from '@nats-io/transport-node';
+import { busTlsName, formatInbox } from '@das/contracts';
 import type { BusLog } from '../log.js';
 import { getTlsName } from '../tunnel.js';
 import { NatsMessageBus } from './nats-message-bus.js';
@@ -10,6 +10,10 @@ export interface NatsOptions {
   /** `nats://host:port`, or several URLs separated by commas, which are tried in order. If one of them is `tls://`, every connection requires TLS. */
   readonly url: string;
   readonly token?: string;
+  /** Returns the current credential from the authority. If set, only the server with the certificate for the bus from this CA is accepted. */
+  readonly getCredential?: () => { readonly natsJwt: string; readonly natsSeed: string; readonly ca: string };
+  /** The content of a `.creds` file, for a server with accounts of its own. */
+  readonly creds?: Uint8Array;
   /** Name of the connection in the monitoring of the NATS server: `<node>/<service>`. */
   readonly name: string;
   /** The node that uses the connection. `isVerified`: the server enforces the names of senders, so replies go only to their inboxes. */
@@ -50,6 +54,14 @@ const identityCheck = {
   },
 };
 
+/** The name of the server is fixed. So an address that an attacker announces before TLS begins leads to no other server. */
+function toCredentialSettings({ getCredential, creds }: NatsOptions): ConnectionOptions {
+  if (getCredential === undefined) return creds === undefined ? {} : { authenticator: credsAuthenticator(creds) };
+  const tls = { ca: getCredential().ca, servername: busTlsName };
+  const getSeed = () => Buffer.from(getCredential().natsSeed);
+  return { tls, authenticator: jwtAuthenticator(() => getCredential().natsJwt, getSeed) };
+}
+
 /**
  * Connects to NATS. If the connection is lost later, the client tries to reconnect until it succeeds.
  * @throws the client library's error if the server is unreachable or rejects the token.
@@ -74,11 +86,12 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     ...(options.sender && { inboxPrefix: formatInbox('node', options.sender.node) }),
     ...(options.token === undefined ? {} : { token: options.token }),
     ...(tls === undefined ? {} : { tls: { ...tls, ...identityCheck } }),
+    ...toCredentialSettings(options),
   };
   const toBus = (connection: NatsConnection) => new NatsMessageBus(connection, options.log, options.sender?.isVerified);
   if (options.tunnelPort !== undefined) {
     const tunnel = { servers: `127.0.0.1:${options.tunnelPort}`, ignoreClusterUpdates: true };
-    const name = tls && { tls: { ...tls, ...getTlsName(servers[0] ?? '') } };
+    const name = !options.getCredential && tls && { tls: { ...tls, ...getTlsName(servers[0] ?? '') } };
     return toBus(await connect({ ...settings, ...pings.single, ...tunnel, ...name }));
   }
   if (servers.length === 1) {

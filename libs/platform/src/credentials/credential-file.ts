@@ -6,9 +6,13 @@ import { type Cancel, getErrorMessage } from '@das/kernel';
 import type { CommonConfig } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { replaceFile } from '../replace-file.js';
+import { StartError } from '../start-error.js';
 
 /** Interval at which the file is checked (ms). Polling also works for mounted files, which send no events. */
 const checkEveryMs = 1_000;
+
+/** The next step for a node whose credential is not valid. */
+export const joinAgainHint = 'run `das node invite` in the cluster, and then the printed `das join` on this machine';
 
 /** Returns the path of the node's credential, or undefined in private mode. */
 export const getCredentialPath = (
@@ -25,7 +29,7 @@ export function readCredential(path: string): NodeCredential {
   } catch (error) {
     if (error instanceof Error && 'errno' in error) reason = `cannot be read: ${getErrorMessage(error)}`;
   }
-  const message = `${reason}; run \`das node invite\` in the cluster, and the printed \`das join\` on this machine`;
+  const message = `${reason}; ${joinAgainHint}`;
   throw new ConfigError([{ variable: 'DAS_CREDENTIAL_FILE', message }]);
 }
 
@@ -75,4 +79,13 @@ export class CredentialFile {
   close(): void {
     if (this.path !== undefined) unwatchFile(this.path, this.reload);
   }
+}
+
+/** Checks that a node can start with its credential. `now`: ms since 1970. @throws StartError if it has expired or has another name. */
+export function checkCredential({ current }: CredentialFile, node: string, now: number): void {
+  if (current === undefined) return;
+  if (current.name !== node)
+    throw new StartError(`the credential belongs to the node ${current.name}, not to ${node}`, { hint: `use the name ${current.name}, or ${joinAgainHint}` });
+  if (current.expiresAt <= now)
+    throw new StartError(`the credential of ${node} expired at ${new Date(current.expiresAt).toISOString()}`, { hint: joinAgainHint });
 }

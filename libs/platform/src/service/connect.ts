@@ -1,10 +1,11 @@
-import { limits } from '@das/contracts';
+import { type NodeCredential, limits } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type NatsMessageBus, type NatsOptions, connectNats } from '@das/messaging';
-import { accessSync, constants } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { sleep } from '../sleep.js';
 import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
+import { type CredentialFile, joinAgainHint } from '../credentials/credential-file.js';
 import type { Logger } from '../logging.js';
 import { StartError } from '../start-error.js';
 
@@ -21,23 +22,27 @@ const notTrusted = /support 'tls'|certificate|altnames/i;
  * Returns the URL, the token and the certificates of NATS from the settings. Every connection of a service uses them.
  * @throws ConfigError.
  */
-export function readNatsOptions(config: CommonConfig): Pick<NatsOptions, 'url' | 'token' | 'tls' | 'tunnelPort'> {
-  const { nats: token } = loadTokens(config);
+export function readNatsOptions(config: CommonConfig, file?: CredentialFile): Omit<NatsOptions, 'name'> {
+  const url = [config.DAS_NATS_URL, config.DAS_NATS_FALLBACK_URL].filter(Boolean).join(',');
+  const first = file?.current;
+  const common = { url, tunnelPort: config.DAS_TUNNEL_PORT, sender: { node: config.DAS_NODE, isVerified: first?.natsJwt !== undefined } };
+  if (first?.natsJwt !== undefined) return { ...common, getCredential: () => ({ natsJwt: '', ...(file?.current ?? first) }) };
   const caFile = config.DAS_NATS_CA;
-  if (caFile !== undefined) checkReadable(caFile);
+  if (caFile !== undefined) readSettingFile('DAS_NATS_CA', caFile);
   return {
-    url: [config.DAS_NATS_URL, config.DAS_NATS_FALLBACK_URL].filter(Boolean).join(','),
-    token,
-    tunnelPort: config.DAS_TUNNEL_PORT,
+    ...common,
+    ...(config.DAS_NATS_CREDS === undefined
+      ? { token: loadTokens(config).nats ?? first?.busToken }
+      : { creds: readSettingFile('DAS_NATS_CREDS', config.DAS_NATS_CREDS) }),
     ...(caFile === undefined ? {} : { tls: { caFile } }),
   };
 }
 
-function checkReadable(caFile: string): void {
+function readSettingFile(variable: string, path: string): Buffer {
   try {
-    accessSync(caFile, constants.R_OK);
+    return readFileSync(path);
   } catch (error) {
-    throw new ConfigError([{ variable: 'DAS_NATS_CA', message: `cannot be read: ${getErrorMessage(error)}` }]);
+    throw new ConfigError([{ variable, message: `cannot be read: ${getErrorMessage(error)}` }]);
   }
 }
 
@@ -50,17 +55,22 @@ export async function connectToNats(
   name: string,
   clock: Clock,
   log: Logger,
+  credential?: CredentialFile,
 ): Promise<NatsMessageBus> {
-  const options = readNatsOptions(config);
+  const options = readNatsOptions(config, credential);
   const { url } = options;
   const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
   for (;;) {
     try {
       const bus = await connectNats({ ...options, name, log });
       warnIfPayloadTooSmall(bus, url, log);
+      // The server would close the connection when the old credential expires.
+      if (options.getCredential) credential?.onChange(() => void bus.connection.reconnect().catch(() => undefined));
       return bus;
     } catch (error) {
       const reason = getErrorMessage(error);
+      const refusal = options.getCredential && credential?.current && explainRefusal(url, reason, credential.current);
+      if (refusal) throw refusal;
       if (tokenRejected.test(reason)) throw createRejectedTokenError(url, reason);
       if (notTrusted.test(reason)) throw createUntrustedServerError(url, reason);
       if (clock.monotonic() + connectAgainMs > deadline)
@@ -68,6 +78,18 @@ export async function connectToNats(
       await sleep(clock, connectAgainMs);
     }
   }
+}
+
+/** Explains why a node with a credential and the server do not accept each other. Returns undefined for other errors. */
+function explainRefusal(url: string, reason: string, { name, role }: NodeCredential): StartError | undefined {
+  const hint =
+    role === 'authority'
+      ? 'configure this server for the authority in DAS_AUTHORITY, or set DAS_BUS_AUTH=shared for a server with a token'
+      : joinAgainHint;
+  if (notTrusted.test(reason))
+    return new StartError(`NATS at ${url} has no valid certificate from the CA of ${name} (${reason}); it belongs to another cluster, or the authority was replaced`, { hint });
+  if (!tokenRejected.test(reason)) return undefined;
+  return new StartError(`NATS at ${url} rejected the credential of ${name} (${reason}); it was revoked, or comes from another authority`, { hint });
 }
 
 const createUnreachableError = (url: string, reason: string, waitedMs: number): StartError =>

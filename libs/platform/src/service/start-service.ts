@@ -13,7 +13,7 @@ import { AttributesPublisher } from './attributes.js';
 import { SystemClock } from '../clock.js';
 import { type CommonConfig, loadCommonConfig } from '../common-config.js';
 import type { Env } from '../config.js';
-import { CredentialFile, getCredentialPath } from '../credentials/credential-file.js';
+import { CredentialFile, checkCredential, getCredentialPath } from '../credentials/credential-file.js';
 import { connectToNats } from './connect.js';
 import { connectToMqtt } from './connect-mqtt.js';
 import { checkHealth, listenForHealth } from './health.js';
@@ -187,9 +187,10 @@ async function createContext(
 ): Promise<{ context: ServiceContext; attributes: AttributesPublisher }> {
   const credential = new CredentialFile(getCredentialPath(config));
   closers.add(() => credential.close());
-  const bus = options.transport?.bus ?? (await connectToBus(config, definition.name, clock, log, closers));
+  checkCredential(credential, config.DAS_NODE, clock.now());
+  const bus = options.transport?.bus ?? (await connectToBus({ definition, config, log, closers }, credential, clock));
   const identity = { node: config.DAS_NODE, service: definition.name };
-  const typed = new TypedServiceBus(bus, identity, clock, createId, { log, tracer: tracing.tracer });
+  const typed = new TypedServiceBus(bus, { ...identity, role: credential.current?.role }, clock, createId, { log, tracer: tracing.tracer });
   closers.add(() => typed.close());
   const events = options.transport?.events ?? new StoreEventLog(typed, clock, createId);
   closers.add(() => events.close());
@@ -198,12 +199,12 @@ async function createContext(
   return { context: { ...identity, clock, bus: typed, events, log, credential, createId, describe, env }, attributes };
 }
 
-async function connectToBus(config: CommonConfig, service: string, clock: Clock, log: Logger, closers: Closers) {
+async function connectToBus({ definition, config, log, closers }: Pick<StartContext, 'definition' | 'config' | 'log' | 'closers'>, credential: CredentialFile, clock: Clock) {
   const { DAS_MQTT_URL } = config;
-  const name = `${config.DAS_NODE}/${service}`;
+  const name = `${config.DAS_NODE}/${definition.name}`;
   const bus = await (DAS_MQTT_URL === undefined
-    ? connectToNats(config, name, clock, log)
-    : connectToMqtt({ ...config, DAS_MQTT_URL }, name, clock, log));
+    ? connectToNats(config, name, clock, log, credential)
+    : connectToMqtt({ ...config, DAS_MQTT_URL }, name, clock, log, credential.current?.busToken));
   closers.add(() => bus.close());
   return new InProcessBus(bus, getLocalHandlers(DAS_MQTT_URL ?? config.DAS_NATS_URL), clock);
 }

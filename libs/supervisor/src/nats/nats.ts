@@ -18,6 +18,8 @@ export interface NatsServerOptions {
   readonly host?: string;
   /** Token that clients must send. @default a new random one */
   readonly token?: string;
+  /** Returns the configuration of accounts and TLS, which replaces the token. It is called for each start. */
+  readonly renderAccess?: ((dir: string) => Promise<string>) | undefined;
   /** Path of the program. @default `nats-server` on PATH */
   readonly binary?: string;
 }
@@ -54,7 +56,7 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
   }
 }
 
-type Settings = Required<NatsServerOptions>;
+type Settings = Required<Omit<NatsServerOptions, 'renderAccess'>> & Pick<NatsServerOptions, 'renderAccess'>;
 
 class NatsProcess implements NatsServer {
   readonly url: string;
@@ -66,7 +68,7 @@ class NatsProcess implements NatsServer {
   constructor(private readonly settings: Settings) {
     this.port = settings.port;
     this.token = settings.token;
-    this.url = `nats://${formatAddress(toLocalHost(settings.host), settings.port)}`;
+    this.url = `${settings.renderAccess ? 'tls' : 'nats'}://${formatAddress(toLocalHost(settings.host), settings.port)}`;
   }
 
   get pid(): number | undefined {
@@ -77,7 +79,8 @@ class NatsProcess implements NatsServer {
   async start(): Promise<void> {
     const name = `das-${createId()}`;
     const file = join(this.settings.dir, 'nats.conf');
-    await writeFile(file, formatConfig(this.settings, name), { mode: 0o600 });
+    const access = await this.settings.renderAccess?.(this.settings.dir);
+    await writeFile(file, formatConfig(this.settings, name, access), { mode: 0o600 });
     await chmod(file, 0o600);
     // The server gets its own process group, so Ctrl-C in the terminal reaches only the supervisor. The supervisor then stops the server
     // after the services.
@@ -147,7 +150,7 @@ function toStartError(output: string, port: number, dir: string): StartError {
 }
 
 /** Returns the text of the configuration file. Strings are written as JSON, which the NATS format accepts. */
-function formatConfig({ dir, host, port, token }: Settings, name: string): string {
+function formatConfig({ dir, host, port, token }: Settings, name: string, access: string | undefined): string {
   const text = JSON.stringify;
   return [
     `server_name: ${text(name)}`,
@@ -156,7 +159,7 @@ function formatConfig({ dir, host, port, token }: Settings, name: string): strin
     `max_payload: ${limits.payloadBytesMax}`,
     // By default, the server keeps the queue subscriptions of a connection that was cut for minutes, and requests to them get no reply.
     'ping_interval: "5s"',
-    `authorization { token: ${text(token)} }`,
+    access ?? `authorization { token: ${text(token)} }`,
     `log_file: ${text(join(dir, 'nats.log'))}`,
     '',
   ].join('\n');

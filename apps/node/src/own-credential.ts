@@ -1,0 +1,38 @@
+import { existsSync } from 'node:fs';
+import {
+  type CommonConfig,
+  ConfigError,
+  SystemClock,
+  getCredentialPath,
+  loadTokens,
+  loadVariablesKey,
+  readCredential,
+  writeCredential,
+} from '@das/platform';
+import type { Environment } from './running-node.js';
+
+/** Writes the credential of a node that has the authority. Does nothing for other nodes. @throws ConfigError; StartError; Fault. */
+export async function writeOwnCredential(config: CommonConfig, env: Environment): Promise<void> {
+  const path = getCredentialPath(config);
+  if (config.DAS_AUTHORITY === undefined || path === undefined) return;
+  const variablesKey = loadVariablesKey(config);
+  if (variablesKey === undefined)
+    throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: 'required with DAS_AUTHORITY: the cluster token' }]);
+  const { issueOwnCredential, listOwnHosts, loadAuthority } = await import('@das/authority');
+  const urls = env['DAS_REST_URL']?.split(',').filter((url) => URL.canParse(url)) ?? [];
+  const named = config.DAS_TLS_NAMES?.split(',').map((name) => name.trim()) ?? [];
+  const hosts = listOwnHosts(config.DAS_BIND, [...urls.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, '')), ...named]);
+  const node = { name: config.DAS_NODE, hosts, earlier: existsSync(path) ? readCredential(path) : undefined };
+  const like = { variablesKey, ...describeBus(config) };
+  const terms = { now: new SystemClock().now(), lifetimeMs: config.DAS_CREDENTIAL_LIFETIME_MS, like };
+  await writeCredential(path, await issueOwnCredential(await loadAuthority(config.DAS_AUTHORITY), node, terms));
+}
+
+function describeBus(config: CommonConfig): { natsJwt: string } | { busToken: string | undefined } {
+  const { DAS_BUS_AUTH, DAS_MQTT_URL, DAS_NATS_TOKEN, DAS_NATS_CREDS } = config;
+  const { nats, rest } = loadTokens(config);
+  if (DAS_MQTT_URL !== undefined) return { busToken: rest };
+  if (DAS_NATS_CREDS !== undefined) return { busToken: undefined };
+  const isShared = DAS_BUS_AUTH === undefined ? DAS_NATS_TOKEN !== undefined : DAS_BUS_AUTH === 'shared';
+  return isShared ? { busToken: nats } : { natsJwt: '' };
+}

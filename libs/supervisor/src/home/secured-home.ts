@@ -1,0 +1,38 @@
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { type Env, replaceFile } from '@das/platform/basics';
+
+/** The authority of a cluster that other machines can reach. */
+export interface SecuredHome {
+  /** Writes the identity of the NATS server to its folder. Returns the part of its configuration that enables accounts and TLS. */
+  readonly prepareNats: (folder: string) => Promise<string>;
+}
+
+/** Returns the path of the authority, which need not exist. */
+export const getAuthorityFile = (home: string, env: Env): string =>
+  resolve(env['DAS_AUTHORITY'] || join(home, 'authority.json'));
+
+/** Loads the authority, and writes `<home>/ca.crt` for clients. Creates the authority of the home at the first start. @throws StartError. */
+export async function secureHome(home: string, env: Env, now: number): Promise<SecuredHome> {
+  const library = await import('@das/authority');
+  const authorityFile = getAuthorityFile(home, env);
+  if (!env['DAS_AUTHORITY'] && !existsSync(authorityFile))
+    await library.saveAuthority(authorityFile, await library.createAuthority(now));
+  const authority = await library.loadAuthority(authorityFile);
+  await replaceFile(join(home, 'ca.crt'), authority.ca.certificate);
+  const prepareNats = async (folder: string): Promise<string> => {
+    const [keyFile, certificateFile] = [join(folder, 'bus.key'), join(folder, 'bus.crt')];
+    const { key, certificate } = await library.issueBusIdentity(authority, now);
+    await Promise.all([replaceFile(keyFile, key), replaceFile(certificateFile, certificate)]);
+    return library.renderNatsAccess(authority, { accountsFolder: join(folder, 'accounts'), keyFile, certificateFile });
+  };
+  return { prepareNats };
+}
+
+/** Replaces the authority, and removes the credentials of the old one from the home. */
+export async function replaceAuthority(home: string, env: Env, now: number): Promise<void> {
+  const { createAuthority, saveAuthority } = await import('@das/authority');
+  await saveAuthority(getAuthorityFile(home, env), await createAuthority(now));
+  for (const name of ['ca.crt', 'credentials', 'nats/accounts']) await rm(join(home, name), { recursive: true, force: true });
+}
