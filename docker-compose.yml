@@ -29,6 +29,7 @@ x-node-environment: &node-environment
   OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: http://jaeger:4318/v1/traces
   DAS_JAEGER_URL: http://127.0.0.1:16686
   DAS_METRICS_PORT: 9464
+  DAS_METRICS_BIND: 0.0.0.0
 
 services:
   node-1:

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { ConfigError, type InvalidSetting, type Env } from '@das/platform';
+import { ConfigError, type InvalidSetting, type Env, secretSettings } from '@das/platform';
 import { findProgram, getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import type { SandboxMode } from '@das/contracts';
 import { isInsideFolder, listSystemSettings, systemPaths } from '@das/sandbox';
@@ -73,6 +73,7 @@ const listSecrets = (config: ExecutorConfig, env: Env, node: string): Setting[] 
     DAS_CREDENTIAL_FILE: env['DAS_CREDENTIAL_FILE'],
     DAS_NATS_CREDS: env['DAS_NATS_CREDS'],
     DAS_GOSSIP_KEYRING_FILE: env['DAS_GOSSIP_KEYRING_FILE'],
+    ...Object.fromEntries(secretSettings.map((name) => [`${name}_FILE`, env[`${name}_FILE`]])),
     DAS_TLS_KEY: env['DAS_TLS_KEY'],
     DAS_OBJECTS: isAbsolute(config.DAS_OBJECTS ?? '') ? config.DAS_OBJECTS : undefined,
     DAS_SPOOL: getSpoolFolder(config, node),

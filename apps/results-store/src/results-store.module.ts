@@ -14,6 +14,7 @@ import { StoreSettings } from './config.js';
 import { openStore } from './operations/open-store.js';
 import type { PostgresResultStore } from './operations/postgres-result-store.js';
 import { ChangeNotifier } from './api/change-notifier.js';
+import { ExamineController } from './api/examine.controller.js';
 import { RetentionTimer } from './api/retention-timer.js';
 import { RESULT_STORE } from './api/tokens.js';
 import { WorkerGuard } from './api/worker-guard.js';
@@ -33,7 +34,7 @@ const createReadiness =
  * a StartError.
  */
 @Module({
-  controllers: [StoreController],
+  controllers: [ExamineController, StoreController],
   providers: [
     StoreSettings,
     { provide: RESULT_STORE, useFactory: openStore, inject: [StoreSettings, CLOCK, LOGGER, ENVIRONMENT] },

@@ -5,14 +5,16 @@ import { z } from 'zod';
 export const telemetryConfig = z.object({
   DAS_METRICS_PORT: optionalIntegerSetting(
     { min: 0, max: 65_535 },
-    'Port for GET /metrics (Prometheus text format) on DAS_BIND. It requires no token. 0 selects a free port. Default: no port.',
+    'Port for GET /metrics (Prometheus text format) on DAS_METRICS_BIND. It requires no token. 0 selects a free port. Default: no port.',
   ),
+  DAS_METRICS_BIND: z.string().default('127.0.0.1').describe('Address of DAS_METRICS_PORT.'),
   DAS_ALERT_WEBHOOK: z
     .url({ protocol: /^https?$/, error: 'expected http:// or https://' })
     .optional()
     .describe(
       'URL that receives alerts as JSON (POST), for example of Slack or Alertmanager receivers. A user and a password in it are sent as basic authentication. Set it on all nodes.',
     ),
+  DAS_ALERT_WEBHOOK_FILE: z.string().optional().describe('File that contains DAS_ALERT_WEBHOOK.'),
   DAS_ALERT_WAIT_MINUTES: z.coerce
     .number()
     .min(0.1)

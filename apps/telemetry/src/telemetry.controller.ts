@@ -11,12 +11,15 @@ import {
   clusterActivity,
   clusterStatus,
   coordinator,
+  examineNode,
   executorHeartbeat,
   isJobEnded,
   jobEnded,
   memberLeft,
   membershipMetrics,
+  nodeMetrics,
   reporterPresence,
+  runChecks,
   serviceLog,
   slotHistory,
 } from '@das/contracts';
@@ -25,6 +28,8 @@ import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { Controller, Inject } from '@nestjs/common';
 import { AlertMonitor } from './alerts/alert-monitor.js';
+import { Examiner } from './alerts/examiner.js';
+import { listFindings } from './core/alerts/cluster-checks.js';
 import { TelemetryView } from './core/view.js';
 import { Reporter } from './reporter.js';
 import { TelemetryService } from './telemetry.service.js';
@@ -43,6 +48,7 @@ export class TelemetryController {
     private readonly alerts: AlertMonitor,
     private readonly reporter: Reporter,
     private readonly traces: JobTracer,
+    private readonly examiner: Examiner,
   ) {}
 
   @HandlesAnnouncement(executorHeartbeat)
@@ -96,6 +102,21 @@ export class TelemetryController {
   getActivity(): ReplyOf<typeof clusterActivity> {
     const { activity } = this.view;
     return { changes: activity.listChanges(), alerts: activity.endReturned(this.alerts.read()).slice(0, alertsMax) };
+  }
+
+  @HandlesRequest(nodeMetrics)
+  getMetrics(): ReplyOf<typeof nodeMetrics> {
+    return { text: this.telemetry.formatMetrics() };
+  }
+
+  @HandlesRequest(runChecks)
+  async runChecks(): Promise<ReplyOf<typeof runChecks>> {
+    return { findings: listFindings(await this.examiner.examineCluster()) };
+  }
+
+  @HandlesRequest(examineNode)
+  examine({ addresses }: RequestOf<typeof examineNode>): Promise<ReplyOf<typeof examineNode>> {
+    return this.examiner.examineSelf(addresses);
   }
 
   @HandlesRequest(slotHistory)

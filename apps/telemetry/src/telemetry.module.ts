@@ -2,6 +2,7 @@ import type { NodeId } from '@das/kernel';
 import { NODE_ID } from '@das/platform';
 import { Module } from '@nestjs/common';
 import { AlertMonitor } from './alerts/alert-monitor.js';
+import { Examiner } from './alerts/examiner.js';
 import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
 import { Reporter } from './reporter.js';
@@ -17,6 +18,7 @@ import { JobTracer } from './traces/job-tracer.js';
     TelemetryService,
     Reporter,
     AlertMonitor,
+    Examiner,
     JobTracer,
   ],
 })

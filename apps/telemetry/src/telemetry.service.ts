@@ -2,7 +2,6 @@ import type { BodyOf, serviceLog } from '@das/contracts';
 import {
   BUS,
   CLOCK,
-  CommonSettings,
   ENVIRONMENT,
   type Env,
   LOGGER,
@@ -40,7 +39,6 @@ export class TelemetryService implements OnApplicationBootstrap, OnApplicationSh
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(ENVIRONMENT) private readonly env: Env,
     @Inject(BUS) private readonly bus: ServiceBus,
-    private readonly common: CommonSettings,
     private readonly settings: TelemetrySettings,
     private readonly view: TelemetryView,
   ) {}
@@ -52,13 +50,18 @@ export class TelemetryService implements OnApplicationBootstrap, OnApplicationSh
     const { DAS_METRICS_PORT: port, OTEL_METRIC_EXPORT_INTERVAL: everyMs } = this.settings;
     const listSamples = () => this.view.listSamples(this.clock.monotonic());
     if (port !== undefined) {
-      this.#listener = await listenForMetrics(this.common.DAS_BIND, port, () => toPrometheusText(listSamples()));
+      this.#listener = await listenForMetrics(this.settings.DAS_METRICS_BIND, port, () => this.formatMetrics());
       this.log.info({ url: this.#listener.url }, `metrics are available at ${this.#listener.url}`);
     }
     if (!isExported(this.env, 'metrics')) return;
     const started = (await loadSdk()).exportMetrics({ node: this.node, service: 'telemetry' }, everyMs);
     observeMetrics(started.meter, listSamples);
     this.#export = started;
+  }
+
+  /** Returns the metrics of this node in the text format of Prometheus. */
+  formatMetrics(): string {
+    return toPrometheusText(this.view.listSamples(this.clock.monotonic()));
   }
 
   async onApplicationShutdown(): Promise<void> {

@@ -54,6 +54,19 @@ it('restarts the nodes one by one and the leader last, and a client that follows
   expect(parseLines((await follower).stdout)).toEqual([0, 3, 6, 9, 12, 15]);
 });
 
+it('passes the checks of the cluster', async () => {
+  const findings = JSON.parse(await das('old', '--json', 'doctor')) as { level: string; what: string }[];
+  const passed = findings.filter(({ level }) => level === 'ok').map(({ what }) => what);
+  expect(passed).toEqual(expect.arrayContaining(['clock', 'network', 'access', 'versions', 'safety']));
+});
+
+it('returns the metrics of all services of a node', async () => {
+  const { nodes } = JSON.parse(readFileSync(join(folder, 'old/cluster.json'), 'utf8')) as { nodes: { rest: string }[] };
+  const headers = { authorization: `Bearer ${readFileSync(join(folder, 'old/token'), 'utf8').trim()}` };
+  const text = await (await fetch(`${nodes[0]?.rest}/metrics`, { headers })).text();
+  expect(text).toMatch(/^das_http_requests_total[^]*^das_executor_slots/m);
+});
+
 it('backs up a stopped cluster, and overwrites neither a file nor a home', async () => {
   await das('old', 'down');
   await das('old', 'backup', '../stopped.tar.gz', '--no-secrets');

@@ -85,6 +85,12 @@ export const alertCodes = [
   'ATTEMPTS_FAIL',
   'JOBS_FAIL',
   'JOB_WAITS',
+  'CLOCK_DIFFERS',
+  'NETWORK_BLOCKED',
+  'ACCESS_UNSAFE',
+  'CREDENTIAL_EXPIRES',
+  'VERSIONS_DIFFER',
+  'DATA_AT_RISK',
 ] as const;
 export type AlertCode = (typeof alertCodes)[number];
 
@@ -152,3 +158,6 @@ export const defineRecentLog = (service: string) =>
   defineNodeOperation(service, 'recent-log', z.object({}), z.object({ lines: z.array(serviceLogLineSchema) }), {
     to: 'worker',
   });
+
+/** Returns the metrics of a node in the text format of Prometheus. */
+export const nodeMetrics = defineNodeOperation('telemetry', 'metrics', z.object({}), z.object({ text: z.string() }));

@@ -7,7 +7,7 @@ export { generateToken, hashToken } from './access/token-text.js';
 export { frozenAfterMs, replyToPings, watchChild } from './service/child-watch.js';
 export { SystemClock } from './clock.js';
 export { createId, createUuid, createRandomKey } from './ids.js';
-export { ConfigError, type InvalidSetting, type Env, loadConfig } from './config.js';
+export { ConfigError, type InvalidSetting, type Env, loadConfig, readSecretSetting, secretSettings } from './config.js';
 export { readEnvironment } from './environment.js';
 export { findProgram, listProgramFolders } from './machine/find-program.js';
 export { suggestInstall } from './machine/install-hint.js';

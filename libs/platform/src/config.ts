@@ -1,4 +1,5 @@
-import { DasError } from '@das/kernel';
+import { readFileSync } from 'node:fs';
+import { DasError, getErrorMessage } from '@das/kernel';
 import type { z } from 'zod';
 
 export type Env = Readonly<Record<string, string | undefined>>;
@@ -23,12 +24,31 @@ export class ConfigError extends DasError {
   }
 }
 
+/** Settings whose value can also be in the file that `<name>_FILE` names. The token has its own rules. */
+export const secretSettings = ['DAS_DATABASE_URL', 'DAS_NATS_TOKEN', 'DAS_ALERT_WEBHOOK'] as const;
+
+/** Returns a setting. If it is not set, returns the text of the file `<name>_FILE`. @throws ConfigError if that file is unreadable or empty. */
+export function readSecretSetting(env: Env, name: (typeof secretSettings)[number]): string | undefined {
+  const [variable, path] = [`${name}_FILE`, env[`${name}_FILE`]];
+  if (env[name] || !path) return env[name] || undefined;
+  let text: string;
+  try {
+    text = readFileSync(path, 'utf8').trim();
+  } catch (thrown) {
+    throw new ConfigError([{ variable, message: `cannot be read: ${getErrorMessage(thrown)}` }]);
+  }
+  if (text === '') throw new ConfigError([{ variable, message: `${path} is empty` }]);
+  return text;
+}
+
 /**
  * Reads the settings of a schema from the environment. An empty value counts as not set. The result is frozen.
  * @throws ConfigError with all invalid settings.
  */
 export function loadConfig<Schema extends z.ZodType>(schema: Schema, env: Env): Readonly<z.output<Schema>> {
   const values = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== undefined && value !== ''));
+  const { shape = {} } = schema as { shape?: object };
+  for (const name of secretSettings) if (name in shape) values[name] = readSecretSetting(env, name);
   const read = schema.safeParse(values);
   if (read.success) return Object.freeze(read.data);
   throw new ConfigError(

@@ -1,3 +1,4 @@
+import { redactUrls } from '@das/kernel';
 import { context, trace } from '@opentelemetry/api';
 import { pino } from 'pino';
 
@@ -41,12 +42,15 @@ export function createLogger(options: LoggerOptions): Logger {
     base: { node, service },
     timestamp: pino.stdTimeFunctions.isoTime,
     formatters: { level: (label: string) => ({ level: label }) },
-    serializers: { err: pino.stdSerializers.err },
+    // `redact` has serialized the errors already.
+    serializers: { err: (err: unknown) => err },
     messageKey: 'message',
     mixin: getActiveTrace,
   };
   const out = pino(settings, destination);
-  const write = (at: LogLevel, fields: LogFields, message: string): void => {
+  const write = (at: LogLevel, given: LogFields, text: string): void => {
+    if (!out.isLevelEnabled(at) && at !== 'warn') return;
+    const [fields, message] = [redact(given) as LogFields, redactText(text)];
     out[at](fields, message);
     if (out.isLevelEnabled(at)) onLine?.(at, fields, message);
     if (at === 'warn' || at === 'error') onWarning?.(at, message);
@@ -62,4 +66,20 @@ export function createLogger(options: LoggerOptions): Logger {
 function getActiveTrace(): { trace?: string } {
   const span = trace.getSpanContext(context.active());
   return span === undefined ? {} : { trace: span.traceId };
+}
+
+const secretField = /^(authorization|(set-)?cookie|password|secret)$|token$|seed$/i;
+/** Values below this depth are omitted. This also stops cycles. */
+const depthMax = 6;
+
+const redactText = (text: string): string => redactUrls(text).replace(/\b(das_[a-z2-7]{10}_)[\w-]{43}/g, '$1…');
+
+/** Returns a copy without the values of secret fields, the passwords in URLs, and the secrets of tokens. */
+function redact(value: unknown, depth = 0): unknown {
+  if (typeof value === 'string') return redactText(value);
+  if (typeof value !== 'object' || value === null || value instanceof Date) return value;
+  if (depth > depthMax || ArrayBuffer.isView(value)) return '…';
+  if (Array.isArray(value)) return value.map((item) => redact(item, depth + 1));
+  const fields = Object.entries(value instanceof Error ? pino.stdSerializers.err(value) : value);
+  return Object.fromEntries(fields.map(([name, field]) => [name, field !== undefined && secretField.test(name) ? '…' : redact(field, depth + 1)]));
 }

@@ -135,6 +135,7 @@ export function createNodeEnvironment(
     // The cluster's token is in a file. So a token in the caller's environment must not have an effect.
     DAS_TOKEN: undefined,
     DAS_NATS_TOKEN: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_TOKEN'],
+    ...(options.natsUrl === undefined && { DAS_NATS_TOKEN_FILE: undefined }),
     DAS_TOKEN_FILE: node.tokenFile,
     DAS_NODE: node.name,
     DAS_NATS_CREDS: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_CREDS'],

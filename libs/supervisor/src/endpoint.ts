@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { homedir, hostname } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
@@ -214,7 +214,13 @@ export function resolveToken(home: string, env: Surroundings['env']): string | u
   if (env['DAS_TOKEN']) return env['DAS_TOKEN'];
   const file = getTokenPath(home, env);
   try {
-    return readFileSync(file, 'utf8').trim() || undefined;
+    // A link in a home could send another file of the user to a node. Mounted secrets, which DAS_TOKEN_FILE names, are often links.
+    const descriptor = openSync(file, env['DAS_TOKEN_FILE'] ? 'r' : constants.O_NOFOLLOW);
+    try {
+      return readFileSync(descriptor, 'utf8').trim() || undefined;
+    } finally {
+      closeSync(descriptor);
+    }
   } catch {
     if (env['DAS_TOKEN_FILE'])
       throw new UsageError(`the token file ${file} cannot be read`, { field: 'DAS_TOKEN_FILE' });

@@ -26,6 +26,8 @@ export { findPostgres } from './postgres/binaries.js';
 export { type NodeHandle, type NodeState } from './node-process.js';
 export { type ProcessIdentity, identify, isAlive, signalProcess } from './process-identity.js';
 export { type Server } from './server-watch.js';
+export { isHomeLocked } from './home/home-lock.js';
+export { hasStaleLock } from './postgres/lock.js';
 export { useHomeDatabase } from './home-database.js';
 export { checkToken } from './token.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './disk-space.js';

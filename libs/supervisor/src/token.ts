@@ -1,4 +1,4 @@
-import { chmod, readFile, rm } from 'node:fs/promises';
+import { chmod, constants, readFile, rm } from 'node:fs/promises';
 import { createId, replaceFile } from '@das/platform/basics';
 import { getTokenFile } from './cluster-state.js';
 
@@ -9,6 +9,12 @@ export function checkToken(token: string): string {
   if (!tokenPattern.test(token))
     throw new Error('the token is invalid; it must have 16 to 200 characters from A-Z, a-z, 0-9, _ and -');
   return token;
+}
+
+/** A link could make the cluster use, and change the permissions of, another file of the user. Other errors mean that there is no token. */
+function refuseLink({ code, path }: NodeJS.ErrnoException): string {
+  if (code === 'ELOOP') throw new Error(`${path} is a symbolic link; replace it with a file, or delete it`);
+  return '';
 }
 
 /** The token of a start. */
@@ -25,7 +31,7 @@ export interface StoredToken {
  */
 export async function ensureToken(home: string, given: string | undefined): Promise<StoredToken> {
   const file = getTokenFile(home);
-  const stored = (await readFile(file, 'utf8').catch(() => '')).trim();
+  const stored = (await readFile(file, { encoding: 'utf8', flag: constants.O_NOFOLLOW }).catch(refuseLink)).trim();
   const token =
     given !== undefined ? checkToken(given) : tokenPattern.test(stored) ? stored : `${createId()}${createId()}`;
   await (token === stored ? chmod(file, 0o600) : replaceFile(file, `${token}\n`));

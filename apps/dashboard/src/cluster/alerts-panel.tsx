@@ -40,6 +40,12 @@ const titles: Readonly<Record<AlertCode, (node: string) => string>> = {
   ATTEMPTS_FAIL: createTitle('attempts fail'),
   JOBS_FAIL: () => 'Many jobs fail',
   JOB_WAITS: () => 'A job waits',
+  CLOCK_DIFFERS: () => 'Clocks differ',
+  NETWORK_BLOCKED: () => 'Nodes cannot reach each other',
+  ACCESS_UNSAFE: () => 'Access is unsafe',
+  CREDENTIAL_EXPIRES: () => 'A credential expires',
+  VERSIONS_DIFFER: () => 'Versions differ',
+  DATA_AT_RISK: () => 'Data is at risk',
 };
 
 /**

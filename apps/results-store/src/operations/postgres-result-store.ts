@@ -12,6 +12,7 @@ import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
 import { commitBatch, commitTask } from './commits.js';
 import * as credentials from './access/credentials.js';
 import * as tokens from './access/tokens.js';
+import { type DatabaseFacts, readDatabaseFacts } from './reads/examine.js';
 import { GroupCommit } from './group-commit.js';
 import * as input from './input.js';
 import * as items from './reads/items.js';
@@ -119,6 +120,11 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
 
   setClusterToken(hash: string): Promise<void> {
     return tokens.setClusterToken(this.db, hash);
+  }
+
+  /** Returns the facts about the database for the checks of the cluster. */
+  examine(): Promise<DatabaseFacts> {
+    return readDatabaseFacts(this.db);
   }
 
   /** @throws Fault STORE_UNAVAILABLE if the database is unavailable. */

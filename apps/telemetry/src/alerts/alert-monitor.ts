@@ -5,20 +5,24 @@ import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NODE_ID } from '@das/platfo
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { TelemetrySettings } from '../config.js';
 import { AlertBook, type Problem } from '../core/alerts/alert-book.js';
+import { checkCodes, findCheckProblems } from '../core/alerts/cluster-checks.js';
 import { findProblems } from '../core/alerts/find-problems.js';
 import { TelemetryView } from '../core/view.js';
 import { Reporter } from '../reporter.js';
 import { AlertExchange } from './alert-exchange.js';
+import { Examiner } from './examiner.js';
 import { StoreWatch, storeCodes } from './store-watch.js';
 import { Webhook } from './webhook.js';
 
 const checkMs = 1_000;
 /** Interval between two requests to the results store (ms). */
 const storeMs = 5_000;
+/** Interval between two runs of the checks that `das doctor` also prints (ms). */
+const examineMs = 600_000;
 
 /** Alerts that each node publishes about itself, because only the affected node notices the problem. */
 const ownCodes: readonly AlertCode[] = ['BUS_UNAVAILABLE'];
-const clusterCodes = alertCodes.filter((code) => !ownCodes.includes(code));
+const clusterCodes = alertCodes.filter((code) => !ownCodes.includes(code) && !checkCodes.includes(code));
 
 /**
  * Finds problems and reports them as alerts. {@link Reporter} selects one node that reports the problems of the whole cluster. This node
@@ -43,6 +47,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     @Inject(LOGGER) private readonly log: Logger,
     private readonly view: TelemetryView,
     private readonly reporter: Reporter,
+    private readonly examiner: Examiner,
     settings: TelemetrySettings,
   ) {
     this.#store = new StoreWatch(bus, settings.DAS_ALERT_WAIT_MINUTES * 60_000);
@@ -59,6 +64,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     this.#stops.push(
       ...(await this.#exchange.start()),
       this.clock.callEvery(checkMs, () => this.#check()),
+      this.clock.callEvery(examineMs, () => void this.#examine()),
     );
   }
 
@@ -118,6 +124,12 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     }
     const codes = clusterCodes.filter((code) => !storeCodes.includes(code) || this.#store.checked.includes(code));
     this.#update(codes, findProblems({ ...facts, ...this.#store.getFacts(at) }));
+  }
+
+  /** If the store does not reply, the alerts stay as they are. DATABASE_UNAVAILABLE reports that problem. */
+  async #examine(): Promise<void> {
+    const facts = this.#isReporter ? await this.examiner.examineCluster().catch(() => undefined) : undefined;
+    if (facts) this.#update(checkCodes, findCheckProblems(facts));
   }
 
   #update(codes: readonly AlertCode[], problems: readonly Problem[]): void {

@@ -44,6 +44,11 @@ export class ClusterController {
     return this.cluster.readAlerts();
   }
 
+  @Serves(api.checkCluster)
+  check() {
+    return this.cluster.runChecks();
+  }
+
   @Serves(api.listMembers)
   listMembers() {
     return this.cluster.readMembersView();

@@ -14,6 +14,8 @@ import {
   listMembers,
   membershipStats,
   isAvailable,
+  nodeMetrics,
+  runChecks,
 } from '@das/contracts';
 import { type NodeId, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS } from '@das/platform';
@@ -21,6 +23,8 @@ import type { ServiceBus } from '@das/messaging';
 
 /** Timeout for the reply of one service, in milliseconds. */
 const askMs = 2_000;
+/** Timeout for the checks of the cluster, which take several requests (ms). */
+const checksMs = 12_000;
 const executorHealth = defineHealth('executor');
 const memoryStepBytes = 100_000_000;
 
@@ -73,6 +77,19 @@ export class Cluster {
   async readAlerts(): Promise<AlertsView> {
     const { body } = await this.bus.request(clusterActivity, {}, { timeoutMs: askMs });
     return { alerts: body.alerts };
+  }
+
+  /** Runs the checks of the cluster. @throws Fault if no telemetry service replies. */
+  async runChecks(): Promise<ReplyOf<typeof runChecks>> {
+    return (await this.bus.request(runChecks, {}, { timeoutMs: checksMs })).body;
+  }
+
+  /** Returns the metrics of the other services of this node. They are empty if its telemetry service does not reply. */
+  async readMetrics(): Promise<string> {
+    return this.bus.request(nodeMetrics, {}, { node: this.node, timeoutMs: askMs }).then(
+      ({ body }) => body.text,
+      () => '',
+    );
   }
 
   /** Returns the reasons why this node cannot run jobs. Returns an empty list if the node is ready. */

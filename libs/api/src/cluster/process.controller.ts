@@ -1,23 +1,29 @@
 import { Fault, api } from '@das/contracts';
-import { CredentialFile } from '@das/platform';
-import { Controller, Header, Res } from '@nestjs/common';
+import type { Clock } from '@das/kernel';
+import { CLOCK, CredentialFile } from '@das/platform';
+import { Controller, Header, Inject, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { openApiDocument } from '../operations/openapi.js';
 import { Serves } from '../operations/serves.js';
 import { Metrics } from '../shared/metrics.js';
 import { Cluster } from './cluster.js';
+import { ReadinessCache } from './readiness-cache.js';
 
 /** The health and the metrics of this process, the CA, and the OpenAPI document. */
 @Controller()
 export class ProcessController {
   /** Created by the first request, because this takes 0.1 s of CPU time. */
   #openApi: string | undefined;
+  readonly #readiness: ReadinessCache;
 
   constructor(
+    @Inject(CLOCK) clock: Clock,
     private readonly cluster: Cluster,
     private readonly metrics: Metrics,
     private readonly credential: CredentialFile,
-  ) {}
+  ) {
+    this.#readiness = new ReadinessCache(clock, () => cluster.checkReadiness());
+  }
 
   @Serves(api.isLive)
   checkLiveness(): { status: string } {
@@ -26,14 +32,14 @@ export class ProcessController {
 
   @Serves(api.isReady)
   async checkReadiness(_: object, @Res() response: Response): Promise<void> {
-    const reasons = await this.cluster.checkReadiness();
+    const reasons = await this.#readiness.read();
     response.status(reasons.length === 0 ? 200 : 503).json({ ready: reasons.length === 0, reasons });
   }
 
   @Serves(api.getMetrics)
   @Header('Content-Type', 'text/plain; version=0.0.4; charset=utf-8')
-  getMetrics(): string {
-    return this.metrics.format();
+  async getMetrics(): Promise<string> {
+    return this.metrics.format() + (await this.cluster.readMetrics());
   }
 
   @Serves(api.getCa)

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { drainedNodeSchema, nodeViewSchema } from '../api-bodies.js';
+import { runChecks } from '../checks.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';
@@ -59,6 +60,14 @@ export const listAlerts = defineApiOperation('cluster.alerts', {
   reply: alertsViewSchema,
 });
 
+export const checkCluster = defineApiOperation('cluster.checks', {
+  summary: 'Check the clocks, the network, the access, the versions and the safety of the data, as `das doctor` does.',
+  http: 'GET /v1/checks',
+  scope: 'admin',
+  request: noFields,
+  reply: runChecks.reply,
+});
+
 export const getHistory = defineApiOperation('cluster.history', {
   summary: 'Get which jobs used the slots in the last 15 minutes, 3 hours or day.',
   http: 'GET /v1/history',
@@ -113,7 +122,7 @@ export const isReady = defineRoute({
 });
 
 export const getMetrics = defineRoute({
-  summary: 'Get the Prometheus metrics of this process.',
+  summary: 'Get the Prometheus metrics of all services of this node.',
   http: 'GET /metrics',
   scope: 'read',
   request: anyQuery,

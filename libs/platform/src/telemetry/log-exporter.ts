@@ -39,7 +39,9 @@ function toAttributes({ err, ...fields }: LogFields): Record<string, string | nu
       ? [[`das.${name}`, value] as const]
       : [],
   );
-  if (!(err instanceof Error)) return Object.fromEntries(named);
-  const exception = { 'exception.type': err.name, 'exception.message': err.message };
-  return { ...Object.fromEntries(named), ...exception, 'exception.stacktrace': err.stack ?? '' };
+  // The logger has converted the error to an object without secrets.
+  const { type = 'Error', name = type, message, stack = '' } = (err ?? {}) as Partial<Error> & { type?: string };
+  if (message === undefined) return Object.fromEntries(named);
+  const exception = { 'exception.type': name, 'exception.message': message };
+  return { ...Object.fromEntries(named), ...exception, 'exception.stacktrace': stack };
 }

@@ -7,7 +7,7 @@ import copyStreams from 'pg-copy-streams';
 import { migrations, migrationsTable } from '../database/migrations.js';
 import { BackupError, type Entry, createDamageError, readEntries } from './archive.js';
 import { type Manifest, entryNames, formatTable, manifestName, manifestSchema } from './manifest.js';
-import { listOuterObjects, listTables } from './session.js';
+import { listOuterObjects, listTables, recordBackup } from './session.js';
 
 /** More than the number of fences that a cluster gives between two backups. */
 const fenceStep = 1_000_000;
@@ -60,6 +60,7 @@ export async function restoreBackup(db: pg.Client, options: RestoreOptions): Pro
     await loadEntries(db, options, created);
     for (const { name, value } of manifest.sequences) await db.query('select setval($1, $2)', [name, value]);
     await raiseFences(db);
+    await recordBackup(db, manifest.createdAt);
     const counts = manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : { lost: 0, needed: 0 };
     await db.query('commit');
     return counts;

@@ -60,3 +60,11 @@ export async function* listOuterObjects(
     yield* rows;
   }
 }
+
+/** Records the time of the last backup, for `das doctor`. */
+export async function recordBackup(db: pg.Client, createdAt: number): Promise<void> {
+  await db.query(
+    'with old as (delete from last_backup where created_at < $1) insert into last_backup values ($1) on conflict do nothing',
+    [createdAt],
+  );
+}

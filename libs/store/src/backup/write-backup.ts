@@ -8,7 +8,7 @@ import copyStreams from 'pg-copy-streams';
 import { migrationsTable, now } from '../database/migrations.js';
 import { BackupError, type Entry, packEntries, splitStream } from './archive.js';
 import { type Manifest, formatTable, manifestName, manifestSchema } from './manifest.js';
-import { listOuterObjects, listTables } from './session.js';
+import { listOuterObjects, listTables, recordBackup } from './session.js';
 
 export interface BackupOptions {
   readonly file: string;
@@ -45,6 +45,7 @@ export async function writeBackup(db: pg.Client, options: BackupOptions): Promis
   } finally {
     await rm(partial, { force: true });
   }
+  await recordBackup(db, manifest.createdAt);
   return counts;
 }
 

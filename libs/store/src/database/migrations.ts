@@ -133,6 +133,9 @@ const up = [
   )`,
   `create unique index nodes_name on nodes (name) where removed_at is null`,
 
+  // The only row has the time of the last backup.
+  `create table last_backup (created_at bigint primary key)`,
+
   // State events have no key, because their transaction adds them exactly once. `job` is an ID, or `cluster` for alerts.
   `create table events (
     seq bigint generated always as identity, stored_at bigint not null default ${now},

@@ -7,10 +7,14 @@ import { basename, join } from 'node:path';
  * Does nothing on systems other than Linux, because the check requires `/proc`.
  */
 export async function removeStaleLock(data: string): Promise<void> {
-  if (process.platform !== 'linux') return;
-  const file = join(data, 'postmaster.pid');
-  const pid = Number((await readFile(file, 'utf8').catch(() => '')).split('\n')[0]);
-  if (!(await isPostgresOn(pid, data))) await rm(file, { force: true });
+  if (await hasStaleLock(data)) await rm(join(data, 'postmaster.pid'), { force: true });
+}
+
+/** Returns true if the data folder has a file `postmaster.pid` that names no Postgres of this folder. */
+export async function hasStaleLock(data: string): Promise<boolean> {
+  if (process.platform !== 'linux') return false;
+  const text = await readFile(join(data, 'postmaster.pid'), 'utf8').catch(() => undefined);
+  return text !== undefined && !(await isPostgresOn(Number(text.split('\n')[0]), data));
 }
 
 /** Returns true if the process with this ID is a Postgres server that uses the data folder. */

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { access } from 'node:fs/promises';
+import { access, readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
 import { suggestInstall } from '@das/platform/basics';
@@ -13,6 +13,7 @@ import { describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-ma
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
 import { checkDisk } from './doctor-disk.js';
+import { checkOpenFiles, checkProxy, findLeftovers } from './doctor-local.js';
 import { checkMqtt } from './doctor-mqtt.js';
 import type { Finding } from './finding.js';
 
@@ -29,6 +30,8 @@ export async function runDoctor(given: Context): Promise<void> {
   const mqttUrl = isMqttUrl(usedUrl) ? usedUrl : context.io.env['DAS_MQTT_URL'];
   const findings = [
     checkNodeVersion(),
+    ...checkOpenFiles(await readFile('/proc/self/limits', 'utf8').catch(() => '')),
+    ...checkProxy(context.io.env),
     ...(await checkMachine(context, !mqttUrl)),
     ...(mqttUrl ? [await checkMqtt(context, mqttUrl)] : []),
     ...home.findings,
@@ -74,7 +77,7 @@ function checkServers({ io }: Context, usesNats: boolean): Promise<Finding[]>[] 
   const { env } = io;
   const check = (what: string, setting: string, find: () => Promise<string>): Promise<Finding[]> =>
     runCheck(what, async () => {
-      const says = env[setting] ? `not needed: ${setting} is set` : await find();
+      const says = env[setting] || env[`${setting}_FILE`] ? `not needed: ${setting} is set` : await find();
       return [{ level: 'ok', what, says }];
     });
   return [
@@ -110,7 +113,7 @@ async function examineHome({ io, options }: Context): Promise<{ findings: Findin
   try {
     const home = resolveHome(options, io);
     const state = await readState(home);
-    const findings = await checkDisk(home);
+    const findings = [...(await checkDisk(home)), ...(await findLeftovers(home, state))];
     if ((await findSupervisor(home)) === undefined && state) {
       const says = `${home} belongs to a cluster that did not stop properly; the next \`das up\` cleans it up`;
       findings.push({ level: 'warning', what: 'home', says });
@@ -137,6 +140,7 @@ async function checkCluster(context: Context, local: LocalState): Promise<Findin
     });
     findings.push(...checkSandboxes(nodes), ...checkLimits(nodes));
     for (const says of listLeaderProblems(lead)) findings.push({ level: 'fault', what: 'election', says });
+    findings.push(...(await client.call(api.checkCluster, {}).catch(describeSkippedChecks)).findings);
   } catch (thrown) {
     findings.push({ level: 'fault', what: 'cluster', says: getErrorMessage(thrown) });
   }
@@ -144,6 +148,10 @@ async function checkCluster(context: Context, local: LocalState): Promise<Findin
     findings.push(...checkRedundancy(local.nats?.url, local.postgres?.url), ...(await checkTokenFile(local.tokenFile)));
   return findings;
 }
+
+const describeSkippedChecks = (thrown: unknown): { findings: Finding[] } => ({
+  findings: [{ level: 'warning', what: 'checks', says: `the cluster was not checked: ${getErrorMessage(thrown)}` }],
+});
 
 /** Warns if the database or NATS runs on a single machine, because the cluster is unavailable while that machine is down. */
 function checkRedundancy(nats: string | undefined, postgres: string | undefined): Finding[] {

@@ -2,11 +2,13 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { formatBytes } from '@das/kernel';
+import { readSecretSetting } from '@das/platform/basics';
 import { checkBackup, raiseFences, restoreBackup, useDatabase, writeBackup } from '@das/store/backup';
 import { checkHome, checkHomeIsFree, createHome, updateHomeRecord, useHomeDatabase } from '@das/supervisor';
 import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
+import { withNodeSettings } from '../up/node-settings.js';
 import { withSavedSettings } from '../up/saved-start.js';
 
 /** `das backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
@@ -57,8 +59,8 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
     throw thrown;
   });
   if (storage.startsWith('/')) await mkdir(storage, { recursive: true, mode: 0o700 });
-  const settings = Object.entries(context.io.env).flatMap(([name, value]) =>
-    value && /^DAS_(DATABASE_URL|OBJECTS|PG_BIN)$/.test(name) ? [[name, value] as const] : [],
+  const settings = Object.entries(withNodeSettings(context).io.env).flatMap(([name, value]) =>
+    value && /^DAS_(DATABASE_URL|DATABASE_URL_FILE|OBJECTS|PG_BIN)$/.test(name) ? [[name, value] as const] : [],
   );
   await updateHomeRecord(home, { up: { options: {}, settings: Object.fromEntries(settings) } });
   if (objects.lost > 0)
@@ -78,7 +80,7 @@ async function prepareDatabase(context: Context): Promise<void> {
 
 function locateData({ options, io }: Context): { home: string; storage: string; url: string | undefined } {
   if (options.url !== undefined) throw new UsageError('this command works on a home, not on a URL', { field: '--url' });
-  const [home, url] = [resolveHomes(options, io).up, io.env['DAS_DATABASE_URL'] || undefined];
+  const [home, url] = [resolveHomes(options, io).up, readSecretSetting(io.env, 'DAS_DATABASE_URL')];
   checkHome(home);
   return { home, url, storage: io.env['DAS_OBJECTS'] || (url === undefined ? join(home, 'objects') : 'postgres') };
 }

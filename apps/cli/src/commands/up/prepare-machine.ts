@@ -53,7 +53,7 @@ export async function listMissingPrograms(env: Env, command: Command): Promise<P
     'nats-server': command === 'join' || isSet('DAS_NATS_URL', 'DAS_MQTT_URL') || isFound('nats-server'),
     Postgres:
       command === 'join' ||
-      isSet('DAS_DATABASE_URL', 'DAS_PG_BIN') ||
+      isSet('DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE', 'DAS_PG_BIN') ||
       (await succeeds(findPostgres({ path, further }))),
     Python: isSet('DAS_PYTHON') || (await hasPython(path)),
     bubblewrap: ['landlock', 'none'].includes(env['DAS_SANDBOX'] ?? '') || isFound('bwrap'),

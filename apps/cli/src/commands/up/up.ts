@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { hostname } from 'node:os';
-import { createId } from '@das/platform/basics';
+import { createId, readSecretSetting } from '@das/platform/basics';
 import {
   type Cluster,
   StartAbortedError,
@@ -85,7 +85,7 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number): P
       natsPort: parsePort(options.natsPort, '--nats-port'),
       ...parseRelayOptions(options),
       natsUrl: env['DAS_NATS_URL'] || undefined,
-      databaseUrl: env['DAS_DATABASE_URL'] || undefined,
+      databaseUrl: readSecretSetting(env, 'DAS_DATABASE_URL'),
       token: env['DAS_TOKEN'] || undefined,
       split: options.split === true || env['DAS_NODE_PROCESSES'] === 'split',
       env,
@@ -157,7 +157,7 @@ async function serveJoinedNode(
       gossipBind,
       ...relay,
       natsUrl,
-      databaseUrl: io.env['DAS_DATABASE_URL'] || 'none',
+      databaseUrl: readSecretSetting(io.env, 'DAS_DATABASE_URL') ?? 'none',
       token,
       split: options.split,
       // The cluster may store objects in a folder that this machine cannot read. With `remote`, other nodes handle all requests for

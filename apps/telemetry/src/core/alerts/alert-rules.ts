@@ -33,4 +33,11 @@ export const alertRules: Readonly<Record<AlertCode, AlertRule>> = {
   JOBS_FAIL: { beginAfterMs: 0, endAfterMs: 5 * minute },
   // A waiting job counts as a problem only after DAS_ALERT_WAIT_MINUTES, so the alert begins at once.
   JOB_WAITS: { beginAfterMs: 0, endAfterMs: minute },
+  // These checks run every 10 minutes, and each run begins and ends their alerts.
+  CLOCK_DIFFERS: { beginAfterMs: 0, endAfterMs: minute },
+  NETWORK_BLOCKED: { beginAfterMs: 0, endAfterMs: minute },
+  ACCESS_UNSAFE: { beginAfterMs: 0, endAfterMs: minute },
+  CREDENTIAL_EXPIRES: { beginAfterMs: 0, endAfterMs: minute },
+  VERSIONS_DIFFER: { beginAfterMs: 0, endAfterMs: minute },
+  DATA_AT_RISK: { beginAfterMs: 0, endAfterMs: minute },
 };

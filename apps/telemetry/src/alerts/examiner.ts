@@ -1,0 +1,83 @@
+import { connect } from 'node:net';
+import {
+  type Member,
+  type ReplyOf,
+  checkedAddressesMax,
+  examineDatabase,
+  examineNode,
+  listMembers,
+} from '@das/contracts';
+import type { Clock, NodeId } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, CredentialFile, NODE_ID } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import { type CheckedFacts, isLoopback } from '../core/alerts/cluster-checks.js';
+import { TelemetryView } from '../core/view.js';
+
+const connectMs = 1_500;
+const timeoutMs = 2_500;
+
+/** Collects the facts for the checks of the cluster. */
+@Injectable()
+export class Examiner {
+  constructor(
+    @Inject(NODE_ID) private readonly node: NodeId,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(BUS) private readonly bus: ServiceBus,
+    private readonly view: TelemetryView,
+    private readonly credentials: CredentialFile,
+  ) {}
+
+  /** Asks the database and all alive nodes. @throws Fault if the store or the membership service does not reply. */
+  async examineCluster(): Promise<CheckedFacts> {
+    const { bus, clock } = this;
+    const { members } = (await bus.request(listMembers, {}, { node: this.node, timeoutMs })).body;
+    const alive = members.filter(({ state, version }) => state === 'alive' && version !== undefined);
+    const askedAt = clock.monotonic();
+    const { body: database } = await bus.request(examineDatabase, {}, { timeoutMs });
+    const repliedAt = clock.monotonic();
+    const loads = this.view.listStatus(repliedAt);
+    const examine = async (member: Member) => {
+      const [{ node }, earliest] = [member, database.now + clock.monotonic() - repliedAt];
+      const request = { addresses: listAddresses(member, alive) };
+      const reply = await bus.request(examineNode, request, { node, timeoutMs }).catch(() => undefined);
+      if (reply === undefined) return member;
+      const [{ now, ...facts }, latest] = [reply.body, database.now + clock.monotonic() - askedAt];
+      const freeDiskBytes = loads.find((load) => load.node === node)?.machine?.diskBytes;
+      return { ...member, ...facts, freeDiskBytes, clockErrorMs: Math.max(0, earliest - now, now - latest) };
+    };
+    return { database, nodes: await Promise.all(alive.map(examine)) };
+  }
+
+  /** Returns the facts of this node. */
+  async examineSelf(addresses: readonly string[]): Promise<ReplyOf<typeof examineNode>> {
+    const now = this.clock.now();
+    const reached = await Promise.all(addresses.map((address) => canConnect(address).catch(() => false)));
+    const { current } = this.credentials;
+    const credential = current && { issuedAt: current.issuedAt, expiresAt: current.expiresAt };
+    return { now, credential, unreachable: addresses.filter((_, index) => !reached[index]) };
+  }
+}
+
+/** Returns the gossip and REST addresses that a node must reach. Nodes behind relays or NAT need no direct connections. */
+function listAddresses(self: Member, members: readonly Member[]): string[] {
+  const isDirect = ({ route, address }: Member): boolean => route === undefined && address !== 'bus';
+  const others = isDirect(self) ? members.filter((member) => member !== self && isDirect(member)) : [];
+  const addresses = others.flatMap(({ address, restUrl = '' }) => [address, /\/\/([^/]+:\d+)/.exec(restUrl)?.[1] ?? []]);
+  return addresses
+    .flat()
+    .filter((address) => !isLoopback(address))
+    .slice(0, checkedAddressesMax);
+}
+
+function canConnect(address: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const [, host = '', port = ''] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+    const socket = connect({ host, port: Number(port), timeout: connectMs });
+    for (const event of ['connect', 'timeout', 'error'])
+      socket.on(event, () => {
+        socket.destroy();
+        resolve(event === 'connect');
+      });
+  });
+}

@@ -1,0 +1,44 @@
+import { parseNodeId } from '@das/kernel';
+import { type CheckedFacts, type CheckedNode, findCheckProblems, listFindings } from './cluster-checks.js';
+
+const day = 86_400_000;
+const base = { address: '10.0.0.1:1', version: '0.2.0', services: ['results-store'], freeDiskBytes: 1e9 };
+const healthy = {
+  ...{ now: 30 * day, isSuperuser: false, isLocal: true, hasTls: false, connectionsMax: 100, poolSize: 8 },
+  ...{ retentionMs: 7 * day, bytes: 1e7, oldestJobAt: 29 * day, backupAt: null, unusedTokens: [] },
+};
+type Change = Partial<CheckedNode & CheckedFacts['database']>;
+const createFacts = (change: Change): CheckedFacts => ({
+  nodes: [
+    { ...base, node: parseNodeId('a') },
+    { ...base, node: parseNodeId('b'), ...change },
+  ],
+  database: { ...healthy, ...change },
+});
+
+it.each<[Change, string, string | undefined]>([
+  [{ clockErrorMs: 2_000 }, 'warning clock: the clocks of b', 'CLOCK_DIFFERS'],
+  [{ clockErrorMs: 301_000 }, 'fault clock: the clocks of b', 'CLOCK_DIFFERS'],
+  [{ unreachable: ['10.0.0.1:1'] }, 'warning network: b cannot connect to 10.0.0.1:1', 'NETWORK_BLOCKED'],
+  [{ address: '127.0.0.1:2' }, 'warning network: b announces 127.0.0.1:2', 'NETWORK_BLOCKED'],
+  [{ restUrl: 'http://10.0.0.2:80' }, 'warning access: b accepts tokens without TLS', undefined],
+  [{ isSuperuser: true }, 'warning access: the nodes are a superuser', 'ACCESS_UNSAFE'],
+  [{ isLocal: false }, 'warning access: the connection to Postgres has no TLS', undefined],
+  [{ unusedTokens: ['abc'] }, 'warning access: the token abc never expires', 'ACCESS_UNSAFE'],
+  [{ credential: { issuedAt: 2 * day, expiresAt: 32 * day } }, 'warning expiry: the credential of b has 48 hours', 'CREDENTIAL_EXPIRES'],
+  [{ version: '0.3.1' }, 'warning versions: the nodes run 0.2.0, 0.3.1', 'VERSIONS_DIFFER'],
+  [{ version: '1.0.0' }, 'warning versions', 'VERSIONS_DIFFER'],
+  [{ version: '0.4.0' }, 'fault versions', 'VERSIONS_DIFFER'],
+  [{ oldestJobAt: 23 * day }, 'warning safety: no backup', undefined],
+  [{ backupAt: 22 * day }, 'warning safety: no backup', 'DATA_AT_RISK'],
+  [{ bytes: 1e9 }, 'warning safety: at the present rate', 'DATA_AT_RISK'],
+  [{ connectionsMax: 15 }, 'warning safety: the nodes can open 16', 'DATA_AT_RISK'],
+])('reports %j as "%s", with the alert %s', (change, line, code) => {
+  const flaws = listFindings(createFacts(change)).filter(({ level }) => level !== 'ok');
+  expect(flaws.map(({ level, what, says }) => `${level} ${what}: ${says}`)).toEqual([expect.stringContaining(line)]);
+  expect(findCheckProblems(createFacts(change))[0]?.code).toBe(code);
+});
+
+it('finds nothing in a healthy cluster', () => {
+  expect(listFindings(createFacts({})).filter(({ level }) => level !== 'ok')).toEqual([]);
+});

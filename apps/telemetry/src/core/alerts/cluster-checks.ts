@@ -1,0 +1,145 @@
+import {
+  type AlertCode,
+  type Finding,
+  type Member,
+  type ReplyOf,
+  areVersionsCompatible,
+  type examineDatabase,
+  type examineNode,
+} from '@das/contracts';
+import { formatBytes } from '@das/kernel';
+import type { Problem } from './alert-book.js';
+
+/** An alive node. The optional fields are missing if the node has not replied. */
+export interface CheckedNode extends Pick<Member, 'node' | 'address' | 'version' | 'restUrl' | 'services'> {
+  /** Smallest difference between its clock and the clock of the database that fits the duration of the requests (ms). */
+  readonly clockErrorMs?: number;
+  readonly unreachable?: readonly string[];
+  readonly credential?: ReplyOf<typeof examineNode>['credential'];
+  readonly freeDiskBytes?: number | undefined;
+}
+
+/** The data that the checks of the cluster examine. */
+export interface CheckedFacts {
+  readonly nodes: readonly CheckedNode[];
+  readonly database: ReplyOf<typeof examineDatabase>;
+}
+
+/** A result of a check. `isChoice`: the state is often intended, so it causes no alert. */
+type Flaw = { readonly says: string; readonly isFault?: boolean; readonly isChoice?: boolean } | false;
+
+const hourMs = 3_600_000;
+const backupAgeMsMax = 7 * 24 * hourMs;
+const clockErrorMs = { warning: 1_000, fault: 300_000 };
+
+/** Returns whether `host:port` or a URL names a loopback address. */
+export const isLoopback = (address: string): boolean => /^(\w+:\/\/)?(127\.|localhost\b|\[::1\])/.test(address);
+
+const checkClocks = ({ nodes }: CheckedFacts): Flaw[] =>
+  nodes.map(
+    ({ node, clockErrorMs: ms = 0 }) =>
+      ms > clockErrorMs.warning && {
+        isFault: ms > clockErrorMs.fault,
+        says: `the clocks of ${node} and of the database differ by ${Math.round(ms / 1_000)} s; run \`timedatectl set-ntp true\` on both machines`,
+      },
+  );
+
+function checkNetwork({ nodes }: CheckedFacts): Flaw[] {
+  const hasNetwork = nodes.some(({ address }) => address !== 'bus' && !isLoopback(address));
+  return nodes.flatMap(({ node, address, unreachable = [] }) => [
+    unreachable.length > 0 && {
+      says: `${node} cannot connect to ${unreachable.join(', ')}; open these ports, or join with --outbound-only`,
+    },
+    hasNetwork &&
+      isLoopback(address) && { says: `${node} announces ${address} to other machines; start it with --bind ADDR` },
+  ]);
+}
+
+const checkAccess = ({ nodes, database }: CheckedFacts): Flaw[] => [
+  ...nodes.map(
+    ({ node, restUrl = '' }) =>
+      restUrl.startsWith('http:') &&
+      !isLoopback(restUrl) && {
+        isChoice: true,
+        says: `${node} accepts tokens without TLS; unset DAS_TLS, unless only a proxy with TLS can reach it`,
+      },
+  ),
+  ...database.unusedTokens.map((id) => ({
+    says: `the token ${id} never expires, and was unused for 90 days; run \`das token revoke ${id}\``,
+  })),
+  database.isSuperuser && {
+    says: 'the nodes are a superuser of Postgres; set DAS_DATABASE_URL to a user that only owns the database',
+  },
+  !database.isLocal &&
+    !database.hasTls && {
+      isChoice: true,
+      says: 'the connection to Postgres has no TLS; add ?sslmode=verify-full to DAS_DATABASE_URL',
+    },
+];
+
+/** Nodes renew at two thirds of the time. The check leaves them a little longer, so that a normal renewal causes no warning. */
+const checkExpiry = ({ nodes, database: { now } }: CheckedFacts): Flaw[] =>
+  nodes.map(
+    ({ node, credential }) =>
+      credential !== undefined &&
+      credential.expiresAt - now < 0.3 * (credential.expiresAt - credential.issuedAt) && {
+        isFault: credential.expiresAt <= now,
+        says: `the credential of ${node} has ${Math.max(0, Math.floor((credential.expiresAt - now) / hourMs))} hours left; start a node that has authority.json, which renews it`,
+      },
+  );
+
+function checkVersions({ nodes }: CheckedFacts): Flaw[] {
+  const versions = [...new Set(nodes.flatMap(({ version }) => version ?? []))].sort();
+  const isFault = versions.some((one) => versions.some((other) => !areVersionsCompatible(one, other)));
+  const says = `the nodes run ${versions.join(', ')}; install one version on all machines, and run \`das restart --rolling\``;
+  return [versions.length > 1 && { isFault, says }];
+}
+
+function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
+  const { now, backupAt, oldestJobAt, bytes, retentionMs, connectionsMax, poolSize, isLocal } = database;
+  const stores = nodes.filter(({ services }) => services.includes('results-store'));
+  const ageMs = now - (oldestJobAt ?? now);
+  // The free space is known only if the database is on the machine of the nodes. Less than an hour of jobs does not show a rate.
+  const free = isLocal ? Math.min(...stores.map(({ freeDiskBytes = Infinity }) => freeDiskBytes)) : Infinity;
+  const growth = ageMs < hourMs ? 0 : (bytes * retentionMs) / ageMs - bytes;
+  // The retention deletes jobs, so the oldest job of an old cluster can be younger than a week.
+  const isOverdue = backupAt === null ? ageMs > backupAgeMsMax - 24 * hourMs : now - backupAt > backupAgeMsMax;
+  return [
+    isOverdue && { isChoice: backupAt === null, says: 'no backup was taken in the last 7 days; run `das backup FILE`' },
+    growth > free && {
+      says: `at the present rate, the database grows by ${formatBytes(growth)}, but ${formatBytes(free)} are free; lower DAS_JOB_RETENTION_HOURS`,
+    },
+    stores.length * poolSize > connectionsMax && {
+      says: `the nodes can open ${stores.length * poolSize} connections, but Postgres accepts ${connectionsMax}; raise max_connections, or lower DAS_DATABASE_POOL`,
+    },
+  ];
+}
+
+/** The checks of the cluster. `das doctor` prints their findings, and the alerts report their changes. */
+const checks: readonly { what: string; code: AlertCode; ok: string; find(facts: CheckedFacts): Flaw[] }[] = [
+  { what: 'clock', code: 'CLOCK_DIFFERS', ok: 'the nodes agree with the database', find: checkClocks },
+  { what: 'network', code: 'NETWORK_BLOCKED', ok: 'the nodes reach each other', find: checkNetwork },
+  { what: 'access', code: 'ACCESS_UNSAFE', ok: 'no unsafe setting', find: checkAccess },
+  { what: 'expiry', code: 'CREDENTIAL_EXPIRES', ok: 'no credential expires soon', find: checkExpiry },
+  { what: 'versions', code: 'VERSIONS_DIFFER', ok: 'all nodes run the same version', find: checkVersions },
+  { what: 'safety', code: 'DATA_AT_RISK', ok: 'no overdue backup, and enough capacity', find: checkSafety },
+];
+
+/** Codes of the alerts that {@link findCheckProblems} reports. */
+export const checkCodes = checks.map(({ code }) => code);
+
+/** Returns at least one finding for each check. */
+export const listFindings = (facts: CheckedFacts): Finding[] =>
+  checks.flatMap(({ what, ok, find }): Finding[] => {
+    const flaws = find(facts).filter((flaw) => flaw !== false);
+    if (flaws.length === 0) return [{ level: 'ok', what, says: ok }];
+    return flaws.map(({ says, isFault }) => ({ level: isFault === true ? 'fault' : 'warning', what, says }));
+  });
+
+/** Returns at most one problem for each check. */
+export const findCheckProblems = (facts: CheckedFacts): Problem[] =>
+  checks.flatMap(({ code, find }) => {
+    const [first, ...more] = find(facts).flatMap((flaw) => (flaw && flaw.isChoice !== true ? flaw.says : []));
+    const rest = more.length > 0 ? ` (\`das doctor\` lists ${more.length} more)` : '';
+    return first === undefined ? [] : { code, text: `${first.slice(0, 900)}${rest}` };
+  });

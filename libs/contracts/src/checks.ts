@@ -1,0 +1,54 @@
+import { z } from 'zod';
+import { defineNodeOperation, defineOperation } from './operation.js';
+
+/* The checks of `das doctor` that concern the whole cluster. */
+
+const findingSchema = z.object({
+  level: z.enum(['ok', 'warning', 'fault']).describe('fault: does not work; warning: works, but may fail later'),
+  what: z.string(),
+  says: z.string().describe('the finding, and how to correct it'),
+});
+export type Finding = z.infer<typeof findingSchema>;
+
+/** Runs the checks of the cluster. Any telemetry service of a control node can reply. */
+export const runChecks = defineOperation(
+  'telemetry.checks',
+  z.object({}),
+  z.object({ findings: z.array(findingSchema) }),
+);
+
+/** Maximum number of addresses that a node tries in one check. */
+export const checkedAddressesMax = 32;
+const addresses = z.array(z.string().max(300)).max(checkedAddressesMax);
+
+/** Returns the facts that only a node itself knows. The node opens a TCP connection to each address, and sends nothing. */
+export const examineNode = defineNodeOperation(
+  'telemetry',
+  'examine',
+  z.object({ addresses: addresses.describe('host:port') }),
+  z.object({
+    now: z.number().describe('time at which the request arrived (ms since 1970)'),
+    unreachable: addresses,
+    credential: z.object({ issuedAt: z.number(), expiresAt: z.number() }).optional().describe('ms since 1970'),
+  }),
+  { to: 'worker' },
+);
+
+/** Returns the facts about the database that the checks need. */
+export const examineDatabase = defineOperation(
+  'store.examine',
+  z.object({}),
+  z.object({
+    now: z.number().describe('ms since 1970'),
+    isSuperuser: z.boolean(),
+    isLocal: z.boolean().describe('the connection uses a Unix socket or loopback'),
+    hasTls: z.boolean(),
+    connectionsMax: z.number(),
+    poolSize: z.number().describe('DAS_DATABASE_POOL of the replying store'),
+    retentionMs: z.number(),
+    bytes: z.number().describe('size of the database'),
+    oldestJobAt: z.number().nullable().describe('ms since 1970'),
+    unusedTokens: z.array(z.string()).describe('IDs of at most 20 tokens without expiry that were unused for 90 days'),
+    backupAt: z.number().nullable().describe('time of the last `das backup` (ms since 1970)'),
+  }),
+);
