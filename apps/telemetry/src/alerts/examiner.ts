@@ -63,7 +63,10 @@ export class Examiner {
 function listAddresses(self: Member, members: readonly Member[]): string[] {
   const isDirect = ({ route, address }: Member): boolean => route === undefined && address !== 'bus';
   const others = isDirect(self) ? members.filter((member) => member !== self && isDirect(member)) : [];
-  const addresses = others.flatMap(({ address, restUrl = '' }) => [address, /\/\/([^/]+:\d+)/.exec(restUrl)?.[1] ?? []]);
+  const addresses = others.flatMap(({ address, restUrl = '' }) => [
+    address,
+    /\/\/([^/]+:\d+)/.exec(restUrl)?.[1] ?? [],
+  ]);
   return addresses
     .flat()
     .filter((address) => !isLoopback(address))

@@ -20,7 +20,9 @@ export function checkOpenFiles(limits: string): Finding[] {
 export function checkProxy(env: Env): Finding[] {
   const name = ['http_proxy', 'HTTP_PROXY', 'all_proxy', 'ALL_PROXY'].find((variable) => env[variable]);
   if (name === undefined || /127\.0\.0\.|(^|,)\*(,|$)/.test(env['no_proxy'] ?? env['NO_PROXY'] ?? '')) return [];
-  return [warn('proxy', `with ${name}, other programs send requests for the nodes to a proxy; add 127.0.0.1 to no_proxy`)];
+  return [
+    warn('proxy', `with ${name}, other programs send requests for the nodes to a proxy; add 127.0.0.1 to no_proxy`),
+  ];
 }
 
 /** Finds the remains of earlier clusters in a home. */

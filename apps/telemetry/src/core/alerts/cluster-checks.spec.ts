@@ -25,7 +25,11 @@ it.each<[Change, string, string | undefined]>([
   [{ isSuperuser: true }, 'warning access: the nodes are a superuser', 'ACCESS_UNSAFE'],
   [{ isLocal: false }, 'warning access: the connection to Postgres has no TLS', undefined],
   [{ unusedTokens: ['abc'] }, 'warning access: the token abc never expires', 'ACCESS_UNSAFE'],
-  [{ credential: { issuedAt: 2 * day, expiresAt: 32 * day } }, 'warning expiry: the credential of b has 48 hours', 'CREDENTIAL_EXPIRES'],
+  [
+    { credential: { issuedAt: 2 * day, expiresAt: 32 * day } },
+    'warning expiry: the credential of b has 48 hours',
+    'CREDENTIAL_EXPIRES',
+  ],
   [{ version: '0.3.1' }, 'warning versions: the nodes run 0.2.0, 0.3.1', 'VERSIONS_DIFFER'],
   [{ version: '1.0.0' }, 'warning versions', 'VERSIONS_DIFFER'],
   [{ version: '0.4.0' }, 'fault versions', 'VERSIONS_DIFFER'],
