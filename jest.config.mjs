@@ -56,7 +56,7 @@ export default {
     '\\.ts$': ['@swc/jest', swc({ syntax: 'typescript', decorators: true })],
     '\\.m?js$': ['@swc/jest', swc({ syntax: 'ecmascript' })],
   },
-  transformIgnorePatterns: ['node_modules/(?!(@nestjs|p-map|sql-template-tag|unbash)/)'],
+  transformIgnorePatterns: ['node_modules/(?!(@nestjs|@peculiar|asn1js|p-map|sql-template-tag|unbash)/)'],
   // Coverage makes the tests of the cores 40 % slower.
   collectCoverage: tier !== undefined && tier !== 'test',
   coverageProvider: 'babel',

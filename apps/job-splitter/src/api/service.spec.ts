@@ -49,6 +49,7 @@ describe('the API', () => {
       'GET /assets/{name}',
       'GET /health/live',
       'GET /health/ready',
+      'GET /v1/ca',
       'POST /v1/session',
     ]);
   });

@@ -9,7 +9,7 @@ export const grpcConfig = z.object({
     'Port of the [gRPC server](../guides/integrate/grpc.md), which runs only with this setting. With `das up --nodes`, the other nodes get the ports after it.',
   ),
   DAS_TLS_CA: textSetting(
-    "PEM file with your own authorities for gRPC clients, which then have all rights. The server then uses DAS_TLS_CERT. Default: the cluster's CA.",
+    "PEM file with your own authorities for gRPC clients. The server then uses DAS_TLS_CERT. Default: the cluster's CA.",
   ),
 });
 
