@@ -131,6 +131,7 @@ export const optionFields = [
 export const jobViewSchema = z.object({
   id: jobIdSchema,
   name: z.string(),
+  owner: z.string().optional().describe('user who submitted the job'),
   retryOf: jobIdSchema.optional().describe('ended job that this job continues'),
   reused: z
     .object({ of: z.string().describe('the earlier job'), items: z.int() })

@@ -69,6 +69,7 @@ export const listJobRows = defineOperation(
   'store.list-rows',
   z.object({
     ...rowFilter,
+    owner: z.string().max(64).optional().describe('only jobs of this user'),
     groups: z.array(jobGroupSchema).max(5).default([]).describe('empty: all jobs'),
     running: z.array(jobIdSchema).max(10_000).default([]).describe('jobs that use slots'),
     lastEnded: z
@@ -97,7 +98,7 @@ const hourSchema = z.object({
 /** Counts the stored jobs by state, and by the hour of their creation. */
 export const summarizeJobs = defineOperation(
   'store.summarize-jobs',
-  z.object({ hours: z.int().min(1).max(rowLimits.hoursMax) }),
+  z.object({ hours: z.int().min(1).max(rowLimits.hoursMax), owner: userNameSchema.optional() }),
   z.object({
     open: count('jobs that have not ended'),
     succeeded: count('succeeded jobs'),
@@ -202,7 +203,7 @@ export const sessionViewSchema = z.object({
   requests: z
     .array(z.string())
     .describe(
-      'requests that this node supports, like `GET /v1/jobs/{id}`; a page hides the buttons for other requests',
+      'requests that this node supports and the scopes permit, like `GET /v1/jobs/{id}`; a page hides the buttons for other requests',
     ),
 });
 export type SessionView = z.infer<typeof sessionViewSchema>;

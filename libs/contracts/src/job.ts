@@ -143,6 +143,7 @@ export const notesSchema = z
 export const jobSpecSchema = z.object({
   job: jobIdSchema,
   name: z.string().max(200).describe('the option `name`, or a name that is derived from the code'),
+  owner: z.string().max(64).optional().describe('user who submitted the job; default: admin'),
   language: languageSchema,
   filename: z.string().max(200).describe('file name for tracebacks'),
   code: digestSchema,

@@ -86,7 +86,7 @@ export class StoreClient {
    * Returns the ID of a job. `id` is this ID, or `last` for the newest job that matches `filter`.
    * @throws Fault JOB_NOT_FOUND.
    */
-  async resolve(id: string, filter: { readonly once?: boolean } = {}): Promise<JobId> {
+  async resolve(id: string, filter: { readonly once?: boolean; readonly owner?: string } = {}): Promise<JobId> {
     if (id !== 'last') {
       const parsed = jobIdSchema.safeParse(id);
       if (!parsed.success) throw createUnknownJobFault(id);

@@ -103,13 +103,14 @@ function ThemeButton() {
 
 function SignOutButton() {
   const { mutate, reset, isPending, error } = useMutation({ mutationFn: signOut });
+  const user = useSession().data?.user ?? '';
   return (
     <>
       <Button
         plain
         className={styles.signOut}
         aria-label="Sign out"
-        title="Sign out"
+        title={`Sign out ${user}`}
         disabled={isPending}
         onClick={() => mutate()}
       >

@@ -5,7 +5,7 @@ import ui from '../ui/ui.module.css';
 import styles from './frame.module.css';
 import { Logo } from './logo.js';
 
-/** Asks for the token of the cluster. `problem` is the reason why the ticket in a link was rejected. */
+/** Asks for a token. `problem` is the reason why the ticket in a link was rejected. */
 export function SignIn({ problem }: { readonly problem: string | undefined }) {
   const [failure, setError] = useState<string>();
   const error = failure ?? problem;

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { Locks, LocksController, createHttpCall } from '@das/api';
+import { type Caller, Locks, LocksController, createHttpCall } from '@das/api';
 import { Fault, type LockView, type Problem, acquireLock, lockReleased, releaseLock, renewLock } from '@das/contracts';
 import { MemoryResultStore } from '@das/store';
 import type { ServiceBus } from '@das/messaging';
@@ -165,7 +165,7 @@ describe('a client that waits for a lock', () => {
     const { controller, clock } = createLocks();
     const response = new EventEmitter();
     const waiting = controller
-      .acquire({ name: 'stock', ttl: 30, wait: 30 }, createHttpCall(response as Response))
+      .acquire({ name: 'stock', ttl: 30, wait: 30 }, createHttpCall(response as Response, {} as Caller))
       .catch((e: Fault) => e);
     await flushPromises();
     expect(clock.pending).toBe(1);

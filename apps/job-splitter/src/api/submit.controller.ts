@@ -6,6 +6,7 @@ import {
   Metrics,
   Results,
   Serves,
+  getCaller,
   parseJson,
   parseWait,
   prefersText,
@@ -77,13 +78,23 @@ export class SubmitController {
 
   @Serves(api.submitJobOverNats)
   async submitMessage({ idempotencyKey: key }: RequestOf<typeof api.submitJobOverNats>, message: CallContext) {
-    const options = { job: this.submitter.createJobId(), traceparent: message.traceparent, key };
+    const options = {
+      job: this.submitter.createJobId(),
+      traceparent: message.traceparent,
+      key,
+      caller: getCaller(message),
+    };
     return toJobView(await this.submitter.submit(readExactly(message), options), undefined);
   }
 
   @Serves(api.retryJobOverNats)
   async retryMessage({ job, idempotencyKey: key }: RequestOf<typeof api.retryJobOverNats>, message: CallContext) {
-    const options = { job: this.submitter.createJobId(), traceparent: message.traceparent, key };
+    const options = {
+      job: this.submitter.createJobId(),
+      traceparent: message.traceparent,
+      key,
+      caller: getCaller(message),
+    };
     return toJobView(await this.retrier.retry(job, readExactly(message), options), undefined);
   }
 
@@ -150,18 +161,19 @@ export class SubmitController {
     summary: InputSummary,
   ): Promise<JobRecord> {
     const traceparent = request.get('traceparent');
+    const caller = getCaller(request);
     const key = request.get('idempotency-key');
     if (key !== undefined) parseKey(key);
     if (request.is('multipart/form-data') !== false) {
       const { submission, input, archive, release } = await readMultipart(request, this.bundles.limiter, this.clock);
       try {
-        return await submit(submission, { job, traceparent, key, upload: input, summary, archive });
+        return await submit(submission, { job, caller, traceparent, key, upload: input, summary, archive });
       } finally {
         release();
       }
     }
     const body = await readJson(request, this.clock, jsonBodyBytesMax, manyItemsHint);
-    return submit(body, { job, traceparent, key });
+    return submit(body, { job, caller, traceparent, key });
   }
 
   /** Sends the result. If the job has not ended yet, sends the job instead. */

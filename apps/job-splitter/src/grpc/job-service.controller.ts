@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream';
-import { CommandOutput, Jobs, Nodes, toJobView, waitForDrain } from '@das/api';
+import { CommandOutput, Jobs, Nodes, getCaller, toJobView, waitForDrain } from '@das/api';
 import { type JobView, api, isJobEnded, parseValid } from '@das/contracts';
 import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
@@ -41,6 +41,7 @@ export class JobServiceController {
       { command: { run: 'words', words, once: true }, ...placement },
       {
         job: this.submitter.createJobId(),
+        caller: getCaller(metadata),
         key: key === '' ? undefined : key,
         traceparent: metadata.get('traceparent')[0]?.toString(),
       },
@@ -49,8 +50,8 @@ export class JobServiceController {
   }
 
   @ServesGrpc('JobService', 'Stop', api.cancelJob)
-  async stop(request: unknown) {
-    return toJob(await this.jobs.cancel(parseValid(jobRef, request, 'the request').id));
+  async stop(request: unknown, metadata: Metadata) {
+    return toJob(await this.jobs.cancel(parseValid(jobRef, request, 'the request').id, getCaller(metadata)));
   }
 
   @ServesGrpc('JobService', 'Query', api.getJob)

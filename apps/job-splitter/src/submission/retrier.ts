@@ -19,7 +19,7 @@ export class Retrier {
    * @throws Fault JOB_NOT_FOUND; the faults of {@link Submitter.submit}.
    */
   async retry(id: string, value: unknown, options: SubmitOptions): Promise<JobRecord> {
-    const job = await this.store.resolve(id, { once: false });
+    const job = await this.store.resolve(id);
     const { items } = parseValid(retryRequestSchema, value, 'the retry');
     // The parsed request is not used for the changes, because its defaults would replace the values of the old job.
     const { items: _, ...changes } = value as Changes & { items?: string };

@@ -1,12 +1,6 @@
 import { createHash } from 'node:crypto';
-import { Fault, type SubmissionKey, submissionKeyPattern } from '@das/contracts';
+import { Fault, type SubmissionKey, clusterToken, submissionKeyPattern } from '@das/contracts';
 import type { CheckedSubmission } from './checked-submission.js';
-
-/**
- * Owner of all submission keys. There is only one owner, because all clients of REST and NATS use the same token. If clients get different
- * tokens in the future, each token can be an owner.
- */
-const owner = 'cluster';
 
 /**
  * Parses an Idempotency-Key. Some clients send it in quotes, because the header is a structured field. The quotes are not part of the key.
@@ -37,6 +31,8 @@ export class KeyedBody {
     { code: { text, ...code }, input, ...rest }: CheckedSubmission,
     /** Stands for the values of the variables, which the submission must not contain. */
     envDigest?: string,
+    /** Each user has own keys. */
+    private readonly owner: string = clusterToken.user,
   ) {
     const format = input !== undefined && ('items' in input || 'files' in input) ? { items: true } : input;
     this.#hash.update(JSON.stringify([recipe, { ...rest, code, input: format, envDigest }]));
@@ -54,12 +50,12 @@ export class KeyedBody {
 
   /** Returns the submission key without a digest, because items are still arriving. */
   getPartialKey(): SubmissionKey {
-    return { owner, key: this.key };
+    return { owner: this.owner, key: this.key };
   }
 
   /** Returns the submission key with the digest of the complete body. */
   getKey(): SubmissionKey & { digest: string } {
-    return { owner, key: this.key, digest: this.#hash.copy().digest('hex') };
+    return { owner: this.owner, key: this.key, digest: this.#hash.copy().digest('hex') };
   }
 }
 

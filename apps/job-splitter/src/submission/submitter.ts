@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { Metrics, Nodes } from '@das/api';
+import { type Caller, Metrics, Nodes, Owners } from '@das/api';
 import {
   Fault,
   type FieldUse,
@@ -33,10 +33,12 @@ import { type JobPlan, getDefaultBuckets, parseSubmission, planJob } from './sub
 import { listFields, peekItems, resolveFields } from './input/fields.js';
 import { takeItems } from './input/take-items.js';
 import { type InputBlocks, Uploads } from './input/uploads.js';
+import { permitSubmission } from './access/permit-submission.js';
 
 export interface SubmitOptions extends UploadedInput {
   /** ID from {@link Submitter.createJobId}. The caller creates the ID first, so that it can subscribe to the job before the job exists. */
   readonly job: JobId;
+  readonly caller: Caller;
   /** The code, if it is sent as an archive. */
   readonly archive?: Uint8Array | undefined;
   /** Trace context of the caller. The job's trace continues it. */
@@ -65,6 +67,7 @@ export class Submitter {
     private readonly nodes: Nodes,
     private readonly objects: ObjectClient,
     private readonly metrics: Metrics,
+    private readonly owners: Owners,
   ) {}
 
   /** Returns a new job ID: `j-` and ten random characters of `[a-z0-9]`. They contain about 50 random bits and are easy to read aloud. */
@@ -87,13 +90,18 @@ export class Submitter {
     const traceparent = beginJobTrace(options.job, client);
     const span = { traceparent, attributes: { 'das.job': options.job } };
     return withSpan('job.submit', span, async () => {
-      const submission = parseSubmission(value, options.archive !== undefined);
+      const parsed = parseSubmission(value, options.archive !== undefined);
+      const submission = await permitSubmission(parsed, options.caller, this.owners);
       const skipped = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
       await this.nodes.checkFolders(submission);
       await checkObjects(this.objects, listObjects(submission));
       const record = await this.accept(submission, { ...options, traceparent }, skipped);
-      if (record.spec.job === options.job) this.metrics.count('das_jobs_submitted_total');
+      if (record.spec.job !== options.job) return record;
+      this.metrics.count('das_jobs_submitted_total');
+      const { job, code, retry, command } = record.spec;
+      const action = command?.once === true ? 'command.run' : retry ? 'job.retry' : 'job.submit';
+      options.caller.audit({ action, object: job, detail: { code, network: submission.network === true } });
       return record;
     });
   }
@@ -111,7 +119,10 @@ export class Submitter {
     const old = earlier?.record.spec;
     const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) ?? 4) : 1);
     const plan = planJob(known, defined, buckets, old);
-    const keyed = options.key === undefined ? undefined : new KeyedBody(parseKey(options.key), submission, digest);
+    const keyed =
+      options.key === undefined
+        ? undefined
+        : new KeyedBody(parseKey(options.key), submission, digest, options.caller.user);
     const isNew = plan.input.kind === 'blocks' && plan.input.open === undefined && earlier === undefined;
     const cut = isNew ? cutBlocks(submission, { ...options, fieldUses }, this.objects, this.clock) : undefined;
     const { blocks, fields } = await this.findFields(fieldUses, plan, cut, earlier);
@@ -181,12 +192,13 @@ export class Submitter {
     submission: CheckedSubmission,
     stored: JobCode,
     plan: JobPlan,
-    { job, traceparent }: SubmitOptions,
+    { job, traceparent, caller }: SubmitOptions,
   ): JobSpec {
     const { code, command, name, params } = submission;
     return {
       job,
       name: name ?? createJobName(code),
+      owner: caller.user,
       ...stored,
       command,
       ...plan,

@@ -19,6 +19,10 @@ import {
   getJob,
   jobEnded,
   jobResult,
+  createToken,
+  findToken,
+  listTokens,
+  revokeToken,
   listJobRows,
   listJobs,
   listParts,
@@ -34,6 +38,7 @@ import { type MemoryJob, createEmptyData } from '@das/store/memory';
 import { type JobId, toEpochMs } from '@das/kernel';
 import type { TypedReply, ServiceBus } from '@das/messaging';
 import { FakeClock } from '@das/testing';
+import { hashToken } from '@das/platform/basics';
 
 /** Number of rows per page of output and parts. It is small, so that the tests read several pages. */
 export const pageRows = 3;
@@ -120,6 +125,11 @@ export class FakeStore {
     await bus.handle(readItems, (body) => store.readItems(body));
     await bus.handle(revokeCredential, async (body) => (this.#checkFault(), store.revokeCredential(body)));
     await bus.handle(checkCredential, async (body) => (this.#checkFault(), store.checkCredential(body)));
+    await store.setClusterToken(hashToken('a-token-for-tests'));
+    await bus.handle(findToken, async (body) => (this.#checkFault(), store.findToken(body)));
+    await bus.handle(createToken, (body) => store.createToken(body));
+    await bus.handle(listTokens, (body) => store.listTokens(body));
+    await bus.handle(revokeToken, (body) => store.revokeToken(body));
     await bus.handle(currentTerm, async () => (this.#checkFault(), { term: 1, renewedAgoMs: 0 }));
     return this;
   }

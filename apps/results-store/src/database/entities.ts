@@ -35,6 +35,7 @@ export class JobEntity {
   /** State of a command that runs once: `{}` until it has started. Null for all other jobs. */
   @Column('json', { nullable: true }) command!: object | null;
   @Column('text') name!: string;
+  @Column('text') owner!: string;
   /** The first start time that is not reserved, if the job has a rate (ms since 1970). */
   @Column('double precision') next_start_at!: number;
   /** Number of changes of the rate. */

@@ -1,4 +1,4 @@
-import { type BlockHead, type JobSpec, getOpenInput, limits } from '@das/contracts';
+import { type BlockHead, type JobSpec, getOpenInput, getOwner, limits } from '@das/contracts';
 import { findOnlyPart, getDefinedHooks, type getFirstState } from '@das/store';
 import { type Sql, empty, inline, sql } from '../database/sql.js';
 import { encodePartKind } from '../tables/codes.js';
@@ -51,11 +51,11 @@ function insertJob(spec: JobSpec, { state, sealed, items }: First, cut: number):
   const { onSuccess, onFailure } = getDefinedHooks(spec);
   return sql`
     insert into jobs (id, name, code, spec, state, sealed, items, cut,
-      retries, reduces, gathers, on_success, on_failure, command, is_sample, open_input, is_kept)
+      retries, reduces, gathers, on_success, on_failure, command, is_sample, open_input, is_kept, owner)
     select ${job}, ${toColumnText(name)}, ${code}, ${JSON.stringify(spec)}, ${state}, ${sealed}, ${items}, ${cut},
       ${options.retries}, ${functions.reduce}, ${functions.gather}, ${onSuccess}, ${onFailure},
       ${command?.once === true ? '{}' : null}, ${options.sample !== undefined},
-      ${open ? JSON.stringify(open) : null}, ${options.keep !== false}`;
+      ${open ? JSON.stringify(open) : null}, ${options.keep !== false}, ${getOwner(spec)}`;
 }
 
 const insertCode = (text: string): Sql => sql`code as (

@@ -1,18 +1,21 @@
 import { type CanActivate, type ExecutionContext, Inject, Injectable } from '@nestjs/common';
-import { type ApiOperation, Fault } from '@das/contracts';
+import { type ApiOperation, Fault, api, clusterToken } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import { CLOCK } from '@das/platform';
+import { CLOCK, CredentialFile, LOGGER, type Logger, writeAudit } from '@das/platform';
 import type { Request, Response } from 'express';
 import { Reflector } from '@nestjs/core';
 import type { Credential } from './session-keys.js';
-import { Sessions } from './sessions.js';
-import { TokenCheck } from './token-check.js';
+import { Sessions, getTokenId } from './sessions.js';
+import { type Identity, requireScope, setCaller } from './caller.js';
+import { Logins } from './logins.js';
+import { Owners } from './owners.js';
+import { Tokens } from './tokens.js';
 import { OPERATION } from '../operations/serves.js';
 
 /** Name of the header and of the query parameter that contain the secret of a session. */
 const secretName = 'das-session';
 
-/** Interval at which the session of a response that is still open is checked again (ms). */
+/** Interval at which the credential of a response that is still open is checked again (ms). */
 const recheckMs = 5_000;
 
 /** With these headers, pages of other origins cannot include a response, and browsers do not guess that it is a script. */
@@ -21,61 +24,119 @@ const isolation = { 'Cross-Origin-Resource-Policy': 'same-origin', 'X-Content-Ty
 /** A response with the session of its request. A request with the token has no session. */
 export type SessionResponse = Response<unknown, { session?: Credential }>;
 
+/** The part of a gRPC call that this guard reads. The gRPC libraries are not loaded here. */
+interface GrpcCall {
+  getAuthContext(): { sslPeerCertificate?: { subject?: { CN?: unknown } } };
+  once(event: 'close', listener: () => void): void;
+  destroy?(): void;
+}
+
+/** A request of any transport with a valid credential. */
+interface Entrance {
+  readonly identity: Identity & { readonly proof?: string };
+  readonly address: string | undefined;
+  /** The object by which the handler finds the caller. */
+  readonly carrier: object;
+  /** The fields of the request, and the name of the field that can contain a job ID. */
+  readonly fields: Record<string, unknown>;
+  readonly jobField: string;
+}
+
+/** For these operations, `last` skips commands that run once. */
+const retries: readonly unknown[] = [api.retryJob, api.retryJobOverNats];
+
 /**
- * Rejects REST requests that have neither the cluster's token nor a session. The guard is global, so a route is open only if its operation
- * has the scope `open`.
+ * Checks the credential, the scope and the owner of the job for each request over REST, NATS and gRPC (ADR 65). The guard is global, so an
+ * operation is open only if it has the scope `open`.
  */
 @Injectable()
 export class AuthGuard implements CanActivate {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly log: Logger,
     private readonly reflector: Reflector,
-    private readonly tokens: TokenCheck,
+    private readonly credential: CredentialFile,
+    private readonly tokens: Tokens,
+    private readonly logins: Logins,
     private readonly sessions: Sessions,
+    private readonly owners: Owners,
   ) {}
 
   /**
-   * Accepts a request that has valid credentials or needs none.
-   * @throws Fault UNAUTHORIZED for any other request; the faults of the store if a session cannot be checked.
+   * Accepts a permitted request, and replaces `last` in it by the ID of the caller's newest job.
+   * @throws Fault UNAUTHORIZED, TOO_MANY_REQUESTS, SCOPE_MISSING or JOB_NOT_FOUND; the faults of the store.
    */
   async canActivate(context: ExecutionContext): Promise<boolean> {
-    // The broker and the gRPC server authenticate their clients when they connect.
-    if (context.getType() === 'rpc') return true;
-    const request = context.switchToHttp().getRequest<Request>();
-    const response = context.switchToHttp().getResponse<SessionResponse>().set(isolation);
     const operation = this.reflector.get<ApiOperation | undefined>(OPERATION, context.getHandler());
-    if (operation?.scope !== 'open' && !this.hasToken(request.headers.authorization))
-      response.locals.session = await this.requireSession(request, response);
+    const isHttp = context.getType() === 'http';
+    if (isHttp) context.switchToHttp().getResponse<Response>().set(isolation);
+    // The permissions of the broker protect the messages between services.
+    if (operation?.scope === 'open' || (!isHttp && operation === undefined)) return true;
+    const { identity, address, carrier, fields, jobField } = await (isHttp
+      ? this.enterHttp(context)
+      : this.enterRpc(context));
+    requireScope(identity, operation?.scope ?? 'read');
+    setCaller(carrier, { ...identity, audit: (entry) => writeAudit(this.log, { ...identity, address }, entry) });
+    const job = fields[jobField];
+    if (typeof job === 'string')
+      fields[jobField] = await this.owners.resolve(identity, job, retries.includes(operation) ? { once: false } : {});
     return true;
   }
 
-  private hasToken(header: string | undefined): boolean {
-    const given = /^Bearer +(\S+)$/i.exec(header ?? '')?.[1];
-    return given !== undefined && this.tokens.isToken(given);
+  private async enterHttp(context: ExecutionContext): Promise<Entrance> {
+    const request = context.switchToHttp().getRequest<Request>();
+    const response = context.switchToHttp().getResponse<SessionResponse>();
+    const given = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
+    const session = given === undefined ? await this.requireSession(request) : undefined;
+    const identity = await (session
+      ? this.tokens.checkId(getTokenId(session))
+      : this.logins.count(response, this.tokens.checkText(given ?? '')));
+    if (session) response.locals.session = session;
+    if (!response.destroyed) this.closeWithCredential(response, identity, session);
+    return { identity, address: request.ip, carrier: request, fields: request.params, jobField: 'id' };
+  }
+
+  /**
+   * The broker verifies the sender of a message, and TLS verifies the common name of a gRPC client. Both are token IDs. Without the
+   * authority, every client of these servers has all rights.
+   */
+  private async enterRpc(context: ExecutionContext): Promise<Entrance> {
+    const [fields, carrier, call] = context.getArgs<[Entrance['fields'], { from?: string }, GrpcCall | undefined]>();
+    const { current } = this.credential;
+    const name = call ? call.getAuthContext().sslPeerCertificate?.subject?.CN : carrier.from;
+    const address = typeof name === 'string' ? name : '';
+    const isVerified = call ? current !== undefined : current?.natsJwt !== undefined;
+    const identity = await this.tokens.checkId(isVerified ? address : clusterToken.id);
+    if (call?.destroy) this.closeWithCredential(call, identity);
+    return { identity, address, carrier, fields, jobField: call ? 'id' : 'job' };
   }
 
   /**
    * Returns the session of a request. The cookie alone is not enough, because browsers send it to all ports of a host, and with requests of
    * other pages. Only a page of this origin knows the secret.
    */
-  private async requireSession(request: Request, response: Response): Promise<Credential> {
+  private async requireSession(request: Request): Promise<Credential> {
     const access = request.method === 'GET' || request.method === 'HEAD' ? 'read' : 'write';
     const secret = request.get(secretName) ?? (access === 'read' ? takeSecretFromQuery(request) : '');
     const session = this.sessions.find(secret, request.headers.cookie ?? '');
-    if (session === undefined || !(await this.sessions.isActive(session, access)))
-      throw createUnauthorizedFault(request.headers.authorization);
-    if (!response.destroyed) this.closeWithSession(response, session);
+    if (session === undefined || !(await this.sessions.isActive(session, access))) throw createUnauthorizedFault();
     return session;
   }
 
-  /** Closes a response when its session ends. Otherwise an event stream would continue after the sign-out. */
-  private closeWithSession(response: Response, session: Credential): void {
+  /** Closes a stream when its session or its token ends. */
+  private closeWithCredential(
+    stream: Omit<GrpcCall, 'getAuthContext'>,
+    { tokenId }: Identity,
+    session?: Credential,
+  ): void {
+    if (tokenId === clusterToken.id && session === undefined) return;
     const check = async (): Promise<void> => {
-      if (!(await this.sessions.isActive(session, 'read').catch(() => false))) response.destroy();
+      await this.tokens.checkId(tokenId);
+      if (session && !(await this.sessions.isActive(session, 'read'))) stream.destroy?.();
     };
-    response.once(
+    stream.once(
       'close',
-      this.clock.callEvery(recheckMs, () => void check()),
+      this.clock.callEvery(recheckMs, () => void check().catch(() => stream.destroy?.())),
     );
   }
 }
@@ -88,12 +149,8 @@ function takeSecretFromQuery(request: Request): string {
   return typeof secret === 'string' ? secret : '';
 }
 
-function createUnauthorizedFault(given: string | undefined): Fault {
-  const what =
-    given === undefined
-      ? 'the request has no cluster token'
-      : 'the token in the request is not the token of this cluster';
-  return new Fault('UNAUTHORIZED', what, {
+function createUnauthorizedFault(): Fault {
+  return new Fault('UNAUTHORIZED', 'the request has no cluster token', {
     field: 'Authorization',
     expected: 'Bearer <token>',
     hint: 'run das up to see which file contains the token',

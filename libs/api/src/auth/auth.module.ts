@@ -1,20 +1,36 @@
 import { Module } from '@nestjs/common';
-import { CommonSettings } from '@das/platform';
+import { CommonSettings, ConfigError, CredentialFile, deriveKey, loadTokens } from '@das/platform';
 import { APP_GUARD } from '@nestjs/core';
+import { SharedModule } from '../shared/shared.module.js';
+import { AuthGuard } from './auth.guard.js';
+import { Logins } from './logins.js';
 import { SessionKeys } from './session-keys.js';
 import { SessionController } from './session.controller.js';
 import { Sessions } from './sessions.js';
-import { REST_TOKEN, loadRestToken, TokenCheck } from './token-check.js';
-import { AuthGuard } from './auth.guard.js';
+import { TokensController } from './tokens.controller.js';
+import { Tokens } from './tokens.js';
 
-/** Checks the token of the cluster, and keeps the sessions of browsers. */
+/** @throws ConfigError if the node has neither a credential with a session key nor the token of the cluster. */
+function createSessionKeys(settings: CommonSettings, credential: CredentialFile): SessionKeys {
+  const { rest } = loadTokens(settings);
+  const key = credential.current?.sessionKey ?? (rest && deriveKey(rest, 'sessions'));
+  if (!key) {
+    const message =
+      'required: the token for the REST API. Alternatively, set DAS_TOKEN_FILE to a file that contains it';
+    throw new ConfigError([{ variable: 'DAS_TOKEN', message }]);
+  }
+  return new SessionKeys(() => credential.current?.sessionKey ?? key);
+}
+
+/** Checks tokens and their scopes, and keeps the sessions of browsers. */
 @Module({
-  controllers: [SessionController],
+  imports: [SharedModule],
+  controllers: [SessionController, TokensController],
   providers: [
-    { provide: REST_TOKEN, useFactory: loadRestToken, inject: [CommonSettings] },
-    { provide: SessionKeys, useFactory: (token: string) => new SessionKeys(token), inject: [REST_TOKEN] },
+    { provide: SessionKeys, useFactory: createSessionKeys, inject: [CommonSettings, CredentialFile] },
+    Logins,
     Sessions,
-    TokenCheck,
+    Tokens,
     { provide: APP_GUARD, useClass: AuthGuard },
   ],
 })

@@ -10,19 +10,17 @@ export interface Credential {
 /** `cookie` and `secret` are the two halves of a session. */
 type Purpose = 'cookie' | 'secret' | 'ticket';
 
-/**
- * Signs credentials and checks their signatures. The keys are derived from the token of the cluster, so every node accepts the signatures
- * of every other node. A new token invalidates all of them.
- */
+/** Signs credentials and checks their signatures. All control nodes have the same key. A new key invalidates all signatures. */
 export class SessionKeys {
-  /** 8 digits that identify the cluster. */
-  readonly cluster: string;
-  readonly #keys: Record<Purpose, Buffer>;
+  constructor(private readonly getKey: () => string) {}
 
-  constructor(token: string) {
-    const derive = (purpose: string): Buffer => createHmac('sha256', token).update(`das ${purpose} v1`).digest();
-    this.#keys = { cookie: derive('cookie'), secret: derive('secret'), ticket: derive('ticket') };
-    this.cluster = createHash('sha256').update(derive('cluster')).digest('hex').slice(0, 8);
+  /** 8 digits that identify the cluster. */
+  get cluster(): string {
+    return createHash('sha256').update(this.#derive('cluster')).digest('hex').slice(0, 8);
+  }
+
+  #derive(purpose: string): Buffer {
+    return createHmac('sha256', this.getKey()).update(`das ${purpose} v1`).digest();
   }
 
   /** Returns a text with the credentials and their signature: `ID~UNTIL.ID~UNTIL.SIGNATURE`. */
@@ -44,6 +42,6 @@ export class SessionKeys {
   }
 
   #digest(purpose: Purpose, content: string): string {
-    return createHmac('sha256', this.#keys[purpose]).update(content).digest('base64url');
+    return createHmac('sha256', this.#derive(purpose)).update(content).digest('base64url');
   }
 }

@@ -1,20 +1,16 @@
 import { Controller, Inject, Res } from '@nestjs/common';
-import { Fault, type RequestOf, type SessionView, type SignedIn, api } from '@das/contracts';
+import { type RequestOf, type SessionView, type SignedIn, api, hasScope } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
-import { CLOCK, NODE_ID } from '@das/platform';
+import { CLOCK, LOGGER, type Logger, NODE_ID, writeAudit } from '@das/platform';
 import type { Response } from 'express';
-import { type Credential, SessionKeys } from './session-keys.js';
-import { Sessions } from './sessions.js';
+import { SessionKeys } from './session-keys.js';
+import { Sessions, getTokenId } from './sessions.js';
 import type { SessionResponse } from './auth.guard.js';
-import { TokenCheck } from './token-check.js';
+import { getCaller, requireScope } from './caller.js';
+import { Logins } from './logins.js';
+import { Tokens } from './tokens.js';
 import { Serves } from '../operations/serves.js';
 import { routes } from '../operations/openapi.js';
-
-/**
- * The requests that this node supports, for example `GET /v1/jobs/{id}`. The web page uses this list to check whether it can send a
- * request.
- */
-const requests = routes.map(({ http }) => http);
 
 /** Signs browsers in and out. A session consists of a cookie that scripts cannot read, and a secret that the page stores. */
 @Controller()
@@ -22,14 +18,17 @@ export class SessionController {
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(NODE_ID) private readonly node: NodeId,
-    private readonly tokens: TokenCheck,
+    @Inject(LOGGER) private readonly log: Logger,
+    private readonly tokens: Tokens,
+    private readonly logins: Logins,
     private readonly keys: SessionKeys,
     private readonly sessions: Sessions,
   ) {}
 
   @Serves(api.signIn)
   async signIn(given: RequestOf<typeof api.signIn>, @Res({ passthrough: true }) response: Response): Promise<SignedIn> {
-    const session = 'token' in given ? this.start(given.token) : await this.sessions.redeem(given.ticket);
+    const { identity, session } = await this.logins.count(response, this.open(given));
+    writeAudit(this.log, { ...identity, address: response.req.ip }, { action: 'session.start' });
     this.setCookie(response, this.keys.sign('cookie', session), session.until - this.clock.now());
     return { secret: this.keys.sign('secret', session) };
   }
@@ -37,6 +36,7 @@ export class SessionController {
   @Serves(api.signOut)
   async signOut(_: object, @Res({ passthrough: true }) response: SessionResponse): Promise<void> {
     if (response.locals.session !== undefined) await this.sessions.end(response.locals.session);
+    getCaller(response.req).audit({ action: 'session.end' });
     this.setCookie(response, '', 0);
   }
 
@@ -44,25 +44,21 @@ export class SessionController {
   @Serves(api.getSession)
   getSession(_: object, @Res({ passthrough: true }) response: SessionResponse): SessionView {
     response.set('Cache-Control', 'no-store');
-    const ticket = this.sessions.createTicket(response.locals.session);
-    return {
-      user: 'admin',
-      tokenId: 'cluster',
-      scopes: ['admin'],
-      node: this.node,
-      cluster: this.keys.cluster,
-      ticket,
-      requests,
-    };
+    const { user, tokenId, scopes, expiresAt } = getCaller(response.req);
+    const ticket = this.sessions.createTicket(response.locals.session ?? this.sessions.start(tokenId));
+    const requests = routes.filter(({ scope }) => scope === 'open' || hasScope(scopes, scope)).map(({ http }) => http);
+    return { node: this.node, cluster: this.keys.cluster, user, tokenId, scopes, expiresAt, ticket, requests };
   }
 
-  /** Starts a session. @throws Fault UNAUTHORIZED if `token` is not the token of the cluster. */
-  private start(token: string): Credential {
-    if (this.tokens.isToken(token)) return this.sessions.start();
-    throw new Fault('UNAUTHORIZED', 'this is not the token of this cluster', {
-      field: 'token',
-      hint: '`das up` prints the name of the file that contains the token',
-    });
+  /** @throws Fault UNAUTHORIZED if the token or the ticket is not valid; SCOPE_MISSING if the token cannot read. */
+  private async open(given: RequestOf<typeof api.signIn>) {
+    if ('ticket' in given) {
+      const session = await this.sessions.redeem(given.ticket);
+      return { identity: await this.tokens.checkId(getTokenId(session)), session };
+    }
+    const identity = await this.tokens.checkText(given.token);
+    requireScope(identity, 'read', 'the web page');
+    return { identity, session: this.sessions.start(identity.tokenId) };
   }
 
   private setCookie(response: Response, value: string, maxAge: number): void {

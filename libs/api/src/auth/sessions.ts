@@ -31,15 +31,15 @@ export class Sessions {
     private readonly keys: SessionKeys,
   ) {}
 
-  /** Starts a session for a client that has shown the token. This works without the store. */
-  start(): Credential {
-    const session = this.#create(sessionMs);
+  /** Starts a session for a client that has shown a token. This works without the store. */
+  start(tokenId: string): Credential {
+    const session = { id: `${tokenId}-${this.createId()}`, until: this.clock.now() + sessionMs };
     this.#remember(session, true);
     return session;
   }
 
-  /** Returns a ticket for a session (default: a new one). The ticket contains the session, so it cannot extend it. */
-  createTicket(session = this.#create(sessionMs)): string {
+  /** Returns a ticket for a session. The ticket contains the session, so it cannot extend it. */
+  createTicket(session: Credential): string {
     return this.keys.sign('ticket', this.#create(ticketMs), session);
   }
 
@@ -109,6 +109,9 @@ export class Sessions {
     return state;
   }
 }
+
+/** Returns the ID of the token that opened a session. It is the first part of the session's ID, so it is signed. */
+export const getTokenId = ({ id }: Credential): string => id.split('-', 1)[0] ?? '';
 
 const createTicketFault = (what: string): Fault =>
   new Fault('UNAUTHORIZED', `the link to this page ${what}`, { field: 'ticket', hint: 'run das open again' });

@@ -1,14 +1,16 @@
 import { type RequestOf, api } from '@das/contracts';
 import { Controller } from '@nestjs/common';
-import { Serves } from '../operations/serves.js';
+import { type Call, Serves } from '../operations/serves.js';
 import { Cluster } from './cluster.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
 import { Nodes } from './nodes.js';
+import { Owners } from '../auth/owners.js';
 
 /** The nodes and their maintenance, the members of the gossip protocol, and its encryption keys. */
 @Controller()
 export class ClusterController {
   constructor(
+    private readonly owners: Owners,
     private readonly cluster: Cluster,
     private readonly nodes: Nodes,
     private readonly rotation: GossipKeyRotation,
@@ -20,13 +22,17 @@ export class ClusterController {
   }
 
   @Serves(api.drainNode)
-  drain({ node }: RequestOf<typeof api.drainNode>) {
-    return this.nodes.setDrained(node, true);
+  async drain({ node }: RequestOf<typeof api.drainNode>, { caller }: Call) {
+    const reply = await this.nodes.setDrained(node, true);
+    caller.audit({ action: 'node.drain', object: reply.name });
+    return reply;
   }
 
   @Serves(api.resumeNode)
-  resume({ node }: RequestOf<typeof api.resumeNode>) {
-    return this.nodes.setDrained(node, false);
+  async resume({ node }: RequestOf<typeof api.resumeNode>, { caller }: Call) {
+    const reply = await this.nodes.setDrained(node, false);
+    caller.audit({ action: 'node.resume', object: reply.name });
+    return reply;
   }
 
   @Serves(api.getNodeLog)
@@ -40,8 +46,9 @@ export class ClusterController {
   }
 
   @Serves(api.listAlerts)
-  listAlerts() {
-    return this.cluster.readAlerts();
+  async listAlerts(_: object, { caller }: Call) {
+    const view = await this.cluster.readAlerts();
+    return { ...view, alerts: await this.owners.filter(caller, view.alerts) };
   }
 
   @Serves(api.checkCluster)
@@ -60,7 +67,9 @@ export class ClusterController {
   }
 
   @Serves(api.changeGossipKeys)
-  changeKeys(change: RequestOf<typeof api.changeGossipKeys>) {
-    return this.rotation.change(change);
+  async changeKeys(change: RequestOf<typeof api.changeGossipKeys>, { caller }: Call) {
+    const reply = await this.rotation.change(change);
+    caller.audit({ action: 'gossip-key.change' });
+    return reply;
   }
 }

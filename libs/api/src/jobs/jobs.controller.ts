@@ -2,10 +2,11 @@ import { type RequestOf, api } from '@das/contracts';
 import { Controller } from '@nestjs/common';
 import { StoreClient } from '@das/store-client';
 import { Pages } from '../operations/pages.js';
-import { Serves } from '../operations/serves.js';
+import { type Call, Serves } from '../operations/serves.js';
 import { Failures } from './failures.js';
 import { readItemPage } from './item-texts.js';
 import { Jobs } from './jobs.js';
+import { chooseOwner } from '../auth/caller.js';
 
 /** Existing jobs, with their parts, items and failures. */
 @Controller()
@@ -17,8 +18,8 @@ export class JobsController {
   ) {}
 
   @Serves(api.listJobs)
-  list(query: RequestOf<typeof api.listJobs>) {
-    return this.jobs.list(query);
+  list(query: RequestOf<typeof api.listJobs>, { caller }: Call) {
+    return this.jobs.list({ ...query, owner: chooseOwner(caller, query.owner) });
   }
 
   @Serves(api.getJob)
@@ -32,13 +33,15 @@ export class JobsController {
   }
 
   @Serves(api.cancelJob)
-  cancel({ job }: RequestOf<typeof api.cancelJob>) {
-    return this.jobs.cancel(job);
+  cancel({ job }: RequestOf<typeof api.cancelJob>, { caller }: Call) {
+    return this.jobs.cancel(job, caller);
   }
 
   @Serves(api.deleteJob)
-  delete({ job }: RequestOf<typeof api.deleteJob>) {
-    return this.jobs.delete(job);
+  async delete({ job }: RequestOf<typeof api.deleteJob>, { caller }: Call) {
+    const reply = await this.jobs.delete(job);
+    caller.audit({ action: 'job.delete', object: job });
+    return reply;
   }
 
   @Serves(api.listParts)

@@ -25,11 +25,13 @@ import type { JobEndSignal } from './job-end-signals.js';
 import { listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
 import { WaitingReasons } from './waiting-reasons.js';
+import type { Caller } from '../auth/caller.js';
 
 export interface JobsQuery {
   readonly state?: JobState | undefined;
   readonly once?: boolean | undefined;
   readonly sample?: boolean | undefined;
+  readonly owner?: string | undefined;
   readonly limit: number;
   readonly cursor?: string | undefined;
 }
@@ -91,9 +93,10 @@ export class Jobs {
    * Cancels a job. The request can be repeated.
    * @throws Fault JOB_FINALIZING while the job is finalizing; JOB_ENDED if it succeeded or failed; JOB_NOT_FOUND.
    */
-  async cancel(id: string): Promise<JobView> {
+  async cancel(id: string, caller?: Caller): Promise<JobView> {
     const job = await this.store.resolve(id);
     const { body } = await this.store.ask(cancelJob, { job, reason: 'cancelled by its owner' });
+    if (body.outcome === 'cancelled') caller?.audit({ action: 'job.cancel', object: job });
     if (body.outcome === 'unknown') throw createUnknownJobFault(job);
     if (body.outcome === 'decided') throw createFinalizingFault(job, body.job?.decision, 'cancelled');
     if (body.outcome === 'ended') {

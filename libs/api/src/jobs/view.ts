@@ -20,6 +20,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
   return {
     id: spec.job,
     name: spec.name,
+    owner: spec.owner,
     ...(spec.retry === undefined ? {} : { retryOf: spec.retry.of }),
     ...(spec.options.reuse && { reused: { of: spec.options.reuse, items: record.kept ?? 0 } }),
     ...(spec.retry?.mixed && { mixedResults: spec.retry.mixed }),

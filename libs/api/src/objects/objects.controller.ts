@@ -5,11 +5,16 @@ import type { Request, Response } from 'express';
 import { readUpload } from '../body/upload-body.js';
 import { sendContent, sendObject } from './send-object.js';
 import { Serves } from '../operations/serves.js';
+import { getCaller } from '../auth/caller.js';
+import { Owners } from '../auth/owners.js';
 
 /** Stores and returns objects: input files, output files and other data of jobs. */
 @Controller()
 export class ObjectsController {
-  constructor(private readonly objects: ObjectClient) {}
+  constructor(
+    private readonly objects: ObjectClient,
+    private readonly owners: Owners,
+  ) {}
 
   @Serves(api.storeObject)
   store(_: object, @Req() request: Request): Promise<ObjectView> {
@@ -72,6 +77,7 @@ export class ObjectsController {
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
+    await this.owners.checkObject(getCaller(request), pack.object);
     await sendContent(await new PackReader(this.objects).read({ sha256, bytes, pack }), sha256, request, response);
   }
 
@@ -81,6 +87,7 @@ export class ObjectsController {
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
+    await this.owners.checkObject(getCaller(request), sha256);
     await sendObject(this.objects, await this.objects.get(sha256), request, response);
   }
 }

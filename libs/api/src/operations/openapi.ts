@@ -102,6 +102,7 @@ function toOperation(route: Route, parts: RequestParts, variants: readonly Route
     operationId: id,
     summary: [route.summary, ...notes].join(' '),
     security: scope === 'open' ? [] : undefined,
+    'x-scope': scope,
     parameters: mergeParameters([route, ...variants].flatMap(listParameters)),
     requestBody: body && { required: true, content: toContent(Object.entries(body)) },
     responses: {

@@ -16,12 +16,14 @@ import type { Response } from 'express';
 import { type Pages, PagesInterceptor } from './pages.js';
 import { type RawRequest, RequestPipe } from './request.pipe.js';
 import { TraceInterceptor } from './trace.interceptor.js';
+import { type Caller, getCaller } from '../auth/caller.js';
 
 /** Key of the metadata that contains the operation of a handler. */
 export const OPERATION = Symbol('Operation');
 
 /** The facts that a handler knows about its caller. */
 export interface Call {
+  readonly caller: Caller;
   /** Aborted when the client disconnects. NATS does not report this. */
   readonly signal?: AbortSignal;
 }
@@ -76,12 +78,14 @@ const RequestParameter = createParamDecorator((operation: ApiOperation, context:
 }));
 
 const CallParameter = createParamDecorator((_, context: ExecutionContext): Call =>
-  context.getType() === 'http' ? createHttpCall(context.switchToHttp().getResponse()) : {},
+  context.getType() === 'http'
+    ? createHttpCall(context.switchToHttp().getResponse())
+    : { caller: getCaller(context.switchToRpc().getContext()) },
 );
 
 /** Returns the call of a REST request. */
-export function createHttpCall(response: Response): Call {
+export function createHttpCall(response: Response, caller = getCaller(response.req)): Call {
   const gone = new AbortController();
   response.once('close', () => response.writableFinished || gone.abort());
-  return { signal: gone.signal };
+  return { signal: gone.signal, caller };
 }

@@ -6,6 +6,7 @@ import { StoreClient } from '@das/store-client';
 import { ApiSettings, apiLimits } from './config.js';
 import { Heartbeats } from './heartbeats.js';
 import { Metrics } from './metrics.js';
+import { Owners } from '../auth/owners.js';
 
 /** The services that several features use. */
 @Module({
@@ -13,12 +14,13 @@ import { Metrics } from './metrics.js';
     ApiSettings,
     Heartbeats,
     Metrics,
+    Owners,
     {
       provide: StoreClient,
       useFactory: (bus: ServiceBus, clock: Clock) => new StoreClient(bus, clock, apiLimits.storeTimeoutMs),
       inject: [BUS, CLOCK],
     },
   ],
-  exports: [ApiSettings, StoreClient, Heartbeats, Metrics],
+  exports: [ApiSettings, StoreClient, Heartbeats, Metrics, Owners],
 })
 export class SharedModule {}

@@ -41,3 +41,6 @@ export const tokenRecordSchema = z.object({
   revokedAt: z.number().optional().describe('ms since 1970'),
 });
 export type TokenRecord = z.infer<typeof tokenRecordSchema>;
+
+/** Returns the user who submitted a job. */
+export const getOwner = ({ owner }: { readonly owner?: string | undefined }): string => owner ?? clusterToken.user;

@@ -23,7 +23,7 @@ export const drainNode = defineApiOperation('nodes.drain', {
     'Stop new work on a node. It finishes its running parts, and stays drained after a restart. Commands that run once ' +
     'and name the node still run there. The request can be repeated.',
   http: 'POST /v1/nodes/{node}/drain',
-  scope: 'admin',
+  scope: 'operate',
   request: ofNode,
   reply: drainedNodeSchema,
 });
@@ -31,7 +31,7 @@ export const drainNode = defineApiOperation('nodes.drain', {
 export const resumeNode = defineApiOperation('nodes.resume', {
   summary: 'Allow new work on a drained node. The request can be repeated.',
   http: 'POST /v1/nodes/{node}/resume',
-  scope: 'admin',
+  scope: 'operate',
   request: ofNode,
   reply: drainedNodeSchema,
 });
@@ -124,7 +124,7 @@ export const isReady = defineRoute({
 export const getMetrics = defineRoute({
   summary: 'Get the Prometheus metrics of all services of this node.',
   http: 'GET /metrics',
-  scope: 'read',
+  scope: 'metrics',
   request: anyQuery,
   download: { 'text/plain': text },
 });

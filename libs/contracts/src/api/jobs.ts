@@ -16,6 +16,10 @@ export const listJobs = defineApiOperation('jobs.list', {
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
     sample: z.boolean().optional().describe('only trials, which other lists omit'),
+    owner: text
+      .max(64)
+      .optional()
+      .describe('a user, or `*` for all users; default: the caller. Others need the scope operate'),
     limit: limit(50),
     cursor: jobCursorSchema.optional(),
   }),

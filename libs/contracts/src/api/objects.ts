@@ -19,7 +19,7 @@ export const storeObject = defineRoute({
 export const findMissingObjects = defineApiOperation('objects.missing', {
   summary: 'Find out which of the objects are not stored.',
   http: 'POST /v1/objects/missing',
-  scope: 'read',
+  scope: 'submit',
   request: missingObjectsSchema,
   bodyBytesMax: 128 * 1024,
   reply: missingObjectsSchema,
@@ -44,7 +44,7 @@ export const checkObject = defineRoute({
   summary:
     'Check whether an object is stored completely. If it is not: 404, with the number of stored bytes in the header das-stored.',
   http: 'HEAD /v1/objects/{sha256}',
-  scope: 'read',
+  scope: 'submit',
   request: ofObject,
 });
 

@@ -120,7 +120,7 @@ export const findCode = defineApiOperation('code.find', {
     'Check whether a code bundle is stored (also with HEAD), so that a job can refer to it as code.bundle. A bundle is ' +
     'stored for at least one hour, and while a job uses it.',
   http: 'GET /v1/code/{digest}',
-  scope: 'read',
+  scope: 'submit',
   request: z.strictObject({ digest }),
   reply: bundleSchema.extend({ digest }),
 });

@@ -22,7 +22,8 @@ const up = [
     command json, name text not null default '', input_of integer, results_of integer[], kept bigint not null default 0,
     next_start_at double precision not null default 0, rate_revision integer not null default 0,
     is_sample boolean not null default false, is_paused boolean not null default false,
-    open_input json, added_at bigint not null default ${now}, is_kept boolean not null default true
+    open_input json, added_at bigint not null default ${now}, is_kept boolean not null default true,
+    owner text not null default 'admin'
   ) with (fillfactor = 50)`,
   // Jobs that are deleted from `jobs`, but still have rows in other tables.
   `create table deleted_jobs (no integer primary key)`,

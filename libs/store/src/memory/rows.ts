@@ -1,4 +1,12 @@
-import { type StoredRow, formatJobCursor, isJobEnded, parseJobCursor, getResultKind, rowLimits } from '@das/contracts';
+import {
+  type StoredRow,
+  formatJobCursor,
+  getOwner,
+  isJobEnded,
+  parseJobCursor,
+  getResultKind,
+  rowLimits,
+} from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import { toJobGroup } from '../core/job-groups.js';
 import { type MemoryOperation, type MemoryJob, type MemoryContext, toJobCounts } from './data.js';
@@ -6,8 +14,10 @@ import { type MemoryOperation, type MemoryJob, type MemoryContext, toJobCounts }
 const hourMs = 3_600_000;
 
 /** Returns all jobs except trials. */
-const listJobs = ({ data }: MemoryContext): MemoryJob[] =>
-  [...data.jobs.values()].filter(({ spec }) => spec.options.sample === undefined);
+const listJobs = ({ data }: MemoryContext, owner?: string): MemoryJob[] =>
+  [...data.jobs.values()].filter(
+    ({ spec }) => spec.options.sample === undefined && (owner === undefined || owner === getOwner(spec)),
+  );
 
 /** Lists jobs, newest first, without their code and parameters. */
 export const listJobRows: MemoryOperation<'listJobRows'> = (context, request) => {
@@ -19,7 +29,7 @@ export const listJobRows: MemoryOperation<'listJobRows'> = (context, request) =>
   }
   const after = cursor === undefined ? undefined : parseJobCursor(cursor);
   const running = new Set(request.running);
-  const found = listJobs(context)
+  const found = listJobs(context, request.owner)
     .sort((a, b) => b.createdAt - a.createdAt || (a.spec.job < b.spec.job ? 1 : -1))
     .filter(({ createdAt }) => createdAt < before)
     .filter(
@@ -70,8 +80,8 @@ const toShortFailure = ({ code, message, item }: contracts.Failure): NonNullable
 });
 
 /** Counts the jobs by state, and by the hour of their creation. */
-export const summarizeJobs: MemoryOperation<'summarizeJobs'> = (context, { hours }) => {
-  const jobs = listJobs(context);
+export const summarizeJobs: MemoryOperation<'summarizeJobs'> = (context, { hours, owner }) => {
+  const jobs = listJobs(context, owner);
   const from = (Math.floor(context.clock.now() / hourMs) - hours + 1) * hourMs;
   const count = (among: readonly MemoryJob[]) => ({
     succeeded: among.filter(({ state }) => state === 'succeeded').length,

@@ -1,6 +1,6 @@
 import { Injectable } from '@nestjs/common';
 import { JobFiles, PartialResults, apiLimits, readItemLines } from '@das/api';
-import { type JobRecord, type JobSpec, keepResults, listJobs } from '@das/contracts';
+import { type JobRecord, type JobSpec, getOwner, keepResults, listJobs } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
 import type { NewJob } from '../job-creator.js';
@@ -63,7 +63,7 @@ export class Reuser {
   async #findLast(spec: JobSpec): Promise<JobRecord> {
     let cursor: string | undefined;
     do {
-      const { body } = await this.store.ask(listJobs, { code: spec.code, limit: 50, cursor });
+      const { body } = await this.store.ask(listJobs, { code: spec.code, owner: getOwner(spec), limit: 50, cursor });
       const found = body.jobs.find((job) => job.sealed && hasSameCode(job.spec, spec));
       if (found !== undefined) return found;
       cursor = body.next;

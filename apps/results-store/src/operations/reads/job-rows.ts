@@ -50,8 +50,9 @@ const selectJobs = (db: Database): Builder =>
   db.createQueryBuilder().select(foundColumns).from(JobEntity, 'job').where('not is_sample');
 
 /** Selects the jobs to search, starting after `position`. The few open jobs have an index of their own. */
-function selectOlder(db: Database, position: Position, { ended }: Filter): Builder {
+function selectOlder(db: Database, position: Position, { ended, owner }: Filter): Builder {
   const jobs = selectJobs(db).andWhere('(created_at, id) < (:createdAt, :job)', position).orderBy(newestFirst);
+  if (owner !== undefined) jobs.andWhere('owner = :owner', { owner });
   return ended.length === 0 ? jobs.andWhere('finished_at is null') : jobs;
 }
 
@@ -122,14 +123,14 @@ async function readClock(db: Database): Promise<number> {
   return clock?.now ?? 0;
 }
 
-function toFilter({ groups, running: runningJobs, search = '' }: Request) {
+function toFilter({ groups, running: runningJobs, search = '', owner }: Request) {
   const isWanted = (group: (typeof groups)[number]): boolean => groups.length === 0 || groups.includes(group);
   const ended = endedStates.filter(isWanted);
   const text = {
     plain: toColumnText(search.toLowerCase()),
     escaped: JSON.stringify(search.toLowerCase()).slice(1, -1),
   };
-  return { ended, running: isWanted('running'), waiting: isWanted('waiting'), runningJobs, ...text };
+  return { ended, owner, running: isWanted('running'), waiting: isWanted('waiting'), runningJobs, ...text };
 }
 
 /**
@@ -184,7 +185,7 @@ interface Counts {
 }
 
 /** Counts the jobs by state, and by the hour of their creation. */
-export const summarizeJobs: StoreOperation<'summarizeJobs'> = async (db, { hours }) => {
+export const summarizeJobs: StoreOperation<'summarizeJobs'> = async (db, { hours, owner }) => {
   const rows = await db.useEntities((entities) =>
     entities
       .createQueryBuilder(JobEntity, 'job')
@@ -193,6 +194,7 @@ export const summarizeJobs: StoreOperation<'summarizeJobs'> = async (db, { hours
       .addSelect('count(*) filter (where finished_at is null)', 'open')
       .addSelect(endedStates.map((state) => `count(*) filter (where state = '${state}') as ${state}`))
       .where('not is_sample')
+      .andWhere(owner === undefined ? 'true' : { owner })
       .groupBy('hour')
       .getRawMany<Counts & { hour: number; now: number }>(),
   );

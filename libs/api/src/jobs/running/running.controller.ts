@@ -14,10 +14,11 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { Controller, Inject } from '@nestjs/common';
-import { Serves } from '../../operations/serves.js';
+import { type Call, Serves } from '../../operations/serves.js';
 import { Heartbeats } from '../../shared/heartbeats.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
 import { collectRunning, findStack } from './node-items.js';
+import { Owners } from '../../auth/owners.js';
 
 /** Time after which a list is sent without the reply of a node, or without the inputs (ms). */
 const listMs = 1_500;
@@ -29,6 +30,7 @@ const inputChars = 200;
 @Controller()
 export class RunningController {
   constructor(
+    private readonly owners: Owners,
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
@@ -36,12 +38,13 @@ export class RunningController {
   ) {}
 
   @Serves(api.listRunning)
-  async list({ job: id, ...query }: RequestOf<typeof api.listRunning>): Promise<RunningList> {
-    const job = id === undefined ? undefined : (await this.store.readJob(id)).record.spec.job;
+  async list({ job: id, ...query }: RequestOf<typeof api.listRunning>, { caller }: Call): Promise<RunningList> {
+    const job =
+      id === undefined ? undefined : (await this.store.readJob(await this.owners.resolve(caller, id))).record.spec.job;
     const list = await collectRunning(this.heartbeats.list(), { ...query, job }, async (node, request) => {
       return (await this.bus.request(listNodeItems, request, { node, timeoutMs: listMs })).body;
     });
-    return { ...list, items: await this.#addInputs(list.items) };
+    return { ...list, items: await this.#addInputs(await this.owners.filter(caller, list.items)) };
   }
 
   @Serves(api.getStack)

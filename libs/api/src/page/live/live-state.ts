@@ -89,8 +89,7 @@ export class LiveState implements OnApplicationBootstrap {
   #ends = 0;
   /** The nodes, alerts and totals of the cluster. */
   readonly getCluster: () => Promise<ClusterState>;
-  /** Totals of all stored jobs. The field `hours` covers the last 30 days. */
-  readonly getSummary: () => Promise<JobsSummary>;
+  readonly #summaries = new Map<string | undefined, () => Promise<JobsSummary>>();
   readonly #getActivity: () => Promise<{ changes: Change[]; alerts: Alert[] }>;
   /** The newest changes of nodes and jobs, oldest first. */
   readonly getChanges: () => Promise<Change[]>;
@@ -108,13 +107,18 @@ export class LiveState implements OnApplicationBootstrap {
     this.#getJobs = shareResult(clock, toProgressAgeMax, () => this.#readJobs());
     this.#getEndedRows = this.#shareUntilEnd(sharedMs, quietRowsMs, () => this.#readEndedRows());
     this.getCluster = shareResult(clock, toAgeMax, () => this.#readCluster());
-    this.getSummary = this.#shareUntilEnd(summaryMs, quietSummaryMs, () => this.#readSummary());
     this.#getActivity = shareResult(clock, toAgeMax, () => this.#readActivity());
     this.getChanges = shareResult(clock, toAgeMax, () => this.#readChanges());
   }
 
   async onApplicationBootstrap(): Promise<void> {
     await this.bus.subscribe(jobEnded, () => (this.#ends += 1));
+  }
+
+  /** Returns the totals of the stored jobs of one user, or of all users. The field `hours` covers the last 30 days. */
+  getSummary(owner?: string): Promise<JobsSummary> {
+    const create = () => this.#shareUntilEnd(summaryMs, quietSummaryMs, () => this.#readSummary(owner));
+    return getOrCreate(this.#summaries, owner, jobReadsMax, create)();
   }
 
   /** Shares a result for `forMs`, or for `quietMs` if no job has ended since `load` was called. */
@@ -261,10 +265,10 @@ export class LiveState implements OnApplicationBootstrap {
     return (await this.#askRows({ groups: [], limit: endedRowsMax, lastEnded: true, running: [] })).body.rows;
   }
 
-  async #readSummary(): Promise<JobsSummary> {
+  async #readSummary(owner: string | undefined): Promise<JobsSummary> {
     const { body } = await this.bus.request(
       summarizeJobs,
-      { hours: rowLimits.hoursMax },
+      { hours: rowLimits.hoursMax, owner },
       { timeoutMs: storeMs + rowLimits.searchMsMax },
     );
     const { open, hours, ...ended } = body;

@@ -10,7 +10,10 @@ import { LiveStream, parseSubjects } from './live-stream.js';
 import { LiveUpdates } from './live-updates.js';
 import { Timelines } from '../timeline/timelines.js';
 import { createSink, startStream } from '../../shared/streaming.js';
-import { Serves } from '../../operations/serves.js';
+import { type Call, Serves } from '../../operations/serves.js';
+import { Owners } from '../../auth/owners.js';
+import { getCaller, getVisibleOwner } from '../../auth/caller.js';
+import { restrictState } from './own-state.js';
 
 /**
  * Interval of the event `here`, which is sent even if nothing has changed (ms). If a web page receives no event for 10 s, it considers the
@@ -24,6 +27,7 @@ export class LiveController {
   readonly #updates: LiveUpdates;
 
   constructor(
+    private readonly owners: Owners,
     @Inject(CLOCK) private readonly clock: Clock,
     private readonly state: LiveState,
     private readonly history: History,
@@ -37,10 +41,18 @@ export class LiveController {
   @Serves(api.watch)
   async watch({ watch }: RequestOf<typeof api.watch>, @Res() response: Response): Promise<void> {
     const subjects = parseSubjects(watch);
+    const caller = getCaller(response.req);
+    if (subjects.job !== undefined) await this.owners.resolve(caller, subjects.job);
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
     if (!startStream(response)) return;
     const sink = createSink(response);
-    const stream = new LiveStream(this.state, subjects, sink, this.timelines, this.clock);
+    const stream = new LiveStream(
+      restrictState(this.state, this.owners, caller),
+      subjects,
+      sink,
+      this.timelines,
+      this.clock,
+    );
     // Without the message bus, the node gets no new data. The event `here` tells this to the page, so that the page can show a message.
     const sendHere = (): void =>
       sink.write(`event: here\ndata: ${JSON.stringify(this.bus.connected ? {} : { isBusAway: true })}\n\n`);
@@ -65,18 +77,26 @@ export class LiveController {
   }
 
   @Serves(api.getHistory)
-  getHistory({ minutes }: RequestOf<typeof api.getHistory>) {
-    return this.history.read(minutes);
+  async getHistory({ minutes }: RequestOf<typeof api.getHistory>, { caller }: Call) {
+    const history = await this.history.read(minutes);
+    const own = await this.owners.filter(
+      caller,
+      history.jobs.map((row) => ({ job: row.id, row })),
+    );
+    const jobs = own.map(({ row }) => row);
+    const hidden = history.jobs.filter((row) => !jobs.includes(row));
+    const other = history.other.map((slots, step) => hidden.reduce((sum, row) => sum + (row.slots[step] ?? 0), slots));
+    return { ...history, jobs, other };
   }
 
   @Serves(api.listJobRows)
-  listRows({ state: groups = [], ...filter }: RequestOf<typeof api.listJobRows>) {
-    return this.state.listRows({ groups, ...filter });
+  listRows({ state: groups = [], ...filter }: RequestOf<typeof api.listJobRows>, { caller }: Call) {
+    return this.state.listRows({ groups, ...filter, owner: getVisibleOwner(caller) });
   }
 
   @Serves(api.summarizeJobs)
-  async summarizeJobs({ hours }: RequestOf<typeof api.summarizeJobs>) {
-    const summary = await this.state.getSummary();
+  async summarizeJobs({ hours }: RequestOf<typeof api.summarizeJobs>, { caller }: Call) {
+    const summary = await this.state.getSummary(getVisibleOwner(caller));
     return { ...summary, hours: summary.hours.slice(-hours) };
   }
 }

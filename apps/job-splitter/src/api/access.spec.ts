@@ -1,0 +1,105 @@
+import { type ApiOperation, type TokenScope, api as table, hasScope, parseRoute, tokenScopes } from '@das/contracts';
+import { natsServer } from '@das/testing';
+import request from 'supertest';
+import { testApi } from '../testing/test-api.js';
+
+interface Token {
+  readonly id: string;
+  readonly token: string;
+}
+
+const operations = Object.entries<ApiOperation>(table).filter(([, { scope }]) => scope !== 'open');
+const script = { code: { language: 'python', text: 'def map(x): return x' }, input: { range: [0, 2] } };
+
+describe('access', () => {
+  const nats = natsServer();
+  const api = testApi(nats);
+  const create = async (user: string, scopes: TokenScope[], validMs?: number): Promise<Token> =>
+    (await api.rest.post('/v1/tokens').send({ user, scopes, validMs }).expect(201)).body as Token;
+  const as = ({ token }: Token) => request.agent(api.url).auth(token, { type: 'bearer' });
+
+  /** Sends an operation without its other fields. Returns the code of the problem. */
+  async function send(http: NonNullable<ApiOperation['http']>, token: Token | undefined, job = 'j-none') {
+    const { method, path, selector = '' } = parseRoute(http);
+    const target = `${api.url}${path.replace('{id}', job).replace(/\{\w+\}/g, 'x')}?${selector}`;
+    const response = await fetch(target, { method, headers: token ? { authorization: `Bearer ${token.token}` } : {} });
+    const text = await response.text();
+    if (method === 'HEAD')
+      return response.status === 403 ? 'SCOPE_MISSING' : response.status === 400 ? '' : 'UNAUTHORIZED';
+    return response.ok ? '' : (JSON.parse(text) as { code: string }).code;
+  }
+
+  it.each(tokenScopes.filter((scope) => scope !== 'join'))(
+    'refuses exactly the routes outside of %s',
+    async (scope) => {
+      const token = await create('ann', [scope]);
+      for (const [name, { http, scope: needed }] of operations) {
+        if (http === undefined) continue;
+        const isRefused = (await send(http, token)) === 'SCOPE_MISSING';
+        expect([name, isRefused]).toEqual([name, !hasScope([scope], needed as TokenScope)]);
+      }
+    },
+  );
+
+  it('hides a job from other users, but not from operators', async () => {
+    const [ann, bob, eve] = [
+      await create('ann', ['submit']),
+      await create('bob', ['submit']),
+      await create('eve', ['operate']),
+    ];
+    const submit = (token: Token) => as(token).post('/v1/jobs').set('Idempotency-Key', 'k').send(script).expect(202);
+    const { id, owner } = (await submit(ann)).body as { id: string; owner: string };
+    expect(owner).toBe('ann');
+    for (const [name, { http }] of operations)
+      for (const job of http?.includes('/jobs/{id}') ? [id, 'last'] : [])
+        expect([name, await send(http!, bob, job)]).toEqual([name, 'JOB_NOT_FOUND']);
+    for (const path of [`/v1/running?job=${id}`, `/v1/live?watch=job:${id}`]) await as(bob).get(path).expect(404);
+    for (const more of [{ envFrom: id, env: { A: null } }, { reuse: id }, { input: { job: id, retry: 'all' } }])
+      await as(bob)
+        .post('/v1/jobs')
+        .send({ ...script, ...more })
+        .expect(404);
+    for (const path of ['/v1/jobs', '/v1/jobs?view=row'])
+      expect((await as(bob).get(path).expect(200)).text).not.toContain(id);
+    await as(bob).get('/v1/jobs?owner=*').expect(403);
+    expect((await submit(bob)).text).not.toContain(id);
+    expect((await as(ann).get('/v1/jobs/last').expect(200)).text).toContain(id);
+    expect((await as(eve).get('/v1/jobs?owner=*').expect(200)).text).toContain(id);
+    await as(eve).get(`/v1/jobs/${id}`).expect(200);
+  });
+
+  it.each([{ network: true }, { read: ['/srv'] }, { write: ['/srv'] }, { venv: '/srv/venv' }])(
+    'needs a scope for %j',
+    async (option) => {
+      await as(await create('ann', ['submit']))
+        .post('/v1/jobs')
+        .send({ ...script, ...option })
+        .expect(403);
+    },
+  );
+
+  it('closes a session with its token', async () => {
+    const { id, token } = await create('ann', ['read']);
+    const browser = request.agent(api.url);
+    const signedIn = await browser
+      .post('/v1/session')
+      .send({ token: `${token}.${'p'.repeat(43)}` })
+      .expect(200);
+    const read = () => browser.get('/v1/session').set('das-session', (signedIn.body as { secret: string }).secret);
+    expect((await read().expect(200)).body).toMatchObject({ user: 'ann', tokenId: id, scopes: ['read'] });
+    await api.rest.delete(`/v1/tokens/${id}`).expect(200);
+    expect((await read().expect(401)).text).toContain('was revoked');
+  });
+
+  it('refuses missing, expired and revoked tokens on every route, and limits their number', async () => {
+    const [expired, revoked] = [await create('old', ['admin'], 1), await create('gone', ['admin'])];
+    await as(revoked).get('/v1/tokens').expect(200);
+    await api.rest.delete(`/v1/tokens/${revoked.id}`).expect(200);
+    expect((await as(expired).get('/v1/jobs').expect(401)).text).toContain('has expired');
+    for (const token of [undefined, expired, revoked])
+      for (const [, { http }] of operations)
+        if (http) expect(await send(http, token)).toMatch(/^(UNAUTHORIZED|TOO_MANY_REQUESTS)$/);
+    await as(revoked).get('/v1/jobs').expect(429).expect('Retry-After', /^\d+$/);
+    await api.rest.get('/v1/jobs').expect(200);
+  });
+});

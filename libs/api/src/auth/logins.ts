@@ -1,0 +1,45 @@
+import { Fault } from '@das/contracts';
+import { type Clock, deleteOldest } from '@das/kernel';
+import { CLOCK, LOGGER, type Logger, writeAudit } from '@das/platform';
+import { Inject, Injectable } from '@nestjs/common';
+import type { Response } from 'express';
+
+const [failuresMax, windowMs, addressesMax] = [20, 60_000, 10_000];
+
+/** Counts the refused credentials of each address. Valid credentials always work, so a stranger cannot lock out a user. */
+@Injectable()
+export class Logins {
+  readonly #failures = new Map<string, { count: number; readonly until: number }>();
+
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly log: Logger,
+  ) {}
+
+  /** Returns the result of a check. @throws its fault; Fault TOO_MANY_REQUESTS after 20 refusals in a minute. */
+  async count<T>(response: Response, check: Promise<T>): Promise<T> {
+    try {
+      return await check;
+    } catch (error) {
+      throw error instanceof Fault && error.code === 'UNAUTHORIZED' ? this.#refuse(response, error) : error;
+    }
+  }
+
+  #refuse(response: Response, fault: Fault): Fault {
+    const [address = '', now] = [response.req.ip, this.clock.monotonic()];
+    let failures = this.#failures.get(address);
+    if (failures === undefined || failures.until <= now) {
+      this.#failures.set(address, (failures = { count: 0, until: now + windowMs }));
+      deleteOldest(this.#failures, addressesMax);
+      writeAudit(
+        this.log,
+        { address },
+        { action: 'login.check', outcome: 'refused', detail: { reason: fault.message } },
+      );
+    }
+    if (++failures.count <= failuresMax) return fault;
+    response.set('Retry-After', String(Math.ceil((failures.until - now) / 1_000)));
+    const message = `${fault.message}; more than ${failuresMax} logins from ${address} failed within a minute`;
+    return new Fault('TOO_MANY_REQUESTS', message, { hint: fault.details.hint });
+  }
+}

@@ -1,0 +1,51 @@
+import { getJob, getOwner, listJobs } from '@das/contracts';
+import { type JobId, deleteOldest } from '@das/kernel';
+import { createObjectNotFoundFault } from '@das/objects';
+import { StoreClient, createUnknownJobFault } from '@das/store-client';
+import { Injectable } from '@nestjs/common';
+import { type Identity, getVisibleOwner } from './caller.js';
+
+const ownersMax = 10_000;
+
+/** Decides which jobs a caller can see. The job of another user looks like a job that does not exist. */
+@Injectable()
+export class Owners {
+  /** The owner of a job never changes. */
+  readonly #owners = new Map<JobId, string>();
+
+  constructor(private readonly store: StoreClient) {}
+
+  /** Returns the ID of a job that the caller can see. `last` is the caller's own newest job. @throws Fault JOB_NOT_FOUND. */
+  async resolve(caller: Identity, id: string, filter: { readonly once?: boolean } = {}): Promise<JobId> {
+    const job = await this.store.resolve(id, { ...filter, owner: caller.user });
+    if (id === 'last' || (await this.#canSee(caller, job))) return job;
+    throw createUnknownJobFault(id);
+  }
+
+  /** Omits the entries about jobs that the caller cannot see, or whose owner is unknown because the store is unavailable. */
+  async filter<T extends { readonly job?: JobId | undefined }>(caller: Identity, entries: readonly T[]): Promise<T[]> {
+    const hidden = new Set<JobId | undefined>();
+    const jobs = [...new Set(entries.flatMap(({ job }) => job ?? []))];
+    await Promise.all(jobs.map(async (job) => (await this.#canSee(caller, job).catch(() => false)) || hidden.add(job)));
+    return entries.filter(({ job }) => !hidden.has(job));
+  }
+
+  /** @throws Fault OBJECT_NOT_FOUND unless a job that the caller can see refers to the object. */
+  async checkObject(caller: Identity, object: string): Promise<void> {
+    const owner = getVisibleOwner(caller);
+    if (owner === undefined) return;
+    for (const sample of [false, true])
+      if ((await this.store.ask(listJobs, { owner, object, sample, limit: 1 })).body.jobs.length > 0) return;
+    throw createObjectNotFoundFault(object);
+  }
+
+  async #canSee(caller: Identity, job: JobId): Promise<boolean> {
+    if (getVisibleOwner(caller) === undefined) return true;
+    if (!this.#owners.has(job)) {
+      const found = (await this.store.ask(getJob, { job })).body.job;
+      if (found !== undefined) this.#owners.set(job, getOwner(found.spec));
+      deleteOldest(this.#owners, ownersMax);
+    }
+    return this.#owners.get(job) === caller.user;
+  }
+}

@@ -1,0 +1,45 @@
+import { Fault, type RequestOf, api, createToken, listTokens, revokeToken } from '@das/contracts';
+import { CredentialFile, computePin, generateToken } from '@das/platform';
+import { StoreClient } from '@das/store-client';
+import { Controller, Header, Req } from '@nestjs/common';
+import type { Request } from 'express';
+import { Serves } from '../operations/serves.js';
+import { getCaller, requireProof } from './caller.js';
+import { Tokens } from './tokens.js';
+
+/** Creates, lists and revokes the tokens of users. */
+@Controller()
+export class TokensController {
+  constructor(
+    private readonly store: StoreClient,
+    private readonly tokens: Tokens,
+    private readonly credential: CredentialFile,
+  ) {}
+
+  @Serves(api.createToken)
+  @Header('Cache-Control', 'no-store')
+  async create(wanted: RequestOf<typeof api.createToken>, @Req() request: Request) {
+    const caller = getCaller(request);
+    const { id, hash, text } = generateToken();
+    const { token } = (await this.store.ask(createToken, { ...wanted, id, hash, proof: requireProof(caller) })).body;
+    caller.audit({ action: 'token.create', object: id, detail: { user: token.user, scopes: token.scopes } });
+    const ca = request.secure ? this.credential.current?.ca : undefined;
+    return { ...token, token: ca === undefined ? text : `${text}.${computePin(ca)}` };
+  }
+
+  @Serves(api.listTokens)
+  async list() {
+    return (await this.store.ask(listTokens, {})).body;
+  }
+
+  @Serves(api.revokeToken)
+  async revoke({ tokenId: id }: RequestOf<typeof api.revokeToken>, @Req() request: Request) {
+    const caller = getCaller(request);
+    const { token, isFirst } = (await this.store.ask(revokeToken, { id, proof: requireProof(caller) })).body;
+    if (token === undefined)
+      throw new Fault('TOKEN_NOT_FOUND', `the token ${id} does not exist`, { hint: 'run das token list' });
+    this.tokens.clear();
+    if (isFirst) caller.audit({ action: 'token.revoke', object: id, detail: { user: token.user } });
+    return token;
+  }
+}
