@@ -1,6 +1,6 @@
 import { useMutation } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
-import { describeError, signOut, useSession } from '../api.js';
+import { describeError, signOut, useSession, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { Dialog } from '../ui/dialog.js';
 import { Button } from '../ui/panel.js';
@@ -18,6 +18,9 @@ const pages = [
 
 /** The bar at the top of every page. */
 export function Bar({ page }: { readonly page: string }) {
+  const canSubmit = useSupport('POST /v1/jobs');
+  const session = useSession().data;
+  const canOperate = session?.scopes.some((scope) => scope === 'operate' || scope === 'admin') ?? true;
   const [isSearching, setSearching] = useState(false);
   useEffect(() => {
     const open = (event: KeyboardEvent): void => {
@@ -35,11 +38,13 @@ export function Bar({ page }: { readonly page: string }) {
         <span>DAS Node</span>
       </a>
       <nav aria-label="Pages">
-        {pages.map(({ path, name }) => (
-          <a key={path} href={`#/${path}`} aria-current={path === page ? 'page' : undefined}>
-            {name}
-          </a>
-        ))}
+        {pages
+          .filter(({ path }) => canOperate || path !== 'commands')
+          .map(({ path, name }) => (
+            <a key={path} href={`#/${path}`} aria-current={path === page ? 'page' : undefined}>
+              {name}
+            </a>
+          ))}
       </nav>
       <button
         type="button"
@@ -57,8 +62,9 @@ export function Bar({ page }: { readonly page: string }) {
       </button>
       <LiveMark />
       <ThemeButton />
+      {session && session.tokenId !== 'cluster' && <span className={ui.quiet}>{session.user}</span>}
       <SignOutButton />
-      {page !== 'submit' && (
+      {canSubmit && page !== 'submit' && (
         <a className={`${ui.button} ${ui.strong} ${styles.submit}`} href="#/submit">
           Submit<span>&nbsp;a job</span>
         </a>

@@ -1,7 +1,7 @@
 import type { JobRow, JobView } from '@das/contracts';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
-import { client, queries } from '../api.js';
+import { client, queries, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { Dialog } from '../ui/dialog.js';
 import { Button } from '../ui/panel.js';
@@ -10,6 +10,7 @@ import ui from '../ui/ui.module.css';
 /** Asks the user for confirmation in a dialog, and then cancels the job. */
 export function CancelButton({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const [isAsking, setAsking] = useState(false);
+  const isPermitted = useSupport('DELETE /v1/jobs/{id}');
   const isLost = useLive('connection')?.state === 'lost';
   const { mutate, isPending, error } = useMutation({
     mutationFn: () => client.call('DELETE /v1/jobs/{id}', { job: job.id }),
@@ -18,7 +19,7 @@ export function CancelButton({ job, row }: { readonly job: JobView; readonly row
       await queries.invalidateQueries({ queryKey: ['job'] });
     },
   });
-  if (row.state !== 'running' && row.state !== 'waiting') return null;
+  if (!isPermitted || (row.state !== 'running' && row.state !== 'waiting')) return null;
   // A cancelled job has a button Continue only if all of its items are known and some of them are not done.
   const canContinue = row.items !== undefined && row.done < row.items;
   return (

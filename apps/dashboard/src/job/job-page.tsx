@@ -85,6 +85,7 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
           <CopyButton text={job.id} label={<code>{job.id}</code>} className={styles.copy} />
           <span className={ui.quiet}>
             submitted {formatAge(now - row.createdAt)} ago to {job.contact}
+            {job.owner !== undefined && job.owner !== 'admin' && ` by ${job.owner}`}
             {job.retryOf !== undefined && (
               <>
                 , continues <a href={`#/jobs/${job.retryOf}`}>{job.retryOf}</a>

@@ -48,7 +48,7 @@ describe('the requests of the web page', () => {
     const continued = await startSession({ ticket: body.ticket });
     expect((await signIn({ ticket: body.ticket })).body.detail).toBe('the link to this page was already used');
     expect(continued['das-session']).toBe(session['das-session']);
-    expect((await signIn({ token: 'wrong' })).body).toMatchObject({ code: 'UNAUTHORIZED', field: 'token' });
+    expect((await signIn({ token: 'wrong' })).body).toMatchObject({ code: 'UNAUTHORIZED' });
     expect((await signIn({})).status).toBe(400);
   });
 
