@@ -18,10 +18,10 @@ describe('access', () => {
     (await api.rest.post('/v1/tokens').send({ user, scopes, validMs }).expect(201)).body as Token;
   const as = ({ token }: Token) => request.agent(api.url).auth(token, { type: 'bearer' });
 
-  /** Sends an operation without its other fields. Returns the code of the problem. */
+  /** Sends an operation with an unknown parameter, so that its handler does not run. Returns the code of the problem. */
   async function send(http: NonNullable<ApiOperation['http']>, token: Token | undefined, job = 'j-none') {
     const { method, path, selector = '' } = parseRoute(http);
-    const target = `${api.url}${path.replace('{id}', job).replace(/\{\w+\}/g, 'x')}?${selector}`;
+    const target = `${api.url}${path.replace('{id}', job).replace(/\{\w+\}/g, 'x')}?${selector}&unknown=1`;
     const response = await fetch(target, { method, headers: token ? { authorization: `Bearer ${token.token}` } : {} });
     const text = await response.text();
     if (method === 'HEAD')
