@@ -45,7 +45,9 @@ export const commonConfig = z.object({
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',
   ),
   DAS_NATS_TOKEN: z.string().max(1000).optional().describe('Token for NATS. Default: the contents of DAS_TOKEN_FILE.'),
-  DAS_NATS_CREDS: textSetting('File with a NATS credential (.creds) that all nodes share, for a NATS server with accounts of its own.'),
+  DAS_NATS_CREDS: textSetting(
+    'File with a NATS credential (.creds) that all nodes share, for a NATS server with accounts of its own.',
+  ),
   DAS_NATS_TOKEN_FILE: textSetting('File that contains DAS_NATS_TOKEN.'),
   DAS_MQTT_URL: mqttUrl
     .optional()

@@ -3,7 +3,7 @@ import { type IncomingMessage, request as httpRequest } from 'node:http';
 import { type ApiOperation, api as operations, toHttpRequest } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { startService } from '@das/platform';
-import { natsServer } from '@das/testing';
+import { natsServer, until } from '@das/testing';
 import request from 'supertest';
 import { service } from '../service.js';
 import { restToken, startTestApi, testApi } from '../testing/test-api.js';
@@ -94,7 +94,10 @@ describe('the API', () => {
     expect((await request(api.url).get('/health/live')).status).toBe(200);
     expect((await request(api.url).get('/health/ready')).body).toEqual({ ready: true, reasons: [] });
     api.leader = undefined;
-    const { status, body } = await request(api.url).get('/health/ready');
+    const { status, body } = await until(async () => {
+      const response = await request(api.url).get('/health/ready');
+      return !response.ok && response;
+    });
     expect([status, body]).toEqual([503, { ready: false, reasons: ['leader: unknown'] }]);
   });
 
