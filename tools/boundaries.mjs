@@ -54,7 +54,7 @@ export const projects = {
     node: true,
   },
   'libs/testing': { das: ['kernel', 'supervisor'], npm: ['pg'], node: true },
-  'apps/membership': { das: [...services, 'memberlist'], npm: common, node: true },
+  'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
   'apps/election': { das: [...services, 'election'], npm: common, node: true },
   'apps/job-splitter': {
     das: [...services, 'api', 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
@@ -66,7 +66,7 @@ export const projects = {
     npm: common,
     node: true,
   },
-  'apps/results-store': { das: [...services, 'store', 'objects'], npm: [...common, ...database], node: true },
+  'apps/results-store': { das: [...services, 'store', 'objects', 'authority'], npm: [...common, ...database], node: true },
   'apps/telemetry': { das: services, npm: [...common, ...tracing], node: true },
   'apps/node': { das: ['kernel', 'platform', 'authority'], npm: ['zod', 'reflect-metadata'], node: true },
   'apps/cli': {

@@ -28,6 +28,7 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .option('--expires <duration>', 'time after which the token is invalid, such as 12h or 30d (default: never)')
     .option('--note <text>', 'purpose of the token, for `das token list`')
     .option('--certificate', 'also write USER.crt, USER.key and ca.crt for gRPC to the current folder')
+    .option('--nats <file>', 'also write a credential for NATS to this file')
     .action(bound(async () => (await loadTokens()).createToken));
   token
     .command('list')
@@ -37,4 +38,10 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .command('revoke <id>')
     .description('make a token invalid, with its sessions and its certificate')
     .action(bound(async () => (await loadTokens()).revokeToken));
+  program
+    .command('authority')
+    .description('manage the keys that issue all credentials')
+    .command('rotate')
+    .description('replace the CA and the signing keys of a stopped cluster; other machines must join again')
+    .action(bound(async () => (await import('./commands/access/authority.js')).rotateAuthority));
 }

@@ -10,7 +10,7 @@ import {
 } from '@das/platform';
 import { sortByStartOrder, nodeConfig } from './config.js';
 import { onParentExit, notifySupervisor, waitForDatabase } from './control.js';
-import { writeOwnCredential } from './own-credential.js';
+import { keepOwnCredential } from './own-credential.js';
 import { checkPorts } from './ports.js';
 import type { Environment, RunningNode } from './running-node.js';
 import { serviceFlag } from './service-process.js';
@@ -63,7 +63,7 @@ async function startNode(env: Environment, database: Promise<void> | undefined):
     process.exit(exitFailed);
   });
   // The process of one service uses the credential that its parent has written.
-  if (!process.argv.includes(serviceFlag)) await writeOwnCredential(common, env);
+  if (!process.argv.includes(serviceFlag)) await keepOwnCredential(common, env, log);
   const services = sortByStartOrder(DAS_NODE_SERVICES);
   if (DAS_NODE_PROCESSES === 'single') return startInProcess(services, env, database);
   await database;

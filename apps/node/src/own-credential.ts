@@ -2,7 +2,10 @@ import { existsSync } from 'node:fs';
 import {
   type CommonConfig,
   ConfigError,
+  CredentialFile,
+  type Logger,
   SystemClock,
+  keepRenewed,
   getCredentialPath,
   loadTokens,
   loadVariablesKey,
@@ -11,10 +14,16 @@ import {
 } from '@das/platform';
 import type { Environment } from './running-node.js';
 
-/** Writes the credential of a node that has the authority. Does nothing for other nodes. @throws ConfigError; StartError; Fault. */
-export async function writeOwnCredential(config: CommonConfig, env: Environment): Promise<void> {
-  const path = getCredentialPath(config);
-  if (config.DAS_AUTHORITY === undefined || path === undefined) return;
+/** If the node has the authority, writes its credential and renews it until the process exits. @throws ConfigError; StartError; Fault. */
+export async function keepOwnCredential(config: CommonConfig, env: Environment, log: Logger): Promise<void> {
+  const [path, authority] = [getCredentialPath(config), config.DAS_AUTHORITY];
+  if (authority === undefined || path === undefined) return;
+  const write = () => writeOwnCredential(config, env, { path, authority });
+  await write();
+  keepRenewed(new CredentialFile(path), { clock: new SystemClock(), log }, write);
+}
+
+async function writeOwnCredential(config: CommonConfig, env: Environment, { path, authority }: { path: string; authority: string }): Promise<void> {
   const variablesKey = loadVariablesKey(config);
   if (variablesKey === undefined)
     throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: 'required with DAS_AUTHORITY: the cluster token' }]);
@@ -25,7 +34,7 @@ export async function writeOwnCredential(config: CommonConfig, env: Environment)
   const node = { name: config.DAS_NODE, hosts, earlier: existsSync(path) ? readCredential(path) : undefined };
   const like = { variablesKey, ...describeBus(config) };
   const terms = { now: new SystemClock().now(), lifetimeMs: config.DAS_CREDENTIAL_LIFETIME_MS, like };
-  await writeCredential(path, await issueOwnCredential(await loadAuthority(config.DAS_AUTHORITY), node, terms));
+  await writeCredential(path, await issueOwnCredential(await loadAuthority(authority), node, terms));
 }
 
 function describeBus(config: CommonConfig): { natsJwt: string } | { busToken: string | undefined } {

@@ -15,6 +15,7 @@ import { openStore } from './operations/open-store.js';
 import type { PostgresResultStore } from './operations/postgres-result-store.js';
 import { ChangeNotifier } from './api/change-notifier.js';
 import { ExamineController } from './api/examine.controller.js';
+import { Renewals } from './api/renewals.js';
 import { RetentionTimer } from './api/retention-timer.js';
 import { RESULT_STORE } from './api/tokens.js';
 import { WorkerGuard } from './api/worker-guard.js';
@@ -40,6 +41,7 @@ const createReadiness =
     { provide: RESULT_STORE, useFactory: openStore, inject: [StoreSettings, CLOCK, LOGGER, ENVIRONMENT] },
     { provide: READINESS, useFactory: createReadiness, inject: [RESULT_STORE] },
     ChangeNotifier,
+    Renewals,
     RetentionTimer,
     WorkerGuard,
   ],

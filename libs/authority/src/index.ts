@@ -6,3 +6,5 @@ export { computePin } from './pin.js';
 export { issueBusIdentity, renderNatsAccess } from './nats-server.js';
 export { issueOwnCredential, listOwnHosts } from './own-credential.js';
 export { revokeNatsKeys } from './revoke.js';
+export { createRenewalRequest, renewNodeCredential } from './renewal.js';
+export { formatCreds } from './nats-claims.js';

@@ -1,6 +1,6 @@
 // The only file that uses the library for the claims (JWTs) of NATS.
 import { listPermissions } from '@das/contracts';
-import { type Account, decode, encodeAccount, encodeOperator, encodeUser, newScopedSigner } from '@nats-io/jwt';
+import { type Account, decode, encodeAccount, encodeOperator, encodeUser, fmtCreds, newScopedSigner } from '@nats-io/jwt';
 import type { Authority, BusRole } from './authority.js';
 import { checkSenderName, createRefusal } from './names.js';
 import { isUserKey, toKeyPair, toNatsKey } from './nats-keys.js';
@@ -63,3 +63,6 @@ export async function signSystem({ nats }: Authority): Promise<{ operator: strin
 /** Signs a credential that may change accounts at the server. */
 export const signSystemUser = ({ nats }: Authority, natsKey: string, expiresAt: number): Promise<string> =>
   encodeUser('authority', natsKey, toKeyPair(nats.system), {}, { exp: toSeconds(expiresAt) });
+
+/** Returns the content of a `.creds` file, which all NATS clients read. */
+export const formatCreds = (jwt: string, natsSeed: string): Uint8Array => fmtCreds(jwt, toKeyPair(natsSeed));

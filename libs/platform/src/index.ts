@@ -9,6 +9,7 @@ export {
   loadCommonConfig,
   loadTokens,
 } from './common-config.js';
+export { keepRenewed } from './credentials/keep-renewed.js';
 export { type LogFields, type LogLevel, type Logger, type LoggerOptions, createLogger } from './logging.js';
 export { readNatsOptions } from './service/connect.js';
 export { NestLogger } from './service/nest-logger.js';

@@ -1,6 +1,7 @@
 export { type PostgresOptions, type PostgresServer, startPostgres } from './postgres/postgres.js';
 export { type NatsServer, type NatsServerOptions, startNatsServer } from './nats/nats.js';
 export { getKeyringFile } from './home/gossip-keyring.js';
+export { getAuthorityFile, replaceAuthority } from './home/secured-home.js';
 export { findNatsServer } from './nats/binary.js';
 export { findStablePort, freePort } from './nats/probe.js';
 export { type Cluster, StartAbortedError, startCluster } from './cluster.js';

@@ -10,3 +10,4 @@ export * from '../membership.js';
 export * from '../running-item.js';
 export * from '../store/index.js';
 export * from '../telemetry.js';
+export * from './renewal.js';

@@ -1,10 +1,11 @@
 import type { Socket } from 'node:net';
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
-import { type ConnectionOptions, type NatsConnection, type TlsOptions, connect, credsAuthenticator, jwtAuthenticator } from '@nats-io/transport-node';
+import { type ConnectionOptions, type NatsConnection, type TlsOptions, credsAuthenticator, jwtAuthenticator } from '@nats-io/transport-node';
 import { busTlsName, formatInbox } from '@das/contracts';
 import type { BusLog } from '../log.js';
 import { getTlsName } from '../tunnel.js';
 import { NatsMessageBus } from './nats-message-bus.js';
+import { connect } from './strict-transport.js';
 
 export interface NatsOptions {
   /** `nats://host:port`, or several URLs separated by commas, which are tried in order. If one of them is `tls://`, every connection requires TLS. */

@@ -1,9 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { createClientKeys, issueClientCertificate, loadAuthority } from '@das/authority';
+import { type Authority, createClientKeys, issueClientCertificate, loadAuthority } from '@das/authority';
 import type { ClusterClient } from '@das/client';
 import { type TokenRecord, api } from '@das/contracts';
+import { getAuthorityFile } from '@das/supervisor';
 import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
@@ -18,14 +19,9 @@ export async function prepareCertificate(
   client: ClusterClient,
   user: string,
 ): Promise<(token: TokenRecord) => Promise<void>> {
-  const { io, options, clock } = context;
-  const ca = await (await client.open(api.getCa, {})).text();
-  const file = io.env['DAS_AUTHORITY'] || join(resolveHomes(options, io).up, 'authority.json');
-  const authority = existsSync(file) ? await loadAuthority(file) : undefined;
-  if (authority?.ca.certificate !== ca)
-    throw new UsageError(`--certificate needs the authority of the cluster, which is not in ${file}`, {
-      hint: 'run the command on the machine that has run `das up`, or set DAS_AUTHORITY',
-    });
+  const { io, clock } = context;
+  const authority = await loadClusterAuthority(context, client, '--certificate');
+  const ca = authority.ca.certificate;
   const toPath = (name: string): string => join(io.cwd, basename(name));
   const [certificatePath, keyPath, caPath] = [toPath(`${user}.crt`), toPath(`${user}.key`), toPath('ca.crt')];
   const hasCa = existsSync(caPath) && readFileSync(caPath, 'utf8') === ca;
@@ -45,4 +41,16 @@ export async function prepareCertificate(
     if (!hasCa) await writeFile(caPath, ca, { flag: 'wx' });
     context.note(`wrote ${user}.crt, ${user}.key and ca.crt for gRPC`);
   };
+}
+
+/** Loads the authority of the client's cluster from this machine, for the named option. @throws UsageError if it is not here. */
+export async function loadClusterAuthority({ io, options }: Context, client: ClusterClient, option: string): Promise<Authority> {
+  const ca = await (await client.open(api.getCa, {})).text();
+  const file = getAuthorityFile(resolveHomes(options, io).up, io.env);
+  const authority = existsSync(file) ? await loadAuthority(file) : undefined;
+  if (authority?.ca.certificate !== ca)
+    throw new UsageError(`${option} needs the authority of the cluster, which is not in ${file}`, {
+      hint: 'run the command on the machine that has run `das up`, or set DAS_AUTHORITY',
+    });
+  return authority;
 }

@@ -10,17 +10,19 @@ interface CreateOptions extends GlobalOptions {
   readonly expires?: string;
   readonly note?: string;
   readonly certificate?: boolean;
+  readonly nats?: string;
 }
 
 /** `das token create USER`: prints the line with which the user logs in. */
 export async function createToken(context: Context<CreateOptions>, user: string): Promise<void> {
-  const { scope, expires, note, certificate } = context.options;
+  const { scope, expires, note, certificate, nats } = context.options;
   const validMs = expires === undefined ? undefined : parseExpiry(expires);
   const client = await context.createClient();
   // Check first, so that a failure leaves no token behind.
   const issue = certificate
     ? await (await import('./certificate.js')).prepareCertificate(context, client, user)
     : undefined;
+  const issueNats = nats === undefined ? undefined : await (await import('./nats-credential.js')).prepareNatsCredential(context, client, nats);
   // The node validates the scopes.
   const scopes = scope?.split(',').map((name) => name.trim()) as TokenRecord['scopes'] | undefined;
   const created = await client.call(api.createToken, { user, scopes, validMs, note });
@@ -35,6 +37,7 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   await context.print({ ...created, url }, formatShellWords(['das', 'login', url, created.token]));
   context.note(`this line is shown only once; \`das token revoke ${created.id}\` makes the token invalid`);
   await issue?.(created);
+  await issueNats?.(created);
 }
 
 function parseExpiry(text: string): number {

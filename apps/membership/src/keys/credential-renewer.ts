@@ -1,0 +1,34 @@
+import { renewCredential } from '@das/contracts';
+import type { Cancel, Clock } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, CommonSettings, CredentialFile, LOGGER, type Logger, keepRenewed, writeCredential } from '@das/platform';
+import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+
+/** Renews the credential of a node that has joined. A node with the authority issues its own. */
+@Injectable()
+export class CredentialRenewer implements OnModuleInit, OnModuleDestroy {
+  #cancel: Cancel | undefined;
+
+  constructor(
+    @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly log: Logger,
+    private readonly settings: CommonSettings,
+    private readonly file: CredentialFile,
+  ) {}
+
+  onModuleInit(): void {
+    const { file, clock, log } = this;
+    const { path } = file;
+    if (path === undefined || this.settings.DAS_AUTHORITY !== undefined) return;
+    this.#cancel = keepRenewed(file, { clock, log }, async (current) => {
+      const { createRenewalRequest, toNodeCredential } = await import('@das/authority');
+      const issued = await this.bus.request(renewCredential, createRenewalRequest(current, clock.now()));
+      await writeCredential(path, toNodeCredential(issued, { natsSeed: current.natsSeed, tlsKey: current.tls?.key }));
+    });
+  }
+
+  onModuleDestroy(): void {
+    this.#cancel?.();
+  }
+}

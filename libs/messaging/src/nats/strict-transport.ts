@@ -1,0 +1,23 @@
+import type { ConnectionOptions, NatsConnection, ServerInfo } from '@nats-io/nats-core';
+import { NatsConnectionImpl, setTransportFactory } from '@nats-io/nats-core/internal';
+import { NodeTransport, nodeResolveHost } from '@nats-io/transport-node/lib/node_transport.js';
+
+/**
+ * A NATS server sends one line before TLS begins. The client library keeps all bytes that arrive with this line, and later treats them as
+ * part of the encrypted stream. Someone on the path could append a message there, so this transport refuses further bytes.
+ */
+class StrictTransport extends NodeTransport {
+  override async peekInfo(): Promise<ServerInfo> {
+    const info = await super.peekInfo();
+    const received = Buffer.concat(this.yields);
+    if ((info.tls_required || info.tls_available) && received.indexOf('\n') !== received.length - 1)
+      throw new Error('the server sent unencrypted data after its greeting');
+    return info;
+  }
+}
+
+/** Replaces `connect` of the client library. */
+export function connect(options: ConnectionOptions): Promise<NatsConnection> {
+  setTransportFactory({ factory: () => new StrictTransport(), dnsResolveFn: nodeResolveHost });
+  return NatsConnectionImpl.connect(options);
+}
