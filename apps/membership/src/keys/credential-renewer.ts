@@ -23,7 +23,7 @@ export class CredentialRenewer implements OnModuleInit, OnModuleDestroy {
     if (path === undefined || this.settings.DAS_AUTHORITY !== undefined) return;
     this.#cancel = keepRenewed(file, { clock, log }, async (current) => {
       const { createRenewalRequest, toNodeCredential } = await import('@das/authority');
-      const issued = await this.bus.request(renewCredential, createRenewalRequest(current, clock.now()));
+      const { body: issued } = await this.bus.request(renewCredential, createRenewalRequest(current, clock.now()));
       await writeCredential(path, toNodeCredential(issued, { natsSeed: current.natsSeed, tlsKey: current.tls?.key }));
     });
   }
