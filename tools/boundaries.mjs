@@ -66,7 +66,11 @@ export const projects = {
     npm: common,
     node: true,
   },
-  'apps/results-store': { das: [...services, 'store', 'objects', 'authority'], npm: [...common, ...database], node: true },
+  'apps/results-store': {
+    das: [...services, 'store', 'objects', 'authority'],
+    npm: [...common, ...database],
+    node: true,
+  },
   'apps/telemetry': { das: services, npm: [...common, ...tracing], node: true },
   'apps/node': { das: ['kernel', 'platform', 'authority'], npm: ['zod', 'reflect-metadata'], node: true },
   'apps/cli': {
@@ -143,7 +147,13 @@ export const folders = {
     mqtt: ['ports'],
     nest: ['ports'],
   },
-  'libs/platform': { credentials: [], http: [], machine: [], service: ['credentials', 'http', 'telemetry'], telemetry: [] },
+  'libs/platform': {
+    credentials: [],
+    http: [],
+    machine: [],
+    service: ['credentials', 'http', 'telemetry'],
+    telemetry: [],
+  },
   'libs/input': { core: [] },
   'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
   'libs/objects': {

@@ -23,14 +23,21 @@ export async function keepOwnCredential(config: CommonConfig, env: Environment, 
   keepRenewed(new CredentialFile(path), { clock: new SystemClock(), log }, write);
 }
 
-async function writeOwnCredential(config: CommonConfig, env: Environment, { path, authority }: { path: string; authority: string }): Promise<void> {
+async function writeOwnCredential(
+  config: CommonConfig,
+  env: Environment,
+  { path, authority }: { path: string; authority: string },
+): Promise<void> {
   const variablesKey = loadVariablesKey(config);
   if (variablesKey === undefined)
     throw new ConfigError([{ variable: 'DAS_TOKEN_FILE', message: 'required with DAS_AUTHORITY: the cluster token' }]);
   const { issueOwnCredential, listOwnHosts, loadAuthority } = await import('@das/authority');
   const urls = env['DAS_REST_URL']?.split(',').filter((url) => URL.canParse(url)) ?? [];
   const named = config.DAS_TLS_NAMES?.split(',').map((name) => name.trim()) ?? [];
-  const hosts = listOwnHosts(config.DAS_BIND, [...urls.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, '')), ...named]);
+  const hosts = listOwnHosts(config.DAS_BIND, [
+    ...urls.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, '')),
+    ...named,
+  ]);
   const node = { name: config.DAS_NODE, hosts, earlier: existsSync(path) ? readCredential(path) : undefined };
   const like = { variablesKey, ...describeBus(config) };
   const terms = { now: new SystemClock().now(), lifetimeMs: config.DAS_CREDENTIAL_LIFETIME_MS, like };

@@ -40,18 +40,25 @@ afterAll(async () => {
   await rm(dir, { recursive: true });
 });
 
-it.each(['bus.das.internal', 'BUS.das.internal', 'bus.das.internal.', '*.example.org'])('gives no node the name %s', async (host) => {
-  const certificateRequest = await createRequest(createPrivateKeyPem(), 'a', [host]);
-  const { known } = await enrol('a', 'control');
-  await expect(issueNodeCredential(authority, { ...known, certificateRequest }, terms)).rejects.toThrow('cannot contain');
-});
+it.each(['bus.das.internal', 'BUS.das.internal', 'bus.das.internal.', '*.example.org'])(
+  'gives no node the name %s',
+  async (host) => {
+    const certificateRequest = await createRequest(createPrivateKeyPem(), 'a', [host]);
+    const { known } = await enrol('a', 'control');
+    await expect(issueNodeCredential(authority, { ...known, certificateRequest }, terms)).rejects.toThrow(
+      'cannot contain',
+    );
+  },
+);
 
 it('refuses a name that would match every sender', () => expect(enrol('*', 'worker')).rejects.toThrow('needs a name'));
 
 it('renews with the same hosts, and only for the known key', async () => {
   const [a, b] = [await enrol('a', 'control'), await enrol('b', 'control')];
   const request = createRenewalRequest(a.credential, now);
-  const renewed = new X509Certificate((await renewNodeCredential(authority, request, a.known, terms)).certificate ?? '');
+  const renewed = new X509Certificate(
+    (await renewNodeCredential(authority, request, a.known, terms)).certificate ?? '',
+  );
   expect([renewed.subjectAltName, renewed.keyUsage]).toEqual(['DNS:a, IP Address:10.0.0.5', ['1.3.6.1.5.5.7.3.1']]);
   for (const known of [undefined, { ...a.known, natsKey: b.known.natsKey }])
     await expect(renewNodeCredential(authority, request, known, terms)).rejects.toThrow('was removed');

@@ -35,5 +35,12 @@ export async function issueClientCertificate(
 ): Promise<string> {
   const { tokenId, certificateRequest, now, expiresAt = Infinity } = request;
   const { publicKey } = await readRequest(certificateRequest);
-  return signCertificate(ca, { usage: 'client', commonName: checkSenderName(tokenId), hosts: [], publicKey, now, expiresAt });
+  return signCertificate(ca, {
+    usage: 'client',
+    commonName: checkSenderName(tokenId),
+    hosts: [],
+    publicKey,
+    now,
+    expiresAt,
+  });
 }

@@ -11,12 +11,15 @@ export const createRefusal = (reason: string, hint?: string): Fault => new Fault
 /** Checks the name of a sender. NATS inserts it into permissions, so the name `*` could send as every node. @throws Fault. */
 export function checkSenderName(name: string): string {
   if (/^[A-Za-z0-9_-]{1,64}$/.test(name)) return name;
-  throw createRefusal(`a credential needs a name of 1 to 64 of A-Z a-z 0-9 _ -, not ${JSON.stringify(name.slice(0, 80))}`);
+  throw createRefusal(
+    `a credential needs a name of 1 to 64 of A-Z a-z 0-9 _ -, not ${JSON.stringify(name.slice(0, 80))}`,
+  );
 }
 
 /** Returns whether the certificate of a node may contain this host name or address. */
 export const isTlsName = (name: string): boolean =>
-  (isIP(name) !== 0 && !name.includes('%')) || (hostName.test(name.toLowerCase()) && !reservedName.test(name.toLowerCase()));
+  (isIP(name) !== 0 && !name.includes('%')) ||
+  (hostName.test(name.toLowerCase()) && !reservedName.test(name.toLowerCase()));
 
 /** Returns the names in lower case, without duplicates. @throws Fault for a wildcard, a name of the cluster itself, or too many names. */
 export function checkTlsNames(names: readonly string[]): string[] {

@@ -1,6 +1,14 @@
 // The only file that uses the library for the claims (JWTs) of NATS.
 import { listPermissions } from '@das/contracts';
-import { type Account, decode, encodeAccount, encodeOperator, encodeUser, fmtCreds, newScopedSigner } from '@nats-io/jwt';
+import {
+  type Account,
+  decode,
+  encodeAccount,
+  encodeOperator,
+  encodeUser,
+  fmtCreds,
+  newScopedSigner,
+} from '@nats-io/jwt';
 import type { Authority, BusRole } from './authority.js';
 import { checkSenderName, createRefusal } from './names.js';
 import { isUserKey, toKeyPair, toNatsKey } from './nats-keys.js';
@@ -38,7 +46,12 @@ const resp = { max: 1, ttl: 120e9 };
 export function signAccount({ nats }: Authority, revocations: Revocations): Promise<string> {
   const signing_keys = Object.entries(nats.roles).map(([role, seed]) => {
     const { publish, subscribe } = listPermissions(role as BusRole);
-    return newScopedSigner(toNatsKey(seed), role, { pub: { allow: publish }, sub: { allow: subscribe }, resp, ...unlimited });
+    return newScopedSigner(toNatsKey(seed), role, {
+      pub: { allow: publish },
+      sub: { allow: subscribe },
+      resp,
+      ...unlimited,
+    });
   });
   const account = { limits, signing_keys, revocations };
   return encodeAccount('das', toNatsKey(nats.account), account, { signer: toKeyPair(nats.operator) });

@@ -28,9 +28,11 @@ interface NatsPaths {
  */
 export async function renderNatsAccess(authority: Authority, paths: NatsPaths): Promise<string> {
   const [accountKey, systemKey] = [toNatsKey(authority.nats.account), toNatsKey(authority.nats.system)];
-  const stored = await readFile(join(paths.accountsFolder, `${accountKey}.jwt`), 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== 'ENOENT') throw error;
-  });
+  const stored = await readFile(join(paths.accountsFolder, `${accountKey}.jwt`), 'utf8').catch(
+    (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+    },
+  );
   const account = await signAccount(authority, stored === undefined ? {} : readRevocations(authority, stored));
   const { operator, system } = await signSystem(authority);
   const text = JSON.stringify;

@@ -52,7 +52,14 @@ export async function issueNodeCredential(
   const { name, role, natsKey } = applicant;
   const expiresAt = now + lifetimeMs;
   const natsJwt = await signUser(authority, { name, role, natsKey, expiresAt });
-  const common = { name, role, issuedAt: now, expiresAt, ca: authority.ca.certificate, variablesKey: like.variablesKey };
+  const common = {
+    name,
+    role,
+    issuedAt: now,
+    expiresAt,
+    ca: authority.ca.certificate,
+    variablesKey: like.variablesKey,
+  };
   const bus = like.natsJwt === undefined ? { busToken: like.busToken } : { natsJwt };
   if (role === 'worker') return { ...common, ...bus };
   const { publicKey, hosts } = await readSubject(authority, applicant);
@@ -65,7 +72,9 @@ async function readSubject({ ca }: Authority, { name, role, certificateRequest, 
   if (certificateRequest !== undefined) return readRequest(certificateRequest);
   const earlier = certificate && (await readOwnCertificate(ca, certificate, checkSenderName(name)));
   if (earlier) return earlier;
-  throw createRefusal(`the role ${role} needs a certificate request, or a certificate that this CA has issued to ${name}`);
+  throw createRefusal(
+    `the role ${role} needs a certificate request, or a certificate that this CA has issued to ${name}`,
+  );
 }
 
 /** Adds the private keys to the answer of the authority. The result is the content of DAS_CREDENTIAL_FILE. */

@@ -1,4 +1,11 @@
-import { Fault, type IssuedCredential, type NodeCredential, type RegisteredNode, type RequestOf, type renewCredential } from '@das/contracts';
+import {
+  Fault,
+  type IssuedCredential,
+  type NodeCredential,
+  type RegisteredNode,
+  type RequestOf,
+  type renewCredential,
+} from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import type { Authority } from './authority.js';
 import { signText, verifyText } from './nats-keys.js';

@@ -28,11 +28,16 @@ export function revokeNatsKeys(
   changes = change.catch(() => undefined);
   return change.catch((cause: unknown) => {
     const hint = 'repeat the command when `das status` shows that NATS runs';
-    throw new Fault('BUS_UNAVAILABLE', `NATS has not confirmed the revocation: ${getErrorMessage(cause)}`, { hint, cause });
+    throw new Fault('BUS_UNAVAILABLE', `NATS has not confirmed the revocation: ${getErrorMessage(cause)}`, {
+      hint,
+      cause,
+    });
   });
 }
 
-async function revoke(...[authority, keys, { url, tunnelPort }, now]: Parameters<typeof revokeNatsKeys>): Promise<void> {
+async function revoke(
+  ...[authority, keys, { url, tunnelPort }, now]: Parameters<typeof revokeNatsKeys>
+): Promise<void> {
   // The supervisor also loads this library, and needs no NATS client.
   const { connectNats } = await import('@das/messaging');
   const natsSeed = createSeed('user');
@@ -44,7 +49,10 @@ async function revoke(...[authority, keys, { url, tunnelPort }, now]: Parameters
   try {
     // The account is read again after each change, because another node may have replaced it at the same time.
     for (let tries = 0; tries < triesMax; tries += 1) {
-      const revoked = readRevocations(authority, await ask(`ACCOUNT.${toNatsKey(authority.nats.account)}.CLAIMS.LOOKUP`));
+      const revoked = readRevocations(
+        authority,
+        await ask(`ACCOUNT.${toNatsKey(authority.nats.account)}.CLAIMS.LOOKUP`),
+      );
       if (keys.every((key) => key in revoked)) return;
       const added = Object.fromEntries(keys.map((key) => [key, forever]));
       await ask('CLAIMS.UPDATE', await signAccount(authority, { ...revoked, ...added }));

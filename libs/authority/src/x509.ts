@@ -119,7 +119,9 @@ export async function readRequest(pem: string): Promise<Subject> {
   } catch {
     // The refusal below also covers a text that cannot be parsed.
   }
-  throw createRefusal('the certificate request must be PKCS #10 in the format PEM, signed with its key of the curve P-256');
+  throw createRefusal(
+    'the certificate request must be PKCS #10 in the format PEM, signed with its key of the curve P-256',
+  );
 }
 
 /** Returns the content of a server certificate, even if it has expired. Returns undefined unless this CA has issued it to this name. */

@@ -2,7 +2,14 @@ import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
 import { type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
-import { type ClusterOptions, createNodeEnvironment, isMqttUrl, needsAuthority, nodeProgram, readMqttUrl } from './cluster-options.js';
+import {
+  type ClusterOptions,
+  createNodeEnvironment,
+  isMqttUrl,
+  needsAuthority,
+  nodeProgram,
+  readMqttUrl,
+} from './cluster-options.js';
 import { type ClusterState, identifySelf, getTokenFile } from './cluster-state.js';
 import { ensureKeyrings } from './home/gossip-keyring.js';
 import { type HomeRecord, readHomeRecord } from './home/home-record.js';

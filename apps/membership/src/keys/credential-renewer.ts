@@ -1,7 +1,16 @@
 import { renewCredential } from '@das/contracts';
 import type { Cancel, Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, CommonSettings, CredentialFile, LOGGER, type Logger, keepRenewed, writeCredential } from '@das/platform';
+import {
+  BUS,
+  CLOCK,
+  CommonSettings,
+  CredentialFile,
+  LOGGER,
+  type Logger,
+  keepRenewed,
+  writeCredential,
+} from '@das/platform';
 import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
 
 /** Renews the credential of a node that has joined. A node with the authority issues its own. */

@@ -1,6 +1,12 @@
 import type { Socket } from 'node:net';
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
-import { type ConnectionOptions, type NatsConnection, type TlsOptions, credsAuthenticator, jwtAuthenticator } from '@nats-io/transport-node';
+import {
+  type ConnectionOptions,
+  type NatsConnection,
+  type TlsOptions,
+  credsAuthenticator,
+  jwtAuthenticator,
+} from '@nats-io/transport-node';
 import { busTlsName, formatInbox } from '@das/contracts';
 import type { BusLog } from '../log.js';
 import { getTlsName } from '../tunnel.js';

@@ -85,7 +85,11 @@ export class CredentialFile {
 export function checkCredential({ current }: CredentialFile, node: string, now: number): void {
   if (current === undefined) return;
   if (current.name !== node)
-    throw new StartError(`the credential belongs to the node ${current.name}, not to ${node}`, { hint: `use the name ${current.name}, or ${joinAgainHint}` });
+    throw new StartError(`the credential belongs to the node ${current.name}, not to ${node}`, {
+      hint: `use the name ${current.name}, or ${joinAgainHint}`,
+    });
   if (current.expiresAt <= now)
-    throw new StartError(`the credential of ${node} expired at ${new Date(current.expiresAt).toISOString()}`, { hint: joinAgainHint });
+    throw new StartError(`the credential of ${node} expired at ${new Date(current.expiresAt).toISOString()}`, {
+      hint: joinAgainHint,
+    });
 }

@@ -17,8 +17,21 @@ const connectAgainMs = 250;
  * Connects to the MQTT broker. Tries again for up to DAS_CONNECT_TIMEOUT_MS while the broker is unreachable.
  * @throws StartError with the cause and the next step; ConfigError.
  */
-export async function connectToMqtt(config: MqttConfig, name: string, clock: Clock, log?: BusLog, password?: string): Promise<MessageBus> {
-  const options = { ...readMqttOptions(config), ...(password !== undefined && { password }), name, clock, createId, log };
+export async function connectToMqtt(
+  config: MqttConfig,
+  name: string,
+  clock: Clock,
+  log?: BusLog,
+  password?: string,
+): Promise<MessageBus> {
+  const options = {
+    ...readMqttOptions(config),
+    ...(password !== undefined && { password }),
+    name,
+    clock,
+    createId,
+    log,
+  };
   const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
   for (;;) {
     try {

@@ -25,8 +25,13 @@ const notTrusted = /support 'tls'|certificate|altnames/i;
 export function readNatsOptions(config: CommonConfig, file?: CredentialFile): Omit<NatsOptions, 'name'> {
   const url = [config.DAS_NATS_URL, config.DAS_NATS_FALLBACK_URL].filter(Boolean).join(',');
   const first = file?.current;
-  const common = { url, tunnelPort: config.DAS_TUNNEL_PORT, sender: { node: config.DAS_NODE, isVerified: first?.natsJwt !== undefined } };
-  if (first?.natsJwt !== undefined) return { ...common, getCredential: () => ({ natsJwt: '', ...(file?.current ?? first) }) };
+  const common = {
+    url,
+    tunnelPort: config.DAS_TUNNEL_PORT,
+    sender: { node: config.DAS_NODE, isVerified: first?.natsJwt !== undefined },
+  };
+  if (first?.natsJwt !== undefined)
+    return { ...common, getCredential: () => ({ natsJwt: '', ...(file?.current ?? first) }) };
   const caFile = config.DAS_NATS_CA;
   if (caFile !== undefined) readSettingFile('DAS_NATS_CA', caFile);
   return {
@@ -87,9 +92,15 @@ function explainRefusal(url: string, reason: string, { name, role }: NodeCredent
       ? 'configure this server for the authority in DAS_AUTHORITY, or set DAS_BUS_AUTH=shared for a server with a token'
       : joinAgainHint;
   if (notTrusted.test(reason))
-    return new StartError(`NATS at ${url} has no valid certificate from the CA of ${name} (${reason}); it belongs to another cluster, or the authority was replaced`, { hint });
+    return new StartError(
+      `NATS at ${url} has no valid certificate from the CA of ${name} (${reason}); it belongs to another cluster, or the authority was replaced`,
+      { hint },
+    );
   if (!tokenRejected.test(reason)) return undefined;
-  return new StartError(`NATS at ${url} rejected the credential of ${name} (${reason}); it was revoked, or comes from another authority`, { hint });
+  return new StartError(
+    `NATS at ${url} rejected the credential of ${name} (${reason}); it was revoked, or comes from another authority`,
+    { hint },
+  );
 }
 
 const createUnreachableError = (url: string, reason: string, waitedMs: number): StartError =>

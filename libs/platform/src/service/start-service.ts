@@ -190,7 +190,10 @@ async function createContext(
   checkCredential(credential, config.DAS_NODE, clock.now());
   const bus = options.transport?.bus ?? (await connectToBus({ definition, config, log, closers }, credential, clock));
   const identity = { node: config.DAS_NODE, service: definition.name };
-  const typed = new TypedServiceBus(bus, { ...identity, role: credential.current?.role }, clock, createId, { log, tracer: tracing.tracer });
+  const typed = new TypedServiceBus(bus, { ...identity, role: credential.current?.role }, clock, createId, {
+    log,
+    tracer: tracing.tracer,
+  });
   closers.add(() => typed.close());
   const events = options.transport?.events ?? new StoreEventLog(typed, clock, createId);
   closers.add(() => events.close());
@@ -199,7 +202,11 @@ async function createContext(
   return { context: { ...identity, clock, bus: typed, events, log, credential, createId, describe, env }, attributes };
 }
 
-async function connectToBus({ definition, config, log, closers }: Pick<StartContext, 'definition' | 'config' | 'log' | 'closers'>, credential: CredentialFile, clock: Clock) {
+async function connectToBus(
+  { definition, config, log, closers }: Pick<StartContext, 'definition' | 'config' | 'log' | 'closers'>,
+  credential: CredentialFile,
+  clock: Clock,
+) {
   const { DAS_MQTT_URL } = config;
   const name = `${config.DAS_NODE}/${definition.name}`;
   const bus = await (DAS_MQTT_URL === undefined

@@ -34,5 +34,6 @@ export async function secureHome(home: string, env: Env, now: number): Promise<S
 export async function replaceAuthority(home: string, env: Env, now: number): Promise<void> {
   const { createAuthority, saveAuthority } = await import('@das/authority');
   await saveAuthority(getAuthorityFile(home, env), await createAuthority(now));
-  for (const name of ['ca.crt', 'credentials', 'nats/accounts']) await rm(join(home, name), { recursive: true, force: true });
+  for (const name of ['ca.crt', 'credentials', 'nats/accounts'])
+    await rm(join(home, name), { recursive: true, force: true });
 }

@@ -44,7 +44,11 @@ export async function prepareCertificate(
 }
 
 /** Loads the authority of the client's cluster from this machine, for the named option. @throws UsageError if it is not here. */
-export async function loadClusterAuthority({ io, options }: Context, client: ClusterClient, option: string): Promise<Authority> {
+export async function loadClusterAuthority(
+  { io, options }: Context,
+  client: ClusterClient,
+  option: string,
+): Promise<Authority> {
   const ca = await (await client.open(api.getCa, {})).text();
   const file = getAuthorityFile(resolveHomes(options, io).up, io.env);
   const authority = existsSync(file) ? await loadAuthority(file) : undefined;

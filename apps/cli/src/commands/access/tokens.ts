@@ -22,7 +22,10 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   const issue = certificate
     ? await (await import('./certificate.js')).prepareCertificate(context, client, user)
     : undefined;
-  const issueNats = nats === undefined ? undefined : await (await import('./nats-credential.js')).prepareNatsCredential(context, client, nats);
+  const issueNats =
+    nats === undefined
+      ? undefined
+      : await (await import('./nats-credential.js')).prepareNatsCredential(context, client, nats);
   // The node validates the scopes.
   const scopes = scope?.split(',').map((name) => name.trim()) as TokenRecord['scopes'] | undefined;
   const created = await client.call(api.createToken, { user, scopes, validMs, note });
