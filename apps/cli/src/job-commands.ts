@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { changesHelp, suggestPause } from './core/changes.js';
 import { UsageError } from './core/parse.js';
 import type { Bind } from './context.js';
@@ -12,6 +12,10 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .option(
       '--state <state>',
       'state of the listed jobs: submitted, splitting, running, gathering, finalizing, succeeded, failed or cancelled (default: any)',
+    )
+    .option('--owner <user>', 'list the jobs of this user; needs the scope operate (default: your own jobs)')
+    .addOption(
+      new Option('--all', 'list the jobs of all users, with their owners; needs the scope operate').conflicts('owner'),
     )
     .option('--limit <n>', 'maximum number of jobs, 1 to 1000', '20')
     .action(bound(async () => (await import('./commands/jobs.js')).printJobs));

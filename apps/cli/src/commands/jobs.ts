@@ -16,6 +16,8 @@ import { formatRunningItems, formatStack } from '../output/running-items.js';
 export interface JobsOptions extends GlobalOptions {
   readonly state?: string;
   readonly limit?: string;
+  readonly owner?: string;
+  readonly all?: boolean;
 }
 export interface FollowOptions extends GlobalOptions {
   readonly follow?: boolean;
@@ -25,11 +27,12 @@ const columns = ['JOB', 'NAME', 'CODE', 'STATE', 'ITEMS', 'FAILED', 'CREATED', '
 
 /** `das jobs`: lists jobs, newest first. */
 export async function printJobs(context: Context<JobsOptions>): Promise<void> {
-  const { state, limit = '20' } = context.options;
+  const { state, limit = '20', all, owner = all ? '*' : undefined } = context.options;
   const client = await context.createClient();
   // The node validates the state.
   const list = await client.call(api.listJobs, {
     state: state as JobView['state'],
+    owner,
     limit: parseInteger(limit, '--limit', 1),
   });
   const isAnyWaiting = list.jobs.some(({ waiting }) => waiting !== undefined);
@@ -42,12 +45,11 @@ export async function printJobs(context: Context<JobsOptions>): Promise<void> {
     job.items.failed,
     job.createdAt,
     job.wallMs === undefined ? '' : formatDuration(job.wallMs),
+    ...(owner === undefined ? [] : [job.owner ?? '']),
     ...(isAnyWaiting ? [job.waiting?.text ?? ''] : []),
   ]);
-  await context.print(
-    list,
-    list.jobs.length === 0 ? 'no jobs' : formatTable([...columns, ...(isAnyWaiting ? ['WAITING'] : [])], rows),
-  );
+  const added = [...(owner === undefined ? [] : ['OWNER']), ...(isAnyWaiting ? ['WAITING'] : [])];
+  await context.print(list, list.jobs.length === 0 ? 'no jobs' : formatTable([...columns, ...added], rows));
 }
 
 /** `das job ID`: prints a job. With `--report`, prints how the job used the slots. */

@@ -1,0 +1,78 @@
+// The clients of a secured cluster: the home, logins, tokens, and certificates for gRPC.
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { findFreePorts, findMissingClient } from '../grpc/clients.js';
+import { clusterForTests, dasProgram, until, writeFiles } from '../harness.js';
+import { unless } from '../interop/gate.js';
+import { createCertificate, expectClients, runAsUser } from './three-clients.js';
+
+const folder = createTestFolder();
+const [admin, ada] = [join(folder, 'admin'), join(folder, 'ada')];
+let grpcPort = 0;
+beforeAll(async () => {
+  grpcPort = await findFreePorts(1);
+  await Promise.all([mkdir(admin), mkdir(ada)]);
+  await createCertificate(folder, 'public');
+  await createCertificate(folder, 'own', { ca: 'public', key: 'rsa:2048' });
+});
+const running = clusterForTests(() => ({
+  nodes: 1,
+  env: {
+    DAS_TLS: 'on',
+    DAS_GRPC_PORT: String(grpcPort),
+    DAS_TLS_CERT: join(folder, 'own.crt'),
+    DAS_TLS_KEY: join(folder, 'own.key'),
+  },
+}));
+
+const dasAsAdmin = (...words: string[]) =>
+  runAsUser([process.execPath, dasProgram, ...words], admin, { DAS_HOME: running.home });
+const dasAsAda = (...words: string[]) => runAsUser([process.execPath, dasProgram, ...words], ada);
+async function createToken(...words: string[]): Promise<{ id: string; url: string; token: string }> {
+  const ended = await dasAsAdmin('--json', 'token', 'create', ...words);
+  expect(ended).toMatchObject({ code: 0 });
+  return JSON.parse(ended.stdout) as never;
+}
+
+it("all clients trust the CA of the home, and other programs get the user's certificate", async () => {
+  await expectClients(admin, { DAS_HOME: running.home });
+  const curl = ['curl', '-sS', '--cacert', 'public.crt', `${running.cluster.urls[0]}/v1/ca`];
+  expect(await runAsUser(curl, folder)).toMatchObject({ stdout: running.ca });
+});
+
+it('a user logs in with the printed line and runs a job, until the token is revoked', async () => {
+  const [, ...login] = (await dasAsAdmin('token', 'create', 'ada')).stdout.trim().split(' ');
+  expect((await dasAsAda(...login)).stdout).toMatch(/^logged in as ada at https:.*submit, network/);
+  await writeFiles(ada, { 'job.py': 'def map(item):\n    return item * 2\n' });
+  expect(await dasAsAda('run', 'job.py', '--range', '1:3')).toMatchObject({ code: 0, stdout: '2\n4\n' });
+  await expectClients(ada, {});
+  expect((await dasAsAdmin('jobs', '--all')).stdout).toMatch(/OWNER\n.* ada\n/);
+  const id = /^(\w+) +ada /m.exec((await dasAsAdmin('token', 'list')).stdout)?.[1] ?? '';
+  expect(await dasAsAdmin('token', 'revoke', id)).toMatchObject({ code: 0 });
+  await until('the token is refused', async () => (await dasAsAda('whoami')).code !== 0);
+  await expectClients(ada, {}, /revoked.*das /s);
+});
+
+it('all clients explain an expired token', async () => {
+  const { url, token } = await createToken('bob', '--expires', '1s');
+  await until('the token has expired', async () => /bob .* expired/.test((await dasAsAdmin('token', 'list')).stdout));
+  await expectClients(folder, { DAS_URL: url, DAS_TOKEN: token }, /expired.*das /s);
+});
+
+unless(findMissingClient(), 'gRPC clients')('a certificate for gRPC', () => {
+  it('has the scopes of its token, and is revoked with it', async () => {
+    const { id } = await createToken('me', '--scope', 'read', '--certificate');
+    const call = (method: string, body = '{}') => {
+      const files = '-cacert ca.crt -cert me.crt -key me.key'.split(' ');
+      return runAsUser(['grpcurl', ...files, '-d', body, `127.0.0.1:${grpcPort}`, `das.v1.Scheduler/${method}`], admin);
+    };
+    expect((await call('ListWorkers')).stdout).toContain('node-1');
+    expect((await call('DeregisterWorker', '{"worker":"node-1"}')).stderr).toContain('PermissionDenied');
+    expect((await dasAsAdmin('token', 'create', 'me', '--certificate')).stderr).toContain('me.crt exists');
+    await dasAsAdmin('token', 'revoke', id);
+    await until('the certificate is refused', async () =>
+      /Unauthenticated.*revoked/s.test((await call('ListWorkers')).stderr),
+    );
+  });
+});
