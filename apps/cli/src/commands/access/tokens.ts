@@ -44,8 +44,8 @@ export async function createToken(context: Context<CreateOptions>, user: string)
 }
 
 function parseExpiry(text: string): number {
-  const { parse, noun, expected } = optionUnits.duration;
-  const ms = parse(text);
+  const { noun, expected } = optionUnits.duration;
+  const ms = optionUnits.duration.parse(text);
   if (typeof ms === 'number') return ms;
   throw createValueError(text, noun, '--expires', expected);
 }
