@@ -31,6 +31,7 @@ const slow = [
   '(cluster|membership|node)',
   'database/(connect|replication)',
   'fuzz/fuzz',
+  'authority',
 ];
 const { DAS_TEST_TIER: tier } = process.env;
 const ignored = tier === 'test' ? slow.map((name) => `/src/${name}\\.spec\\.ts$`) : [];
