@@ -1,7 +1,7 @@
 import { type Claim, Fault, type Operation, hasRole } from '@das/contracts';
 import { type Clock, type NodeId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, LOGGER, type Logger } from '@das/platform';
+import { BUS, CLOCK, LOGGER, type Logger, writeAudit } from '@das/platform';
 import type { ClaimChecker, ResultStore, StoredClaim } from '@das/store';
 import { Inject, Injectable } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
@@ -42,9 +42,10 @@ export class WorkerGuard {
       return await perform();
     } catch (error) {
       if (error instanceof Fault && error.code === 'NOT_YOUR_ATTEMPT')
-        this.log.info(
-          { audit: true, node: sender, action: operation.name, object: error.message, outcome: 'refused' },
-          error.message,
+        writeAudit(
+          this.log,
+          { address: sender },
+          { action: operation.name as `${string}.${string}`, outcome: 'refused', detail: { reason: error.message } },
         );
       throw error;
     }

@@ -116,7 +116,7 @@ export class NatsMessageBus implements MessageBus {
   /** Drops a message with a foreign reply subject. Also drops one that JetStream has delivered to a subscription for other subjects. */
   #accept({ subject, reply }: Msg, filter: string): boolean {
     if (matchesSubject(filter, subject) && (!reply || mayReplyTo(subject, reply, this.verifiesSenders))) return true;
-    const fields = { audit: true, node: parseSender(subject), action: subject, object: reply, outcome: 'refused' };
+    const fields = { audit: true, address: parseSender(subject), action: subject, object: reply, outcome: 'refused' };
     this.log.warn(fields, `dropped a message on ${subject}: its subject or its reply subject is not permitted`);
     return false;
   }

@@ -13,7 +13,7 @@ export function createSenderCheck<Body>(
     const other = access.listClaims(body).find(({ node }) => node !== undefined && node !== sender)?.node;
     if (other === undefined) return;
     const message = `${sender} sent ${name} in the name of ${other}`;
-    log.warn({ audit: true, node: sender, action: name, object: other, outcome: 'refused' }, message);
+    log.warn({ audit: true, address: sender, action: name, object: other, outcome: 'refused' }, message);
     throw new Fault('BUS_FORBIDDEN', message, { hint: 'DAS_NODE must be the name in the credential of the node' });
   };
 }
