@@ -43,10 +43,17 @@ async function measureRounds(workload, clusters, place) {
 
 async function measureWorkload(workload, clusters, place) {
   const { id, title, limitName, goal, flag = '', isJoined } = workload;
-  const able = clusters.filter(({ help }) => help.includes(flag));
+  const fitting = clusters.filter(({ help }) => help.includes(flag));
+  const able = isJoined ? [] : fitting;
   const stops = [];
   try {
-    if (isJoined) for (const cluster of able) stops.push(await cluster.join());
+    for (const build of isJoined ? fitting : []) {
+      // Only a cluster with TLS admits machines.
+      const cluster = await startCluster({ ...build, env: { ...build.env, DAS_TLS: 'on' } }, place, 'secured');
+      able.push(cluster);
+      stops.push(cluster.stop);
+      stops.push(await cluster.join());
+    }
     const samples = await measureRounds(workload, able, place);
     const summarize = (all) => ({
       wallMs: median(all.map((one) => one.wallMs)),
@@ -56,7 +63,7 @@ async function measureWorkload(workload, clusters, place) {
     const ratio = medians.ours && medians.ours.wallMs / medians.limit.wallMs;
     return { id, title, limitName, goal, ratio, medians, samples };
   } finally {
-    await Promise.all(stops.map((stop) => stop()));
+    for (const stop of stops.reverse()) await stop();
   }
 }
 

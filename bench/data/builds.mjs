@@ -39,8 +39,8 @@ async function startMachine(build, words, home, place) {
 }
 
 /** Starts a cluster of one node. */
-export async function startCluster(build, place) {
-  const { env, stop } = await startMachine(build, ['up'], 'home', place);
+export async function startCluster(build, place, home = 'home') {
+  const { env, stop } = await startMachine(build, ['up'], home, place);
   const state = JSON.parse(await readFile(join(env.DAS_HOME, 'cluster.json'), 'utf8'));
   return {
     ...build,
@@ -49,7 +49,8 @@ export async function startCluster(build, place) {
     stop,
     /** Adds the node `joined`, which has its own home and no storage. Resolves with a function that stops it. */
     async join() {
-      const words = ['join', state.nats.url, '--token-file', state.tokenFile, '--name', 'joined'];
+      const { url, invitation } = JSON.parse(await run([build.das, 'node', 'invite', '--json'], { ...place, env }));
+      const words = ['join', url, invitation, '--name', 'joined'];
       return (await startMachine(build, words, 'joined', place)).stop;
     },
   };

@@ -4,15 +4,15 @@ import { chmod, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { strToU8, zipSync } from 'fflate';
-import { connect } from '@nats-io/transport-node';
-import { type JobView, api, limits, readObjectPage } from '@das/contracts';
+import { type JobView, api, limits } from '@das/contracts';
+import { inviteMachine } from './access/invite.js';
 import { type Ended, runDas, startLine, startProgram } from './command-line.js';
 import { full } from './faults/work.js';
 import { dasProgram, clusterForTests, parseLines, until, writeFiles } from './harness.js';
 import { getRejection } from './rest.js';
 
 const folder = createTestFolder();
-const running = clusterForTests({ nodes: 2 });
+const running = clusterForTests({ nodes: 2, env: { DAS_TLS: 'on' } });
 
 const das = (...args: readonly string[]): Promise<Ended> => runDas(running, folder, ...args);
 
@@ -131,8 +131,7 @@ describe('a file of --include for a node without the disk of the store', () => {
       'def map(n): return [das.node, os.stat("model.bin").st_ino, last]',
     ].join('\n');
     await files('far', { 'job.py': text, 'edited.py': `${text}\n` });
-    const { natsUrl, tokenFile } = running.cluster;
-    const line = `das join ${natsUrl} --token-file ${tokenFile} --home ${home} --name far`;
+    const line = `das join ${(await inviteMachine(running.cluster)).join(' ')} --home ${home} --name far`;
     joined = startLine(running, folder, line, [], { env: { DAS_CODE_CACHE: join(home, 'code'), DAS_SLOTS: '1' } });
     await until('the node has joined', async () => `${joined.stdout()}${joined.stderr()}`.includes('ready'));
   });
@@ -144,10 +143,6 @@ describe('a file of --include for a node without the disk of the store', () => {
   it('is fetched once by each node, and a second job uploads nothing', async () => {
     const page = randomBytes(limits.pageBytesMax);
     await writeFile(join(folder, 'far/model.bin'), Array<Buffer>(pages).fill(page));
-    const nats = await connect({ servers: running.cluster.natsUrl, token: running.cluster.token });
-    // The joined node has no storage, so it reads the pages from another node, but not on the bus.
-    const reads = nats.subscribe(`${readObjectPage.subject}.*`, { callback: () => undefined });
-    await nats.flush();
     // Each fetch begins in a new temporary folder of the cache.
     const fetches = [join(running.home, 'code/node-1'), join(home, 'code/far')].map((cache) => {
       const names = new Set<string>();
@@ -173,7 +168,6 @@ describe('a file of --include for a node without the disk of the store', () => {
           nodes,
         ),
       );
-    await nats.drain();
     for (const { watcher } of fetches) watcher.close();
     expect(ended.map(({ code, stderr }) => [code, stderr.includes('sent 1 included file')])).toEqual([
       [0, true],
@@ -187,7 +181,6 @@ describe('a file of --include for a node without the disk of the store', () => {
       ['far', 'node-1'].map((node) => [node, expect.any(Number), last]),
     );
     expect(fetches.map(({ names }) => names.size)).toEqual([1, 1]);
-    expect(reads.getReceived()).toBe(0);
   }, 600_000);
 });
 

@@ -214,34 +214,6 @@ describe('das up --detach', () => {
   });
 });
 
-describe('das join', () => {
-  it('runs in the background with --detach until `das down`, and keeps the token out of its arguments', async () => {
-    const { natsUrl, token, tokenFile } = running.cluster;
-    const own = (...args: string[]) => das(['--home', 'detached', ...args]);
-    const wrong = await own('join', natsUrl, '--detach', '--token', 'x'.repeat(20));
-    expect([wrong.code, wrong.stderr]).toEqual([
-      1,
-      expect.stringMatching(/did not join: .*rejected the token.*--token/s),
-    ]);
-    try {
-      const joined = await own('join', natsUrl, '--detach', '--token-file', tokenFile, '--name', 'far', '--json');
-      const state = await readState((JSON.parse(joined.stdout) as { home: string }).home);
-      expect(state).toMatchObject({ state: 'ready', nodes: [{ name: 'far' }] });
-      expect(await readFile(`/proc/${state?.supervisor.pid}/cmdline`, 'utf8')).not.toContain(token);
-      expect((await own('down')).stdout).toMatch(/^stopped /);
-      expect((await own('join', '--detach')).stdout).toMatch(/^far /);
-    } finally {
-      await own('down');
-    }
-  });
-
-  it('refuses the name of a running node', async () => {
-    const { natsUrl, token } = running.cluster;
-    const { code, stderr } = await das(['--home', 'twin', 'join', natsUrl, '--token', token, '--name', 'node-1']);
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/already has a node with the name node-1.*--name/)]);
-  });
-});
-
 describe('docs/reference/nats.md', () => {
   async function runExample(change = (program: string) => program): Promise<string> {
     const [, program = ''] =

@@ -31,11 +31,13 @@ whenRoot(
   'a machine that joins uses encrypted gossip, and is alive again after its network connection was interrupted',
   async () => {
     const up = machines.on(first, ['up', '--nodes', '1', '--bind', firstAddress]);
-    const line = await up.printed(/das join (\S+) --token (\S+)/);
+    await up.printed(/ready/);
+    const line = await machines.on(first, ['node', 'invite', '--role', 'control']).printed(/das join (\S+) (\S+)/);
     // The second machine joins without --bind. So its REST API listens only on the loopback interface, but its gossip uses the address from
     // which the machine reaches the cluster.
-    const joined = machines.on(second, ['join', line[1]!, '--token', line[2]!, '--name', 'far']);
+    const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far']);
     await joined.printed(/ready/);
+    machines.env = { DAS_TOKEN_FILE: join(machines.folder, first, 'token') };
 
     const whole = { 'node-1': ['alive', firstAddress], far: ['alive', secondAddress] };
     for (const space of [first, second]) {

@@ -1,7 +1,9 @@
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { readState } from '@das/supervisor';
 import { parseLines, until, writeFiles } from './harness.js';
 import { listSteps, readPage } from './pages/page.js';
 import { TwoMachines, canLayCables, ip } from './two-machines.js';
@@ -31,32 +33,42 @@ async function copyFileOnSecond(way: 'direct' | 'fallback', brokerPort: string):
   expect(onBus > 2 * fileBytes ? 'fallback' : onBus < fileBytes ? 'direct' : 'both').toBe(way);
 }
 
+/** Sends a request in clear text from the second machine to each open port of the first one. Only NATS may reply, to require TLS. */
+async function expectOnlyTls(): Promise<void> {
+  const listening = execFileSync('ip', ['netns', 'exec', first, 'ss', '-ltnH'], { encoding: 'utf8' });
+  const ports = Array.from(listening.matchAll(/ (?!127\.)\S+:(\d+) /g), ([, port]) => port!);
+  // These are REST, NATS, gossip and objects.
+  expect(ports).toHaveLength(4);
+  const ask = 'exec 3<>/dev/tcp/$0/$1; printf "GET /v1/nodes HTTP/1.0\\r\\n\\r\\n" >&3; timeout 3 cat <&3; true';
+  const words = ['netns', 'exec', second, 'bash', '-c', ask, machines.firstAddress];
+  const replies = await Promise.all(ports.map((port) => promisify(execFile)('ip', [...words, port])));
+  const readable = replies.map(({ stdout }) => stdout).filter((text) => /^(HTTP|INFO)/.test(text));
+  expect(readable).toEqual([expect.stringMatching(/^INFO .*"tls_required":true/)]);
+}
+
 whenRoot(
   'das join adds a second machine, which then runs parts of jobs',
   async () => {
     machines.env = { DAS_OBJECTS_PORT: objectsPort };
     const up = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
-    const line = await up.printed(/das join (\S+) (--token \S+)/);
-    const joined = machines.on(second, [
-      'join',
-      line[1]!,
-      ...line[2]!.split(' '),
-      '--name',
-      'far',
-      '--bind',
-      machines.secondAddress,
-    ]);
+    const line = await up.printed(/das join (\S+) (\S+)/);
+    const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far', '--bind', machines.secondAddress]);
     await joined.printed(/ready/);
 
     // The last command of the guide counts the items of each node.
     const { files, command } = listSteps(readPage('docs/guides/cluster/machines.md')).at(-1)!;
     await writeFiles(machines.folder, files);
-    const run = machines.on(second, [...command.split(' ').slice(1), '--output', 'out.txt']);
+    const run = machines.on(first, [...command.split(' ').slice(1), '--output', 'out.txt']);
     expect(await run.ended).toBe(0);
     const counts = parseLines<{ key: string }>(await readFile(join(machines.folder, 'out.txt'), 'utf8'));
     expect(counts.map(({ key }) => key)).toEqual(['far', 'node-1']);
 
-    const brokerPort = line[1]!.split(':').at(-1)!;
+    // A worker opens only its gossip port.
+    const listening = execFileSync('ip', ['netns', 'exec', second, 'ss', '-ltnH'], { encoding: 'utf8' });
+    expect(listening.trim().split('\n')).toHaveLength(1);
+    await expectOnlyTls();
+
+    const brokerPort = new URL((await readState(join(machines.folder, first)))!.nats!.url).port;
     await copyFileOnSecond('direct', brokerPort);
     // The first machine now drops its replies from the port of the objects, like a firewall.
     ip('-n', first, 'rule', 'add', 'ipproto', 'tcp', 'sport', objectsPort, 'blackhole');
@@ -70,17 +82,13 @@ whenRoot(
     await until('the joined machine is back', async () => {
       const nodes = machines.on(first, ['nodes']);
       await nodes.ended;
-      return /^far \S* *alive|^far +alive/m.test(nodes.out()) || undefined;
+      return /^far +alive +worker/m.test(nodes.out()) || undefined;
     });
 
     // When the machine joins again without --name, it must get its previous node name.
     expect(await machines.on(second, ['down']).ended).toBe(0);
     await joined.ended;
-    await machines.on(second, ['join', line[1]!, ...line[2]!.split(' ')]).printed(/^far /m);
-
-    const wrong = machines.on(second, ['join', line[1]!, '--token', 'wrong', '--name', 'stranger'], 'another-home');
-    expect(await wrong.ended).not.toBe(0);
-    expect(wrong.out()).not.toMatch(/\bat .*\.js:\d+/);
+    await machines.on(second, ['join']).printed(/^far /m);
   },
   300_000,
 );

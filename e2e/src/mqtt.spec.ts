@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { skipsMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { inviteMachine } from './access/invite.js';
 import { requestOverBus } from './bus-requests.js';
 import { startProcess } from './command-line.js';
 import { expectCompleteResult, waitForMidway, work } from './faults/work.js';
@@ -53,12 +54,14 @@ import { type TestCluster, clusterForTests, dasProgram, repository, script, test
   });
 
   it('accepts a node from `das join`, whose `das doctor` checks the broker', async () => {
-    const { natsUrl, tokenFile } = running.cluster;
-    const joined = startDas(`join ${natsUrl} --token-file ${tokenFile} --home far --name far`);
+    await using secured = await testCluster({ nodes: 1, env: { DAS_TEST_BUS: 'mqtt', DAS_TLS: 'on' } });
+    const { natsUrl } = secured.cluster;
+    await expect(inviteMachine(secured.cluster, '--role', 'worker')).rejects.toThrow('cannot restrict a worker');
+    const joined = startDas(`join ${(await inviteMachine(secured.cluster)).join(' ')} --home far --name far`);
     try {
       await until('the node is ready', async () => joined.stdout().includes('ready'));
       const placed = { command: { words: ['true'], once: true }, placement: { name: ['far'] } };
-      expect(await running.runJob(placed)).toMatchObject({ state: 'succeeded' });
+      expect(await secured.runJob(placed)).toMatchObject({ state: 'succeeded' });
       const { stdout } = await startDas('doctor --home far').ended;
       expect(stdout).toContain(`mqtt: a request through ${natsUrl} takes`);
       expect(stdout).not.toMatch(/nats: |DAS_NATS_URL/);

@@ -8,13 +8,14 @@ import { api, optionFields } from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
+import { inviteMachine } from './access/invite.js';
 import { startLine } from './command-line.js';
 import { full } from './faults/work.js';
 import { clusterForTests, lines, script, until, writeFiles } from './harness.js';
 import { listSteps, readPage } from './pages/page.js';
 
 const folder = createTestFolder();
-const running = clusterForTests({ nodes: 2 });
+const running = clusterForTests({ nodes: 2, env: { DAS_TLS: 'on' } });
 const secret = `sk-${createId()}`;
 const reversed = [...secret].reverse().join('');
 const start = (line: string, env = {}) => startLine(running, folder, line, [], { env });
@@ -154,8 +155,7 @@ describe('the value of a variable', () => {
   });
 
   it('reaches a joined node, together with the variables of that node, but no later job', async () => {
-    const { natsUrl, tokenFile } = running.cluster;
-    const words = `${natsUrl} --token-file ${tokenFile} --home far --name far --env OF_NODE`;
+    const words = `${(await inviteMachine(running.cluster)).join(' ')} --home far --name far --env OF_NODE`;
     const joined = start(`das join ${words}`, { OF_NODE: 'abc', NOT_NAMED: 'def', DAS_SLOTS: '1' });
     try {
       await until(

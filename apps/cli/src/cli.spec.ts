@@ -155,9 +155,9 @@ describe('das', () => {
       /port 23452 is selected by both --port and --nats-port[^]*field: --nats-port/,
     ],
     [['run', 'job.py', '--input', 'job.json', '--format', 'files'], /use --files instead of --input/],
-    [['join', 'nowhere', '--token', 'x'.repeat(20)], /host:port/],
-    [['join', 'nats://to/ken@h:1', '--token', 'x'.repeat(20)], /^error: "nats:\/\/…@h:1" is not[^]*--token/],
-    [['join', 'token@h:1', '--token', 'x'.repeat(20)], /^error: "…@h:1" is not/],
+    [['join', 'nowhere', 'das_x'], /https:\/\/host:port/],
+    [['join', 'https://h:1'], /invitation is missing[^]*das node invite/],
+    [['join', 'https://h:1', 'das_secret'], /^error: the invitation is incomplete(?![^]*das_secret)/],
   ])('rejects %p with exit code 2 and the reason', async (args, reason) => {
     writeFileSync(join(cwd, 'job.json'), '[1]');
     const { code, out, err } = await das(args);

@@ -82,18 +82,14 @@ function addStartCommands(program: Command, bound: Bind): void {
     .addOption(new Option('--stop-when-idle').hideHelp())
     .action(bound(async () => (await import('./commands/up/up.js')).runCluster));
   const join = program
-    .command('join [address]')
-    .summary('add this machine to a cluster as a node; `das up --bind` prints the complete command')
+    .command('join [url] [invitation]')
+    .summary('add this machine to a cluster as a node; `das node invite` prints the complete command')
     .description(
-      'Add this machine to a cluster as a node. `das up --bind` prints the complete command. Without an address, join the same cluster as at the last start.',
+      'Add this machine to a cluster as a node. `das up --bind` and `das node invite` print the complete command. The invitation - means standard input. Without arguments, start the node of this machine again.',
     )
     .option(
-      '--token <token>',
-      'token of the cluster (default: DAS_TOKEN, the file DAS_TOKEN_FILE, or the saved token of the local cluster)',
-    )
-    .option(
-      '--token-file <file>',
-      'file that contains the token; unlike --token, it keeps the token out of process lists',
+      '--invitation-file <file>',
+      'file that contains the invitation; it keeps the invitation out of process lists',
     )
     .option(
       '--via <neighbours>',
@@ -101,9 +97,9 @@ function addStartCommands(program: Command, bound: Bind): void {
     )
     .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
     .option('--outbound-only', 'for a machine behind NAT or a firewall: other nodes never connect to it')
-    .option('--bind <addr>', 'address for REST (default: 127.0.0.1)')
-    .option('--port <port>', 'REST port (default: DAS_REST_PORT, the previous port, or a free port)');
-  addNodeOptions(join).action(bound(async () => (await import('./commands/up/up.js')).joinCluster));
+    .option('--bind <addr>', 'address for gossip and, on a control node, for REST (default for REST: 127.0.0.1)')
+    .option('--port <port>', 'REST port of a control node (default: DAS_REST_PORT, the previous port, or a free port)');
+  addNodeOptions(join).action(bound(async () => (await import('./commands/join/join.js')).joinCluster));
   program
     .command('down')
     .description('stop the local cluster, or the node that has joined one')
@@ -127,15 +123,7 @@ function addStatusCommands(program: Command, bound: Bind): void {
     .command('nodes')
     .description('list the nodes with their state, load and labels')
     .action(bound(async () => (await import('./commands/nodes.js')).printNodes));
-  const node = program.command('node').description('stop new work on a node, or allow it again');
-  node
-    .command('drain <node>')
-    .description('stop new work on a node, even after the node restarts; running work continues')
-    .action(bound(async () => (await import('./commands/nodes.js')).setDrained('drain')));
-  node
-    .command('resume <node>')
-    .description('allow new work on a drained node')
-    .action(bound(async () => (await import('./commands/nodes.js')).setDrained('resume')));
+  addNodeCommands(program, bound);
   program
     .command('leader')
     .description('show the leader, which assigns work to the nodes')
@@ -144,6 +132,34 @@ function addStatusCommands(program: Command, bound: Bind): void {
     .command('doctor')
     .description('check this machine and the cluster for problems')
     .action(bound(async () => (await import('./commands/doctor/doctor.js')).runDoctor));
+}
+
+function addNodeCommands(program: Command, bound: Bind): void {
+  const node = program.command('node').description('invite, remove, drain and resume nodes');
+  node
+    .command('invite')
+    .description('print the command with which a machine joins the cluster')
+    .addOption(
+      new Option(
+        '--role <role>',
+        'a worker only runs parts; control also accepts jobs and can lead; store also connects to the database (default: worker; control with MQTT)',
+      ).choices(['worker', 'control', 'store']),
+    )
+    .option('--uses <n>', 'number of machines that can join, or any (default: 1)')
+    .option('--expires <duration>', 'duration of its validity, such as 10m or 30d (default: 1h)')
+    .action(bound(async () => (await import('./commands/join/node-access.js')).inviteNode));
+  node
+    .command('remove <node>')
+    .description('revoke the credential of a node that has joined, and replace the keys that it knows')
+    .action(bound(async () => (await import('./commands/join/node-access.js')).removeNode));
+  node
+    .command('drain <node>')
+    .description('stop new work on a node, even after the node restarts; running work continues')
+    .action(bound(async () => (await import('./commands/nodes.js')).setDrained('drain')));
+  node
+    .command('resume <node>')
+    .description('allow new work on a drained node')
+    .action(bound(async () => (await import('./commands/nodes.js')).setDrained('resume')));
 }
 
 function addMembershipCommands(program: Command, bound: Bind): void {

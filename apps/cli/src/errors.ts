@@ -22,6 +22,10 @@ const suggestRestart = (home: Home): string =>
 
 /** Neither the options, the environment nor the home contain the address of a cluster. */
 export function createClusterUnknownError(home: Home | undefined): NoClusterError {
+  if (home?.isWorker === true)
+    return new NoClusterError('this machine is a worker, which only runs parts and has no API', {
+      hint: 'run `das token create USER` on the first machine, and the printed `das login` here',
+    });
   if (home?.startedBy === 'join')
     return new NoClusterError(
       `no cluster runs here, because the node of this machine is stopped; ${suggestRestart(home)}, or start a separate one with ${formatCommand(home, 'up')}`,

@@ -15,7 +15,7 @@ import {
   type nodeAttributes,
 } from '@das/contracts';
 import type { Cancel, NodeId, Clock } from '@das/kernel';
-import { BUS, CLOCK, LOGGER, type Logger, NODE_ID, StartError } from '@das/platform';
+import { BUS, CLOCK, CredentialFile, LOGGER, type Logger, NODE_ID, StartError } from '@das/platform';
 import type { MemberlistPorts } from '@das/memberlist';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import type { ServiceBus } from '@das/messaging';
@@ -67,6 +67,7 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     private readonly notes: GossipNotes,
     private readonly keySource: KeySource,
     private readonly port: GossipPort,
+    private readonly credential: CredentialFile,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
@@ -140,6 +141,7 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     const gossip = new GossipMembers(context, { ...this.settings, DAS_GOSSIP_PROFILE: profile }, loggingPorts, {
       notes,
       keys: ring.keys,
+      role: this.credential.current?.role,
       listener: publishEvent,
     });
     const keys = new GossipKeys(gossip.list.keyring, this.keySource.file, ring, context);

@@ -1,2 +1,1 @@
-/** Version of the software. Each member publishes it in its attributes, so that users can recognize a cluster with mixed versions. */
-export const version = '0.1.0';
+export { softwareVersion as version } from '@das/contracts';

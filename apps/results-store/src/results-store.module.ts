@@ -13,6 +13,7 @@ import { getErrorMessage } from '@das/kernel';
 import { StoreSettings } from './config.js';
 import { openStore } from './operations/open-store.js';
 import type { PostgresResultStore } from './operations/postgres-result-store.js';
+import { Admission } from './api/admission.js';
 import { ChangeNotifier } from './api/change-notifier.js';
 import { ExamineController } from './api/examine.controller.js';
 import { Renewals } from './api/renewals.js';
@@ -40,6 +41,7 @@ const createReadiness =
     StoreSettings,
     { provide: RESULT_STORE, useFactory: openStore, inject: [StoreSettings, CLOCK, LOGGER, ENVIRONMENT] },
     { provide: READINESS, useFactory: createReadiness, inject: [RESULT_STORE] },
+    Admission,
     ChangeNotifier,
     Renewals,
     RetentionTimer,

@@ -12,7 +12,7 @@ const { first, second, firstAddress } = machines;
 
 /** The address of the first machine in the pages, and the command that joins it. */
 const shownAddress = '192.0.2.1';
-const joinCommand = /das join \S+ --token \S+/;
+const joinCommand = /das join \S+ das_\S+/;
 let printedJoinCommand = '';
 
 const getFolder = (machine: string): string => join(machines.folder, `${machine}-work`);
@@ -23,12 +23,12 @@ function runOn(machine: string, line: string): Promise<Ended> {
   return startProcess(['ip', 'netns', 'exec', machine, 'bash', '-c', `${das}\n${line}`], getFolder(machine), env).ended;
 }
 
-/** Runs a command of a page as a reader does: on the machine that its comment names, and with the real address and token. */
+/** Runs a command of a page as a reader does: on the machine that its comment names, and with the real address and invitation. */
 async function typeCommand(command: string): Promise<Ended> {
   const line = command.replace(shownAddress, firstAddress).replace(joinCommand, () => printedJoinCommand);
   const ended = await runOn(command.endsWith('# on green') ? second : first, line);
   printedJoinCommand = joinCommand.exec(ended.stdout)?.[0] ?? printedJoinCommand;
-  return { ...ended, stdout: ended.stdout.replace(joinCommand, `das join ${shownAddress}:28482 --token …`) };
+  return { ...ended, stdout: ended.stdout.replace(joinCommand, `das join https://${shownAddress}:28481 das_…`) };
 }
 
 const follow = (page: string, section?: string): Promise<void> =>

@@ -40,6 +40,8 @@ export const errorCodes = {
   NODE_DRAINED: { status: 409, retryable: false, title: 'The node is drained' },
   NODE_NAME_TAKEN: { status: 409, retryable: false, title: 'Another node has this name' },
   NODE_MISMATCH: { status: 409, retryable: false, title: 'The clock or the version of the node does not fit' },
+  NODE_REMOVED: { status: 409, retryable: false, title: 'The key belongs to a removed node' },
+  AUTHORITY_UNAVAILABLE: { status: 503, retryable: true, title: 'No node with the authority replies' },
   INVITATION_INVALID: { status: 401, retryable: false, title: 'The invitation is not valid' },
   JOB_ENDED: { status: 409, retryable: false, title: 'The job has already ended' },
   JOB_CLOSED: { status: 409, retryable: false, title: 'The job accepts no more items' },

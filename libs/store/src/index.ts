@@ -78,3 +78,4 @@ export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside 
 export * from './core/nodes.js';
 export type { ClaimChecker, ClaimVerdict, StoredClaim } from './ports/claims.js';
 export * from './ports/token-rules.js';
+export * from './core/admission.js';

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '@das/kernel';
 import type { Gpu } from '@das/platform/basics';
+import type { JoinedCluster } from './home/home-record.js';
 import type { RelayChoices } from './relay/cluster-relay.js';
 import { getAuthorityFile } from './home/secured-home.js';
 
@@ -29,6 +30,8 @@ export interface ClusterOptions extends RelayChoices {
    * use the results-stores of the cluster that they join.
    */
   readonly databaseUrl?: string | undefined;
+  /** The cluster that the node has joined. Such a node has a credential in the home, and no token. */
+  readonly joined?: JoinedCluster | undefined;
   /** The cluster's token. @default the token of the last start in {@link home}, otherwise a new one */
   readonly token?: string | undefined;
   /** Runs each service in its own process. By default, one process runs all services of a node. @default false */
@@ -50,6 +53,8 @@ export interface ClusterOptions extends RelayChoices {
 
 /** Services of a node that joins a cluster. Without a results-store, the node sends its requests to the results-stores of other nodes. */
 const servicesWithoutStore = 'membership,election,job-splitter,executor,telemetry';
+
+const servicesOfWorker = 'membership,executor,telemetry';
 
 /** The main script of a node. In the bundle, this URL names the bundle of the node. */
 export const nodeProgram = fileURLToPath(new URL('../../../apps/node/dist/main.js', import.meta.url));
@@ -136,7 +141,8 @@ export function createNodeEnvironment(
     DAS_TOKEN: undefined,
     DAS_NATS_TOKEN: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_TOKEN'],
     ...(options.natsUrl === undefined && { DAS_NATS_TOKEN_FILE: undefined }),
-    DAS_TOKEN_FILE: node.tokenFile,
+    DAS_TOKEN_FILE: options.joined ? undefined : node.tokenFile,
+    ...(options.joined && { DAS_CREDENTIAL_FILE: join(node.home, 'credentials', `${node.name}.json`) }),
     DAS_NODE: node.name,
     DAS_NATS_CREDS: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_CREDS'],
     ...createAuthorityEnvironment(options, node.home),
@@ -159,6 +165,7 @@ export function createNodeEnvironment(
       : {}),
     DAS_NODE_PROCESSES: options.split === true ? 'split' : 'single',
     ...(stored === undefined ? { DAS_NODE_SERVICES: servicesWithoutStore } : {}),
+    ...(options.joined?.role === 'worker' && { DAS_NODE_SERVICES: servicesOfWorker }),
     ...options.nodeEnv?.(node.name),
   };
 }

@@ -132,8 +132,8 @@ class LocalCluster implements Cluster {
   async start(): Promise<void> {
     this.#gpus = await findGpus(this.options.env, this.#note);
     if (this.#stopped) return;
-    this.#storedToken = ensureToken(this.home, this.options.token);
-    this.token = (await this.#storedToken).token;
+    if (!this.options.joined) this.#storedToken = ensureToken(this.home, this.options.token);
+    this.token = (await this.#storedToken)?.token ?? '';
     await removeUnusedFolders(this.home, this.options.nodes);
     const record = await readHomeRecord(this.home);
     // Creates keyrings only if the cluster starts its own NATS server. An existing server may already connect other nodes. The new nodes
@@ -162,6 +162,7 @@ class LocalCluster implements Cluster {
     const { options, home } = this;
     if (options.via === undefined && options.relayPort === undefined) return;
     const servers = {
+      listApiUrls: () => [...this.urls, ...(options.joined ? [options.joined.url] : [])],
       listBrokerUrls: () => [this.natsUrl, this.#announced?.fallbackUrl].flatMap((urls) => urls?.split(',') ?? []),
     };
     const name = options.nodes[0] ?? 'relay';

@@ -31,6 +31,8 @@ export interface Home {
   readonly named: boolean;
   /** The command that has saved its options in this home. `das run` may refuse to repeat it, so errors must not suggest `das run`. */
   readonly startedBy?: 'up' | 'join' | undefined;
+  /** True if this machine has joined as a worker, which has no API. */
+  readonly isWorker?: boolean;
 }
 
 /** The addresses of a cluster, its token, and how to recognize its nodes. */
@@ -172,8 +174,9 @@ async function locateDefault(options: EndpointOptions, io: Surroundings): Promis
   const named = Boolean(options.home ?? env['DAS_HOME']);
   const running = home === homes.join ? 'join' : 'up';
   const startedBy = urls.length > 0 ? running : await findSavedStart(homes);
+  const isWorker = startedBy === 'join' && (await readHomeRecord(homes.join)).joined?.role === 'worker';
   const trust = { ca: await readHomeCa(home), plainAgent: createHomeAgent(home) };
-  return { urls, ...readKey(home, env), ...trust, home: { path: homes.up, named, startedBy } };
+  return { urls, ...readKey(home, env), ...trust, home: { path: homes.up, named, startedBy, isWorker } };
 }
 
 /** Returns the certificate of the CA of a home. A private cluster has none. */

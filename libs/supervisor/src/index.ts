@@ -48,3 +48,6 @@ export {
   resolveToken,
 } from './endpoint.js';
 export { getLoginFile, readLogin, removeLogin, writeLogin } from './home/login.js';
+export type { JoinedCluster } from './home/home-record.js';
+export { replaceKeyring } from './home/gossip-keyring.js';
+export { withApiTunnel } from './relay/cluster-relay.js';

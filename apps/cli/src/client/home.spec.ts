@@ -86,7 +86,7 @@ describe('a home that other users can write to', () => {
     ['members'],
     ['up'],
     ['up', '--detach'],
-    ['join', '127.0.0.1:1', '--token', 'x'.repeat(20)],
+    ['join'],
     ['down'],
   ])('is rejected by `das %s`, which sends no token and signals no process', async (...args) => {
     const { code, err } = await stub.das(args, { DAS_TOKEN: 'secret' });

@@ -1,3 +1,5 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type NodeView, api } from '@das/contracts';
 import { waitUntil } from '@das/supervisor';
 import { CliClient } from '../client/cli-client.js';
@@ -29,4 +31,12 @@ export async function warnOfWeakSandboxes(
     : ['not every node has reported its sandbox; `das doctor` shows it later'];
   for (const warning of new Set([...known.flatMap(({ sandboxWarning }) => sandboxWarning ?? []), ...warnings]))
     io.err(`warning: ${warning}`);
+}
+
+/** Prints the warning that the executor of a joined node has logged at its start. This machine has no token to ask the API. */
+export async function repeatSandboxWarning({ io }: Context, home: string, node: string): Promise<void> {
+  const log = await readFile(join(home, 'log', `${node}.log`), 'utf8').catch(() => '');
+  const [line] = log.match(/^\{.*"sandbox":"\w+","refused":.*\}$/gm)?.slice(-1) ?? [];
+  const { sandbox = 'bwrap', msg } = JSON.parse(line ?? '{}') as { sandbox?: string; msg?: string };
+  if (sandbox !== 'bwrap') io.err(`warning: ${msg}`);
 }

@@ -39,11 +39,12 @@ export class GossipMembers {
     private readonly options: {
       readonly notes: GossipNotes;
       readonly keys: readonly string[];
+      readonly role?: Member['role'];
       readonly listener: MemberListener;
     },
   ) {
     const { notes, keys } = options;
-    this.facts = new PublishedAttributes(context, config.DAS_LABELS, notes);
+    this.facts = new PublishedAttributes(context, config.DAS_LABELS, notes, options.role);
     this.list = new Memberlist(toMemberlistOptions(context.node, config, keys), ports, this.#bindDelegates());
     this.facts.start(() => void this.#updateAttributes());
     if (config.DAS_ROUTE_FILE !== undefined) this.facts.followRoute(config.DAS_ROUTE_FILE);

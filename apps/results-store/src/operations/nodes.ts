@@ -1,7 +1,9 @@
 import type { RegisteredNode } from '@das/contracts';
-import { checkRegistration } from '@das/store';
-import { type EntityManager, IsNull } from 'typeorm';
+import { checkRegistration, checkRemoval, decideAdmission, requireAdmin, toInvitation } from '@das/store';
+import { type EntityManager, IsNull, Not } from 'typeorm';
 import { NodeEntity } from '../database/entities.js';
+import { sql } from '../database/sql.js';
+import { readToken } from './access/tokens.js';
 import type { StoreOperation } from './operation.js';
 
 async function readNode(entities: EntityManager, name: string): Promise<RegisteredNode | undefined> {
@@ -25,3 +27,38 @@ export const registerNode: StoreOperation<'registerNode'> = (db, node) =>
 export const findNode: StoreOperation<'findNode'> = async (db, { name }) => ({
   node: await db.useEntities((entities) => readNode(entities, name)),
 });
+
+export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash, isTrial }) =>
+  db.changeEntities(async (entities, query) => {
+    if (!isTrial) await lockNodes(entities);
+    const { token, now } = await readToken(query, hash);
+    const row = await entities.findOneBy(NodeEntity, { nats_key: natsKey });
+    const earlier = row
+      ? {
+          name: row.name,
+          invitation: row.invitation ?? undefined,
+          joinedAt: row.joined_at ?? undefined,
+          isRemoved: row.removed_at !== null,
+        }
+      : undefined;
+    const facts = { invitation: toInvitation(token), holder: await readNode(entities, name), earlier };
+    const { invitation, isRepeated } = decideAdmission({ name, natsKey }, facts, now);
+    const { id, role } = invitation;
+    if (isRepeated || isTrial) return { role };
+    await query(sql`update tokens set uses_left = uses_left - 1, used_at = ${now} where id = ${id}`);
+    await entities.upsert(NodeEntity, { nats_key: natsKey, name, role, invitation: id, joined_at: now }, ['nats_key']);
+    return { role };
+  });
+
+export const removeNode: StoreOperation<'removeNode'> = (db, { name, proof }) =>
+  db.changeEntities(async (entities, query) => {
+    await lockNodes(entities);
+    const { token, now } = await readToken(query, proof);
+    requireAdmin(token);
+    // Postgres sorts the row without a removal first.
+    const newest = await entities.findOne(NodeEntity, { where: { name }, order: { removed_at: 'DESC' } });
+    const role = checkRemoval(name, newest?.role as RegisteredNode['role'] | undefined);
+    await entities.update(NodeEntity, { name, removed_at: IsNull() }, { removed_at: now });
+    const removed = await entities.findBy(NodeEntity, { removed_at: Not(IsNull()) });
+    return { role, revokedKeys: removed.map((node) => node.nats_key) };
+  });

@@ -62,7 +62,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
 
   async onApplicationBootstrap(): Promise<void> {
     this.#stops.push(
-      ...(await this.#exchange.start()),
+      ...(this.reporter.isWorker ? [] : await this.#exchange.start()),
       this.clock.callEvery(checkMs, () => this.#check()),
       this.clock.callEvery(examineMs, () => void this.#examine()),
     );
@@ -100,7 +100,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     if (isReporter && !this.#isReporter) this.#takeOver();
     this.#isReporter = isReporter;
     if (isReporter) this.#checkCluster();
-    this.#exchange.flush();
+    if (!this.reporter.isWorker) this.#exchange.flush();
     void this.#notify(isReporter);
   }
 
@@ -146,6 +146,6 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
       this.#book.markNotified(alert);
       this.#exchange.add(this.#toEvent(alert));
     }
-    if (done.length > 0) this.#exchange.flush();
+    if (done.length > 0 && !this.reporter.isWorker) this.#exchange.flush();
   }
 }

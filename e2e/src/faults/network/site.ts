@@ -4,7 +4,7 @@ import { chmod, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';
-import { getJoinHome } from '@das/supervisor';
+import { getJoinHome, getTokenFile } from '@das/supervisor';
 import { dasProgram, until } from '../../harness.js';
 import { listDescendants } from '../../processes.js';
 import type { Rest } from '../../rest.js';
@@ -68,11 +68,12 @@ export class Site {
 
   async up(...options: string[]): Promise<void> {
     const up = await this.#supervise(root, ['up', '--bind', this.network.address(root), ...options]);
-    const [, address = '', token = ''] = await up.printed(/das join (\S+).* --token (\S+)/);
-    const [url] = await up.printed(/http:\S+/);
-    this.#joinWords = ['join', address, '--token', token];
+    const [, url = '', invitation = ''] = await up.printed(/das join (\S+) (\S+)/);
+    this.#joinWords = ['join', url, invitation];
+    const home = join(this.folder, root);
+    const token = (await readFile(getTokenFile(home), 'utf8')).trim();
     const command = [process.execPath, join(__dirname, 'on-host.mjs'), 'user'];
-    const user = onHost(this.network, root, command, process.env);
+    const user = onHost(this.network, root, command, { ...process.env, NODE_EXTRA_CA_CERTS: join(home, 'ca.crt') });
     this.#user = new User(user);
     await firstWord(user, 'the user');
     this.rest = this.#user.rest(url, token);

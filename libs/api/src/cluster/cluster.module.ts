@@ -4,6 +4,7 @@ import { SharedModule } from '../shared/shared.module.js';
 import { ClusterController } from './cluster.controller.js';
 import { Cluster } from './cluster.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
+import { JoiningController } from './joining.controller.js';
 import { ProcessController } from './process.controller.js';
 import { Nodes } from './nodes.js';
 import { RestAddress } from './rest-address.js';
@@ -11,7 +12,7 @@ import { RestAddress } from './rest-address.js';
 /** Nodes, members, gossip keys, and the health of this process. */
 @Module({
   imports: [SharedModule],
-  controllers: [ClusterController, ProcessController],
+  controllers: [ClusterController, JoiningController, ProcessController],
   providers: [
     Cluster,
     Nodes,

@@ -48,6 +48,27 @@ export class GossipKeyRotation {
     return done;
   }
 
+  /**
+   * Makes `key` the only key of all available members except `removed`. A member that misses this adopts the key when it returns.
+   * Returns a warning for each member that keeps an old key.
+   */
+  replace(key: string, removed: string): Promise<string[]> {
+    const done = this.#turn.then(async () => {
+      const fingerprint = toFingerprint('install', key);
+      await this.ask('install', key, removed);
+      let nodes = await this.ask('use', fingerprint, removed);
+      const known = new Set(nodes.flatMap(({ keys }) => keys.map((one) => one.fingerprint)));
+      for (const old of known) if (old !== fingerprint) nodes = await this.ask('remove', old, removed);
+      return nodes
+        .filter(({ keys }) => keys.length !== 1 || keys[0]?.fingerprint !== fingerprint)
+        .map(
+          ({ node, reason }) => `${node} keeps an old gossip key (${reason ?? 'refused'}); see das gossip keys list`,
+        );
+    });
+    this.#turn = done.catch(() => undefined);
+    return done;
+  }
+
   private async perform(change: KeyChange): Promise<KeysView> {
     const { action, key, foreign } = change;
     const fingerprint = toFingerprint(action, key);
@@ -57,8 +78,10 @@ export class GossipKeyRotation {
     return toKeysView(nodes, foreign === 'changed');
   }
 
-  private async ask(action: KeyAction, key: string | undefined): Promise<NodeKeys[]> {
-    const present = (await this.cluster.readMembers()).filter(({ state }) => state === 'alive' || state === 'suspect');
+  private async ask(action: KeyAction, key: string | undefined, except?: string): Promise<NodeKeys[]> {
+    const present = (await this.cluster.readMembers()).filter(
+      ({ node, state }) => node !== except && (state === 'alive' || state === 'suspect'),
+    );
     const answers: NodeKeys[] = [];
     for (let at = 0; at < present.length; at += askedMax)
       answers.push(

@@ -11,3 +11,4 @@ export * from '../running-item.js';
 export * from '../store/index.js';
 export * from '../telemetry.js';
 export * from './renewal.js';
+export * from '../api/join-messages.js';

@@ -25,3 +25,6 @@ export function areVersionsCompatible(one: string, other: string): boolean {
     major === oldMajor ? [0, 1].includes(minor - oldMinor) : major === oldMajor + 1 && minor === 0;
   return follows(parse(one), parse(other)) || follows(parse(other), parse(one));
 }
+
+/** Version of the software. Each member publishes it in its attributes, so that users can recognize a cluster with mixed versions. */
+export const softwareVersion = '0.1.0';

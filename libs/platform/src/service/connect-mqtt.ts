@@ -72,7 +72,7 @@ function explain({ kind, message }: MqttConnectError, config: MqttConfig): Start
       protocol: [`the server at ${url} does not speak MQTT there (${message})`, `check the port; use ${schemes}`],
       credentials: [
         `${broker} rejected the user ${user} with the token of the cluster as its password (${message})`,
-        'set DAS_MQTT_USER to a user of the broker, and DAS_TOKEN (for `das join`: --token) to its password',
+        'set DAS_MQTT_USER to a user of the broker, and DAS_TOKEN to its password',
       ],
       certificate: [
         `the certificate of ${broker} is not trusted (${message}); the token was not sent`,

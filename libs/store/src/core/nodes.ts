@@ -1,7 +1,8 @@
 import { Fault, type RegisteredNode } from '@das/contracts';
 
-const createNameTakenFault = (name: string): Fault =>
-  new Fault('NODE_NAME_TAKEN', `the cluster already has a node ${name}, which has another key`, {
+/** Returns the fault for a name that belongs to another node. */
+export const createNameTakenFault = (name: string): Fault =>
+  new Fault('NODE_NAME_TAKEN', `the cluster already has a node ${name}, which has another key or role`, {
     hint: `choose another --name, or run das node remove ${name} first`,
   });
 

@@ -108,8 +108,8 @@ export interface MemoryData {
   readonly locks: Map<string, StoredLock>;
   /** The highest fencing token of all deleted locks. */
   fenceFloor: number;
-  /** The nodes that are not removed, by their name. */
-  readonly nodes: Map<string, RegisteredNode>;
+  /** All nodes by their key, the newest last. */
+  readonly nodes: Map<string, RegisteredNode & { invitation?: string; joinedAt?: number; isRemoved: boolean }>;
   /** Tokens by their ID. */
   readonly tokens: Map<string, { readonly hash: string; readonly token: StoredToken }>;
   /** Revoked tickets and sessions, by their ID. */

@@ -9,7 +9,7 @@ import {
 } from '../ports/token-rules.js';
 import type { MemoryContext, MemoryOperation } from './data.js';
 
-function read({ data, clock }: MemoryContext, key: { hash: string } | { id: string }): TokenRecord | undefined {
+export function read({ data, clock }: MemoryContext, key: { hash: string } | { id: string }): TokenRecord | undefined {
   const row = 'id' in key ? data.tokens.get(key.id) : [...data.tokens.values()].find(({ hash }) => hash === key.hash);
   return row && toTokenRecord(row.token, clock.now());
 }

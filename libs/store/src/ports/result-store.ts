@@ -57,6 +57,8 @@ export const storeOperations = {
   revokeCredential: { operation: contracts.revokeCredential },
   checkCredential: { operation: contracts.checkCredential },
   registerNode: { operation: contracts.registerNode },
+  admitNode: { operation: contracts.admitNode },
+  removeNode: { operation: contracts.removeNode },
   findNode: { operation: contracts.findNode },
   findToken: { operation: contracts.findToken },
   createToken: { operation: contracts.createToken },

@@ -29,6 +29,12 @@ export async function ensureKeyrings(home: string, nodes: readonly string[]): Pr
     if (stored[index] === undefined) await writeRing(getKeyringFile(home, node), ring);
 }
 
+/** Gives a node the keys of the cluster that it joins. */
+export async function replaceKeyring(home: string, node: string, ring: StoredKeyring): Promise<void> {
+  await mkdir(join(home, 'gossip'), { recursive: true, mode: 0o711 });
+  await writeRing(getKeyringFile(home, node), ring);
+}
+
 const createRing = (): StoredKeyring => ({
   edition: 1,
   keys: [Buffer.from(createRandomKey(keyBytes)).toString('base64')],

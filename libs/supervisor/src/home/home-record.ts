@@ -1,5 +1,6 @@
 import { mkdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { invitedRoleSchema } from '@das/contracts';
 import { replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
 import { HomeAccessError } from './home-access.js';
@@ -18,10 +19,20 @@ const savedStartSchema = z.object({
       relayPort: z.string(),
     })
     .partial(),
-  address: z.string().optional().describe('the cluster that `das join` has joined'),
   settings: z.record(z.string(), z.string()).describe('environment variables; they can contain passwords'),
 });
 export type SavedStart = z.infer<typeof savedStartSchema>;
+
+/** The cluster that this machine has joined. The credential of the node is in its own file. */
+const joinedClusterSchema = z.object({
+  url: z.string().describe('the control node that has admitted the node'),
+  invitation: z.string().describe('ID of the invitation'),
+  name: z.string(),
+  role: invitedRoleSchema,
+  brokerUrl: z.string(),
+  gossipLabel: z.string(),
+});
+export type JoinedCluster = z.infer<typeof joinedClusterSchema>;
 
 /** The content of `<home>/home.json`: settings that the next cluster in this folder uses again. */
 const homeRecordSchema = z.object({
@@ -29,6 +40,7 @@ const homeRecordSchema = z.object({
   restPorts: z.record(z.string(), portSchema).default({}).describe('REST port of each node, by name'),
   up: savedStartSchema.optional(),
   join: savedStartSchema.optional(),
+  joined: joinedClusterSchema.optional(),
 });
 export type HomeRecord = z.infer<typeof homeRecordSchema>;
 
@@ -44,7 +56,8 @@ const accessibleByOthers = 0o077;
 export async function readHomeRecord(home: string): Promise<HomeRecord> {
   const file = getRecordFile(home);
   const record = await parseRecord(file);
-  if ((record.up ?? record.join) === undefined || ((await stat(file)).mode & accessibleByOthers) === 0) return record;
+  if ((record.up ?? record.join ?? record.joined) === undefined || ((await stat(file)).mode & accessibleByOthers) === 0)
+    return record;
   throw new HomeAccessError(`${file} is not private, so its saved settings may come from another person`, {
     hint: `delete the file; or check its settings, and run chmod 600 ${file}`,
   });

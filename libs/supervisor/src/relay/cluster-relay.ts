@@ -50,7 +50,7 @@ export class ClusterRelay {
     if (via === undefined || this.#isStopped) return;
     const port = await this.#relay.listenForServices();
     this.nodeEnv = { DAS_TUNNEL_PORT: String(port), DAS_ROUTE_FILE: this.#file, DAS_GOSSIP_NETWORK: 'bus' };
-    await this.#waitForRoute();
+    await waitForRoute(this.#relay, this.options, () => this.#isStopped);
   }
 
   async stop(): Promise<void> {
@@ -60,30 +60,47 @@ export class ClusterRelay {
     await rm(this.#file, { force: true });
   }
 
-  async #waitForRoute(): Promise<void> {
-    const { clock, env } = this.options;
-    const waitMs = Number(env['DAS_CONNECT_TIMEOUT_MS']) || connectTimeoutMs;
-    const deadline = clock.monotonic() + waitMs;
-    while (this.#relay.route === null && !this.#isStopped) {
-      if (clock.monotonic() >= deadline)
-        throw new StartError(`no route to the cluster within ${waitMs / 1000} s: ${this.#describeUplinks()}`, {
-          hint: 'on a neighbour, run `das up` or `das join` with --relay-port PORT, and give its host and that port in --via; start with the machine that is nearest to the broker',
-        });
-      await sleep(clock, relayLimits.gatherMs);
-    }
-  }
-
-  #describeUplinks(): string {
-    return this.#relay.listReasons().join('; ');
-  }
-
   #report(route: Route | null): void {
     const { note, via } = this.options;
     const relays = route?.slice(1) ?? [];
-    note(route ? `route to the broker: ${relays.join(' > ') || 'direct'}` : `no route: ${this.#describeUplinks()}`);
+    note(
+      route ? `route to the broker: ${relays.join(' > ') || 'direct'}` : `no route: ${describeUplinks(this.#relay)}`,
+    );
     if (via === undefined || route === null) return;
     this.#saved = this.#saved
       .then(() => replaceFile(this.#file, `${JSON.stringify(relays)}\n`))
       .catch((thrown: unknown) => note(`the route cannot be saved for \`das members\`: ${getErrorMessage(thrown)}`));
+  }
+}
+
+const describeUplinks = (relay: Relay): string => relay.listReasons().join('; ');
+
+async function waitForRoute(
+  relay: Relay,
+  { clock, env }: Pick<Options, 'clock' | 'env'>,
+  isStopped = (): boolean => false,
+): Promise<void> {
+  const waitMs = Number(env['DAS_CONNECT_TIMEOUT_MS']) || connectTimeoutMs;
+  const deadline = clock.monotonic() + waitMs;
+  while (relay.route === null && !isStopped()) {
+    if (clock.monotonic() >= deadline)
+      throw new StartError(`no route to the cluster within ${waitMs / 1000} s: ${describeUplinks(relay)}`, {
+        hint: 'on a neighbour, run `das up` or `das join` with --relay-port PORT, and give its host and that port in --via; start with the machine that is nearest to the broker',
+      });
+    await sleep(clock, relayLimits.gatherMs);
+  }
+}
+
+/** Calls `use` with a URL on this machine that leads through the neighbours to the API. @throws StartError if there is no route. */
+export async function withApiTunnel<T>(
+  options: Pick<Options, 'name' | 'clock' | 'env'> & { readonly via: readonly Address[] },
+  use: (url: string) => Promise<T>,
+): Promise<T> {
+  const relay = new Relay({ name: options.name, clock: options.clock, upstream: options.via });
+  try {
+    await waitForRoute(relay, options);
+    return await use(`https://127.0.0.1:${await relay.listenForServices('api')}`);
+  } finally {
+    relay.close();
   }
 }

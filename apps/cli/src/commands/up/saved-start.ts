@@ -36,15 +36,14 @@ export async function recallStart<Options extends StartOptions>(
 
 /** Saves the options and settings for the next start. Call it only after a successful start, so that a wrong value is not saved. */
 export async function saveStart(
-  context: Context<StartOptions & SavedStart['options'] & Pick<SavedStart, 'address'>>,
+  context: Context<StartOptions & SavedStart['options']>,
   command: Command,
   home: string,
 ): Promise<void> {
   const { options, io } = context;
-  const { nodes, name, bind, split, via, relayPort, address } = options;
+  const { nodes, name, bind, split, via, relayPort } = options;
   const start = {
     options: { nodes, name, bind, split: split || undefined, via, relayPort },
-    address,
     settings: selectSettings(io.env),
   };
   await updateHomeRecord(home, { [command]: start }).catch((thrown: unknown) =>

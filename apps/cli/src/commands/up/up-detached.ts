@@ -3,11 +3,11 @@ import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toIsoString } from '@das/kernel';
 import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
-import { type Homes, resolveToken } from '../../client/endpoint.js';
+import type { Homes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatShellWords } from '../../core/format.js';
 import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
-import { formatJoinCommand, formatMqttJoinCommand, printCluster } from '../../output/running-cluster.js';
+import { printCluster } from '../../output/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
 import type { JoinOptions, StartOptions, UpOptions } from './up-options.js';
@@ -19,17 +19,10 @@ export async function startDetached(context: Context<UpOptions>, home: string): 
 }
 
 /** Starts `das join` again as a background process, and prints the node when it has joined. */
-export async function joinDetached(
-  context: Context<JoinOptions>,
-  homes: Homes,
-  natsUrl: string,
-  token: string,
-): Promise<void> {
-  // Every user of the machine can read the arguments of a process, but not its variables.
-  const io = { ...context.io, env: { ...context.io.env, DAS_TOKEN: token } };
-  const args = ['join', natsUrl, '--home', homes.up, ...createFlags(context.options)];
-  const { tokenFile, nodes } = await startSupervisor({ ...context, io }, homes.join, args);
-  const node = { home: homes.join, tokenFile, nodes, join: undefined };
+export async function joinDetached(context: Context<JoinOptions>, homes: Homes): Promise<void> {
+  const args = ['join', '--home', homes.up, ...createFlags(context.options)];
+  const { nodes } = await startSupervisor(context, homes.join, args);
+  const node = { home: homes.join, nodes };
   await printCluster(context, node, `joined; stop the node with ${formatDownCommand(context, homes.up)}`);
 }
 
@@ -47,7 +40,6 @@ export async function startSupervisor(context: Context, home: string, args: read
   createHome(home);
   const log = openLog(logFile);
   const logStart = fstatSync(log).size;
-  // The standard output of the child process is ignored, because it contains the token, which must not appear in the log.
   const child = spawn(process.execPath, [io.program ?? '', ...args, '--supervised'], {
     cwd: io.cwd,
     // This variable lists the signals that a process must ignore. It is removed for the child process, because `das down` stops that
@@ -78,13 +70,9 @@ export async function printDetachedCluster(
   home: string,
   state: ClusterState,
 ): Promise<void> {
-  const { options } = context;
-  const natsPort = state.nats?.process && new URL(state.nats.url).port;
-  const token = resolveToken(home, {});
-  const line = formatMqttJoinCommand(context, state.nats?.url, token) ?? formatJoinCommand(options, natsPort, token);
   await printCluster(
     context,
-    { home, tokenFile: state.tokenFile, nodes: state.nodes, join: line },
+    { home, tokenFile: state.tokenFile, nodes: state.nodes },
     `ready; stop it with ${formatDownCommand(context, home)}`,
   );
 }

@@ -27,10 +27,7 @@ export interface UpOptions extends StartOptions {
   readonly stopWhenIdle?: boolean;
 }
 export interface JoinOptions extends StartOptions {
-  /** The argument of the command, or the address of the last start. */
-  readonly address?: string;
-  readonly token?: string;
-  readonly tokenFile?: string;
+  readonly invitationFile?: string;
   readonly via?: string | undefined;
   readonly name?: string | undefined;
 }

@@ -36,6 +36,9 @@ const toRecord = (row: Row): TokenRecord =>
     row.now,
   );
 
+/** Returns the token with this hash, and the time of the database. */
+export const readToken = (query: Query, hash: string) => read(query, hasHash(hash));
+
 async function read(query: Query, condition: Sql): Promise<{ token: TokenRecord | undefined; now: number }> {
   const [row] = await query<Row>(
     sql`select tokens.*, now from (select ${nowMs} as now) as clock left join tokens on ${condition}`,

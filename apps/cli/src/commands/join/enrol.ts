@@ -1,0 +1,111 @@
+import { mkdir, readFile, rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { nodeCredentialSchema } from '@das/contracts';
+import { toIsoString } from '@das/kernel';
+import { StartError, createId, replaceFile } from '@das/platform/basics';
+import { type JoinedCluster, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/supervisor';
+import { z } from 'zod';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+import type { JoinOptions } from '../up/up-options.js';
+import { type Invitation, inviteHint } from './invitation.js';
+import { isLoopback } from '../../output/join-command.js';
+import { isRemovedKey, requestCredential } from './request-credential.js';
+
+/** The name and the keys of a node that is not admitted yet. They are saved first, so that a lost reply does not use up the invitation. */
+const candidateSchema = z.object({
+  name: z.string(),
+  natsSeed: z.string(),
+  natsKey: z.string(),
+  tlsKey: z.string(),
+  certificateRequest: z.string(),
+});
+export type Candidate = z.infer<typeof candidateSchema>;
+
+const getFile = (home: string, name: string): string => join(home, 'credentials', `${name}.json`);
+/** The name of a node contains no dot. */
+const candidateName = 'next.keys';
+
+const readJson = <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined> =>
+  readFile(file, 'utf8')
+    .then((text) => schema.parse(JSON.parse(text)))
+    .catch(() => undefined);
+
+/** Returns the cluster that the home has joined. @throws UsageError if there is none; StartError if the credential is missing or expired. */
+export async function recallCluster({ options, clock }: Context<JoinOptions>, home: string): Promise<JoinedCluster> {
+  const { joined } = await readHomeRecord(home);
+  if (joined === undefined) throw new UsageError('this machine has not joined a cluster', { hint: inviteHint });
+  if (options.name !== undefined && options.name !== joined.name)
+    throw new UsageError(`the credential of this machine is for the name ${joined.name}`, {
+      hint: `omit --name, or ${inviteHint}`,
+    });
+  const credential = await readJson(getFile(home, joined.name), nodeCredentialSchema);
+  if (credential && credential.expiresAt > clock.now()) return joined;
+  const reason = credential ? `expired at ${toIsoString(credential.expiresAt)}` : 'is missing or damaged';
+  throw new StartError(`the credential of ${joined.name} ${reason}`, { hint: inviteHint });
+}
+
+/** Exchanges the invitation for a credential, and saves it in the home. A home that has used this invitation keeps its credential. */
+export async function enrol(
+  context: Context<JoinOptions>,
+  home: string,
+  invitation: Invitation,
+): Promise<JoinedCluster> {
+  const { joined: last } = await readHomeRecord(home);
+  const saved = await readJson(getFile(home, candidateName), candidateSchema);
+  const name = context.options.name ?? saved?.name ?? last?.name ?? createDefaultName();
+  const old = await readJson(getFile(home, name), nodeCredentialSchema);
+  if (last?.invitation === invitation.id && last.name === name && old && old.expiresAt > context.clock.now())
+    return last;
+  // The cluster recognizes a node by its key. So a node that keeps its key can keep its name.
+  let candidate = saved?.name === name ? saved : await createCandidate(context, home, name, old?.natsSeed);
+  const reply = await requestCredential(context, invitation, candidate).catch(async (thrown: unknown) => {
+    if (!isRemovedKey(thrown)) throw thrown;
+    candidate = await createCandidate(context, home, name);
+    return requestCredential(context, invitation, candidate);
+  });
+  const { toNodeCredential } = await import('@das/authority');
+  const issued = reply.credential;
+  await replaceFile(getFile(home, name), JSON.stringify(toNodeCredential(issued, candidate)));
+  await replaceFile(join(home, 'ca.crt'), issued.ca);
+  const { label: gossipLabel, ...ring } = reply.gossip;
+  if (ring.keys.length > 0) await replaceKeyring(home, name, ring);
+  const { url, id } = invitation;
+  const brokerUrl = context.options.via === undefined ? toReachableUrls(reply.brokerUrl, url) : reply.brokerUrl;
+  const joined = { url, invitation: id, name, role: issued.role, brokerUrl, gossipLabel };
+  await updateHomeRecord(home, { joined });
+  await rm(getFile(home, candidateName));
+  return joined;
+}
+
+async function createCandidate(
+  { options, io }: Context<JoinOptions>,
+  home: string,
+  name: string,
+  natsSeed?: string,
+): Promise<Candidate> {
+  const { createNodeKeys, listOwnHosts } = await import('@das/authority');
+  const hosts = listOwnHosts(options.bind ?? '127.0.0.1', io.env['DAS_TLS_NAMES']?.split(',') ?? []);
+  const candidate: Candidate = { name, ...(await createNodeKeys(name, hosts, { natsSeed })) };
+  await mkdir(join(home, 'credentials'), { recursive: true, mode: 0o700 });
+  await replaceFile(getFile(home, candidateName), JSON.stringify(candidate));
+  return candidate;
+}
+
+/** A node reaches a broker on its own machine over loopback. Other machines reach that broker at the host of the node. */
+function toReachableUrls(brokerUrls: string, nodeUrl: string): string {
+  const host = new URL(nodeUrl).hostname;
+  const replaceHost = (url: string, { hostname: given } = new URL(url)): string =>
+    isLoopback(given) || ['0.0.0.0', '[::]'].includes(given) ? url.replace(given, host) : url;
+  return brokerUrls
+    .split(',')
+    .map((url) => replaceHost(url))
+    .join(',');
+}
+
+/** Returns the host name with a random suffix, so that two machines with the same host name become different nodes. */
+function createDefaultName(): string {
+  const host = hostname().replace(/[^A-Za-z0-9_-]/g, '-');
+  return `${host.slice(0, 40) || 'node'}-${createId().slice(0, 6)}`;
+}

@@ -1,0 +1,79 @@
+import { readSecretSetting } from '@das/platform/basics';
+import { type JoinedCluster, startCluster } from '@das/supervisor';
+import { resolveHomes } from '../../client/endpoint.js';
+import { findLocalAddress } from '../../client/local-address.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+import { withNodeSettings } from '../up/node-settings.js';
+import { prepareMachine } from '../up/prepare-machine.js';
+import { parseRelayOptions } from '../up/relay-options.js';
+import { recallStart } from '../up/saved-start.js';
+import { checkStart } from '../up/up-checks.js';
+import { joinDetached, runSupervised } from '../up/up-detached.js';
+import type { JoinOptions } from '../up/up-options.js';
+import { listWantedPorts, parseRestPort, serve } from '../up/up.js';
+import { enrol, recallCluster } from './enrol.js';
+import { readInvitation } from './invitation.js';
+
+/** `das join [URL INVITATION]`: runs a node of an existing cluster on this machine. */
+export async function joinCluster(given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> {
+  const homes = resolveHomes(given.options, given.io);
+  const home = homes.join;
+  const invitation = url ? await readInvitation(given, url, all[1]) : undefined;
+  const context = await recallStart(withNodeSettings(given), 'join', home);
+  const { options, io } = context;
+  // An invalid value is refused before anything is installed or started, and before the invitation is used up.
+  parseRelayOptions(options);
+  await checkStart(home, options.bind, listWantedPorts(context));
+  const recalled = invitation ? undefined : await recallCluster(context, home);
+  if (options.supervised !== true) await prepareMachine(io, 'join');
+  const joined = recalled ?? (await enrol(context, home, invitation!));
+  checkRole(context, joined);
+  if (options.detach === true) return joinDetached(context, homes);
+  const run = (own: Context<JoinOptions>) => serveJoinedNode(own, home, joined);
+  await (options.supervised === true ? runSupervised(context, run) : run(context));
+}
+
+/** @throws UsageError if a setting that the role needs is missing. */
+function checkRole({ io, options }: Context<JoinOptions>, { role }: JoinedCluster): void {
+  const hasDatabase = Boolean(readSecretSetting(io.env, 'DAS_DATABASE_URL'));
+  if (role === 'store' && !hasDatabase)
+    throw new UsageError('a node with the role store needs a connection to the database', {
+      field: 'DAS_DATABASE_URL',
+      hint: 'set DAS_DATABASE_URL, and repeat the command',
+    });
+  if (role !== 'store' && hasDatabase)
+    io.err('warning: DAS_DATABASE_URL has no effect; it needs an invitation of `das node invite --role store`');
+  if (role === 'worker' && options.port !== undefined)
+    io.err('warning: --port has no effect, because a worker has no API');
+}
+
+async function serveJoinedNode(context: Context<JoinOptions>, home: string, joined: JoinedCluster): Promise<void> {
+  const { options, io } = context;
+  const relay = parseRelayOptions(options);
+  const { hostname, port } = new URL(joined.url);
+  // Other nodes must be able to connect to the gossip port of this node. So without `--bind`, gossip uses an external address. This is
+  // safe, because gossip is encrypted. REST uses a loopback address in this case.
+  const needsAddress = options.bind === undefined && !relay.via && io.env['DAS_GOSSIP_NETWORK'] !== 'bus';
+  const host = hostname.replace(/^\[(.*)\]$/, '$1');
+  const gossipBind = needsAddress ? await findLocalAddress(host, Number(port || 443)) : undefined;
+  await serve(context, 'join', (signal) =>
+    startCluster({
+      home,
+      nodes: [joined.name],
+      joined,
+      bind: options.bind,
+      port: parseRestPort(context),
+      gossipBind,
+      ...relay,
+      natsUrl: joined.brokerUrl,
+      databaseUrl: joined.role === 'store' ? readSecretSetting(io.env, 'DAS_DATABASE_URL') : 'none',
+      split: options.split,
+      // The cluster may store objects in a folder that this machine cannot read. With `remote`, other nodes handle all requests for
+      // objects.
+      env: { DAS_OBJECTS: 'remote', DAS_GOSSIP_LABEL: joined.gossipLabel, ...io.env, DAS_NATS_TOKEN: undefined },
+      signal,
+      note: io.err,
+    }),
+  );
+}

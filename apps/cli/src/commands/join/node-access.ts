@@ -1,0 +1,49 @@
+import { type InputOf, api, optionUnits } from '@das/contracts';
+import { toIsoString } from '@das/kernel';
+import { readHomeRecord } from '@das/supervisor';
+import { type GlobalOptions, resolveEndpoint } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { createValueError, parseInteger } from '../../core/parse.js';
+import { formatJoinCommand, isLoopback } from '../../output/join-command.js';
+
+type Wanted = InputOf<typeof api.inviteNode>;
+
+interface InviteOptions extends GlobalOptions {
+  readonly role?: Wanted['role'];
+  readonly uses?: string;
+  readonly expires?: string;
+}
+
+/** `das node invite`: prints the command with which a machine joins. */
+export async function inviteNode(context: Context<InviteOptions>): Promise<void> {
+  const { role, uses = '1', expires = '1h' } = context.options;
+  const wanted: Wanted = {
+    role,
+    uses: uses === 'any' ? uses : parseInteger(uses, '--uses', 1),
+    expiresMs: parseExpiry(expires),
+  };
+  const client = await context.createClient();
+  const invited = await client.call(api.inviteNode, wanted);
+  const { home } = await resolveEndpoint(context.options, context.io);
+  const start = home?.startedBy === 'up' ? (await readHomeRecord(home.path)).up : undefined;
+  const command = formatJoinCommand({ settings: {}, ...start, ...start?.options }, client.current, invited.invitation);
+  const url = /https:\S+/.exec(command)?.[0] ?? '';
+  if (isLoopback(new URL(url).hostname) && start?.options.relayPort === undefined)
+    context.note('only this machine can reach that address; for other machines, start the cluster with --bind ADDR');
+  context.note(`role: ${invited.role}; machines: ${uses}; valid until ${toIsoString(invited.expiresAt)}`);
+  await context.print({ ...invited, url, command }, command);
+}
+
+function parseExpiry(text: string): number {
+  const { parse, noun, expected } = optionUnits.duration;
+  const ms = parse(text);
+  if (typeof ms === 'number') return ms;
+  throw createValueError(text, noun, '--expires', expected);
+}
+
+/** `das node remove NAME`. */
+export async function removeNode(context: Context, node: string): Promise<void> {
+  const removed = await (await context.createClient()).call(api.removeNode, { node });
+  for (const warning of removed.warnings) context.io.err(`warning: ${warning}`);
+  await context.print(removed, `${removed.name} is removed; run \`das down\` on its machine`);
+}

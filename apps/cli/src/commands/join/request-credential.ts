@@ -1,0 +1,48 @@
+import { ProblemError } from '@das/client';
+import { type JoinReply, api } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
+import { PinMismatchError, StartError, fetchPinnedCa } from '@das/platform/basics';
+import { withApiTunnel } from '@das/supervisor';
+import { CliClient } from '../../client/cli-client.js';
+import type { Context } from '../../context.js';
+import { readVersion } from '../../version.js';
+import { parseRelayOptions } from '../up/relay-options.js';
+import type { JoinOptions } from '../up/up-options.js';
+import type { Candidate } from './enrol.js';
+import { type Invitation, inviteHint } from './invitation.js';
+
+/** Returns whether the cluster has refused the key of a node that it has removed. */
+export const isRemovedKey = (thrown: unknown): boolean =>
+  thrown instanceof ProblemError && thrown.problem.code === 'NODE_REMOVED';
+
+/**
+ * Verifies the cluster by the pin, and then sends the invitation and the public keys.
+ * @throws PinMismatchError; ProblemError; StartError if the cluster cannot be reached.
+ */
+export function requestCredential(
+  { options, io, clock }: Context<JoinOptions>,
+  invitation: Invitation,
+  { name, natsKey, certificateRequest }: Candidate,
+): Promise<JoinReply> {
+  const send = async (url: string): Promise<JoinReply> => {
+    const client = new CliClient({ urls: [url], token: undefined, ca: await fetchCa(url, invitation) }, clock);
+    const node = { name, natsKey, certificateRequest, version: readVersion(), clock: clock.now() };
+    return client.call(api.joinNode, { invitation: invitation.token, ...node });
+  };
+  const { via } = parseRelayOptions(options);
+  return via ? withApiTunnel({ name, via, clock, env: io.env }, send) : send(invitation.url);
+}
+
+async function fetchCa(url: string, invitation: Invitation): Promise<string> {
+  try {
+    return await fetchPinnedCa(url, invitation.pin);
+  } catch (thrown) {
+    if (thrown instanceof PinMismatchError)
+      throw new PinMismatchError(`the CA at ${invitation.url} is not the one of the invitation; no secret was sent`, {
+        hint: `check the address, or ${inviteHint}`,
+      });
+    throw new StartError(`no cluster at ${invitation.url}: ${getErrorMessage(thrown)}`, {
+      hint: 'check that the cluster runs, and that its firewall permits this port; use --via if this machine reaches only a relay',
+    });
+  }
+}

@@ -1,0 +1,35 @@
+import { hostname, networkInterfaces } from 'node:os';
+import { formatAddress, toLocalHost } from '@das/kernel';
+import { formatShellWords } from '../core/format.js';
+
+/** The options and settings of a start that decide how other machines reach its nodes. */
+export interface Reach {
+  readonly bind?: string | undefined;
+  readonly relayPort?: string | undefined;
+  readonly settings: Readonly<Record<string, string | undefined>>;
+}
+
+export const isLoopback = (address: string): boolean => /^(127\.|localhost$|\[?::1\]?$)/.test(address);
+
+/** Returns whether other machines can reach the API, directly or through the relay. */
+export const isReachable = ({ bind, relayPort }: Omit<Reach, 'settings'>): boolean =>
+  bind === undefined ? relayPort !== undefined : !isLoopback(bind);
+
+/** Returns the command with which another machine joins. `rest` is the URL of a node that was started as `reach` describes. */
+export function formatJoinCommand({ bind, relayPort, settings }: Reach, rest: string, invitation: string): string {
+  const host = toOutsideHost(bind ?? '0.0.0.0');
+  const url = bind === undefined ? rest : `https://${formatAddress(host, new URL(rest).port || 443)}`;
+  const via = relayPort === undefined ? '' : ` --via ${formatAddress(host, relayPort)}`;
+  const variables = ['DAS_MQTT_USER', 'DAS_MQTT_CA', 'DAS_NATS_CA'].flatMap((name) =>
+    settings[name] ? `${name}=${formatShellWords([settings[name]])} ` : [],
+  );
+  return `${variables.join('')}das join ${url} ${invitation}${via}`;
+}
+
+const toOutsideHost = (bind: string): string =>
+  toLocalHost(bind) !== bind ? (findOutsideAddress() ?? hostname()) : bind;
+
+function findOutsideAddress(): string | undefined {
+  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  return all.find(({ internal, family }) => !internal && family === 'IPv4')?.address;
+}

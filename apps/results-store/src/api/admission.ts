@@ -1,0 +1,93 @@
+import {
+  Fault,
+  type JoinRequest,
+  type ReplyOf,
+  type RequestOf,
+  areVersionsCompatible,
+  expelNode,
+  issueCredential,
+  sessionKeyChanged,
+  softwareVersion,
+} from '@das/contracts';
+import { type Clock, toIsoString } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, CommonSettings, CredentialFile, createRandomKey, hashToken, readNatsOptions } from '@das/platform';
+import type { ResultStore } from '@das/store';
+import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { RESULT_STORE } from './tokens.js';
+
+const clockDifferenceMsMax = 300_000;
+
+/** Registers this node, and admits and removes others. Only a node that reads the authority handles these requests. */
+@Injectable()
+export class Admission implements OnApplicationBootstrap {
+  constructor(
+    @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(RESULT_STORE) private readonly store: ResultStore,
+    private readonly settings: CommonSettings,
+    private readonly credential: CredentialFile,
+  ) {}
+
+  async onApplicationBootstrap(): Promise<void> {
+    const path = this.settings.DAS_AUTHORITY;
+    if (path === undefined) return;
+    const { toNatsKey } = await import('@das/authority');
+    const natsKey = toNatsKey(this.credential.current!.natsSeed);
+    await this.store.registerNode({ name: this.settings.DAS_NODE, role: 'authority', natsKey });
+    await this.bus.handle(issueCredential, (request) => this.#admit(path, request));
+    await this.bus.handle(expelNode, (request) => this.#expel(path, request));
+  }
+
+  async #admit(path: string, request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
+    const { name, natsKey, certificateRequest } = request;
+    const now = this.clock.now();
+    const { role } = await this.store.admitNode({ name, natsKey, hash: hashToken(request.invitation), isTrial: true });
+    checkFit(request, now);
+    const { issueNodeCredential, loadAuthority } = await import('@das/authority');
+    const terms = { now, lifetimeMs: this.settings.DAS_CREDENTIAL_LIFETIME_MS, like: this.credential.current! };
+    const issued = await issueNodeCredential(
+      await loadAuthority(path),
+      { name, role, natsKey, certificateRequest },
+      terms,
+    );
+    // Only a request that gets its credential uses up the invitation.
+    await this.store.admitNode({ name, natsKey, hash: hashToken(request.invitation) });
+    return { ...issued, role };
+  }
+
+  async #expel(path: string, request: RequestOf<typeof expelNode>): Promise<ReplyOf<typeof expelNode>> {
+    const { role, revokedKeys } = await this.store.removeNode(request);
+    const isRevoked = this.credential.current?.natsJwt !== undefined;
+    const { loadAuthority, revokeNatsKeys, saveAuthority } = await import('@das/authority');
+    const authority = await loadAuthority(path);
+    if (isRevoked)
+      await revokeNatsKeys(authority, revokedKeys, readNatsOptions(this.settings, this.credential), this.clock.now());
+    if (role !== 'worker') {
+      const sessionKey = Buffer.from(createRandomKey(32)).toString('base64url');
+      await saveAuthority(path, { ...authority, sessionKey });
+      this.bus.publish(sessionKeyChanged, { sessionKey });
+    }
+    return { role, isRevoked };
+  }
+}
+
+/** @throws Fault NODE_MISMATCH with both values. */
+function checkFit({ clock, version }: JoinRequest, now: number): void {
+  if (Math.abs(clock - now) > clockDifferenceMsMax)
+    throw new Fault(
+      'NODE_MISMATCH',
+      `the machine has the time ${toIsoString(clock)}, and the cluster ${toIsoString(now)}`,
+      {
+        hint: 'set the wrong clock, for example with timedatectl set-ntp true, and repeat the command',
+      },
+    );
+  if (!areVersionsCompatible(version, softwareVersion))
+    throw new Fault(
+      'NODE_MISMATCH',
+      `the machine has the version ${JSON.stringify(version)}, and the cluster ${softwareVersion}`,
+      {
+        hint: 'install the version of the cluster, and repeat the command',
+      },
+    );
+}

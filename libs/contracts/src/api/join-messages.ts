@@ -1,0 +1,41 @@
+import { z } from 'zod';
+import { defineAnnouncement, defineOperation } from '../operation.js';
+import { invitedRoleSchema, natsKeySchema, removeNode } from '../store/nodes.js';
+import { nodeIdSchema } from '../values/ids.js';
+import { issuedCredentialSchema } from '../values/node-credential.js';
+
+export const joinRequestSchema = z.object({
+  invitation: z.string().max(100).describe('without the pin'),
+  name: nodeIdSchema,
+  version: z.string().max(60),
+  clock: z.int().min(0).max(8e15).describe('time on the machine (ms since 1970)'),
+  natsKey: natsKeySchema,
+  certificateRequest: z.string().max(8_192).describe('PEM; a worker gets no certificate'),
+});
+export type JoinRequest = z.infer<typeof joinRequestSchema>;
+
+const invitedCredentialSchema = issuedCredentialSchema.extend({ role: invitedRoleSchema });
+
+export const joinReplySchema = z.object({
+  credential: invitedCredentialSchema,
+  brokerUrl: z.string().describe('URL of NATS or of the MQTT broker; several are separated by commas'),
+  gossip: z.object({ label: z.string(), edition: z.int(), keys: z.array(z.string()) }),
+});
+export type JoinReply = z.infer<typeof joinReplySchema>;
+
+/** Checks the invitation, the clock and the version, records the node, and issues its credential. */
+export const issueCredential = defineOperation('authority.issue', joinRequestSchema, invitedCredentialSchema);
+
+/** Records the removal of a node and revokes its credential. After a control node, it also replaces the session key. */
+export const expelNode = defineOperation(
+  'authority.expel',
+  removeNode.request,
+  z.object({ role: invitedRoleSchema, isRevoked: z.boolean().describe('false if the broker has a shared password') }),
+);
+
+/** A control node was removed. A node that misses this message gets the key with its next credential. */
+export const sessionKeyChanged = defineAnnouncement(
+  'store.session-key-changed',
+  z.object({ sessionKey: z.string().max(100) }),
+  { from: 'authority' },
+);

@@ -1,0 +1,58 @@
+import { z } from 'zod';
+import { invitedRoleSchema } from '../store/nodes.js';
+import { joinReplySchema, joinRequestSchema } from './join-messages.js';
+import { nodeIdSchema } from '../values/ids.js';
+import { defineRoute } from './define.js';
+import { text } from './fields.js';
+
+const hourMs = 3_600_000;
+
+export const inviteNode = defineRoute({
+  summary:
+    'Create an invitation, with which machines join the cluster. It is shown only once, and is revoked like a token.',
+  http: 'POST /v1/nodes/invitations',
+  scope: 'admin',
+  request: z.strictObject({
+    role: invitedRoleSchema.optional().describe('default: worker, or control if the broker cannot restrict a node'),
+    uses: z.int().min(1).max(1_000_000).or(z.literal('any')).default(1).describe('number of machines'),
+    expiresMs: z
+      .int()
+      .min(1_000)
+      .max(10 * 366 * 24 * hourMs)
+      .default(hourMs)
+      .describe('duration of its validity'),
+  }),
+  reply: z.object({
+    id: text,
+    invitation: text.describe('the second argument of `das join`'),
+    role: invitedRoleSchema,
+    expiresAt: z.int().describe('ms since 1970'),
+  }),
+  statuses: { 201: 'created' },
+});
+
+export const joinNode = defineRoute({
+  summary:
+    'Exchange an invitation for the credential of a node. `das join` sends this request. With the same invitation and key, ' +
+    'it can be repeated for 10 minutes.',
+  http: 'POST /v1/nodes/join',
+  scope: 'open',
+  bodyBytesMax: 16 * 1_024,
+  request: joinRequestSchema,
+  reply: joinReplySchema,
+  statuses: { 201: 'joined' },
+});
+
+export const removeNode = defineRoute({
+  summary:
+    'Remove a node that has joined: revoke its credential, and replace the keys that it knows. Other nodes run its parts. ' +
+    'The request can be repeated.',
+  http: 'DELETE /v1/nodes/{node}',
+  scope: 'admin',
+  request: z.strictObject({ node: nodeIdSchema }),
+  reply: z.object({
+    name: nodeIdSchema,
+    role: invitedRoleSchema,
+    warnings: z.array(text).describe('access that the machine still has, and how to end it'),
+  }),
+});

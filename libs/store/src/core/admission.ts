@@ -1,0 +1,81 @@
+import { Fault, type InvitedRole, type RegisteredNode, type TokenRecord } from '@das/contracts';
+import { createNameTakenFault } from './nodes.js';
+
+/** Time for which a node can repeat its request without another use of the invitation (ms). */
+const repeatMs = 600_000;
+
+/** A token with the scope `join`. Times are in ms since 1970. */
+export interface StoredInvitation {
+  readonly id: string;
+  readonly role: InvitedRole;
+  /** Undefined if any number of machines can join. */
+  readonly usesLeft?: number | undefined;
+  readonly expiresAt?: number | undefined;
+  readonly isRevoked: boolean;
+}
+
+/** The facts that decide whether a node joins. */
+export interface AdmissionFacts {
+  readonly invitation: StoredInvitation | undefined;
+  /** The node that has the wanted name. */
+  readonly holder: RegisteredNode | undefined;
+  /** The earlier admission of the same key. */
+  readonly earlier:
+    | {
+        readonly name: string;
+        readonly invitation?: string | undefined;
+        readonly joinedAt?: number | undefined;
+        readonly isRemoved: boolean;
+      }
+    | undefined;
+}
+
+/** Returns undefined unless the token is an invitation. */
+export function toInvitation(token: TokenRecord | undefined): StoredInvitation | undefined {
+  const role = token?.nodeRole;
+  if (!token?.scopes.includes('join') || role === undefined || role === 'authority') return undefined;
+  return {
+    id: token.id,
+    role,
+    usesLeft: token.usesLeft,
+    expiresAt: token.expiresAt,
+    isRevoked: token.state === 'revoked',
+  };
+}
+
+/** Returns the role of the newest node with this name. @throws Fault NODE_NOT_FOUND unless it has joined. */
+export function checkRemoval(name: string, role: RegisteredNode['role'] | undefined): InvitedRole {
+  if (role !== undefined && role !== 'authority') return role;
+  throw new Fault('NODE_NOT_FOUND', `no node ${name} has joined with an invitation`, {
+    hint: role ? 'this node reads the authority; stop it, and run das authority rotate' : 'das nodes lists the nodes',
+  });
+}
+
+const createInvalidFault = (reason: string): Fault =>
+  new Fault('INVITATION_INVALID', reason, { hint: 'run das node invite on the first machine for a new one' });
+
+/**
+ * Decides whether a node joins. A repetition changes nothing. The invitation is checked first, so a stranger learns no names.
+ * @throws Fault INVITATION_INVALID, NODE_REMOVED or NODE_NAME_TAKEN.
+ */
+export function decideAdmission(
+  { name, natsKey }: Pick<RegisteredNode, 'name' | 'natsKey'>,
+  { invitation, holder, earlier }: AdmissionFacts,
+  now: number,
+): { readonly invitation: StoredInvitation; readonly isRepeated: boolean } {
+  if (invitation === undefined) throw createInvalidFault('the cluster does not know this invitation');
+  const { id, role, usesLeft, expiresAt = Infinity, isRevoked } = invitation;
+  if (isRevoked) throw createInvalidFault(`the invitation ${id} was revoked`);
+  const isSameNode = holder?.natsKey === natsKey && holder.role === role;
+  if (isSameNode && earlier?.invitation === id && now - (earlier.joinedAt ?? 0) <= repeatMs)
+    return { invitation, isRepeated: true };
+  if (expiresAt <= now) throw createInvalidFault(`the invitation ${id} has expired`);
+  if (usesLeft === 0) throw createInvalidFault(`the invitation ${id} is used up`);
+  if (earlier?.isRemoved)
+    throw new Fault('NODE_REMOVED', `this key belongs to the removed node ${earlier.name}`, {
+      hint: 'create a new key',
+    });
+  // A public key is no secret. So it must not suffice to change the name or the role of a node.
+  if ((holder ?? earlier) !== undefined && !isSameNode) throw createNameTakenFault(earlier?.name ?? name);
+  return { invitation, isRepeated: false };
+}
