@@ -71,7 +71,10 @@ describe('a machine that joins', () => {
   it('becomes a worker through a relay, which sees no secret and no item', async () => {
     [url, invitation] = await invite();
     const words = ['join', url, '-', '--name', 'far', '--via', `127.0.0.1:${await listen(recorder)}`, '--detach'];
-    expect(await start('far', words, {}, invitation).ended).toMatchObject({ code: 0, stderr: expect.not.stringContaining('error') });
+    expect(await start('far', words, {}, invitation).ended).toMatchObject({
+      code: 0,
+      stderr: expect.not.stringContaining('error'),
+    });
     expect(await waitForNode('far')).toMatchObject({ role: 'worker', state: 'alive', leader: false });
 
     const [item, variable] = ['a-private-item', 'a-private-variable'];
