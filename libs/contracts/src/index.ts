@@ -13,7 +13,6 @@ export * from './values/resources.js';
 export * from './values/needs.js';
 export * from './values/node-credential.js';
 export * from './bus/renewal.js';
-export { areVersionsCompatible } from './values/node-identity.js';
 export { areVersionsCompatible, softwareVersion } from './values/node-identity.js';
 export * from './values/node-limits.js';
 export * from './values/placeholders.js';
