@@ -46,6 +46,8 @@ export default {
   testPathIgnorePatterns: ['/node_modules/', '/dist/', ...ignored],
   modulePathIgnorePatterns: ['/dist/'],
   setupFiles: ['reflect-metadata'],
+  // Reading a global is slow in the sandbox of Jest. The library that signs with NATS keys reads `Math` in its innermost loop.
+  sandboxInjectedGlobals: ['Math'],
   globalTeardown: `${root}/tools/open-handles.mjs`,
   moduleNameMapper: {
     '^(\\.{1,2}/.*)\\.js$': '$1',

@@ -13,9 +13,6 @@ import { createRenewalRequest, renewNodeCredential } from './renewal.js';
 import { revokeNatsKeys } from './revoke.js';
 import { createPrivateKeyPem, createRequest } from './x509.js';
 
-// The library for NATS keys computes in JavaScript, which is slow in the sandbox of Jest.
-jest.setTimeout(180_000);
-
 const now = Date.now();
 const terms = { now, lifetimeMs: 600_000, like: { variablesKey: 'key', natsJwt: '' } };
 let authority: Authority;

@@ -1,1 +1,0 @@
-export { computePin } from '@das/platform/basics';
