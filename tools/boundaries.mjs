@@ -137,7 +137,13 @@ export const tests = ['*.spec.ts', '*.contract.ts', 'testing/**/*.ts'];
  * fixtures and files directly in `src`. boundaries.spec.mjs checks that the table contains every folder.
  */
 export const folders = {
-  'libs/contracts': { values: [], store: ['values'], api: ['values', 'store'] },
+  'libs/contracts': {
+    values: [],
+    access: ['values'],
+    store: ['values', 'access'],
+    api: ['values', 'access', 'store'],
+    bus: ['values', 'access', 'store', 'api'],
+  },
   'libs/messaging': {
     core: [],
     ports: [],

@@ -10,7 +10,12 @@ import { addRelease, readSection } from './release/changelog.mjs';
 const root = join(import.meta.dirname, '..');
 const folder = mkdtempSync(join(tmpdir(), 'das-release-'));
 const manifests = ['', 'apps/cli/', 'apps/membership/', 'libs/memberlist/'].map((path) => `${path}package.json`);
-const versioned = [...manifests, 'package-lock.json', 'apps/membership/src/version.ts', 'sdk/python/pyproject.toml'];
+const versioned = [
+  ...manifests,
+  'package-lock.json',
+  'libs/contracts/src/values/node-identity.ts',
+  'sdk/python/pyproject.toml',
+];
 const changelog = '# Changelog\n\n## Unreleased\n\n### Added\n\n- New.\n\n## 0.0.1 - 2020-01-01\n\n- Old.\n';
 
 // Variables of Git and Nx could point to the real repository. Nx leaves files in its temporary folder.

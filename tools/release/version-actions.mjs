@@ -18,7 +18,10 @@ function listChanges(root, version) {
   };
   return [
     [locate('package.json'), changeJson((manifest) => (manifest.version = version))],
-    [locate('src/version.ts'), (text) => text.replace(/(?<=version = ')[^']+/, version)],
+    [
+      locate('libs/contracts/src/values/node-identity.ts'),
+      (text) => text.replace(/(?<=softwareVersion = ')[^']+/, version),
+    ],
     [locate('sdk/python/pyproject.toml'), (text) => text.replace(/(?<=^version = ")[^"]+/m, version)],
     [locate('CHANGELOG.md'), (text) => addRelease(text, version, new Date().toISOString().slice(0, 10))],
     ['package-lock.json', changeJson(setInLock)],

@@ -1,9 +1,9 @@
+import { readFileSync } from 'node:fs';
 import { CommanderError } from 'commander';
 import { changeNames } from './core/changes.js';
 import type { FieldFlag } from './core/cli-errors.js';
 import { formatError, toExitCode, exitCodes } from './errors.js';
 import { buildProgram } from './program.js';
-import { readVersion } from './version.js';
 import type { ProcessIo } from './process-io.js';
 
 /** Runs a command line. `args` does not contain the program name. Prints errors instead of throwing them. Resolves with the exit code. */
@@ -22,4 +22,9 @@ export async function runCli(args: readonly string[], io: ProcessIo): Promise<nu
     for (const line of formatError(thrown, args.includes('--json'), ownFields)) io.err(line);
     return toExitCode(thrown);
   }
+}
+
+function readVersion(): string {
+  const text = readFileSync(new URL('../package.json', import.meta.url), 'utf8');
+  return (JSON.parse(text) as { version: string }).version;
 }

@@ -1,4 +1,4 @@
-import { memberPresence, nodeAttributes } from '@das/contracts';
+import { memberPresence, nodeAttributes, softwareVersion } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { ConfigError } from '@das/platform';
 import { FakeClock } from '@das/testing';
@@ -6,7 +6,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { membershipLimits } from './limits.js';
 import { GossipCluster } from './testing/gossip-cluster.js';
-import { version } from './version.js';
 
 /** Tests events, replies and their timing on virtual time. */
 describe('the membership service', () => {
@@ -138,7 +137,7 @@ describe('the membership service', () => {
       slots: 4,
       services,
       labels: { zone: 'west' },
-      version,
+      version: softwareVersion,
       startedAt,
     };
     expect(seen).toMatchObject(published);
@@ -241,6 +240,6 @@ describe('the membership service', () => {
 
   it('reports the version of its package', () => {
     const text = readFileSync(join(__dirname, '..', 'package.json'), 'utf8');
-    expect((JSON.parse(text) as { version: string }).version).toBe(version);
+    expect((JSON.parse(text) as { version: string }).version).toBe(softwareVersion);
   });
 });

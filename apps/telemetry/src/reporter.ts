@@ -1,7 +1,7 @@
 import { type BodyOf, reporterPresence } from '@das/contracts';
 import type { Cancel, Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, CredentialFile, ENVIRONMENT, type Env, NODE_ID, isExported } from '@das/platform';
+import { BUS, CLOCK, ENVIRONMENT, type Env, NODE_ID, isExported } from '@das/platform';
 import { Inject, Injectable, type BeforeApplicationShutdown, type OnApplicationBootstrap } from '@nestjs/common';
 import { Reporters } from './core/reporters.js';
 
@@ -30,7 +30,6 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(ENVIRONMENT) env: Env,
-    private readonly credential: CredentialFile,
   ) {
     this.#reporters = new Reporters(node);
     this.#tracers = new Reporters(node);
@@ -39,11 +38,10 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
 
   /** A worker knows only itself, so it never reports for the cluster, and exchanges no alerts. */
   get isWorker(): boolean {
-    return this.credential.current?.role === 'worker';
+    return this.bus.role === 'worker';
   }
 
   onApplicationBootstrap(): void {
-    if (this.bus.role === 'worker') return;
     if (!this.isWorker) this.#stop = this.clock.callEvery(announceMs, () => this.#announce());
   }
 
@@ -51,7 +49,7 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     this.#stop();
     this.#reporters.remove(this.node);
     this.#tracers.remove(this.node);
-    if (this.bus.connected && this.bus.role !== 'worker')
+    if (this.bus.connected && !this.isWorker)
       this.bus.publish(reporterPresence, { node: this.node, stops: true, exportsTraces: false });
   }
 

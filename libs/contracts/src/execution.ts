@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { aboutSender } from './bus/access.js';
+import { aboutSender } from './access/senders.js';
 import { fieldUseSchema } from './values/placeholders.js';
-import { pendingOutputSchema } from './values/pending-output.js';
+import { pendingOutputSchema } from './values/output/pending.js';
 import { bundlePathSchema, count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import {
   decisionSchema,

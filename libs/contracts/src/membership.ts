@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { aboutSender } from './bus/access.js';
+import { aboutSender } from './access/senders.js';
 import { nodeIdSchema } from './values/ids.js';
 import { nodeRoleSchema } from './values/node-credential.js';
 import { labelsSchema } from './values/placement.js';

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { type Access, type MessageAccess, completeAccess, hasRole } from './bus/access.js';
+import { type Access, type MessageAccess, completeAccess, hasRole } from './access/senders.js';
 import type { NodeRole } from './values/node-credential.js';
 
 /* On the bus, the name of the sender follows each subject of this file: `das.v1.store.commit-part.node-3`. */

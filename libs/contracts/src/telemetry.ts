@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { aboutSender } from './bus/access.js';
+import { aboutSender } from './access/senders.js';
 import { nodeIdentity } from './values/node-identity.js';
-import { pendingOutputSchema } from './values/pending-output.js';
+import { pendingOutputSchema } from './values/output/pending.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { defineAnnouncement, defineNodeOperation, defineOperation } from './operation.js';

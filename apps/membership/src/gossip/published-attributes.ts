@@ -1,4 +1,4 @@
-import type { BodyOf, Labels, NodeRole, nodeAttributes } from '@das/contracts';
+import { type BodyOf, type Labels, type NodeRole, type nodeAttributes, softwareVersion } from '@das/contracts';
 import type { Cancel } from '@das/kernel';
 import { type ServiceContext, attributesEveryMs } from '@das/platform';
 import { membershipLimits } from '../limits.js';
@@ -6,7 +6,6 @@ import { type MemberFacts, encodeMeta } from '../core/meta.js';
 import { LocalServices } from '../core/local-services.js';
 import type { GossipNotes } from '../gossip-notes.js';
 import { watchRouteFile } from './route-file.js';
-import { version } from '../version.js';
 
 /**
  * The attributes that this node publishes in its gossip metadata. The other services of the node report their attributes to the membership
@@ -87,7 +86,7 @@ export class PublishedAttributes {
   #collectFacts(): MemberFacts {
     const services = this.#services.listNames(this.context.clock.monotonic());
     return {
-      version,
+      version: softwareVersion,
       startedAt: this.startedAt,
       role: this.role,
       restUrl: this.#restUrl,

@@ -100,7 +100,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     if (isReporter && !this.#isReporter) this.#takeOver();
     this.#isReporter = isReporter;
     if (isReporter) this.#checkCluster();
-    if (!this.reporter.isWorker) this.#exchange.flush();
+    this.#exchange.flush();
     void this.#notify(isReporter);
   }
 
@@ -146,6 +146,6 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
       this.#book.markNotified(alert);
       this.#exchange.add(this.#toEvent(alert));
     }
-    if (done.length > 0 && !this.reporter.isWorker) this.#exchange.flush();
+    if (done.length > 0) this.#exchange.flush();
   }
 }

@@ -1,6 +1,8 @@
 import { EventEmitter } from 'node:events';
 import os from 'node:os';
 import type { HttpAdapterHost } from '@nestjs/core';
+import { CredentialFile } from '@das/platform';
+import { FakeClock } from '@das/testing';
 import { type ApiSettings, apiConfig } from '../shared/config.js';
 import { RestAddress } from './rest-address.js';
 
@@ -27,7 +29,16 @@ describe('the address of the API for other nodes', () => {
       const adapter = { httpAdapter: { getHttpServer: () => server } } as unknown as HttpAdapterHost;
       const log = { debug: jest.fn(), info: jest.fn(), warn: jest.fn(), error: jest.fn() };
       const describeNode = jest.fn();
-      new RestAddress(log, describeNode, {} as ApiSettings, adapter).onApplicationBootstrap();
+      const settings = {} as ApiSettings;
+      new RestAddress(
+        new FakeClock(),
+        {},
+        new CredentialFile(),
+        log,
+        describeNode,
+        settings,
+        adapter,
+      ).onApplicationBootstrap();
       server.emit('listening');
       expect(describeNode).toHaveBeenCalledWith({ restUrl: url });
     },

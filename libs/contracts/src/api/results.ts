@@ -3,7 +3,7 @@ import { logLinesSchema } from '../dashboard.js';
 import { eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
 import { failureGroupIdSchema, failuresViewSchema } from '../failures.js';
 import { fileListSchema } from '../store/index.js';
-import { outputFramesType, outputStreams } from '../values/output-frames.js';
+import { outputFramesType, outputStreams } from '../values/output/frames.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { binary, bytes, flag, limit, ofJob, text, waitMs, wholeNumber } from './fields.js';
 

@@ -1,7 +1,7 @@
 import * as api from '../api/table.js';
 import { type Announcement, type Operation, findSenderFilter, formatInbox, insertNode } from '../operation.js';
 import type { NodeRole } from '../values/node-credential.js';
-import { hasRole } from './access.js';
+import { hasRole } from '../access/senders.js';
 import * as messages from './messages.js';
 
 type Message = Operation<unknown, unknown> | Announcement<unknown>;

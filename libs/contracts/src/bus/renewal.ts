@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { defineOperation } from '../operation.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { issuedCredentialSchema } from '../values/node-credential.js';
-import { aboutSender } from './access.js';
+import { aboutSender } from '../access/senders.js';
 
 /**
  * Issues a new credential with the same keys, role and hosts. The signature identifies the node even if the broker does not.

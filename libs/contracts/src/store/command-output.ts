@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { count, jobIdSchema } from '../values/ids.js';
 import { commandRunSchema, jobStateSchema } from '../job.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
-import { outputStreams } from '../values/output-frames.js';
+import { outputStreams } from '../values/output/frames.js';
 
 /* The output of commands that run once. Clients can read it while the command runs. The bytes are numbered from 0, across both streams. */
 

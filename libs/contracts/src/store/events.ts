@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Claim } from '../bus/access.js';
+import type { Claim } from '../access/senders.js';
 import { type JobEvent, clusterEvents, eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
 import { count, jobIdSchema } from '../values/ids.js';

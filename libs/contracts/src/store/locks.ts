@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { Claim } from '../bus/access.js';
+import type { Claim } from '../access/senders.js';
 import { count, nodeIdSchema } from '../values/ids.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
 import { attemptRefSchema } from './attempt.js';

@@ -1,11 +1,10 @@
 import { ProblemError } from '@das/client';
-import { type JoinReply, api } from '@das/contracts';
+import { type JoinReply, api, softwareVersion } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { PinMismatchError, StartError, fetchPinnedCa } from '@das/platform/basics';
 import { withApiTunnel } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
-import { readVersion } from '../../version.js';
 import { parseRelayOptions } from '../up/relay-options.js';
 import type { JoinOptions } from '../up/up-options.js';
 import type { Candidate } from './enrol.js';
@@ -26,7 +25,7 @@ export function requestCredential(
 ): Promise<JoinReply> {
   const send = async (url: string): Promise<JoinReply> => {
     const client = new CliClient({ urls: [url], token: undefined, ca: await fetchCa(url, invitation) }, clock);
-    const node = { name, natsKey, certificateRequest, version: readVersion(), clock: clock.now() };
+    const node = { name, natsKey, certificateRequest, version: softwareVersion, clock: clock.now() };
     return client.call(api.joinNode, { invitation: invitation.token, ...node });
   };
   const { via } = parseRelayOptions(options);

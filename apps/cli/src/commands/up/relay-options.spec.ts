@@ -1,4 +1,4 @@
-import { formatJoinCommand } from '../../output/running-cluster.js';
+import { formatJoinCommand, isReachable } from '../../output/join-command.js';
 import { parseRelayOptions } from './relay-options.js';
 
 describe('the options of relays', () => {
@@ -18,8 +18,10 @@ describe('the options of relays', () => {
   });
 
   it('appear in the command for other machines', () => {
-    expect(formatJoinCommand({ relayPort: '7' }, 4222, 'T')).toMatch(/^das join 127.0.0.1:4222 --via \S+:7 --token T$/);
-    expect(formatJoinCommand({ relayPort: '7', bind: 'a' }, 4222, 'T')).toBe('das join a:4222 --via a:7 --token T');
-    expect(formatJoinCommand({ relayPort: '7', bind: '::1' }, 4222, 'T')).toBeUndefined();
+    const format = (bind?: string) =>
+      formatJoinCommand({ relayPort: '7', bind, settings: {} }, 'https://127.0.0.1:80', 'T');
+    expect(format()).toMatch(/^das join https:\/\/127\.0\.0\.1:80 T --via \S+:7$/);
+    expect(format('a')).toBe('das join https://a:80 T --via a:7');
+    expect(isReachable({ relayPort: '7', bind: '::1' })).toBe(false);
   });
 });

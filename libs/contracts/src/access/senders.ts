@@ -1,5 +1,4 @@
-import type { JobId, NodeId } from '@das/kernel';
-import type { AttemptRef } from '../store/attempt.js';
+import type { JobId, NodeId, PartId } from '@das/kernel';
 import { type NodeRole, nodeRoleSchema } from '../values/node-credential.js';
 
 /**
@@ -10,7 +9,7 @@ export interface Claim {
   /** The sender is this node. */
   readonly node?: NodeId | undefined;
   /** This attempt was assigned to the sender. */
-  readonly attempt?: AttemptRef | undefined;
+  readonly attempt?: { job: JobId; generation: number; part: PartId; attempt: number } | undefined;
   /** The sender has an attempt of an open part of this job. */
   readonly runs?: JobId | undefined;
   /** The sender has or had an attempt of this job. */

@@ -1,4 +1,4 @@
-import { type OutputStream, formatFrameHeader, parseFrames } from './output-frames.js';
+import { type OutputStream, formatFrameHeader, parseFrames } from './frames.js';
 
 const frame = (stream: OutputStream, text: string): Buffer =>
   Buffer.concat([formatFrameHeader(stream, Buffer.byteLength(text)), Buffer.from(text)]);

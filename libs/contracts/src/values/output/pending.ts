@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { count } from './ids.js';
+import { count } from '../ids.js';
 
 /** Output that is not committed yet, in memory and on disk. */
 export const pendingOutputSchema = z.object({

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { defineNodeOperation, defineOperation } from './operation.js';
+import { defineNodeOperation, defineOperation } from '../operation.js';
 
 /* The checks of `das doctor` that concern the whole cluster. */
 

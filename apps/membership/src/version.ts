@@ -1,1 +1,0 @@
-export { softwareVersion as version } from '@das/contracts';
