@@ -154,6 +154,7 @@ export const folders = {
     nest: ['ports'],
   },
   'libs/platform': {
+    access: [],
     credentials: [],
     http: [],
     machine: [],

@@ -63,6 +63,10 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .command('stack <id> [item]')
     .description('show where a running item is now; by default the oldest')
     .action(bound(async () => (await import('./commands/jobs.js')).printStack));
+  addChangeCommands(program, bound);
+}
+
+function addChangeCommands(program: Command, bound: Bind): void {
   program
     .command('set <id> <name=value...>')
     .description('change options of a running job, pause it or resume it')

@@ -28,5 +28,5 @@ export { UnknownRouteModule } from './operations/unknown-route.module.js';
 export { apiConfig, apiLimits } from './shared/config.js';
 export { Metrics } from './shared/metrics.js';
 export { prefersText, sendLines, waitForDrain } from './shared/streaming.js';
-export { type Caller, getCaller, requireScope } from './auth/caller.js';
-export { Owners } from './auth/owners.js';
+export { type Caller, getCaller, requireScope } from './shared/caller.js';
+export { Owners } from './shared/owners.js';

@@ -1,5 +1,6 @@
 // The only file that uses the certificate library. All keys are ECDSA P-256, and all texts are PEM.
 import 'reflect-metadata';
+// eslint-disable-next-line @typescript-eslint/no-restricted-imports -- `webcrypto` only converts keys here.
 import { createPrivateKey, createPublicKey, generateKeyPairSync, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
@@ -27,6 +28,8 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 /** Certificates are valid before they are issued, because clocks differ (ms). */
 const backdateMs = 3_600_000;
 const caLifetimeMs = 3_653 * 86_400_000;
+// eslint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
+const toDate = (ms: number): Date => new Date(ms);
 const usages = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth };
 
 export const createPrivateKeyPem = (): string =>
@@ -54,8 +57,8 @@ export async function createCa(commonName: string, now: number): Promise<Identit
     name: [{ CN: [commonName] }],
     keys,
     signingAlgorithm: algorithm,
-    notBefore: new Date(now - backdateMs),
-    notAfter: new Date(now + caLifetimeMs),
+    notBefore: toDate(now - backdateMs),
+    notAfter: toDate(now + caLifetimeMs),
     extensions: [
       new x509.BasicConstraintsExtension(true, 0, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
@@ -76,8 +79,8 @@ export async function signCertificate(ca: Identity, content: CertificateContent)
     publicKey,
     signingKey: (await importKeys(ca.key)).privateKey,
     signingAlgorithm: algorithm,
-    notBefore: new Date(content.now - backdateMs),
-    notAfter: new Date(Math.min(content.expiresAt, issuer.notAfter.getTime())),
+    notBefore: toDate(content.now - backdateMs),
+    notAfter: toDate(Math.min(content.expiresAt, issuer.notAfter.getTime())),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),

@@ -75,7 +75,7 @@ export { type SlotAttempt, listSlotAttempts } from './core/timeline/slot-attempt
 export { createEmptyUse } from './core/timeline/slot-use.js';
 export { type JobTimes, type StoredTimeline, createTimeline } from './core/timeline/timeline.js';
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';
-export * from './core/joining/nodes.js';
+export * from './ports/joining/nodes.js';
 export type { ClaimChecker, ClaimVerdict, StoredClaim } from './ports/claims.js';
 export * from './ports/token-rules.js';
-export * from './core/joining/admission.js';
+export * from './ports/joining/admission.js';

@@ -37,8 +37,11 @@ describe('the API', () => {
     const passed: string[] = [];
     for (const route of [...routes, 'OPTIONS /v1/jobs']) {
       const [method, path] = route.replace(/\{\w+\}/g, 'x').split(' ');
-      const isSignIn = route === operations.signIn.http;
-      const sent = httpRequest(`${api.url}${path}`, { method, headers: { 'Content-Length': isSignIn ? 0 : 10 } });
+      const hasSecretInBody = ['POST /v1/session', 'POST /v1/join'].includes(route);
+      const sent = httpRequest(`${api.url}${path}`, {
+        method,
+        headers: { 'Content-Length': hasSecretInBody ? 0 : 10 },
+      });
       sent.flushHeaders();
       const [{ statusCode }] = (await once(sent, 'response')) as [IncomingMessage];
       sent.destroy();
@@ -50,6 +53,7 @@ describe('the API', () => {
       'GET /health/live',
       'GET /health/ready',
       'GET /v1/ca',
+      'POST /v1/join',
       'POST /v1/session',
     ]);
   });

@@ -2,14 +2,17 @@ import { type ReplyOf, examineDatabase } from '@das/contracts';
 import { HandlesRequest } from '@das/messaging';
 import { Controller, Inject } from '@nestjs/common';
 import { StoreSettings } from '../config.js';
-import type { PostgresResultStore } from '../operations/postgres-result-store.js';
 import { RESULT_STORE } from './tokens.js';
+
+interface Examined {
+  examine(): Promise<Omit<ReplyOf<typeof examineDatabase>, 'poolSize' | 'retentionMs'>>;
+}
 
 /** Reports the database and the settings of this store to the checks of the cluster. */
 @Controller()
 export class ExamineController {
   constructor(
-    @Inject(RESULT_STORE) private readonly store: PostgresResultStore,
+    @Inject(RESULT_STORE) private readonly store: Examined,
     private readonly settings: StoreSettings,
   ) {}
 

@@ -14,7 +14,7 @@ export class RevokedCredentialEntity {
 @Entity('tokens')
 export class TokenEntity {
   @PrimaryColumn('text') id!: string;
-  @Column('bytea') hash!: Buffer;
+  @Column('bytea', { unique: true }) hash!: Buffer;
   @Column('text') user_name!: string;
   @Column('text') scopes!: string;
   @Column('text') note!: string;

@@ -6,9 +6,9 @@ import type { Request, Response } from 'express';
 import { Reflector } from '@nestjs/core';
 import type { Credential } from './session-keys.js';
 import { Sessions, getTokenId } from './sessions.js';
-import { type Identity, requireScope, setCaller } from './caller.js';
+import { type Identity, requireScope, setCaller } from '../shared/caller.js';
 import { Logins } from './logins.js';
-import { Owners } from './owners.js';
+import { Owners } from '../shared/owners.js';
 import { Tokens } from './tokens.js';
 import { OPERATION } from '../operations/serves.js';
 

@@ -6,7 +6,7 @@ import type { Response } from 'express';
 import { SessionKeys } from './session-keys.js';
 import { Sessions, getTokenId } from './sessions.js';
 import type { SessionResponse } from './auth.guard.js';
-import { getCaller, requireScope } from './caller.js';
+import { getCaller, requireScope } from '../shared/caller.js';
 import { Logins } from './logins.js';
 import { Tokens } from './tokens.js';
 import { Serves } from '../operations/serves.js';

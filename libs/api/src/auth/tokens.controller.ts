@@ -4,7 +4,7 @@ import { StoreClient } from '@das/store-client';
 import { Controller, Header, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves } from '../operations/serves.js';
-import { getCaller, requireProof } from './caller.js';
+import { getCaller, requireProof } from '../shared/caller.js';
 import { Tokens } from './tokens.js';
 
 /** Creates, lists and revokes the tokens of users. */

@@ -5,7 +5,7 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, CommonSettings, hashToken, loadTokens } from '@das/platform';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
 import { apiLimits } from '../shared/config.js';
-import type { Identity } from './caller.js';
+import type { Identity } from '../shared/caller.js';
 
 /** Time for which a reply of the store is used (ms), and the same while the store is unavailable. */
 const [freshMs, staleMs] = [60_000, 600_000];

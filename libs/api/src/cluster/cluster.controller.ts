@@ -4,7 +4,7 @@ import { type Call, Serves } from '../operations/serves.js';
 import { Cluster } from './cluster.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
 import { Nodes } from './nodes.js';
-import { Owners } from '../auth/owners.js';
+import { Owners } from '../shared/owners.js';
 
 /** The nodes and their maintenance, the members of the gossip protocol, and its encryption keys. */
 @Controller()

@@ -6,7 +6,7 @@ import { type Call, Serves } from '../operations/serves.js';
 import { Failures } from './failures.js';
 import { readItemPage } from './item-texts.js';
 import { Jobs } from './jobs.js';
-import { chooseOwner } from '../auth/caller.js';
+import { chooseOwner } from '../shared/caller.js';
 
 /** Existing jobs, with their parts, items and failures. */
 @Controller()

@@ -25,7 +25,7 @@ import type { JobEndSignal } from './job-end-signals.js';
 import { listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
 import { WaitingReasons } from './waiting-reasons.js';
-import type { Caller } from '../auth/caller.js';
+import type { Caller } from '../shared/caller.js';
 
 export interface JobsQuery {
   readonly state?: JobState | undefined;

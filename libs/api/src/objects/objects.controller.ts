@@ -5,8 +5,8 @@ import type { Request, Response } from 'express';
 import { readUpload } from '../body/upload-body.js';
 import { sendContent, sendObject } from './send-object.js';
 import { Serves } from '../operations/serves.js';
-import { getCaller } from '../auth/caller.js';
-import { Owners } from '../auth/owners.js';
+import { getCaller } from '../shared/caller.js';
+import { Owners } from '../shared/owners.js';
 
 /** Stores and returns objects: input files, output files and other data of jobs. */
 @Controller()

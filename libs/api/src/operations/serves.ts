@@ -16,7 +16,7 @@ import type { Response } from 'express';
 import { type Pages, PagesInterceptor } from './pages.js';
 import { type RawRequest, RequestPipe } from './request.pipe.js';
 import { TraceInterceptor } from './trace.interceptor.js';
-import { type Caller, getCaller } from '../auth/caller.js';
+import { type Caller, getCaller } from '../shared/caller.js';
 
 /** Key of the metadata that contains the operation of a handler. */
 export const OPERATION = Symbol('Operation');

@@ -9,6 +9,7 @@ import { context } from '@opentelemetry/api';
 import { node } from '@opentelemetry/sdk-node';
 import { firstValueFrom, of } from 'rxjs';
 import request from 'supertest';
+import { type Caller, setCaller } from '../shared/caller.js';
 import { Serves } from './serves.js';
 import { TraceInterceptor } from './trace.interceptor.js';
 
@@ -33,6 +34,7 @@ describe('TraceInterceptor', () => {
   beforeAll(async () => {
     new node.NodeTracerProvider().register();
     app = await NestFactory.create(TracedModule, { logger: false, abortOnError: false, bodyParser: false });
+    app.use((request: object, _: unknown, next: () => void) => (setCaller(request, {} as Caller), next()));
     await app.listen(0, '127.0.0.1');
   });
   afterAll(async () => {

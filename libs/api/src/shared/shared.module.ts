@@ -6,7 +6,7 @@ import { StoreClient } from '@das/store-client';
 import { ApiSettings, apiLimits } from './config.js';
 import { Heartbeats } from './heartbeats.js';
 import { Metrics } from './metrics.js';
-import { Owners } from '../auth/owners.js';
+import { Owners } from './owners.js';
 
 /** The services that several features use. */
 @Module({

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { drainedNodeSchema, nodeViewSchema } from '../api-bodies.js';
-import { runChecks } from '../bus/checks.js';
+import { runChecks } from './checks.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';

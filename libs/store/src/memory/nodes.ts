@@ -1,6 +1,6 @@
 import type { RegisteredNode } from '@das/contracts';
-import { checkRemoval, decideAdmission, toInvitation } from '../core/joining/admission.js';
-import { checkRegistration } from '../core/joining/nodes.js';
+import { checkRemoval, decideAdmission, toInvitation } from '../ports/joining/admission.js';
+import { checkRegistration } from '../ports/joining/nodes.js';
 import { requireAdmin } from '../ports/token-rules.js';
 import type { MemoryData, MemoryOperation } from './data.js';
 import { read as readToken } from './tokens.js';

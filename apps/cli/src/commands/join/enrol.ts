@@ -21,7 +21,7 @@ const candidateSchema = z.object({
   tlsKey: z.string(),
   certificateRequest: z.string(),
 });
-export type Candidate = z.infer<typeof candidateSchema>;
+type Candidate = z.infer<typeof candidateSchema>;
 
 const getFile = (home: string, name: string): string => join(home, 'credentials', `${name}.json`);
 /** The name of a node contains no dot. */

@@ -35,8 +35,8 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
 }
 
 function parseExpiry(text: string): number {
-  const { parse, noun, expected } = optionUnits.duration;
-  const ms = parse(text);
+  const { noun, expected } = optionUnits.duration;
+  const ms = optionUnits.duration.parse(text);
   if (typeof ms === 'number') return ms;
   throw createValueError(text, noun, '--expires', expected);
 }

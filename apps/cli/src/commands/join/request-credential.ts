@@ -7,7 +7,6 @@ import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { parseRelayOptions } from '../up/relay-options.js';
 import type { JoinOptions } from '../up/up-options.js';
-import type { Candidate } from './enrol.js';
 import { type Invitation, inviteHint } from './invitation.js';
 
 /** Returns whether the cluster has refused the key of a node that it has removed. */
@@ -21,7 +20,7 @@ export const isRemovedKey = (thrown: unknown): boolean =>
 export function requestCredential(
   { options, io, clock }: Context<JoinOptions>,
   invitation: Invitation,
-  { name, natsKey, certificateRequest }: Candidate,
+  { name, natsKey, certificateRequest }: Record<'name' | 'natsKey' | 'certificateRequest', string>,
 ): Promise<JoinReply> {
   const send = async (url: string): Promise<JoinReply> => {
     const client = new CliClient({ urls: [url], token: undefined, ca: await fetchCa(url, invitation) }, clock);

@@ -116,7 +116,7 @@ function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
 }
 
 /** The checks of the cluster. `das doctor` prints their findings, and the alerts report their changes. */
-const checks: readonly { what: string; code: AlertCode; ok: string; find(facts: CheckedFacts): Flaw[] }[] = [
+const checks: readonly { what: string; code: AlertCode; ok: string; find: (facts: CheckedFacts) => Flaw[] }[] = [
   { what: 'clock', code: 'CLOCK_DIFFERS', ok: 'the nodes agree with the database', find: checkClocks },
   { what: 'network', code: 'NETWORK_BLOCKED', ok: 'the nodes reach each other', find: checkNetwork },
   { what: 'access', code: 'ACCESS_UNSAFE', ok: 'no unsafe setting', find: checkAccess },

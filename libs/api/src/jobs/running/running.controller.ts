@@ -18,7 +18,7 @@ import { type Call, Serves } from '../../operations/serves.js';
 import { Heartbeats } from '../../shared/heartbeats.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
 import { collectRunning, findStack } from './node-items.js';
-import { Owners } from '../../auth/owners.js';
+import { Owners } from '../../shared/owners.js';
 
 /** Time after which a list is sent without the reply of a node, or without the inputs (ms). */
 const listMs = 1_500;

@@ -11,8 +11,8 @@ import { LiveUpdates } from './live-updates.js';
 import { Timelines } from '../timeline/timelines.js';
 import { createSink, startStream } from '../../shared/streaming.js';
 import { type Call, Serves } from '../../operations/serves.js';
-import { Owners } from '../../auth/owners.js';
-import { getCaller, getVisibleOwner } from '../../auth/caller.js';
+import { Owners } from '../../shared/owners.js';
+import { getCaller, getVisibleOwner } from '../../shared/caller.js';
 import { restrictState } from './own-state.js';
 
 /**

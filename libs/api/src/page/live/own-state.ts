@@ -1,5 +1,5 @@
-import { type Identity, getVisibleOwner } from '../../auth/caller.js';
-import type { Owners } from '../../auth/owners.js';
+import { type Identity, getVisibleOwner } from '../../shared/caller.js';
+import type { Owners } from '../../shared/owners.js';
 import type { LiveState } from './live-state.js';
 
 type WatchedState = Pick<LiveState, 'getCluster' | 'getLiveJobs' | 'getLiveJob' | 'getChanges'>;
