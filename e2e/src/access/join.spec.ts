@@ -1,12 +1,15 @@
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
+import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import type { MembersView, NodeCredential, NodeView } from '@das/contracts';
-import { getJoinHome, readState } from '@das/supervisor';
+import { SystemClock } from '@das/platform/basics';
+import { Relay, getJoinHome, readState, useHomeDatabase } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../command-line.js';
 import { dasProgram, until, writeFiles } from '../harness.js';
+import { createCertificate } from './three-clients.js';
 
 const folder = createTestFolder();
 const start = (home: string, words: readonly string[], env: NodeJS.ProcessEnv = {}, input?: string) =>
@@ -37,6 +40,8 @@ const waitForNode = (name: string) =>
   );
 
 const [first, far] = [join(folder, 'first'), getJoinHome(join(folder, 'far'))];
+const clock = new SystemClock();
+const readToken = async () => (await readFile(join(first, 'token'), 'utf8')).trim();
 const recorded: Buffer[] = [];
 let relayPort = 0;
 /** Stands between the worker and the relay of the cluster, and records both directions. */
@@ -51,6 +56,15 @@ const recorder = createServer((near) => {
 async function listen(server: ReturnType<typeof createServer>): Promise<number> {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
+}
+
+/** Submits a job with the token of the admin at a node that has joined, and expects that this node runs it. */
+async function runJobAt(node: string, printed: string): Promise<void> {
+  const url = new RegExp(`^${node} {2}(https:\\S+)`).exec(printed)?.[1];
+  await writeFiles(folder, { 'where.py': 'import das\ndef map(n): return das.node\n' });
+  const env = { DAS_URL: url, DAS_TOKEN: await readToken(), DAS_CA_FILE: join(first, 'ca.crt') };
+  const ended = await start('client', ['run', 'where.py', '--range', '0:1', '--node', node], env).ended;
+  expect([url, ended]).toMatchObject([expect.any(String), { code: 0, stdout: `"${node}"\n` }]);
 }
 
 beforeAll(async () => {
@@ -83,7 +97,7 @@ describe('a machine that joins', () => {
     const { stdout } = await start('first', run, { API_KEY: variable }, `"${item}"\n`).ended;
     expect(JSON.parse(stdout)).toEqual([item, variable.length]);
 
-    const token = (await readFile(join(first, 'token'), 'utf8')).trim();
+    const token = await readToken();
     const credential = await readCredential(far, 'far');
     const secrets = [token, invitation.split('.')[0]!, item, variable, credential.variablesKey, credential.natsJwt!];
     const seen = Buffer.concat(recorded).toString('latin1');
@@ -108,6 +122,29 @@ describe('a machine that joins', () => {
       expect((await das('twin', 'join', ...again, '--name', name)).stderr).toMatch(/already has a node.*--name/s);
   });
 
+  it.each([
+    { shown: 'its own CA', error: /is not the one of the invitation; no secret was sent/ },
+    { shown: "a copy of the cluster's CA", error: /certificate/ },
+  ])('sends nothing to a relay that ends TLS itself and shows $shown', async ({ shown, error }) => {
+    const own = await createCertificate(folder, 'false-ca');
+    const ca = shown === 'its own CA' ? own.cert : await readFile(join(first, 'ca.crt'), 'utf8');
+    const requests = new Set<string>();
+    const impostor = createHttpsServer(await createCertificate(folder, 'false', { ca: 'false-ca' }), (got, reply) => {
+      requests.add(`${got.method} ${got.url} ${got.headers.authorization ?? 'without a token'}`);
+      reply.end(ca);
+    }).unref();
+    const urls = [`https://127.0.0.1:${await listen(impostor)}`];
+    const relay = new Relay({ name: 'false', clock, upstream: { listBrokerUrls: () => urls, listApiUrls: () => urls } });
+    try {
+      const via = `127.0.0.1:${await relay.listenForNeighbours(0, '127.0.0.1')}`;
+      expect((await das('twin', 'join', url, invitation, '--via', via)).stderr).toMatch(error);
+      expect([...requests]).toEqual(['GET /v1/ca without a token']);
+    } finally {
+      relay.close();
+      impostor.close();
+    }
+  });
+
   it('loses the broker and the gossip when it is removed, and its job completes', async () => {
     const slow = 'import das, time\ndef map(n):\n    time.sleep(600 if das.node == "far" else 0.05)\n    return n\n';
     await writeFiles(folder, { 'slow.py': slow });
@@ -129,10 +166,27 @@ describe('a machine that joins', () => {
 
   it('can return as a control node, whose removal replaces the session key', async () => {
     const joined = await das('far', 'join', ...(await invite('--role', 'control')), '--detach');
-    expect(joined).toMatchObject({ code: 0, stdout: expect.stringMatching(/^far {2}https:/) });
+    expect(joined).toMatchObject({ code: 0 });
+    await runJobAt('far', joined.stdout);
     const { sessionKey } = await readCredential(far, 'far');
     expect((await readCredential(first, 'node-1')).sessionKey).toBe(sessionKey);
     await ask('node', 'remove', 'far');
     await until('the key differs', async () => (await readCredential(first, 'node-1')).sessionKey !== sessionKey);
+  });
+
+  it('runs the store if it has the role store and the URL of the database', async () => {
+    const words = ['join', ...(await invite('--role', 'store')), '--name', 'twin', '--detach'];
+    expect((await das('twin', ...words)).stderr).toMatch(/needs a connection to the database.*DAS_DATABASE_URL/s);
+    const joined = await useHomeDatabase(
+      { home: first, bin: undefined, clock },
+      (DAS_DATABASE_URL) => start('twin', words, { DAS_DATABASE_URL }).ended,
+    );
+    expect(joined).toMatchObject({ code: 0 });
+    await runJobAt('twin', joined.stdout);
+    expect(await waitForNode('twin')).toMatchObject({ role: 'store' });
+  });
+
+  it('has caused no refusal of a message of the first node', async () => {
+    expect((await readFile(join(first, 'log', 'node-1.log'), 'utf8')).match(/.*Permissions Violation.*/g)).toBeNull();
   });
 });

@@ -1,21 +1,18 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { chmod, readFile, readdir } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { createNodeKeys, issueNodeCredential, loadAuthority, toNodeCredential } from '@das/authority';
+import { readFile, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeCredential, NodeView, Operation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { NatsMessageBus, TypedServiceBus } from '@das/messaging';
 import { SystemClock, createId } from '@das/platform';
-import { readState } from '@das/supervisor';
+import { getJoinHome, readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type NatsConnection, connect, jwtAuthenticator } from '@nats-io/transport-node';
 import { startProcess } from '../command-line.js';
 import { dasProgram, until, writeFiles } from '../harness.js';
 
 const folder = createTestFolder();
-const [first, far] = [join(folder, 'first'), join(folder, 'far')];
+const [first, far] = [join(folder, 'first'), getJoinHome(join(folder, 'far'))];
 const [victim, worker] = [parseNodeId('node-1'), parseNodeId('far')];
 const env = { ...process.env, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1', DAS_TLS: 'on' };
 
@@ -33,32 +30,6 @@ async function readLog(home: string): Promise<string> {
 
 const readCredential = async (home: string, name: string) =>
   JSON.parse(await readFile(join(home, 'credentials', `${name}.json`), 'utf8')) as NodeCredential;
-
-let workerProcess: ChildProcess | undefined;
-let workerLog = '';
-
-/** Issues the credential of a worker, and starts its three services. */
-async function startWorker(): Promise<void> {
-  const [authority, keys] = await Promise.all([
-    loadAuthority(join(first, 'authority.json')),
-    createNodeKeys(worker, []),
-  ]);
-  const terms = { now: Date.now(), lifetimeMs: 3_600_000, like: await readCredential(first, victim) };
-  const issued = await issueNodeCredential(authority, { name: worker, role: 'worker', natsKey: keys.natsKey }, terms);
-  await writeFiles(far, { 'credentials/far.json': JSON.stringify(toNodeCredential(issued, keys)) });
-  await chmod(join(far, 'credentials/far.json'), 0o600);
-  const settings = {
-    DAS_HOME: far,
-    DAS_NODE: worker,
-    DAS_CREDENTIAL_FILE: join(far, 'credentials/far.json'),
-    DAS_NATS_URL: (await readState(first))?.nats.url,
-    DAS_NODE_SERVICES: 'membership,executor,telemetry',
-    DAS_GOSSIP_PORT: '0',
-  };
-  workerProcess = spawn(process.execPath, [join(dirname(dasProgram), 'node.js')], { env: { ...env, ...settings } });
-  for (const stream of [workerProcess.stdout, workerProcess.stderr])
-    stream?.on('data', (data) => (workerLog += String(data)));
-}
 
 const connections: NatsConnection[] = [];
 
@@ -101,24 +72,23 @@ def reduce(key, values):
 beforeAll(async () => {
   await writeFiles(folder, scripts);
   await das('first', 'up', '--detach', '--nodes', '1');
-  await startWorker();
+  const invited = JSON.parse(await das('first', 'node', 'invite', '--json')) as { url: string; invitation: string };
+  await das('far', 'join', invited.url, invited.invitation, '--name', worker, '--detach');
   await until('the worker reports its sandbox', async () => {
-    if (workerProcess?.exitCode !== null) throw new Error(workerLog);
     const { nodes } = JSON.parse(await das('first', 'nodes', '--json')) as { nodes: NodeView[] };
     return nodes.some(({ name, sandbox }) => name === worker && sandbox !== undefined);
   });
 });
 afterAll(async () => {
   await Promise.all(connections.map((nats) => nats.close()));
-  if (workerProcess?.kill() === true) await once(workerProcess, 'close');
-  await das('first', 'down');
+  await das('far', 'down').finally(() => das('first', 'down'));
 });
 
 it('an honest worker runs all steps and a command without a refusal', async () => {
   expect(await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s')).toMatch(/999000[^]*1000000/);
   expect(await das('first', 'logs', 'last')).toContain('a line of the log');
   expect(await das('first', 'exec', '--node', worker, '--', 'echo', 'hello')).toBe('hello\n');
-  expect(workerLog + (await readLog(first))).not.toMatch(/Permissions Violation|"outcome":"refused"|BUS_FORBIDDEN/);
+  expect((await readLog(far)) + (await readLog(first))).not.toMatch(/Permissions Violation|"outcome":"refused"|BUS_FORBIDDEN/);
 });
 
 describe('a stolen worker credential, while another node runs a job', () => {

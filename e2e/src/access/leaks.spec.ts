@@ -1,0 +1,66 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { createId } from '@das/platform/basics';
+import { createTestFolder } from '@das/testing/folder';
+import { startProcess } from '../command-line.js';
+import { dasProgram, until, writeFiles } from '../harness.js';
+import { OtlpReceiver } from '../otlp-receiver.js';
+
+const folder = createTestFolder();
+const home = join(folder, 'home');
+
+function tryRead(path: string): string {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return '';
+  }
+}
+const readFolder = (path: string, file = ''): string =>
+  readdirSync(path)
+    .map((name) => tryRead(join(path, name, file)))
+    .join('\n');
+
+/** Returns the token, the passwords, the gossip keys, and a piece of each private key of the home. */
+function listSecrets(): string[] {
+  const keys = tryRead(join(home, 'authority.json')) + readFolder(join(home, 'credentials'));
+  const privateKeys =
+    /(?<="S[OAU])[A-Z2-7]{56}|(?<=PRIVATE KEY-----\\n.{48}).{16}|(?<=(?:session|variables)Key": ?")[^"]+/g;
+  return [
+    ...['token', 'postgres/password', 'postgres/node-password'].map((name) => tryRead(join(home, name)).trim()),
+    ...(readFolder(join(home, 'gossip')).match(/[\w+/]{43}=/g) ?? []),
+    ...(keys.match(privateKeys) ?? []),
+  ];
+}
+
+it('shows no secret of a secured cluster in logs, processes, events, traces or JSON output', async () => {
+  const [receiver, password] = [await OtlpReceiver.listen(), createId()];
+  await writeFiles(folder, { 'job.py': 'def map(item): return item\n', hook: `http://u:${password}@127.0.0.1:1/` });
+  const env = {
+    ...process.env,
+    ...{ DAS_HOME: home, DAS_TLS: 'on', DAS_LOG_LEVEL: 'debug', DAS_TRACE_DETAILS: 'true' },
+    ...{ DAS_ALERT_WEBHOOK_FILE: 'hook', OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url },
+    ...{ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json', OTEL_BSP_SCHEDULE_DELAY: '200' },
+  };
+  const das = (...words: string[]) => startProcess([process.execPath, dasProgram, ...words], folder, env).ended;
+  try {
+    expect(await das('up', '--detach')).toMatchObject({ code: 0 });
+    const job = (await das('run', 'job.py', '--range', '0:2', '--detach')).stdout.trim();
+    const commands = [['events', job, '--follow'], ['job', job], ['status'], ['members'], ['doctor']];
+    const outputs = await Promise.all(commands.map((words) => das('--json', ...words)));
+    await until('traces and logs have arrived', async () => receiver.spans.length > 0 && receiver.logs.length > 0);
+    const places = {
+      outputs: JSON.stringify(outputs),
+      processes: readFolder('/proc', 'cmdline'),
+      logs: readFolder(join(home, 'log')) + tryRead(join(home, 'nats/nats.log')) + tryRead(join(home, 'cluster.json')),
+      telemetry: JSON.stringify([receiver.spans, receiver.logs]),
+    };
+    const secrets = [password, ...listSecrets()];
+    expect(secrets.length).toBeGreaterThan(8);
+    const leaks = Object.entries(places).filter(([, text]) => secrets.some((secret) => text.includes(secret)));
+    expect(leaks.map(([place]) => place)).toEqual([]);
+  } finally {
+    await das('down');
+    await receiver.close();
+  }
+});
