@@ -73,14 +73,16 @@ beforeAll(async () => {
   await once(probe.close(), 'close');
   await ask('up', '--detach', '--bind', '127.0.0.1', '--relay-port', String(relayPort));
 });
-afterAll(async () => {
-  await Promise.all(['far', 'twin', 'first'].map((home) => das(home, 'down')));
-  recorder.close();
-});
 
 // The tests are one story, so each continues where the previous one has ended.
 describe('a machine that joins', () => {
   let [url, invitation] = ['', ''];
+
+  // A hook of the file would run after the removal of the folder, which `das down` needs.
+afterAll(async () => {
+  await Promise.all(['far', 'twin', 'first'].map((home) => das(home, 'down')));
+  recorder.close();
+});
 
   it('becomes a worker through a relay, which sees no secret and no item', async () => {
     [url, invitation] = await invite();

@@ -1,4 +1,6 @@
-import { readFile, readdir } from 'node:fs/promises';
+import { mkdtempSync } from 'node:fs';
+import { readFile, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeCredential, NodeView, Operation } from '@das/contracts';
@@ -6,12 +8,11 @@ import { parseNodeId } from '@das/kernel';
 import { NatsMessageBus, TypedServiceBus } from '@das/messaging';
 import { SystemClock, createId } from '@das/platform';
 import { getJoinHome, readState } from '@das/supervisor';
-import { createTestFolder } from '@das/testing/folder';
 import { type NatsConnection, connect, jwtAuthenticator } from '@nats-io/transport-node';
 import { startProcess } from '../command-line.js';
 import { dasProgram, until, writeFiles } from '../harness.js';
 
-const folder = createTestFolder();
+const folder = mkdtempSync(join(tmpdir(), 'das-e2e-'));
 const [first, far] = [join(folder, 'first'), getJoinHome(join(folder, 'far'))];
 const [victim, worker] = [parseNodeId('node-1'), parseNodeId('far')];
 const env = { ...process.env, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1', DAS_TLS: 'on' };
@@ -82,6 +83,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await Promise.all(connections.map((nats) => nats.close()));
   await das('far', 'down').finally(() => das('first', 'down'));
+  await rm(folder, { recursive: true, force: true });
 });
 
 it('an honest worker runs all steps and a command without a refusal', async () => {
