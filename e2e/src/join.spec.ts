@@ -33,7 +33,7 @@ async function copyFileOnSecond(way: 'direct' | 'fallback', brokerPort: string):
   expect(onBus > 2 * fileBytes ? 'fallback' : onBus < fileBytes ? 'direct' : 'both').toBe(way);
 }
 
-/** Sends a request in clear text from the second machine to each open port of the first one. Only NATS may reply, to require TLS. */
+/** Sends a request in clear text from the second machine to each open port of the first one. A reply may only require TLS. */
 async function expectOnlyTls(): Promise<void> {
   const listening = execFileSync('ip', ['netns', 'exec', first, 'ss', '-ltnH'], { encoding: 'utf8' });
   const ports = Array.from(listening.matchAll(/ (?!127\.)\S+:(\d+) /g), ([, port]) => port!);
@@ -43,7 +43,10 @@ async function expectOnlyTls(): Promise<void> {
   const words = ['netns', 'exec', second, 'bash', '-c', ask, machines.firstAddress];
   const replies = await Promise.all(ports.map((port) => promisify(execFile)('ip', [...words, port])));
   const readable = replies.map(({ stdout }) => stdout).filter((text) => /^(HTTP|INFO)/.test(text));
-  expect(readable).toEqual([expect.stringMatching(/^INFO .*"tls_required":true/)]);
+  expect(readable.sort()).toEqual([
+    expect.stringMatching(/^HTTP\/1.1 400 [^]*\r\n\r\nThis port uses TLS\.[^\n]*\n$/),
+    expect.stringMatching(/^INFO .*"tls_required":true/),
+  ]);
 }
 
 whenRoot(

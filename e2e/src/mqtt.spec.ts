@@ -64,7 +64,7 @@ import { type TestCluster, clusterForTests, dasProgram, repository, script, test
       expect(await secured.runJob(placed)).toMatchObject({ state: 'succeeded' });
       const { stdout } = await startDas('doctor --home far').ended;
       expect(stdout).toContain(`mqtt: a request through ${natsUrl} takes`);
-      expect(stdout).not.toMatch(/nats: |DAS_NATS_URL/);
+      expect(stdout).not.toMatch(/nats: |DAS_NATS_URL|^fault/m);
     } finally {
       joined.child.kill('SIGINT');
       await joined.ended;

@@ -135,7 +135,7 @@ const createCertificate =
     const { first, second, firstAddress, secondAddress } = machines;
     await installed.run('das down');
     const up = machines.on(first, ['up', '--nodes', '1', '--bind', firstAddress]);
-    const [line] = await up.printed(/join \S+ --token \S+/);
+    const [line] = await up.printed(/join https:\S+ das_\S+/);
     await machines.on(second, [...line.split(' '), '--name', 'far', '--bind', secondAddress]).printed(/ready/);
     const run = machines.on(first, ['exec', '--node', 'far', '--', 'printenv', 'DAS_NODE']);
     await run.printed(/^far$/m);

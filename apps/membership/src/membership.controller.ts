@@ -3,7 +3,6 @@ import {
   type ReplyOf,
   type RequestOf,
   bootstrapGossip,
-  bootstrapGossipFrom,
   gossipKeys,
   listMembers,
   membershipStats,
@@ -31,13 +30,9 @@ export class MembershipController {
     return this.membership.getStats();
   }
 
+  /** Also replies to `bootstrapGossipFrom`, whose subject is the one of this operation on this node. */
   @HandlesRequest(bootstrapGossip)
   bootstrap(): ReplyOf<typeof bootstrapGossip> {
-    return this.membership.bootstrap();
-  }
-
-  @HandlesRequest(bootstrapGossipFrom)
-  bootstrapFrom(): ReplyOf<typeof bootstrapGossipFrom> {
     return this.membership.bootstrap();
   }
 

@@ -79,10 +79,10 @@ describe('a machine that joins', () => {
   let [url, invitation] = ['', ''];
 
   // A hook of the file would run after the removal of the folder, which `das down` needs.
-afterAll(async () => {
-  await Promise.all(['far', 'twin', 'first'].map((home) => das(home, 'down')));
-  recorder.close();
-});
+  afterAll(async () => {
+    await Promise.all(['far', 'twin', 'first'].map((home) => das(home, 'down')));
+    recorder.close();
+  });
 
   it('becomes a worker through a relay, which sees no secret and no item', async () => {
     [url, invitation] = await invite();
@@ -136,7 +136,11 @@ afterAll(async () => {
       reply.end(ca);
     }).unref();
     const urls = [`https://127.0.0.1:${await listen(impostor)}`];
-    const relay = new Relay({ name: 'false', clock, upstream: { listBrokerUrls: () => urls, listApiUrls: () => urls } });
+    const relay = new Relay({
+      name: 'false',
+      clock,
+      upstream: { listBrokerUrls: () => urls, listApiUrls: () => urls },
+    });
     try {
       const via = `127.0.0.1:${await relay.listenForNeighbours(0, '127.0.0.1')}`;
       expect((await das('twin', 'join', url, invitation, '--via', via)).stderr).toMatch(error);

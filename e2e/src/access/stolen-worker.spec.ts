@@ -90,7 +90,9 @@ it('an honest worker runs all steps and a command without a refusal', async () =
   expect(await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s')).toMatch(/999000[^]*1000000/);
   expect(await das('first', 'logs', 'last')).toContain('a line of the log');
   expect(await das('first', 'exec', '--node', worker, '--', 'echo', 'hello')).toBe('hello\n');
-  expect((await readLog(far)) + (await readLog(first))).not.toMatch(/Permissions Violation|"outcome":"refused"|BUS_FORBIDDEN/);
+  expect((await readLog(far)) + (await readLog(first))).not.toMatch(
+    /Permissions Violation|"outcome":"refused"|BUS_FORBIDDEN/,
+  );
 });
 
 describe('a stolen worker credential, while another node runs a job', () => {

@@ -91,11 +91,11 @@ function explain({ kind, message }: MqttConnectError, config: MqttConfig): Start
 const measuredRequests = 21;
 
 /** Returns the median time of a request from one connection to another (ms). @throws like {@link connectToMqtt}; Fault. */
-export async function measureMqttRequest(config: MqttConfig, clock: Clock): Promise<number> {
-  const caller = await connectToMqtt(config, 'doctor', clock);
+export async function measureMqttRequest(config: MqttConfig, clock: Clock, password?: string): Promise<number> {
+  const caller = await connectToMqtt(config, 'doctor', clock, undefined, password);
   let responder: MessageBus | undefined;
   try {
-    responder = await connectToMqtt(config, 'doctor', clock);
+    responder = await connectToMqtt(config, 'doctor', clock, undefined, password);
     const message = { subject: `das.doctor.${createId()}`, envelope: {}, payload: new Uint8Array(0) };
     await responder.subscribe(message.subject, { queue: 'doctor' }, () => Promise.resolve(undefined));
     const times: number[] = [];

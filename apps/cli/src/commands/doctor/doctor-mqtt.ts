@@ -2,6 +2,7 @@ import { readHomeRecord } from '@das/supervisor';
 import { resolveOwnHome, resolveToken } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatError } from '../../errors.js';
+import { readCredential } from '../join/enrol.js';
 import type { Finding } from './finding.js';
 
 /** A broker without TCP_NODELAY holds each reply back for 40 ms. */
@@ -13,12 +14,14 @@ export async function checkMqtt({ io, options, clock }: Context, url: string): P
     // This module loads slowly, and no other command needs it.
     const { loadCommonConfig, measureMqttRequest } = await import('@das/platform/mqtt');
     const home = resolveOwnHome(options, io);
-    const via = home && (await readHomeRecord(home)).join?.options.via;
+    const record = home === undefined ? undefined : await readHomeRecord(home);
+    const via = record?.join?.options.via;
     if (via) return { level: 'ok', what: 'mqtt', says: `not checked: this machine reaches ${url} only through ${via}` };
     const token = home === undefined ? io.env['DAS_TOKEN'] : resolveToken(home, io.env);
     const own = { DAS_NODE: 'doctor', DAS_MQTT_URL: url, DAS_TOKEN: token, DAS_CONNECT_TIMEOUT_MS: '100' };
     const config = { ...loadCommonConfig({ ...io.env, ...own }), DAS_MQTT_URL: url };
-    return judgeRequestTime(url, await measureMqttRequest(config, clock));
+    const credential = home && record?.joined ? await readCredential(home, record.joined.name) : undefined;
+    return judgeRequestTime(url, await measureMqttRequest(config, clock, credential?.busToken));
   } catch (thrown) {
     return {
       level: 'fault',

@@ -5,7 +5,7 @@ import { getErrorMessage } from '@das/kernel';
 import { suggestInstall } from '@das/platform/basics';
 import { findNatsServer, findPostgres, findSupervisor, isMqttUrl, readHomeRecord, readState } from '@das/supervisor';
 import { api } from '@das/contracts';
-import { resolveHome, resolveOwnHome } from '../../client/endpoint.js';
+import { resolveEndpoint, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { listLeaderProblems } from '../cluster.js';
@@ -114,6 +114,7 @@ async function examineHome({ io, options }: Context): Promise<{ findings: Findin
     const home = resolveHome(options, io);
     const state = await readState(home);
     const findings = [...(await checkDisk(home)), ...(await findLeftovers(home, state))];
+    if (state && !(await readHomeRecord(home)).joined) findings.push(...(await checkTokenFile(state.tokenFile)));
     if ((await findSupervisor(home)) === undefined && state) {
       const says = `${home} belongs to a cluster that did not stop properly; the next \`das up\` cleans it up`;
       findings.push({ level: 'warning', what: 'home', says });
@@ -124,9 +125,19 @@ async function examineHome({ io, options }: Context): Promise<{ findings: Findin
   }
 }
 
+/** A machine that has joined gets no token. */
+const withoutLogin: Finding = {
+  level: 'warning',
+  what: 'cluster',
+  says: 'not checked without a login; run `das token create USER` on the first machine, and the printed `das login` here',
+};
+
 async function checkCluster(context: Context, local: LocalState): Promise<Finding[]> {
   const findings: Finding[] = [];
   try {
+    const { home, token } = await resolveEndpoint(context.options, context.io);
+    const hasJoined = home?.startedBy === 'join' && local !== undefined;
+    if (hasJoined && (token === undefined || home?.isWorker === true)) return [withoutLogin];
     const client = await context.createClient();
     if (client.urls.length === 0)
       return [{ level: 'warning', what: 'cluster', says: 'none found; start one with `das up`, or set DAS_URL' }];
@@ -144,8 +155,7 @@ async function checkCluster(context: Context, local: LocalState): Promise<Findin
   } catch (thrown) {
     findings.push({ level: 'fault', what: 'cluster', says: getErrorMessage(thrown) });
   }
-  if (local)
-    findings.push(...checkRedundancy(local.nats?.url, local.postgres?.url), ...(await checkTokenFile(local.tokenFile)));
+  if (local) findings.push(...checkRedundancy(local.nats?.url, local.postgres?.url));
   return findings;
 }
 

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { nodeCredentialSchema } from '@das/contracts';
+import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { StartError, createId, replaceFile } from '@das/platform/basics';
 import { type JoinedCluster, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/supervisor';
@@ -32,6 +32,10 @@ const readJson = <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined>
     .then((text) => schema.parse(JSON.parse(text)))
     .catch(() => undefined);
 
+/** Returns the credential of the node that has joined in this home, or undefined if it is missing or damaged. */
+export const readCredential = (home: string, name: string): Promise<NodeCredential | undefined> =>
+  readJson(getFile(home, name), nodeCredentialSchema);
+
 /** Returns the cluster that the home has joined. @throws UsageError if there is none; StartError if the credential is missing or expired. */
 export async function recallCluster({ options, clock }: Context<JoinOptions>, home: string): Promise<JoinedCluster> {
   const { joined } = await readHomeRecord(home);
@@ -40,7 +44,7 @@ export async function recallCluster({ options, clock }: Context<JoinOptions>, ho
     throw new UsageError(`the credential of this machine is for the name ${joined.name}`, {
       hint: `omit --name, or ${inviteHint}`,
     });
-  const credential = await readJson(getFile(home, joined.name), nodeCredentialSchema);
+  const credential = await readCredential(home, joined.name);
   if (credential && credential.expiresAt > clock.now()) return joined;
   const reason = credential ? `expired at ${toIsoString(credential.expiresAt)}` : 'is missing or damaged';
   throw new StartError(`the credential of ${joined.name} ${reason}`, { hint: inviteHint });
@@ -55,7 +59,7 @@ export async function enrol(
   const { joined: last } = await readHomeRecord(home);
   const saved = await readJson(getFile(home, candidateName), candidateSchema);
   const name = context.options.name ?? saved?.name ?? last?.name ?? createDefaultName();
-  const old = await readJson(getFile(home, name), nodeCredentialSchema);
+  const old = await readCredential(home, name);
   if (last?.invitation === invitation.id && last.name === name && old && old.expiresAt > context.clock.now())
     return last;
   // The cluster recognizes a node by its key. So a node that keeps its key can keep its name.
