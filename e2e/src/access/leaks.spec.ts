@@ -46,6 +46,7 @@ it('shows no secret of a secured cluster in logs, processes, events, traces or J
   try {
     expect(await das('up', '--detach')).toMatchObject({ code: 0 });
     const job = (await das('run', 'job.py', '--range', '0:2', '--detach')).stdout.trim();
+    expect(job).toMatch(/^j-/);
     const commands = [['events', job, '--follow'], ['job', job], ['status'], ['members'], ['doctor']];
     const outputs = await Promise.all(commands.map((words) => das('--json', ...words)));
     await until('traces and logs have arrived', async () => receiver.spans.length > 0 && receiver.logs.length > 0);

@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { type Server as TlsServer, createServer } from 'node:tls';
@@ -35,10 +36,14 @@ export class TlsFront {
     own: TlsIdentity | undefined,
   ) {
     const listeners = server.listeners('connection') as ((socket: Socket) => void)[];
+    // A handshake completes outside the asynchronous context of the service, which contains its tracer.
+    const serve = AsyncResource.bind((socket: Socket) => {
+      for (const listener of listeners) listener.call(server, socket);
+    });
     const create = (identity?: TlsIdentity): TlsServer =>
-      createServer({ ...identity, handshakeTimeout: handshakeMs }, (socket) => {
-        for (const listener of listeners) listener.call(server, socket);
-      }).on('tlsClientError', (_error, socket) => socket.destroy());
+      createServer({ ...identity, handshakeTimeout: handshakeMs }, serve).on('tlsClientError', (_error, socket) =>
+        socket.destroy(),
+      );
     this.#ofCluster = create();
     this.#ofUser = own && create(own);
     server.removeAllListeners('connection').on('connection', (socket: Socket) => this.#accept(socket));
