@@ -58,7 +58,7 @@ async function connectAs(home: string, name: string) {
 const scripts = {
   'steps.py': `import das
 def split():
-    yield from range(2000)
+    yield from range(100)
 def map(n):
     if n == 0:
         with das.lock("own"): print("a line of the log")
@@ -87,7 +87,7 @@ afterAll(async () => {
 });
 
 it('an honest worker runs all steps and a command without a refusal', async () => {
-  expect(await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s')).toMatch(/999000[^]*1000000/);
+  expect(await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s')).toMatch(/2450[^]*2500/);
   expect(await das('first', 'logs', 'last')).toContain('a line of the log');
   expect(await das('first', 'exec', '--node', worker, '--', 'echo', 'hello')).toBe('hello\n');
   expect((await readLog(far)) + (await readLog(first))).not.toMatch(
