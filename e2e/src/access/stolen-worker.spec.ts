@@ -38,7 +38,7 @@ const connections: NatsConnection[] = [];
 async function connectAs(home: string, name: string) {
   const { natsJwt = '', natsSeed, ca } = await readCredential(home, name);
   const nats = await connect({
-    servers: (await readState(first))?.nats.url,
+    servers: (await readState(first))?.nats?.url,
     timeout: 60_000,
     authenticator: jwtAuthenticator(natsJwt, Buffer.from(natsSeed)),
     inboxPrefix: contracts.formatInbox('node', name),
