@@ -1,124 +1,224 @@
-# Three nodes with NATS, Postgres and Jaeger. Nothing has a default secret; set both before `docker compose up --build`:
-#   export DAS_TOKEN=$(openssl rand -hex 32) DAS_POSTGRES_PASSWORD=$(openssl rand -hex 32)
-#   das --url http://127.0.0.1:8081,http://127.0.0.1:8082,http://127.0.0.1:8083 nodes
-# Traces: http://127.0.0.1:16686
-# With `docker compose --profile monitoring up --build`, also Prometheus (http://127.0.0.1:9090) and Grafana (http://127.0.0.1:3000).
-# With `DAS_MQTT_URL=mqtt://mqtt:1883 DAS_NATS_URL= docker compose --profile mqtt up --build`, the nodes use mosquitto instead of NATS.
+# Three control nodes, a worker, NATS and Postgres. The service `setup` creates all secrets. See docs/guides/cluster/containers.md.
+#   docker compose up --build --wait
+#   docker compose run --rm das nodes
+
+x-server: &server
+  restart: unless-stopped
+  logging: { driver: json-file, options: { max-size: 10m, max-file: '3' } }
+
+x-restricted: &restricted
+  read_only: true
+  tmpfs: ['/tmp:size=1g,mode=1777']
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
+
+# The service `setup` builds the image.
+x-das: &das
+  <<: *restricted
+  image: das-node
+  pull_policy: never
+  init: true
 
 x-node: &node
-  image: das-node
-  build:
-    context: .
-    dockerfile: infra/Dockerfile
-  restart: unless-stopped
-  init: true
-  cap_drop: [ALL]
-  # Rooms for scripts: docs/reference/security.md, "Containers".
+  <<: [*das, *server]
+  # The profile lets bubblewrap create sandboxes: docs/reference/security.md, "Containers".
   security_opt: ['no-new-privileges:true', 'seccomp=infra/das-seccomp.json']
-  depends_on:
-    bus: { condition: service_healthy }
-    mqtt: { condition: service_healthy, required: false }
-    db: { condition: service_healthy }
+  # A container cannot create control groups, so these limits apply to a node and its scripts together.
+  mem_limit: ${DAS_NODE_MEMORY:-4g}
+  pids_limit: 2048
+  # A node needs up to 12 s to return its work.
+  stop_grace_period: 30s
 
-x-node-environment: &node-environment
-  DAS_TOKEN: ${DAS_TOKEN:?set DAS_TOKEN, for example to the output of "openssl rand -hex 32"}
-  DAS_NATS_TOKEN: ${DAS_TOKEN}
-  DAS_NATS_URL: ${DAS_NATS_URL-nats://bus:4222}
-  DAS_MQTT_URL: ${DAS_MQTT_URL-}
-  DAS_DATABASE_URL: postgres://das:${DAS_POSTGRES_PASSWORD:?set DAS_POSTGRES_PASSWORD, for example to the output of "openssl rand -hex 32"}@db:5432/das
-  OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: http://jaeger:4318/v1/traces
-  DAS_JAEGER_URL: http://127.0.0.1:16686
+x-environment: &environment
+  DAS_SLOTS: ${DAS_SLOTS:-2}
   DAS_METRICS_PORT: 9464
   DAS_METRICS_BIND: 0.0.0.0
+  OTEL_EXPORTER_OTLP_TRACES_ENDPOINT:
+
+x-after-setup: &after-setup
+  setup: { condition: service_completed_successfully, restart: true }
+
+x-control: &control
+  <<: *node
+  # These variables take precedence over the file that `setup` writes for each node.
+  environment: { <<: *environment, DAS_TLS_NAMES: nodes, DAS_JAEGER_URL: null, DAS_MQTT_URL: null, DAS_NATS_URL: null }
+  networks: { default: { aliases: [nodes] } }
+  depends_on:
+    <<: *after-setup
+    bus: { condition: service_healthy }
+    db: { condition: service_healthy }
+    db-2: { condition: service_healthy, required: false }
+    mqtt: { condition: service_healthy, required: false }
+
+x-client: &client
+  DAS_URL: https://node-1:8080,https://node-2:8080,https://node-3:8080
+  DAS_TOKEN_FILE: /setup/admin/token
+  DAS_CA_FILE: /setup/admin/ca.crt
+
+x-bus: &bus
+  <<: [*restricted, *server]
+  image: nats:2-alpine
+  # The owner of the files of `setup`.
+  user: '1000:1000'
+  volumes: ['bus:/setup/bus:nocopy']
+  depends_on: *after-setup
+  healthcheck:
+    test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:8222/healthz']
+    interval: 2s
+    timeout: 2s
+    start_period: 60s
+
+x-db: &db
+  <<: *server
+  image: postgres:17
+  shm_size: 256m
+  stop_grace_period: 30s
+  # While the image creates the database, only its socket accepts connections.
+  healthcheck: { test: [CMD, pg_isready, -h, 127.0.0.1], interval: 2s, timeout: 5s, start_period: 120s }
 
 services:
+  setup:
+    <<: *restricted
+    image: das-node
+    build: { context: ., dockerfile: infra/Dockerfile }
+    network_mode: none
+    command: das setup --out /setup --nodes node-1,node-2,node-3 --bus ${DAS_BUS_HOSTS:-bus} --database ${DAS_DATABASE_HOSTS:-db}
+    volumes: ['admin:/setup/admin', 'authority:/setup/nodes', 'bus:/setup/bus', 'db-setup:/setup/db']
+    healthcheck: { disable: true }
+
   node-1:
-    <<: *node
-    environment: { <<: *node-environment, DAS_NODE: node-1, DAS_REST_URL: 'http://node-1:8080' }
+    <<: *control
+    command: node --env-file=/setup/nodes/node-1.env /usr/local/lib/node_modules/das-node/dist/node.js
     ports: ['127.0.0.1:8081:8080']
-    volumes: ['node-1:/data']
+    volumes: ['node-1:/data', 'authority:/setup/nodes', 'admin:/setup/admin:ro']
   node-2:
-    <<: *node
-    environment: { <<: *node-environment, DAS_NODE: node-2, DAS_REST_URL: 'http://node-2:8080' }
+    <<: *control
+    command: node --env-file=/setup/nodes/node-2.env /usr/local/lib/node_modules/das-node/dist/node.js
     ports: ['127.0.0.1:8082:8080']
-    volumes: ['node-2:/data']
+    volumes: ['node-2:/data', 'authority:/setup/nodes', 'admin:/setup/admin:ro']
   node-3:
-    <<: *node
-    environment: { <<: *node-environment, DAS_NODE: node-3, DAS_REST_URL: 'http://node-3:8080' }
+    <<: *control
+    command: node --env-file=/setup/nodes/node-3.env /usr/local/lib/node_modules/das-node/dist/node.js
     ports: ['127.0.0.1:8083:8080']
-    volumes: ['node-3:/data']
+    volumes: ['node-3:/data', 'authority:/setup/nodes', 'admin:/setup/admin:ro']
 
-  bus:
-    image: nats:2-alpine
-    command: ['-c', '/etc/nats/das.conf', '-m', '8222']
-    environment:
-      # NATS parses the value as configuration: without the inner quotes a token like 16e4bde1… is read as a number.
-      DAS_TOKEN: "'${DAS_TOKEN}'"
-    volumes:
-      - ./infra/nats.conf:/etc/nats/das.conf:ro
-    restart: unless-stopped
-    healthcheck:
-      test: ['CMD', 'wget', '-q', '-O', '/dev/null', 'http://127.0.0.1:8222/healthz']
-      interval: 2s
-      timeout: 2s
-      retries: 15
-
-  mqtt:
-    image: eclipse-mosquitto:2.0
-    profiles: [mqtt]
-    user: mosquitto
-    environment: { DAS_TOKEN: '${DAS_TOKEN}' }
-    entrypoint: ['sh', '-c']
+  # Each `docker compose up` writes a new invitation for workers, which is valid for one hour.
+  invite:
+    <<: *das
+    environment: { <<: *client, DAS_MQTT_URL: null }
     command:
-      - rm -f /tmp/passwords && mosquitto_passwd -b -c /tmp/passwords das "$$DAS_TOKEN" && exec mosquitto -c /etc/das.conf
-    volumes: ['./infra/mosquitto.conf:/etc/das.conf:ro']
-    restart: unless-stopped
-    healthcheck:
-      test: ['CMD-SHELL', 'mosquitto_pub -u das -P "$$DAS_TOKEN" -t health -n']
-      interval: 2s
-      timeout: 2s
-      retries: 15
+      - bash
+      - -euo
+      - pipefail
+      - -c
+      - |
+        [ -z "$${DAS_MQTT_URL-}" ] || exit 0
+        umask 077
+        das node invite --role worker --uses any | grep -o 'das_[^ ]*' > /setup/worker/next
+        mv /setup/worker/next /setup/worker/invitation
+    volumes: ['admin:/setup/admin:ro', 'invitation:/setup/worker']
+    depends_on:
+      node-1: { condition: service_healthy }
+      node-2: { condition: service_healthy }
+      node-3: { condition: service_healthy }
+    healthcheck: { disable: true }
+
+  worker:
+    <<: *node
+    command: das join https://nodes:8080 --invitation-file /setup/worker/invitation --bind 0.0.0.0
+    environment: { <<: *environment, DAS_HEALTH_PORT: 8080 }
+    volumes: ['invitation:/setup/worker:ro']
+    deploy: { replicas: '${DAS_WORKERS:-1}' }
+    depends_on: { invite: { condition: service_completed_successfully } }
+
+  # The command line, as the user admin.
+  das:
+    <<: *das
+    profiles: [cli]
+    entrypoint: [das]
+    environment: *client
+    working_dir: /project
+    volumes: ['${DAS_PROJECT:-.}:/project', 'admin:/setup/admin:ro']
+    healthcheck: { disable: true }
+
+  bus: { <<: *bus, command: -c /setup/bus/bus.conf }
+  bus-2: { <<: *bus, command: -c /setup/bus/bus-2.conf, profiles: [replicated] }
+  bus-3: { <<: *bus, command: -c /setup/bus/bus-3.conf, profiles: [replicated] }
 
   db:
-    image: postgres:17
-    environment:
-      POSTGRES_USER: das
-      POSTGRES_DB: das
-      POSTGRES_PASSWORD: ${DAS_POSTGRES_PASSWORD}
-    volumes: ['db:/var/lib/postgresql/data']
-    restart: unless-stopped
+    <<: *db
+    command: postgres -c hba_file=/etc/pg_hba.conf -c wal_keep_size=1GB -c synchronous_standby_names=${DAS_DATABASE_STANDBY:-}
+    environment: { POSTGRES_PASSWORD_FILE: /docker-entrypoint-initdb.d/postgres.password }
+    volumes:
+      - db:/var/lib/postgresql/data
+      - db-setup:/docker-entrypoint-initdb.d:ro,nocopy
+      - ./infra/compose/pg_hba.conf:/etc/pg_hba.conf:ro
+    depends_on: *after-setup
+
+  db-2:
+    <<: *db
+    profiles: [replicated]
+    entrypoint: [bash, -ec]
+    command:
+      - |
+        [ -s "$$PGDATA/PG_VERSION" ] || PGPASSWORD=$$(cat /setup/db/das_standby.password) gosu postgres \
+          pg_basebackup -d 'host=db user=das_standby application_name=standby' -D "$$PGDATA" --write-recovery-conf --checkpoint=fast
+        exec docker-entrypoint.sh postgres -c hba_file=/etc/pg_hba.conf
+    volumes:
+      - db-2:/var/lib/postgresql/data
+      - db-setup:/setup/db:ro,nocopy
+      - ./infra/compose/pg_hba.conf:/etc/pg_hba.conf:ro
+    depends_on: { db: { condition: service_healthy } }
+
+  # The password of an MQTT broker is the token of the cluster.
+  mqtt:
+    <<: [*restricted, *server]
+    image: eclipse-mosquitto:2.0
+    profiles: [mqtt]
+    user: '1000:1000'
+    entrypoint: [sh, -ec]
+    command:
+      - mosquitto_passwd -b -c /tmp/passwords das "$$(cat /setup/admin/token)"; exec mosquitto -c /etc/das.conf
+    volumes: ['./infra/mosquitto.conf:/etc/das.conf:ro', 'admin:/setup/admin:ro,nocopy']
+    depends_on: *after-setup
     healthcheck:
-      test: ['CMD-SHELL', 'pg_isready -U das -d das']
+      test: mosquitto_pub -u das -P "$$(cat /setup/admin/token)" -t health -n
       interval: 2s
       timeout: 2s
-      retries: 30
+      start_period: 60s
 
   jaeger:
-    image: jaegertracing/all-in-one:1.62.0
-    environment:
-      COLLECTOR_OTLP_ENABLED: 'true'
+    <<: *server
+    image: jaegertracing/jaeger:2.21.0
+    profiles: [tracing]
+    mem_limit: 1g
     ports: ['127.0.0.1:16686:16686']
-    restart: unless-stopped
 
   prometheus:
+    <<: *server
     image: prom/prometheus:v3.5.0
-    profiles: [monitoring]
+    profiles: [metrics]
     volumes: ['./infra/prometheus:/etc/prometheus:ro']
     ports: ['127.0.0.1:9090:9090']
-    restart: unless-stopped
 
   grafana:
+    <<: *server
     image: grafana/grafana:12.1.0
-    profiles: [monitoring]
+    profiles: [metrics]
     environment: { GF_AUTH_ANONYMOUS_ENABLED: 'true' }
     volumes:
       - ./infra/grafana/provisioning:/etc/grafana/provisioning:ro
       - ./infra/grafana/dashboards:/var/lib/grafana/dashboards:ro
     ports: ['127.0.0.1:3000:3000']
-    restart: unless-stopped
 
 volumes:
+  admin:
+  authority:
+  invitation:
+  bus:
+  db-setup:
+  db:
+  db-2:
   node-1:
   node-2:
   node-3:
-  db:

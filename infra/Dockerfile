@@ -6,16 +6,25 @@ COPY . .
 RUN npm ci --no-audit --no-fund && npm run package -- /package && npm install --global --prefix /installed /package/das-node-*.tgz
 
 FROM node:22-bookworm-slim
+LABEL org.opencontainers.image.title="DAS Node" \
+  org.opencontainers.image.description="Runs a script on all your machines" \
+  org.opencontainers.image.licenses="Apache-2.0"
 RUN apt-get update \
   && apt-get install -y --no-install-recommends bubblewrap python3 util-linux \
   && rm -rf /var/lib/apt/lists/*
 COPY --from=build /installed /usr/local
 # Scripts run as the user of the container, `node`, which can write only to /data and /tmp.
-RUN mkdir /data && chown node:node /data
+# New volumes get the owner and the mode of these folders.
+RUN install -d -o node -g node /data /setup /setup/db \
+  && install -d -o node -g node -m 700 /setup/admin /setup/nodes /setup/bus /setup/worker
 USER node
 VOLUME /data
 ENV NODE_ENV=production DAS_HOME=/data DAS_BIND=0.0.0.0 DAS_REST_PORT=8080
 EXPOSE 8080
-HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:' + process.env.DAS_REST_PORT + '/health/ready').then(r => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
+# A worker has only DAS_HEALTH_PORT. The request stays in the container and contains no secret, so it accepts any certificate.
+HEALTHCHECK --interval=5s --timeout=10s --start-period=120s --retries=3 CMD ["node", "-e", "\
+  const { DAS_HEALTH_PORT, DAS_REST_PORT } = process.env; \
+  const request = { host: '127.0.0.1', port: DAS_HEALTH_PORT || DAS_REST_PORT, path: '/health/ready', rejectUnauthorized: false }; \
+  const ask = (scheme) => require(scheme).get(request, (reply) => process.exit(reply.statusCode === 200 ? 0 : 1)); \
+  ask('https').on('error', () => ask('http').on('error', () => process.exit(1)));"]
 CMD ["node", "/usr/local/lib/node_modules/das-node/dist/node.js"]

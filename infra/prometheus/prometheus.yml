@@ -7,3 +7,5 @@ scrape_configs:
   - job_name: das
     static_configs:
       - targets: ['node-1:9464', 'node-2:9464', 'node-3:9464']
+    dns_sd_configs:
+      - { names: [worker], type: A, port: 9464 }

@@ -1,4 +1,4 @@
-import { Argument, type Command } from 'commander';
+import { Argument, type Command, Option } from 'commander';
 import { listCommands } from './completion/command-table.js';
 import { scriptFormats } from './completion/shell-scripts.js';
 import type { Bind } from './context.js';
@@ -9,8 +9,22 @@ Run the line for your shell once, and again after an update of das:
   zsh   das completion zsh > ~/.das.zsh       and add to ~/.zshrc, after compinit: source ~/.das.zsh
   fish  das completion fish > ~/.config/fish/completions/das.fish`;
 
-/** Defines the commands that connect `das` with systemd and with the shell. */
+/** Defines the commands that connect `das` with containers, with systemd and with the shell. */
 export function addSetupCommands(program: Command, bound: Bind): void {
+  program
+    .command('setup')
+    .summary('create the secrets and settings for servers and nodes that you start yourself')
+    .description(
+      'Create the secrets and settings for servers and nodes that you start yourself, for example in containers. A repetition keeps all secrets. See docs/guides/cluster/containers.md.',
+    )
+    .option('--out <dir>', 'folder for the files (default with --nats: nats-server in the home)')
+    .option('--nodes <hosts>', 'host names of the control nodes, separated by commas')
+    .option('--bus <hosts>', 'host names of the NATS servers, separated by commas (default: bus)')
+    .option('--database <hosts>', 'host names of Postgres and its standbys, separated by commas (default: db)')
+    .addOption(
+      new Option('--nats', 'only print the configuration for a NATS server of your own, with the authority of the home').conflicts(['nodes', 'bus', 'database']),
+    )
+    .action(bound(async () => (await import('./commands/access/setup.js')).setUp));
   const service = program
     .command('service')
     .description('run the cluster or the node of this machine as a systemd service');

@@ -4,7 +4,7 @@ import { busTlsName } from '@das/contracts';
 import type { Authority } from './authority.js';
 import { readRevocations, signAccount, signSystem } from './nats-claims.js';
 import { toNatsKey } from './nats-keys.js';
-import { type Identity, createPrivateKeyPem, signCertificate, toPublicKey } from './x509.js';
+import { type Identity, createCa, createPrivateKeyPem, signCertificate, toPublicKey } from './x509.js';
 
 /** Creates the key and certificate of the NATS server. By default it lasts as long as the CA, because the server reads it only once. */
 export async function issueBusIdentity({ ca }: Authority, now: number, expiresAt = Infinity): Promise<Identity> {
@@ -13,10 +13,29 @@ export async function issueBusIdentity({ ca }: Authority, now: number, expiresAt
   return { key, certificate: await signCertificate(ca, { usage: 'server', ...content }) };
 }
 
+/** Creates the identity with which the servers of a NATS cluster recognize each other. Its CA signs nothing else, so no client can pose as a server. */
+export async function issueRouteIdentity(hosts: readonly string[], now: number): Promise<Identity & { ca: string }> {
+  const [ca, key] = [await createCa('DAS routes', now), createPrivateKeyPem()];
+  const content = { commonName: 'routes', hosts, publicKey: toPublicKey(key), now, expiresAt: Infinity };
+  return { key, certificate: await signCertificate(ca, { usage: 'peer', ...content }), ca: ca.certificate };
+}
+
+/** Returns the accounts of this authority that NATS servers have stored in these folders. @throws Error if one is unreadable. */
+export async function readStoredAccounts({ nats }: Authority, folders: readonly string[]): Promise<string[]> {
+  const read = (folder: string) =>
+    readFile(join(folder, `${toNatsKey(nats.account)}.jwt`), 'utf8').catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT') throw error;
+      return [];
+    });
+  return (await Promise.all(folders.map(read))).flat();
+}
+
 /** Paths as the NATS server sees them. */
 interface NatsPaths {
   /** The server keeps the accounts with their revocations here. */
   readonly accountsFolder: string;
+  /** The folders of the other servers of its cluster, which may know further revocations. */
+  readonly otherFolders?: readonly string[];
   readonly certificateFile: string;
   readonly keyFile: string;
 }
@@ -28,12 +47,9 @@ interface NatsPaths {
  */
 export async function renderNatsAccess(authority: Authority, paths: NatsPaths): Promise<string> {
   const [accountKey, systemKey] = [toNatsKey(authority.nats.account), toNatsKey(authority.nats.system)];
-  const stored = await readFile(join(paths.accountsFolder, `${accountKey}.jwt`), 'utf8').catch(
-    (error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error;
-    },
-  );
-  const account = await signAccount(authority, stored === undefined ? {} : readRevocations(authority, stored));
+  const stored = await readStoredAccounts(authority, [paths.accountsFolder, ...(paths.otherFolders ?? [])]);
+  const revocations = stored.flatMap((jwt) => Object.entries(readRevocations(authority, jwt)));
+  const account = await signAccount(authority, Object.fromEntries(revocations));
   const { operator, system } = await signSystem(authority);
   const text = JSON.stringify;
   return [

@@ -14,7 +14,8 @@ export interface Identity {
 
 /** The content of a certificate. It serves either a server or a client, never both. */
 export interface CertificateContent {
-  readonly usage: 'server' | 'client';
+  /** A peer is both a server and a client. */
+  readonly usage: 'server' | 'client' | 'peer';
   readonly commonName: string;
   /** Host names and addresses of a server. */
   readonly hosts: readonly string[];
@@ -30,7 +31,8 @@ const backdateMs = 3_600_000;
 const caLifetimeMs = 3_653 * 86_400_000;
 // eslint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
 const toDate = (ms: number): Date => new Date(ms);
-const usages = { server: x509.ExtendedKeyUsage.serverAuth, client: x509.ExtendedKeyUsage.clientAuth };
+const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
+const usages = { server: [serverAuth], client: [clientAuth], peer: [serverAuth, clientAuth] };
 
 export const createPrivateKeyPem = (): string =>
   generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
@@ -84,7 +86,7 @@ export async function signCertificate(ca: Identity, content: CertificateContent)
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      new x509.ExtendedKeyUsageExtension([usages[content.usage]]),
+      new x509.ExtendedKeyUsageExtension(usages[content.usage]),
       await x509.SubjectKeyIdentifierExtension.create(publicKey),
       await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
       ...(names.length > 0 ? [new x509.SubjectAlternativeNameExtension(names)] : []),
@@ -132,7 +134,7 @@ export async function readOwnCertificate(ca: Identity, pem: string, commonName: 
   try {
     const certificate = new x509.X509Certificate(pem);
     const { publicKey } = new x509.X509Certificate(ca.certificate);
-    const isServer = certificate.getExtension(x509.ExtendedKeyUsageExtension)?.usages.includes(usages.server);
+    const isServer = certificate.getExtension(x509.ExtendedKeyUsageExtension)?.usages.includes(serverAuth);
     const isOwn = certificate.subjectName.getField('CN')[0] === commonName;
     const isSigned = await certificate.verify({ publicKey, signatureOnly: true });
     return isServer && isOwn && isSigned ? toSubject(certificate) : undefined;

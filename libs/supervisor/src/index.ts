@@ -51,3 +51,5 @@ export { getLoginFile, readLogin, removeLogin, writeLogin } from './home/login.j
 export type { JoinedCluster } from './home/home-record.js';
 export { replaceKeyring } from './home/gossip-keyring.js';
 export { withApiTunnel } from './relay/cluster-relay.js';
+export { setUpDeployment } from './setup/deployment.js';
+export { setUpOwnNats } from './setup/nats-files.js';

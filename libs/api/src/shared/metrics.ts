@@ -8,7 +8,6 @@ const counters = {
   das_jobs_submitted_total: 'Number of jobs accepted by this node.',
   das_results_bytes_total: 'Number of result bytes sent.',
   das_http_requests_total: 'Number of REST requests by method, route and status.',
-  das_http_request_duration_seconds_sum: 'Total duration of REST requests, including streams.',
 } as const;
 export type CounterName = keyof typeof counters;
 
@@ -18,15 +17,26 @@ export type CounterName = keyof typeof counters;
  */
 const seriesMax = 1_000;
 
-/** The counters of this process, and gauges that are read on request. */
+const durationName = 'das_http_request_duration_seconds';
+/** Upper bounds of the buckets for the duration of a request (s). */
+const durationBounds = [0.005, 0.025, 0.1, 0.5, 2.5, 10, 60, Infinity];
+
+/** The counters of this process, the durations of its requests, and gauges that are read on request. */
 @Injectable()
 export class Metrics {
   readonly #series = new Map<string, number>();
+  readonly #buckets = durationBounds.map((bound) => ({ bound, count: 0 }));
+  #durationSum = 0;
 
   count(name: CounterName, by = 1, labels = ''): void {
     const key = `${name}${labels}`;
     if (!this.#series.has(key) && this.#series.size >= seriesMax) return;
     this.#series.set(key, (this.#series.get(key) ?? 0) + by);
+  }
+
+  recordDuration(seconds: number): void {
+    this.#durationSum += seconds;
+    for (const bucket of this.#buckets) if (seconds <= bucket.bound) bucket.count += 1;
   }
 
   /** Returns the metrics in Prometheus text format 0.0.4. */
@@ -38,7 +48,17 @@ export class Metrics {
         .filter(([key]) => key === name || key.startsWith(`${name}{`))
         .map(([key, value]) => `${key} ${value}`),
     ]);
-    return `${[...counted, ...formatGauges()].join('\n')}\n`;
+    return `${[...counted, ...this.#formatDurations(), ...formatGauges()].join('\n')}\n`;
+  }
+
+  #formatDurations(): string[] {
+    return [
+      `# HELP ${durationName} Duration of REST requests, including streams.`,
+      `# TYPE ${durationName} histogram`,
+      ...this.#buckets.map(({ bound, count }) => `${durationName}_bucket{le="${bound === Infinity ? '+Inf' : bound}"} ${count}`),
+      `${durationName}_sum ${this.#durationSum}`,
+      `${durationName}_count ${this.#buckets.at(-1)!.count}`,
+    ];
   }
 }
 
@@ -64,7 +84,7 @@ export class MetricsMiddleware implements NestMiddleware {
     response.once('close', () => {
       const labels = `{method="${toMethodLabel(request.method)}",route="${toRouteLabel(request)}",status="${response.statusCode}"}`;
       this.metrics.count('das_http_requests_total', 1, labels);
-      this.metrics.count('das_http_request_duration_seconds_sum', (this.clock.monotonic() - began) / 1_000);
+      this.metrics.recordDuration((this.clock.monotonic() - began) / 1_000);
     });
     next();
   }

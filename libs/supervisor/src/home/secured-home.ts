@@ -1,10 +1,12 @@
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import type { Authority } from '@das/authority';
 import { type Env, replaceFile } from '@das/platform/basics';
 
 /** The authority of a cluster that other machines can reach. */
 export interface SecuredHome {
+  readonly authority: Authority;
   /** Writes the identity of the NATS server to its folder. Returns the part of its configuration that enables accounts and TLS. */
   readonly prepareNats: (folder: string) => Promise<string>;
 }
@@ -27,7 +29,7 @@ export async function secureHome(home: string, env: Env, now: number): Promise<S
     await Promise.all([replaceFile(keyFile, key), replaceFile(certificateFile, certificate)]);
     return library.renderNatsAccess(authority, { accountsFolder: join(folder, 'accounts'), keyFile, certificateFile });
   };
-  return { prepareNats };
+  return { authority, prepareNats };
 }
 
 /** Replaces the authority, and removes the credentials of the old one from the home. */

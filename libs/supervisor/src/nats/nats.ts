@@ -149,6 +149,13 @@ function toStartError(output: string, port: number, dir: string): StartError {
   });
 }
 
+/** Lines that the configuration of every NATS server of a cluster needs. */
+export const requiredNatsSettings = [
+  `max_payload: ${limits.payloadBytesMax}`,
+  // By default, the server keeps the queue subscriptions of a connection that was cut for minutes, and requests to them get no reply.
+  'ping_interval: "5s"',
+];
+
 /** Returns the text of the configuration file. Strings are written as JSON, which the NATS format accepts. */
 function formatConfig({ dir, host, port, token }: Settings, name: string, access: string | undefined): string {
   const text = JSON.stringify;
@@ -156,9 +163,7 @@ function formatConfig({ dir, host, port, token }: Settings, name: string, access
     `server_name: ${text(name)}`,
     `host: ${text(host)}`,
     `port: ${port}`,
-    `max_payload: ${limits.payloadBytesMax}`,
-    // By default, the server keeps the queue subscriptions of a connection that was cut for minutes, and requests to them get no reply.
-    'ping_interval: "5s"',
+    ...requiredNatsSettings,
     access ?? `authorization { token: ${text(token)} }`,
     `log_file: ${text(join(dir, 'nats.log'))}`,
     '',

@@ -1,10 +1,11 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { ProblemError } from '@das/client';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
-import { toIsoString } from '@das/kernel';
-import { StartError, createId, replaceFile } from '@das/platform/basics';
-import { type JoinedCluster, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/supervisor';
+import { getErrorMessage, toIsoString } from '@das/kernel';
+import { StartError, computePin, createId, replaceFile } from '@das/platform/basics';
+import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/supervisor';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
@@ -50,8 +51,24 @@ export async function recallCluster({ options, clock }: Context<JoinOptions>, ho
   throw new StartError(`the credential of ${joined.name} ${reason}`, { hint: inviteHint });
 }
 
+/**
+ * Joins with the invitation. A container reads its file at each start, when the invitation in it may have expired. So if the cluster
+ * refuses the invitation of a file, a home that is already a member keeps its credential.
+ */
+export async function enrolOrRecall(context: Context<JoinOptions>, home: string, invitation: Invitation): Promise<JoinedCluster> {
+  try {
+    return await enrol(context, home, invitation);
+  } catch (thrown) {
+    const isRefused = thrown instanceof ProblemError && thrown.problem.code === 'INVITATION_INVALID';
+    const ca = isRefused && context.options.invitationFile !== undefined ? await readHomeCa(home) : undefined;
+    if (ca === undefined || computePin(ca) !== invitation.pin) throw thrown;
+    context.note(`${getErrorMessage(thrown)}, so this machine uses its earlier credential`);
+    return recallCluster(context, home);
+  }
+}
+
 /** Exchanges the invitation for a credential, and saves it in the home. A home that has used this invitation keeps its credential. */
-export async function enrol(
+async function enrol(
   context: Context<JoinOptions>,
   home: string,
   invitation: Invitation,

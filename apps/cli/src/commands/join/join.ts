@@ -12,7 +12,7 @@ import { checkStart } from '../up/up-checks.js';
 import { joinDetached, runSupervised } from '../up/up-detached.js';
 import type { JoinOptions } from '../up/up-options.js';
 import { listWantedPorts, parseRestPort, serve } from '../up/up.js';
-import { enrol, recallCluster } from './enrol.js';
+import { enrolOrRecall, recallCluster } from './enrol.js';
 import { readInvitation } from './invitation.js';
 
 /** `das join [URL INVITATION]`: runs a node of an existing cluster on this machine. */
@@ -27,7 +27,7 @@ export async function joinCluster(given: Context<JoinOptions>, url: string, all:
   await checkStart(home, options.bind, listWantedPorts(context));
   const recalled = invitation ? undefined : await recallCluster(context, home);
   if (options.supervised !== true) await prepareMachine(io, 'join');
-  const joined = recalled ?? (await enrol(context, home, invitation!));
+  const joined = recalled ?? (await enrolOrRecall(context, home, invitation!));
   checkRole(context, joined);
   if (options.detach === true) return joinDetached(context, homes);
   const run = (own: Context<JoinOptions>) => serveJoinedNode(own, home, joined);

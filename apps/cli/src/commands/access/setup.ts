@@ -1,0 +1,50 @@
+import { join, resolve } from 'node:path';
+import { createHome, getAuthorityFile, setUpDeployment, setUpOwnNats } from '@das/supervisor';
+import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { UsageError, createValueError } from '../../core/parse.js';
+
+interface SetupOptions extends GlobalOptions {
+  readonly out?: string;
+  readonly nodes?: string;
+  readonly bus?: string;
+  readonly database?: string;
+  readonly nats?: boolean;
+}
+
+/** `das setup`: writes the files for a cluster that `das up` does not start. @throws UsageError; StartError. */
+export async function setUp(context: Context<SetupOptions>): Promise<void> {
+  const { out, nodes, bus = 'bus', database = 'db', nats } = context.options;
+  if (nats === true) return printNatsConfiguration(context);
+  if (out === undefined || nodes === undefined)
+    throw new UsageError('expected either --out and --nodes, or --nats', {
+      hint: 'for example: das setup --out cluster --nodes node-1,node-2,node-3',
+    });
+  const folder = resolve(context.io.cwd, out);
+  const hosts = {
+    nodes: parseHosts(nodes, '--nodes'),
+    bus: parseHosts(bus, '--bus'),
+    database: parseHosts(database, '--database'),
+  };
+  await setUpDeployment(folder, hosts, context.clock.now());
+  await context.print({ folder, ...hosts }, `${folder} has the files for ${hosts.nodes.join(', ')}`);
+}
+
+async function printNatsConfiguration(context: Context<SetupOptions>): Promise<void> {
+  const { options, io, clock } = context;
+  const home = resolveHomes(options, io).up;
+  createHome(home);
+  const folder = options.out === undefined ? join(home, 'nats-server') : resolve(io.cwd, options.out);
+  const configuration = await setUpOwnNats(home, io.env, folder, clock.now());
+  const authority = getAuthorityFile(home, io.env);
+  await context.print({ configuration, folder, authority }, configuration.trimEnd());
+  context.note(`the server needs ${folder}; start the nodes with DAS_AUTHORITY=${authority} DAS_NATS_URL=tls://HOST:4222`);
+}
+
+/** The first label of a host also names a node and a file, so it must be unique. */
+function parseHosts(text: string, field: string): string[] {
+  const hosts = text.split(',');
+  const isValid = hosts.every((host) => /^[a-z][a-z0-9-]{0,62}(?:\.[a-z0-9-]{1,63}){0,8}$/.test(host));
+  if (isValid && new Set(hosts.map((host) => host.split('.')[0])).size === hosts.length) return hosts;
+  throw createValueError(text, 'a list of hosts', field, 'host names in lower case that differ before the first dot, such as node-1,node-2');
+}

@@ -1,0 +1,87 @@
+import { X509Certificate, createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Authority } from '@das/authority';
+import { listPermissions } from '@das/contracts';
+import { type Env, StartError, computePin, replaceFile } from '@das/platform/basics';
+import { secureHome } from '../home/secured-home.js';
+import { requiredNatsSettings } from '../nats/nats.js';
+import { readIfPresent, toName, updateFile } from './files.js';
+
+const text = JSON.stringify;
+const routePort = 6222;
+
+/** The place and time of a setup. The server must see `folder` at the same path. */
+interface NatsSetup {
+  readonly authority: Authority;
+  readonly folder: string;
+  /** ms since 1970. */
+  readonly now: number;
+}
+
+/** Returns the configuration for a NATS server of the user, and writes its files to `folder`. Creates the authority if the home has none. @throws StartError. */
+export async function setUpOwnNats(home: string, env: Env, folder: string, now: number): Promise<string> {
+  const { authority } = await secureHome(home, env, now);
+  return writeConfiguration({ authority, folder, now }, 'nats', []);
+}
+
+/** Writes `<name>.conf` for each host. Several servers form a cluster. @throws StartError. */
+export async function writeNatsFiles(setup: NatsSetup, hosts: readonly string[]): Promise<void> {
+  for (const host of hosts) {
+    const routes = hosts.length > 1 ? [await renderRoutes(setup, host, hosts)] : [];
+    // The monitoring port needs no credential, so scripts must not reach it.
+    await writeConfiguration(setup, toName(host), [`server_name: ${text(host)}`, 'http: "127.0.0.1:8222"', ...routes]);
+  }
+}
+
+/**
+ * A newly signed account replaces the one that the server has stored, with its revocations. So the configuration is only rendered again if
+ * its content changes, and only if the revocations can be taken over. Its first line identifies the authority and the content.
+ */
+async function writeConfiguration(setup: NatsSetup, name: string, own: readonly string[]): Promise<string> {
+  const { authority, folder } = setup;
+  const { readStoredAccounts, renderNatsAccess } = await import('@das/authority');
+  const [file, accounts] = [join(folder, `${name}.conf`), join(folder, 'accounts')];
+  await mkdir(accounts, { recursive: true, mode: 0o700 });
+  const identityFile = await ensureIdentity(setup);
+  const settings = [...own, ...requiredNatsSettings];
+  const permissions = Object.keys(authority.nats.roles).map((role) => listPermissions(role as 'client'));
+  const origin = `# Written by das setup for ${computePin(authority.ca.certificate)}`;
+  const stamp = `${origin}, ${createHash('sha256').update(text([folder, settings, permissions])).digest('base64url')}`;
+  const earlier = await readIfPresent(file);
+  if (earlier?.startsWith(stamp)) return earlier;
+  const otherFolders = (await readdir(accounts)).map((server) => join(accounts, server));
+  if (earlier?.startsWith(origin) && (await readStoredAccounts(authority, otherFolders)).length === 0)
+    throw new StartError(`${file} must change, but ${accounts} lacks the list of removed nodes`, {
+      hint: `copy this folder from the NATS server; if the server has never run, delete ${file}`,
+    });
+  const paths = { accountsFolder: join(accounts, name), otherFolders, keyFile: identityFile, certificateFile: identityFile };
+  const configuration = `${[stamp, ...settings, await renderNatsAccess(authority, paths)].join('\n')}\n`;
+  await replaceFile(file, configuration);
+  return configuration;
+}
+
+/** Returns the file with the certificate and the key for clients. One file cannot be left half written. */
+async function ensureIdentity({ authority, folder, now }: NatsSetup): Promise<string> {
+  const file = join(folder, 'bus.pem');
+  const earlier = await readIfPresent(file);
+  if (earlier && new X509Certificate(earlier).verify(new X509Certificate(authority.ca.certificate).publicKey)) return file;
+  const { certificate, key } = await (await import('@das/authority')).issueBusIdentity(authority, now);
+  await replaceFile(file, certificate + key);
+  return file;
+}
+
+async function renderRoutes({ folder, now }: NatsSetup, host: string, hosts: readonly string[]): Promise<string> {
+  const [file, caFile] = [join(folder, 'routes.pem'), join(folder, 'routes-ca.crt')];
+  const earlier = await readIfPresent(file);
+  if (!earlier || !existsSync(caFile) || !hosts.every((name) => new X509Certificate(earlier).checkHost(name))) {
+    const { certificate, key, ca } = await (await import('@das/authority')).issueRouteIdentity(hosts, now);
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await updateFile(caFile, [ca]);
+    await replaceFile(file, certificate + key);
+  }
+  const routes = hosts.filter((other) => other !== host).map((other) => `tls://${other}:${routePort}`);
+  const tls = `tls { cert_file: ${text(file)}, key_file: ${text(file)}, ca_file: ${text(caFile)}, timeout: 10 }`;
+  return `cluster { name: das, port: ${routePort}, no_advertise: true, routes: ${text(routes)}, ${tls} }`;
+}
