@@ -74,7 +74,8 @@ x-db: &db
   shm_size: 256m
   stop_grace_period: 30s
   # While the image creates the database, only its socket accepts connections.
-  healthcheck: { test: [CMD, pg_isready, -h, 127.0.0.1], interval: 2s, timeout: 5s, start_period: 120s }
+  healthcheck:
+    { test: [CMD, pg_isready, -h, 127.0.0.1, -U, das_node, -d, das], interval: 2s, timeout: 5s, start_period: 120s }
 
 services:
   setup:
@@ -126,7 +127,7 @@ services:
   worker:
     <<: *node
     command: das join https://nodes:8080 --invitation-file /setup/worker/invitation --bind 0.0.0.0
-    environment: { <<: *environment, DAS_HEALTH_PORT: 8080 }
+    environment: { <<: *environment, DAS_HEALTH_PORT: 8081 }
     volumes: ['invitation:/setup/worker:ro']
     deploy: { replicas: '${DAS_WORKERS:-1}' }
     depends_on: { invite: { condition: service_completed_successfully } }

@@ -22,7 +22,10 @@ export function addSetupCommands(program: Command, bound: Bind): void {
     .option('--bus <hosts>', 'host names of the NATS servers, separated by commas (default: bus)')
     .option('--database <hosts>', 'host names of Postgres and its standbys, separated by commas (default: db)')
     .addOption(
-      new Option('--nats', 'only print the configuration for a NATS server of your own, with the authority of the home').conflicts(['nodes', 'bus', 'database']),
+      new Option(
+        '--nats',
+        'only print the configuration for a NATS server of your own, with the authority of the home',
+      ).conflicts(['nodes', 'bus', 'database']),
     )
     .action(bound(async () => (await import('./commands/access/setup.js')).setUp));
   const service = program

@@ -80,3 +80,13 @@ it('keeps a revocation when the server restarts', async () => {
   await expect(removed.connect()).rejects.toThrow(/authorization|authentication/i);
   await (await other.connect()).close();
 });
+
+it('gives a new server the revocations of the other servers', async () => {
+  const removed = await enrol('a', 'worker');
+  await revokeNatsKeys(authority, [removed.known.natsKey], { url: server.url }, now);
+  await server.stop();
+  const folders = { accountsFolder: join(dir, 'new'), otherFolders: [join(dir, 'accounts')] };
+  const paths = { ...folders, keyFile: join(dir, 'key'), certificateFile: join(dir, 'crt') };
+  server = await startNatsServer({ dir, renderAccess: () => renderNatsAccess(authority, paths) });
+  await expect(removed.connect()).rejects.toThrow(/authorization|authentication/i);
+});

@@ -55,7 +55,9 @@ export class Metrics {
     return [
       `# HELP ${durationName} Duration of REST requests, including streams.`,
       `# TYPE ${durationName} histogram`,
-      ...this.#buckets.map(({ bound, count }) => `${durationName}_bucket{le="${bound === Infinity ? '+Inf' : bound}"} ${count}`),
+      ...this.#buckets.map(
+        ({ bound, count }) => `${durationName}_bucket{le="${bound === Infinity ? '+Inf' : bound}"} ${count}`,
+      ),
       `${durationName}_sum ${this.#durationSum}`,
       `${durationName}_count ${this.#buckets.at(-1)!.count}`,
     ];

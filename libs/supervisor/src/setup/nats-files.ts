@@ -48,7 +48,9 @@ async function writeConfiguration(setup: NatsSetup, name: string, own: readonly 
   const settings = [...own, ...requiredNatsSettings];
   const permissions = Object.keys(authority.nats.roles).map((role) => listPermissions(role as 'client'));
   const origin = `# Written by das setup for ${computePin(authority.ca.certificate)}`;
-  const stamp = `${origin}, ${createHash('sha256').update(text([folder, settings, permissions])).digest('base64url')}`;
+  const stamp = `${origin}, ${createHash('sha256')
+    .update(text([folder, settings, permissions]))
+    .digest('base64url')}`;
   const earlier = await readIfPresent(file);
   if (earlier?.startsWith(stamp)) return earlier;
   const otherFolders = (await readdir(accounts)).map((server) => join(accounts, server));
@@ -56,7 +58,12 @@ async function writeConfiguration(setup: NatsSetup, name: string, own: readonly 
     throw new StartError(`${file} must change, but ${accounts} lacks the list of removed nodes`, {
       hint: `copy this folder from the NATS server; if the server has never run, delete ${file}`,
     });
-  const paths = { accountsFolder: join(accounts, name), otherFolders, keyFile: identityFile, certificateFile: identityFile };
+  const paths = {
+    accountsFolder: join(accounts, name),
+    otherFolders,
+    keyFile: identityFile,
+    certificateFile: identityFile,
+  };
   const configuration = `${[stamp, ...settings, await renderNatsAccess(authority, paths)].join('\n')}\n`;
   await replaceFile(file, configuration);
   return configuration;
@@ -66,7 +73,8 @@ async function writeConfiguration(setup: NatsSetup, name: string, own: readonly 
 async function ensureIdentity({ authority, folder, now }: NatsSetup): Promise<string> {
   const file = join(folder, 'bus.pem');
   const earlier = await readIfPresent(file);
-  if (earlier && new X509Certificate(earlier).verify(new X509Certificate(authority.ca.certificate).publicKey)) return file;
+  if (earlier && new X509Certificate(earlier).verify(new X509Certificate(authority.ca.certificate).publicKey))
+    return file;
   const { certificate, key } = await (await import('@das/authority')).issueBusIdentity(authority, now);
   await replaceFile(file, certificate + key);
   return file;

@@ -38,7 +38,9 @@ async function printNatsConfiguration(context: Context<SetupOptions>): Promise<v
   const configuration = await setUpOwnNats(home, io.env, folder, clock.now());
   const authority = getAuthorityFile(home, io.env);
   await context.print({ configuration, folder, authority }, configuration.trimEnd());
-  context.note(`the server needs ${folder}; start the nodes with DAS_AUTHORITY=${authority} DAS_NATS_URL=tls://HOST:4222`);
+  context.note(
+    `the server needs ${folder}; start the nodes with DAS_AUTHORITY=${authority} DAS_NATS_URL=tls://HOST:4222`,
+  );
 }
 
 /** The first label of a host also names a node and a file, so it must be unique. */
@@ -46,5 +48,10 @@ function parseHosts(text: string, field: string): string[] {
   const hosts = text.split(',');
   const isValid = hosts.every((host) => /^[a-z][a-z0-9-]{0,62}(?:\.[a-z0-9-]{1,63}){0,8}$/.test(host));
   if (isValid && new Set(hosts.map((host) => host.split('.')[0])).size === hosts.length) return hosts;
-  throw createValueError(text, 'a list of hosts', field, 'host names in lower case that differ before the first dot, such as node-1,node-2');
+  throw createValueError(
+    text,
+    'a list of hosts',
+    field,
+    'host names in lower case that differ before the first dot, such as node-1,node-2',
+  );
 }

@@ -55,7 +55,11 @@ export async function recallCluster({ options, clock }: Context<JoinOptions>, ho
  * Joins with the invitation. A container reads its file at each start, when the invitation in it may have expired. So if the cluster
  * refuses the invitation of a file, a home that is already a member keeps its credential.
  */
-export async function enrolOrRecall(context: Context<JoinOptions>, home: string, invitation: Invitation): Promise<JoinedCluster> {
+export async function enrolOrRecall(
+  context: Context<JoinOptions>,
+  home: string,
+  invitation: Invitation,
+): Promise<JoinedCluster> {
   try {
     return await enrol(context, home, invitation);
   } catch (thrown) {
@@ -68,11 +72,7 @@ export async function enrolOrRecall(context: Context<JoinOptions>, home: string,
 }
 
 /** Exchanges the invitation for a credential, and saves it in the home. A home that has used this invitation keeps its credential. */
-async function enrol(
-  context: Context<JoinOptions>,
-  home: string,
-  invitation: Invitation,
-): Promise<JoinedCluster> {
+async function enrol(context: Context<JoinOptions>, home: string, invitation: Invitation): Promise<JoinedCluster> {
   const { joined: last } = await readHomeRecord(home);
   const saved = await readJson(getFile(home, candidateName), candidateSchema);
   const name = context.options.name ?? saved?.name ?? last?.name ?? createDefaultName();
