@@ -6,7 +6,6 @@ import { type Env, replaceFile } from '@das/platform/basics';
 
 /** The authority of a cluster that other machines can reach. */
 export interface SecuredHome {
-  readonly authority: Authority;
   /** Writes the identity of the NATS server to its folder. Returns the part of its configuration that enables accounts and TLS. */
   readonly prepareNats: (folder: string) => Promise<string>;
 }
@@ -15,13 +14,19 @@ export interface SecuredHome {
 export const getAuthorityFile = (home: string, env: Env): string =>
   resolve(env['DAS_AUTHORITY'] || join(home, 'authority.json'));
 
-/** Loads the authority, and writes `<home>/ca.crt` for clients. Creates the authority of the home at the first start. @throws StartError. */
-export async function secureHome(home: string, env: Env, now: number): Promise<SecuredHome> {
+/** Loads the authority. Creates the authority of the home if it is missing. @throws StartError. */
+export async function ensureAuthority(home: string, env: Env, now: number): Promise<Authority> {
   const library = await import('@das/authority');
   const authorityFile = getAuthorityFile(home, env);
   if (!env['DAS_AUTHORITY'] && !existsSync(authorityFile))
     await library.saveAuthority(authorityFile, await library.createAuthority(now));
-  const authority = await library.loadAuthority(authorityFile);
+  return library.loadAuthority(authorityFile);
+}
+
+/** Loads or creates the authority, and writes `<home>/ca.crt` for clients. @throws StartError. */
+export async function secureHome(home: string, env: Env, now: number): Promise<SecuredHome> {
+  const library = await import('@das/authority');
+  const authority = await ensureAuthority(home, env, now);
   await replaceFile(join(home, 'ca.crt'), authority.ca.certificate);
   const prepareNats = async (folder: string): Promise<string> => {
     const [keyFile, certificateFile] = [join(folder, 'bus.key'), join(folder, 'bus.crt')];
@@ -29,7 +34,7 @@ export async function secureHome(home: string, env: Env, now: number): Promise<S
     await Promise.all([replaceFile(keyFile, key), replaceFile(certificateFile, certificate)]);
     return library.renderNatsAccess(authority, { accountsFolder: join(folder, 'accounts'), keyFile, certificateFile });
   };
-  return { authority, prepareNats };
+  return { prepareNats };
 }
 
 /** Replaces the authority, and removes the credentials of the old one from the home. */

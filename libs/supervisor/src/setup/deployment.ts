@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getTokenFile } from '../cluster-state.js';
 import { checkHome } from '../home/home-access.js';
-import { getAuthorityFile, secureHome } from '../home/secured-home.js';
+import { ensureAuthority, getAuthorityFile } from '../home/secured-home.js';
 import { ensureToken } from '../token.js';
 import { writeDatabaseFiles } from './database-files.js';
 import { toName, updateFile } from './files.js';
@@ -20,7 +20,7 @@ export async function setUpDeployment(folder: string, hosts: Hosts, now: number)
   const [admin, nodes] = [join(folder, 'admin'), join(folder, 'nodes')];
   await mkdir(folder, { recursive: true, mode: 0o755 });
   for (const path of [admin, nodes]) await mkdir(path, { recursive: true, mode: 0o700 });
-  const { authority } = await secureHome(nodes, {}, now);
+  const authority = await ensureAuthority(nodes, {}, now);
   await ensureToken(admin, undefined);
   await updateFile(join(admin, 'ca.crt'), [authority.ca.certificate.trimEnd()]);
   await writeNatsFiles({ authority, folder: join(folder, 'bus'), now }, hosts.bus);

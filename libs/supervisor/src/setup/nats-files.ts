@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Authority } from '@das/authority';
 import { listPermissions } from '@das/contracts';
 import { type Env, StartError, computePin, replaceFile } from '@das/platform/basics';
-import { secureHome } from '../home/secured-home.js';
+import { ensureAuthority } from '../home/secured-home.js';
 import { requiredNatsSettings } from '../nats/nats.js';
 import { readIfPresent, toName, updateFile } from './files.js';
 
@@ -22,7 +22,7 @@ interface NatsSetup {
 
 /** Returns the configuration for a NATS server of the user, and writes its files to `folder`. Creates the authority if the home has none. @throws StartError. */
 export async function setUpOwnNats(home: string, env: Env, folder: string, now: number): Promise<string> {
-  const { authority } = await secureHome(home, env, now);
+  const authority = await ensureAuthority(home, env, now);
   return writeConfiguration({ authority, folder, now }, 'nats', []);
 }
 
