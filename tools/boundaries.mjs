@@ -212,7 +212,15 @@ export const folders = {
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
   },
-  'libs/supervisor': { client: [], core: [], home: [], nats: [], postgres: ['nats'], relay: ['core'] },
+  'libs/supervisor': {
+    client: [],
+    core: [],
+    home: [],
+    nats: [],
+    postgres: ['nats'],
+    relay: ['core'],
+    setup: ['home', 'nats', 'postgres'],
+  },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
   'apps/job-splitter': { api: ['submission'], grpc: ['api', 'submission'], submission: [], leader: [] },
   'apps/executor': {
