@@ -205,7 +205,7 @@ export const folders = {
     shared: [],
     body: ['shared'],
     operations: ['body', 'shared'],
-    locks: ['operations'],
+    locks: ['operations', 'shared'],
     objects: ['body', 'operations', 'shared'],
     auth: ['operations', 'shared'],
     cluster: ['operations', 'shared'],

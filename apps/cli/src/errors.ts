@@ -8,9 +8,10 @@ import { OutputClosedError, OutputError } from './process-io.js';
 
 /**
  * Exit codes. They are documented, so scripts may rely on them. `notRun` is used only by `das exec`: the command could not run, or it was
- * lost. `timeout` and `docker run` use the same number for their own errors.
+ * lost. `timeout` and `docker run` use the same number for their own errors. `refused` is only for service managers: the
+ * credential of the node has expired or was revoked.
  */
-export const exitCodes = { succeeded: 0, failed: 1, usage: 2, notRun: 125, cancelled: 130 } as const;
+export const exitCodes = { succeeded: 0, failed: 1, usage: 2, refused: 77, notRun: 125, cancelled: 130 } as const;
 
 const formatCommand = ({ path, named }: Home, command: string): string =>
   named ? `\`das --home ${formatShellWords([path])} ${command}\`` : `\`das ${command}\``;

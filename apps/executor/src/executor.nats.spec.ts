@@ -269,7 +269,7 @@ describe('the executor over NATS', () => {
     it('can be awaited for longer than the timeout of an item, and is released', async () => {
       const countRequests = () => store.calls.seen.filter((name) => name === 'store.acquire-lock').length;
       const [before, { lock }] = [countRequests(), store];
-      const by = { kind: 'client' as const };
+      const by = { kind: 'client' as const, user: 'admin' };
       // Grant the lock only to the sixth request. The sixth request is sent after 50 + 100 + 200 + 400 + 800 ms, which is longer than the
       // timeout of the item.
       store.lock = () =>

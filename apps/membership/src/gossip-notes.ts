@@ -21,6 +21,9 @@ export type NoteCode =
   | 'slowBus'
   | 'metaTooLarge';
 
+/** Time for which a conflict of names is reported (ms). */
+const conflictKeptMs = 600_000;
+
 type Level = 'debug' | 'info' | 'warn' | 'error';
 
 /** Log level and text of each code. An event whose code has no entry is logged as a warning, and its detail is the text. */
@@ -52,6 +55,8 @@ const formats: Partial<Record<NoteCode, readonly [Level, (detail: string) => str
 export class GossipNotes {
   readonly #counts = new Map<NoteCode, number>();
   readonly #limiter = new NoteLimiter();
+  /** Monotonic time (ms). */
+  #namesakeSeenAt = -Infinity;
 
   constructor(
     @Inject(LOGGER) private readonly log: Logger,
@@ -63,9 +68,15 @@ export class GossipNotes {
     return Object.fromEntries(this.#counts);
   }
 
+  /** Whether another node has recently claimed the name of this node. */
+  get hasNamesake(): boolean {
+    return this.clock.monotonic() - this.#namesakeSeenAt < conflictKeptMs;
+  }
+
   /** `about`: the peer or another subject of the event. Similar events with the same subject are logged at most once every 10 s. */
   note(code: NoteCode, detail: string, about: Address | string = ''): void {
     this.#counts.set(code, (this.#counts.get(code) ?? 0) + 1);
+    if (code === 'ownName') this.#namesakeSeenAt = this.clock.monotonic();
     // Limit the log lines for each IP address, not for each port, because every connection of a peer has a new port.
     const subject = typeof about === 'string' ? about : formatIp(about.addr);
     const suppressed = this.#limiter.take(code, subject, this.clock.monotonic());

@@ -3,6 +3,7 @@ import {
   type ReplyOf,
   type RequestOf,
   bootstrapGossip,
+  examineGossip,
   gossipKeys,
   listMembers,
   membershipStats,
@@ -28,6 +29,11 @@ export class MembershipController {
   @HandlesRequest(membershipStats)
   getStats(): ReplyOf<typeof membershipStats> {
     return this.membership.getStats();
+  }
+
+  @HandlesRequest(examineGossip)
+  examine({ members }: RequestOf<typeof examineGossip>): Promise<ReplyOf<typeof examineGossip>> {
+    return this.membership.examine(members);
   }
 
   /** Also replies to `bootstrapGossipFrom`, whose subject is the one of this operation on this node. */

@@ -5,6 +5,7 @@ import {
   type ReplyOf,
   type RequestOf,
   type bootstrapGossip,
+  type examineGossip,
   type gossipKeys,
   memberDead,
   memberJoined,
@@ -110,6 +111,17 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
 
   performKeyAction({ action, key }: RequestOf<typeof gossipKeys>): Promise<ReplyOf<typeof gossipKeys>> {
     return this.#active.keys.act(action, key);
+  }
+
+  async examine(members: readonly NodeId[]): Promise<ReplyOf<typeof examineGossip>> {
+    const { list } = this.#active.gossip;
+    // A single lost packet is normal.
+    const pingTwice = (name: NodeId) => list.ping(name).catch(() => list.ping(name));
+    const replies = await Promise.allSettled(members.map(pingTwice));
+    return {
+      silent: members.filter((_, at) => replies[at]?.status === 'rejected'),
+      hasNamesake: this.notes.hasNamesake,
+    };
   }
 
   getStats(): MembershipStats {

@@ -1,7 +1,8 @@
 /** Message from a node to the supervisor that started it. */
 export type Notice =
   | { readonly kind: 'started'; readonly rest: string | undefined }
-  | { readonly kind: 'failed'; readonly message: string };
+  /** `isFinal`: a restart cannot help. */
+  | { readonly kind: 'failed'; readonly message: string; readonly isFinal?: boolean };
 
 /**
  * Notifies the supervisor. Resolves when the message is sent. If there is no supervisor, for example in a container, resolves immediately.

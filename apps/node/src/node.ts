@@ -1,6 +1,7 @@
 import { getErrorMessage } from '@das/kernel';
 import {
   ConfigError,
+  CredentialError,
   SystemClock,
   commonConfig,
   createLogger,
@@ -26,7 +27,7 @@ const stopTimeoutMs = 12_000;
  * Runs a node until it receives SIGTERM or SIGINT, or its parent process exits. If the node cannot start, it writes the reason to standard
  * error, in one line. Exit codes:
  * - 0: The node received a signal.
- * - 1: The node could not start or failed unexpectedly.
+ * - 1: The node could not start, failed unexpectedly, or has lost its credential.
  * - 2: A setting is invalid.
  */
 export async function runNode(env: Environment): Promise<void> {
@@ -64,14 +65,16 @@ async function startNode(env: Environment, database: Promise<void> | undefined):
   });
   // The process of one service uses the credential that its parent has written.
   if (!process.argv.includes(serviceFlag)) await keepOwnCredential(common, env, log);
+  const onRefused = (error: CredentialError): void => void fail(error);
   const services = sortByStartOrder(DAS_NODE_SERVICES);
-  if (DAS_NODE_PROCESSES === 'single') return startInProcess(services, env, database);
+  if (DAS_NODE_PROCESSES === 'single') return startInProcess(services, env, database, onRefused);
   await database;
   return startSplit(services, env, {
     node: common.DAS_NODE,
     home: common.DAS_HOME,
     clock: new SystemClock(),
     note: (message) => log.warn({}, message),
+    onRefused,
   });
 }
 
@@ -83,8 +86,10 @@ async function stopNode(starting: Promise<RunningNode>): Promise<void> {
 }
 
 async function fail(thrown: unknown): Promise<never> {
-  const message = getErrorMessage(thrown).replaceAll('\n', '; ');
+  const isFinal = thrown instanceof CredentialError;
+  const hint = isFinal && thrown.hint !== undefined ? `; ${thrown.hint}` : '';
+  const message = `${getErrorMessage(thrown)}${hint}`.replaceAll('\n', '; ');
   process.stderr.write(`error: ${message}\n`);
-  await notifySupervisor({ kind: 'failed', message });
+  await notifySupervisor({ kind: 'failed', message, ...(isFinal && { isFinal }) });
   process.exit(thrown instanceof ConfigError ? exitUsage : exitFailed);
 }

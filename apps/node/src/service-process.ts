@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Cancel, type Clock, getBackoffMs } from '@das/kernel';
-import { type ServiceName, frozenAfterMs, watchChild } from '@das/platform';
+import { CredentialError, type ServiceName, frozenAfterMs, watchChild } from '@das/platform';
 import type { Environment } from './running-node.js';
 import type { Notice } from './control.js';
 
@@ -29,6 +29,8 @@ export interface ServiceProcessOptions {
   readonly clock: Clock;
   /** Receives log messages. */
   readonly note: (message: string) => void;
+  /** Called if the service cannot work again, because of the credential of the node. */
+  readonly onRefused?: (error: CredentialError) => void;
 }
 
 /** Runs one service in its own process, and restarts it with increasing pauses if it exits unexpectedly. */
@@ -55,6 +57,8 @@ export class ServiceProcess {
     const child = await this.#spawn();
     await new Promise<void>((resolve, reject) => {
       child.on('message', (notice: Notice) => {
+        if (notice.kind === 'failed' && notice.isFinal)
+          return this.options.onRefused?.(new CredentialError(notice.message));
         if (notice.kind === 'failed') return reject(new Error(notice.message));
         if (notice.kind !== 'started') return;
         this.rest = notice.rest ?? this.rest;

@@ -1,4 +1,11 @@
-import { ConfigError, type RunningService, type ServiceName, describeStartFailure, startService } from '@das/platform';
+import {
+  ConfigError,
+  CredentialError,
+  type RunningService,
+  type ServiceName,
+  describeStartFailure,
+  startService,
+} from '@das/platform';
 import { loadService } from './composition.js';
 import type { Environment, RunningNode } from './running-node.js';
 
@@ -11,11 +18,12 @@ export async function startInProcess(
   names: readonly ServiceName[],
   env: Environment,
   database?: Promise<void>,
+  onRefused?: (error: CredentialError) => void,
 ): Promise<RunningNode> {
   // The services of one process cannot share a health port. The API reports the health of the node, and on a worker the executor does.
   const isWorker = names.length > 1 && !names.includes('job-splitter');
   const start = (name: ServiceName) =>
-    startNamed(name, isWorker && name === 'executor' ? env : { ...env, DAS_HEALTH_PORT: undefined });
+    startNamed(name, isWorker && name === 'executor' ? env : { ...env, DAS_HEALTH_PORT: undefined }, onRefused);
   // The executor mostly waits for the test of its sandbox. In a running cluster it must not start early, because it would get work at once.
   const executor = database && names.includes('executor') ? start('executor') : undefined;
   const early = executor?.catch(() => undefined);
@@ -32,11 +40,17 @@ export async function startInProcess(
   return { rest: running.find((service) => service.name === 'job-splitter')?.url, stop: () => closeAll(running) };
 }
 
-async function startNamed(name: ServiceName, env: Environment): Promise<RunningService> {
+async function startNamed(
+  name: ServiceName,
+  env: Environment,
+  onRefused?: (error: CredentialError) => void,
+): Promise<RunningService> {
   try {
-    return await startService(await loadService(name), env);
+    return await startService(await loadService(name), env, { onRefused });
   } catch (thrown) {
-    throw thrown instanceof ConfigError ? thrown : new Error(describeStartFailure(name, thrown), { cause: thrown });
+    throw thrown instanceof ConfigError || thrown instanceof CredentialError
+      ? thrown
+      : new Error(describeStartFailure(name, thrown), { cause: thrown });
   }
 }
 

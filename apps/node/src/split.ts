@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Clock } from '@das/kernel';
-import type { ServiceName } from '@das/platform';
+import type { CredentialError, ServiceName } from '@das/platform';
 import type { Environment, RunningNode } from './running-node.js';
 import { ServiceProcess } from './service-process.js';
 
@@ -9,6 +9,7 @@ export interface SplitOptions {
   readonly home: string;
   readonly clock: Clock;
   readonly note: (message: string) => void;
+  readonly onRefused: (error: CredentialError) => void;
 }
 
 /**
@@ -18,13 +19,13 @@ export interface SplitOptions {
 export async function startSplit(
   names: readonly ServiceName[],
   env: Environment,
-  { node, home, clock, note }: SplitOptions,
+  { node, home, clock, note, onRefused }: SplitOptions,
 ): Promise<RunningNode> {
   // Each process runs the same program as this one. Environment variables determine which service it runs.
   const program = process.argv[1] ?? '';
   const services = names.map((name) => {
     const pidFile = join(home, 'pids', `${node}-${name}.pid`);
-    return new ServiceProcess({ name, program, env, pidFile, clock, note });
+    return new ServiceProcess({ name, program, env, pidFile, clock, note, onRefused });
   });
   const stop = async (): Promise<void> => {
     for (const service of [...services].reverse()) await service.stop();

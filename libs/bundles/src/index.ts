@@ -16,7 +16,7 @@ export { escapeTarNames } from './archive/tar-names.js';
 export { archiveHeadBytes, findArchiveKind, readArchive } from './archive/read-archive.js';
 export { type FoundFile, listFolder } from './folder/read-folder.js';
 export { type LocalBundle, readBundle } from './folder/read-bundle.js';
-export { listPack } from './unpack.js';
+export { listPack, unpack } from './unpack.js';
 export { defaultRules, ignoreFile } from './folder/rules.js';
 export { BundleCache, type BundleCacheOptions, type BundleLease, type FetchPack } from './cache/bundle-cache.js';
 export { type CacheOptions, FolderCache, type MakeFolder } from './cache/folder-cache.js';

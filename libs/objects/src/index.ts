@@ -7,3 +7,4 @@ export { holdPage, releasePage } from './memory/page-pool.js';
 export { ObjectCache, type ObjectCacheOptions, type ObjectLease } from './cache/object-cache.js';
 export { DirectPages } from './direct/direct-pages.js';
 export { type PageServer, servePages } from './direct/page-server.js';
+export { isIntact } from './is-intact.js';

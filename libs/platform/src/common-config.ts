@@ -39,7 +39,7 @@ export const commonConfig = z.object({
   DAS_NATS_FALLBACK_URL: natsUrls
     .optional()
     .describe(
-      'Further URLs of the same NATS cluster, which are tried after DAS_NATS_URL. `das up` and `das join` set it to the servers that NATS has announced.',
+      'Further URLs of the same NATS cluster, which are tried after DAS_NATS_URL. `das up` and `das join` set it to the servers that NATS has announced. With TLS, their certificates must also name a host of DAS_NATS_URL.',
     ),
   DAS_NATS_CA: textSetting(
     'File with CA certificates (PEM) to verify the NATS servers. If set, TLS is required. Default: the certificates of Node.js.',

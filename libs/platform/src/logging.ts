@@ -34,7 +34,7 @@ const toStderr = pino.destination({ fd: 2, sync: true, maxLength: unwrittenBytes
 // A full disk must not stop the service. Without this listener, a failed write would end the process.
 toStderr.on('error', () => undefined);
 
-/** Creates a logger. Each line contains the node, the service and, inside a span, the trace ID. */
+/** Creates a logger. Each line contains the node, the service and, inside a span, the trace ID. The level omits no audit line. */
 export function createLogger(options: LoggerOptions): Logger {
   const { node, service, level, destination = toStderr, onWarning, onLine } = options;
   const settings = {
@@ -47,8 +47,10 @@ export function createLogger(options: LoggerOptions): Logger {
     messageKey: 'message',
     mixin: getActiveTrace,
   };
-  const out = pino(settings, destination);
+  const filtered = pino(settings, destination);
+  const unfiltered = filtered.child({}, { level: 'debug' });
   const write = (at: LogLevel, given: LogFields, text: string): void => {
+    const out = given['audit'] === true ? unfiltered : filtered;
     if (!out.isLevelEnabled(at) && at !== 'warn') return;
     const [fields, message] = [redact(given) as LogFields, redactText(text)];
     out[at](fields, message);
@@ -81,5 +83,10 @@ function redact(value: unknown, depth = 0): unknown {
   if (depth > depthMax || ArrayBuffer.isView(value)) return '…';
   if (Array.isArray(value)) return value.map((item) => redact(item, depth + 1));
   const fields = Object.entries(value instanceof Error ? pino.stdSerializers.err(value) : value);
-  return Object.fromEntries(fields.map(([name, field]) => [name, field !== undefined && secretField.test(name) ? '…' : redact(field, depth + 1)]));
+  return Object.fromEntries(
+    fields.map(([name, field]) => [
+      name,
+      field !== undefined && secretField.test(name) ? '…' : redact(field, depth + 1),
+    ]),
+  );
 }

@@ -7,3 +7,6 @@ export class StartError extends DasError {
   readonly code = 'START_FAILED';
   readonly retryable = true;
 }
+
+/** The credential of a node that has joined has expired or was revoked. Only a new invitation helps, so the node is not restarted. */
+export class CredentialError extends StartError {}

@@ -5,7 +5,12 @@ import { LockClient, type LockReply, describeHolder } from './lock-client.js';
 
 const holder: LockHolder = { kind: 'client', token: 'anna' };
 const request = { name: 'stock', holder, ttlMs: 30_000 };
-const held = { outcome: 'held' as const, by: { kind: 'client' as const }, expiresAt: 5_000, leftMs: 5_000 };
+const held = {
+  outcome: 'held' as const,
+  by: { kind: 'client' as const, user: 'ann' },
+  expiresAt: 5_000,
+  leftMs: 5_000,
+};
 const acquired = { outcome: 'acquired' as const, fence: 7, expiresAt: 5_000, leftMs: 30_000 };
 const unavailable = new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
 
@@ -164,7 +169,7 @@ describe('describeHolder', () => {
   it('includes the holder and the time when the lock expires', () => {
     const at = { ...held, expiresAt: 1_700_000_000_000, leftMs: 1_234 };
     expect(describeHolder('stock', at)).toBe(
-      'the lock stock is held by a client until 2023-11-14T22:13:20.000Z (1.3 s more) unless it is released or renewed',
+      'the lock stock is held by a client of "ann" until 2023-11-14T22:13:20.000Z (1.3 s more) unless it is released or renewed',
     );
   });
 });

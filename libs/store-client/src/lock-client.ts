@@ -154,6 +154,6 @@ export function describeHolder(name: string, { by, expiresAt, leftMs }: HeldRepl
 }
 
 function describeOwner(by: LockOwner): string {
-  if (by.kind === 'client') return 'a client';
-  return `attempt ${by.attempt} of ${by.part} of job ${by.job} on ${by.node}`;
+  if (by.kind === 'client') return `a client of "${by.user}"`;
+  return `attempt ${by.attempt} of ${by.part} of job ${by.job} of "${by.user}" on ${by.node}`;
 }

@@ -28,6 +28,7 @@ if (process.env.FAKE === 'fails') { await say({ kind: 'failed', message: 'nats i
 if (process.env.FAKE === 'dies') { console.error('error: a readable line'); process.exit(1); }
 const server = createServer((request, response) => {
   if (request.url === '/die') process.exit(3);
+  if (request.url === '/refuse') return say({ kind: 'failed', message: 'revoked', isFinal: true }).then(() => process.exit(1));
   if (process.env.FAKE === 'waits') {
     response.statusCode = 503;
     // A second request shows that the supervisor has read the first response.
@@ -80,6 +81,13 @@ describe('a local cluster', () => {
     expect([first?.['DAS_NODE'], second?.['DAS_NODE']]).toEqual(['node-1', 'node-2']);
     expect(first).toMatchObject({ DAS_NODE_PROCESSES: 'split', DAS_TOKEN_FILE: tokenFile, DAS_BIND: '127.0.0.1' });
     expect(new Set(nodes.map((node) => node.rest)).size).toBe(2);
+  });
+
+  it('does not restart a node whose credential is refused', async () => {
+    const node = (await start({ nodes: ['node-1'], revive: true })).getNode('node-1');
+    await fetch(`${node.rest}/refuse`).catch(() => undefined);
+    expect(await node.refusal).toMatchObject({ message: 'revoked' });
+    expect([node.state, node.pid]).toEqual(['down', 0]);
   });
 
   it('runs no results-store on nodes that join another cluster', async () => {

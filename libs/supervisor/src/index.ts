@@ -3,6 +3,7 @@ export { type NatsServer, type NatsServerOptions, startNatsServer } from './nats
 export { getKeyringFile } from './home/gossip-keyring.js';
 export { getAuthorityFile, replaceAuthority } from './home/secured-home.js';
 export { findNatsServer } from './nats/binary.js';
+export { readNatsInfo } from './nats/probe.js';
 export { findStablePort, freePort } from './nats/probe.js';
 export { type Cluster, StartAbortedError, startCluster } from './cluster.js';
 export { type RelayChoices } from './relay/cluster-relay.js';

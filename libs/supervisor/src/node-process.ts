@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync } from 'node:fs';
 import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
-import { frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
+import { CredentialError, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { z } from 'zod';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
 import { readLastLine, openLog } from './log-file.js';
@@ -20,7 +20,7 @@ const stopWithinMs = 15_000;
 /** Messages that a node process sends over its IPC channel. */
 const noticeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('started'), rest: z.string().optional() }),
-  z.object({ kind: z.literal('failed'), message: z.string() }),
+  z.object({ kind: z.literal('failed'), message: z.string(), isFinal: z.boolean().optional() }),
 ]);
 
 export type NodeState = 'starting' | 'ready' | 'down' | 'stopped';
@@ -34,6 +34,8 @@ export interface NodeHandle {
   /** Base URL of the REST API. Undefined until it is known. It does not change when the node restarts. */
   readonly rest: string | undefined;
   readonly logFile: string;
+  /** Resolves if the credential of the node has expired or was revoked. The node then exits, and is not restarted. */
+  readonly refusal: Promise<CredentialError>;
   /**
    * Sends the signal and resolves when the process has exited. The supervisor does not restart the node until {@link restart} is called.
    */
@@ -70,6 +72,8 @@ export class NodeProcess implements NodeHandle {
   rest: string | undefined;
   #child: ChildProcess | undefined;
   #mustRun = false;
+  #onRefused!: (error: CredentialError) => void;
+  readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
   #backoff: Backoff = noFailures;
   #cancelRestartPause: Cancel = () => undefined;
 
@@ -96,6 +100,7 @@ export class NodeProcess implements NodeHandle {
       await this.#startOnce(database);
     } catch (thrown) {
       await this.kill('SIGKILL');
+      if (thrown instanceof CredentialError) throw thrown;
       throw new Error(`${this.name} did not start: ${getErrorMessage(thrown)}`, { cause: thrown });
     }
   }
@@ -178,11 +183,18 @@ export class NodeProcess implements NodeHandle {
       child.on('message', (message) => {
         const notice = noticeSchema.safeParse(message);
         if (!notice.success) return;
-        if (notice.data.kind === 'failed') return reject(new Error(notice.data.message));
+        if (notice.data.kind === 'failed')
+          return reject(notice.data.isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));
         this.rest = notice.data.rest;
         resolve();
       });
     });
+  }
+
+  #giveUp(message: string): CredentialError {
+    const error = new CredentialError(message);
+    void this.kill('SIGKILL').then(() => this.#onRefused(error));
+    return error;
   }
 
   async #waitUntilReady(probe: ReadyProbe): Promise<void> {

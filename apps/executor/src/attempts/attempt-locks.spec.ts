@@ -6,7 +6,12 @@ import { AttemptLocks } from './attempt-locks.js';
 
 const assignment = createAssignment({ attempt: 3 });
 const acquire = { op: 'acquire' as const, name: 'stock', ttlMs: 30_000, waitMs: 60_000 };
-const heldReply = { outcome: 'held', by: { kind: 'client' }, expiresAt: 1_700_000_000_000, leftMs: 900_000 };
+const heldReply = {
+  outcome: 'held',
+  by: { kind: 'client', user: 'ann' },
+  expiresAt: 1_700_000_000_000,
+  leftMs: 900_000,
+};
 
 function startLocks(says: (operation: string) => object) {
   const clock = new FakeClock();
@@ -43,7 +48,7 @@ describe('the locks of an attempt', () => {
     expect(await answer).toEqual({
       refusal: 'timeout',
       reason:
-        'the lock was not acquired within 60 s: the lock stock is held by a client until 2023-11-14T22:13:20.000Z (900 s more) unless it is released or renewed',
+        'the lock was not acquired within 60 s: the lock stock is held by a client of "ann" until 2023-11-14T22:13:20.000Z (900 s more) unless it is released or renewed',
     });
     expect(clock.pending).toBe(0);
   });

@@ -50,6 +50,8 @@ describe('access', () => {
     const submit = (token: Token) => as(token).post('/v1/jobs').set('Idempotency-Key', 'k').send(script).expect(202);
     const { id, owner } = (await submit(ann)).body as { id: string; owner: string };
     expect(owner).toBe('ann');
+    expect((await as(ann).post('/v1/jobs').set('Idempotency-Key', 'k').send(script)).text).toContain(id);
+    expect(api.listAudit('job.submit')).toMatchObject([{ user: 'ann', tokenId: ann.id, object: id }]);
     for (const [name, { http }] of operations)
       for (const job of http?.includes('/jobs/{id}') ? [id, 'last'] : [])
         expect([name, await send(http!, bob, job)]).toEqual([name, 'JOB_NOT_FOUND']);

@@ -59,7 +59,7 @@ describe('locks by REST and NATS', () => {
     const other = await put('stock', { ttl: 1, token: 'other' });
     expect([other.status, other.body.code, other.headers['retry-after']]).toEqual([409, 'LOCK_HELD', '5']);
     expect(other.body.detail).toBe(
-      'the lock stock is held by a client until 2023-11-14T22:13:50.000Z (30 s more) unless it is released or renewed',
+      'the lock stock is held by a client of "admin" until 2023-11-14T22:13:50.000Z (30 s more) unless it is released or renewed',
     );
     expect(JSON.stringify(other.body)).not.toContain(first.body.token);
     expect((await remove('stock', 'other')).body).toEqual({ name: 'stock', released: false });
@@ -67,6 +67,21 @@ describe('locks by REST and NATS', () => {
     for (const released of [true, false])
       expect((await remove('stock', token)).body).toEqual({ name: 'stock', released });
     expect((await put('stock', { token: 'other' })).body).toMatchObject({ token: 'other', fence: 2 });
+  });
+
+  it('belong to their user, and an operator can release them with one audit line', async () => {
+    const [ann, bob] = [await api.createUser('ann', ['submit']), await api.createUser('bob', ['submit'])];
+    await ann.rest.put('/v1/locks/stock').send({ token: 'same' }).expect(200);
+    const refused = await bob.rest.put('/v1/locks/stock').send({ token: 'same' }).expect(409);
+    expect(refused.body.detail).toContain('held by a client of "ann"');
+    await bob.rest.delete('/v1/locks/stock?token=same').expect(200, { name: 'stock', released: false });
+    await bob.rest.delete('/v1/locks/stock?force').expect(403);
+    const eve = await api.createUser('eve', ['operate']);
+    for (const query of ['', '?force&token=same']) await eve.rest.delete(`/v1/locks/stock${query}`).expect(400);
+    for (const released of [true, false])
+      await eve.rest.delete('/v1/locks/stock?force').expect(200, { name: 'stock', released });
+    expect(api.listAudit('lock.force')).toMatchObject([{ user: 'eve', object: 'stock', detail: { user: 'ann' } }]);
+    expect((await bob.rest.put('/v1/locks/stock').send({})).body.fence).toBe(2);
   });
 
   it('are granted again with the same fence to the same token, and are free after their TTL', async () => {
@@ -129,11 +144,15 @@ describe('a lock with a lost reply', () => {
       return { body: { outcome: 'released' }, raw: new Uint8Array() };
     };
     const bus = { request: call } as unknown as ServiceBus;
-    const refused = new Locks(new FakeClock(), bus, () => 'made').acquire('stock', {
-      ttl: 3_600,
-      wait: 0,
-      ...(token && { token }),
-    });
+    const refused = new Locks(new FakeClock(), bus, () => 'made').acquire(
+      'stock',
+      {
+        ttl: 3_600,
+        wait: 0,
+        ...(token && { token }),
+      },
+      'ann',
+    );
     await expect(refused).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' });
     await flushPromises();
     return asked;
@@ -141,13 +160,13 @@ describe('a lock with a lost reply', () => {
 
   it('is released if the API created the token, because no client knows it', async () => {
     expect(await ask()).toEqual([
-      { name: 'store.acquire-lock', kind: 'client', token: 'made' },
-      { name: 'store.release-lock', kind: 'client', token: 'made' },
+      { name: 'store.acquire-lock', kind: 'client', token: 'made', user: 'ann' },
+      { name: 'store.release-lock', kind: 'client', token: 'made', user: 'ann' },
     ]);
   });
 
   it('is not released if the client sent the token, because the client can retry', async () => {
-    expect(await ask('mine')).toEqual([{ name: 'store.acquire-lock', kind: 'client', token: 'mine' }]);
+    expect(await ask('mine')).toEqual([{ name: 'store.acquire-lock', kind: 'client', token: 'mine', user: 'ann' }]);
   });
 });
 
@@ -176,7 +195,7 @@ describe('a client that waits for a lock', () => {
 
   it('is rejected at once if too many clients wait, and released when the node stops', async () => {
     const { locks, clock } = createLocks();
-    const ask = () => locks.acquire('stock', { ttl: 30, wait: 30 }).catch((error: Fault) => error);
+    const ask = () => locks.acquire('stock', { ttl: 30, wait: 30 }, 'ann').catch((error: Fault) => error);
     const waiting = Array.from({ length: 256 }, ask);
     await flushPromises();
     expect([clock.pending, await ask()]).toMatchObject([256, { code: 'LOCK_HELD' }]);

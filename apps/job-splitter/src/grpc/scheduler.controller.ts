@@ -1,5 +1,6 @@
-import { Cluster, Nodes } from '@das/api';
+import { Cluster, Nodes, getCaller } from '@das/api';
 import { type NodeView, api, parseValid } from '@das/contracts';
+import type { Metadata } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
 import { z } from 'zod';
 import { ServesGrpc } from './serves-grpc.js';
@@ -15,13 +16,13 @@ export class SchedulerController {
   ) {}
 
   @ServesGrpc('Scheduler', 'RegisterWorker', api.resumeNode)
-  register(request: unknown) {
-    return this.setDrained(request, false);
+  register(request: unknown, metadata: Metadata) {
+    return this.setDrained(request, metadata, false);
   }
 
   @ServesGrpc('Scheduler', 'DeregisterWorker', api.drainNode)
-  deregister(request: unknown) {
-    return this.setDrained(request, true);
+  deregister(request: unknown, metadata: Metadata) {
+    return this.setDrained(request, metadata, true);
   }
 
   @ServesGrpc('Scheduler', 'ListWorkers', api.listNodes)
@@ -29,10 +30,10 @@ export class SchedulerController {
     return { workers: (await this.cluster.readNodes()).nodes.map(toWorker) };
   }
 
-  private async setDrained(request: unknown, drained: boolean) {
+  private async setDrained(request: unknown, metadata: Metadata, drained: boolean) {
     const { worker } = parseValid(workerRef, request, 'the request');
     // The node has just replied, so it is alive.
-    return toWorker({ ...(await this.nodes.setDrained(worker, drained)), state: 'alive' });
+    return toWorker({ ...(await this.nodes.setDrained(worker, drained, getCaller(metadata))), state: 'alive' });
   }
 }
 

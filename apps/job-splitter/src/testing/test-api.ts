@@ -1,8 +1,8 @@
 /// <reference types="jest" />
-import { type BodyOf, nodeAttributes } from '@das/contracts';
+import { type BodyOf, type TokenScope, nodeAttributes } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { StoreEventLog, type MessageBus, TypedServiceBus, connectNats } from '@das/messaging';
-import { type RunningService, SystemClock, createId, startService } from '@das/platform';
+import { type RunningService, SystemClock, createId, createLogger, startService } from '@das/platform';
 import request from 'supertest';
 import { service } from '../service.js';
 import { FakeStore } from './fake-store.js';
@@ -12,6 +12,14 @@ interface NatsAddress {
   readonly url: string;
   readonly token: string;
 }
+
+export interface TestUser {
+  readonly id: string;
+  readonly token: string;
+  readonly rest: ReturnType<typeof request.agent>;
+}
+
+type AuditLine = Readonly<Record<string, unknown>>;
 
 /** The API of `node-1` over a NATS server, with fakes for all other services. */
 export interface TestApi {
@@ -28,6 +36,10 @@ export interface TestApi {
   readonly rest: ReturnType<typeof request.agent>;
   /** Sends JSON over NATS like a client without message envelopes, and returns the reply. */
   ask<T>(subject: string, body: object | string): Promise<T>;
+  /** Creates a token, and a client that sends it. */
+  createUser(user: string, scopes: TokenScope[], more?: object): Promise<TestUser>;
+  /** Returns the audit lines of an action since the start. */
+  listAudit(action: string): AuditLine[];
   leader: NodeId | undefined;
   close(): Promise<void>;
 }
@@ -71,27 +83,55 @@ export async function startTestApi(
     const attributes: BodyOf<typeof nodeAttributes>[] = [];
     await bus.subscribe(nodeAttributes, (told) => attributes.push(told));
     const events = new StoreEventLog(bus, clock, createId);
-    running = await startService(service, {
-      DAS_NODE: 'node-1',
-      DAS_NATS_URL: nats.url,
-      DAS_NATS_TOKEN: nats.token,
-      DAS_TOKEN: restToken,
-      DAS_LOG_LEVEL: 'error',
-      ...env,
-    });
+    const { log, listAudit } = createTestLog();
+    const settings = { DAS_NODE: 'node-1', DAS_NATS_URL: nats.url, DAS_NATS_TOKEN: nats.token, DAS_TOKEN: restToken };
+    // The server has no accounts. With this connection, a node with a credential still treats the senders as verified.
+    const transport = env['DAS_CREDENTIAL_FILE'] === undefined ? {} : { transport: { bus: connection } };
+    running = await startService(service, { ...settings, ...env }, { log, ...transport });
     if (running.url === undefined) throw new Error('the API has no address');
-    const rest = request.agent(running.url).auth(restToken, { type: 'bearer' });
+    const { url } = running;
+    const connect = (token: string) => request.agent(url).auth(token, { type: 'bearer' });
+    const rest = connect(restToken);
+    const createUser: TestApi['createUser'] = async (user, scopes, more) => {
+      const { id, token } = (
+        await rest
+          .post('/v1/tokens')
+          .send({ user, scopes, ...more })
+          .expect(201)
+      ).body as TestUser;
+      return { id, token, rest: connect(token) };
+    };
     const ask = async <T>(subject: string, body: object | string): Promise<T> => {
       const payload = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body));
       const reply = await connection.request({ subject, envelope: {}, payload }, { timeoutMs: 10_000 });
       return JSON.parse(Buffer.from(reply.payload).toString()) as T;
     };
     const fakes = { store, executor, events, bus, attributes, plain: connection };
-    return Object.assign(api as { leader: NodeId | undefined }, { url: running.url, rest, ask, ...fakes, close });
+    return Object.assign(api as { leader: NodeId | undefined }, {
+      url,
+      rest,
+      ask,
+      createUser,
+      listAudit,
+      ...fakes,
+      close,
+    });
   } catch (error) {
     await close();
     throw error;
   }
+}
+
+/** Returns a log that prints errors, and keeps the audit lines. */
+function createTestLog() {
+  const audit: AuditLine[] = [];
+  const write = (text: string): void => {
+    const line = JSON.parse(text) as AuditLine;
+    if (line['audit'] === true) audit.push(line);
+    else process.stderr.write(text);
+  };
+  const log = createLogger({ node: 'node-1', service: service.name, level: 'error', destination: { write } });
+  return { log, listAudit: (action: string) => audit.filter((line) => line['action'] === action) };
 }
 
 /** Parser for supertest that returns the body as text. */

@@ -6,6 +6,7 @@ import {
   areVersionsCompatible,
   expelNode,
   issueCredential,
+  revokeTokenKey,
   sessionKeyChanged,
   softwareVersion,
 } from '@das/contracts';
@@ -37,6 +38,11 @@ export class Admission implements OnApplicationBootstrap {
     await this.store.registerNode({ name: this.settings.DAS_NODE, role: 'authority', natsKey });
     await this.bus.handle(issueCredential, (request) => this.#admit(path, request));
     await this.bus.handle(expelNode, (request) => this.#expel(path, request));
+    await this.bus.handle(revokeTokenKey, async ({ id }) => {
+      const { token } = await this.store.findToken({ id });
+      if (token?.state === 'revoked' && token.natsKey !== undefined) await this.#revoke(path, [token.natsKey]);
+      return {};
+    });
   }
 
   async #admit(path: string, request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
@@ -58,22 +64,28 @@ export class Admission implements OnApplicationBootstrap {
 
   async #expel(path: string, request: RequestOf<typeof expelNode>): Promise<ReplyOf<typeof expelNode>> {
     const { role, revokedKeys } = await this.store.removeNode(request);
-    const isRevoked = this.credential.current?.natsJwt !== undefined;
-    const { loadAuthority, revokeNatsKeys, saveAuthority } = await import('@das/authority');
-    const authority = await loadAuthority(path);
-    if (isRevoked)
-      await revokeNatsKeys(authority, revokedKeys, readNatsOptions(this.settings, this.credential), this.clock.now());
+    const isRevoked = await this.#revoke(path, revokedKeys);
     if (role !== 'worker') {
+      const { loadAuthority, saveAuthority } = await import('@das/authority');
       const sessionKey = Buffer.from(createRandomKey(32)).toString('base64url');
-      await saveAuthority(path, { ...authority, sessionKey });
+      await saveAuthority(path, { ...(await loadAuthority(path)), sessionKey });
       this.bus.publish(sessionKeyChanged, { sessionKey });
     }
     return { role, isRevoked };
   }
+
+  /** Returns false if the broker does not know the keys, because it has a shared password. */
+  async #revoke(path: string, keys: readonly string[]): Promise<boolean> {
+    if (this.credential.current?.natsJwt === undefined) return false;
+    const { loadAuthority, revokeNatsKeys } = await import('@das/authority');
+    const server = readNatsOptions(this.settings, this.credential);
+    await revokeNatsKeys(await loadAuthority(path), keys, server, this.clock.now());
+    return true;
+  }
 }
 
-/** @throws Fault NODE_MISMATCH with both values. */
-function checkFit({ clock, version }: JoinRequest, now: number): void {
+/** Checks the clock and the version of a machine that joins. @throws Fault NODE_MISMATCH with both values. */
+export function checkFit({ clock, version }: Pick<JoinRequest, 'clock' | 'version'>, now: number): void {
   if (Math.abs(clock - now) > clockDifferenceMsMax)
     throw new Fault(
       'NODE_MISMATCH',

@@ -64,6 +64,7 @@ it('refuses the features of control nodes to a worker', async () => {
     [contracts.appendBlock, { job: 'j-other', attempt }],
     [contracts.appendBlock, { job, attempt, isOpen: true }],
     [contracts.acquireLock, { holder: { kind: 'client' } }],
+    [contracts.releaseLock, { holder: { kind: 'any' } }],
     [contracts.appendEvents, toEvents('state')],
     [contracts.appendEvents, toEvents('note', contracts.clusterEvents)],
   ] as const;

@@ -25,4 +25,5 @@ export class TokenEntity {
   @Column('bigint', { nullable: true }) expires_at!: number | null;
   @Column('bigint', { nullable: true }) used_at!: number | null;
   @Column('bigint', { nullable: true }) revoked_at!: number | null;
+  @Column('text', { nullable: true }) nats_key!: string | null;
 }

@@ -12,7 +12,7 @@ import {
 import { Any, type EntityManager, LessThan } from 'typeorm';
 import type { Database, Query } from '../database/database.js';
 import { FenceFloorEntity, UserLockEntity } from '../database/entities.js';
-import { isOlderThan, nowMs } from '../database/sql.js';
+import { isOlderThan, nowMs, sql } from '../database/sql.js';
 import { findFacts } from '../tables/job-rows.js';
 import type { StoreOperation, StoreRequest } from './operation.js';
 import { openPartOfAttempt } from '../tables/part-rows.js';
@@ -40,7 +40,8 @@ export const acquireLock: StoreOperation<'acquireLock'> = (db, request) =>
     // transactions write no row, and cause no disk access on a server without a standby.
     if (refused?.outcome === 'held') return refused;
     const row = (await readRow(entities, request.name, 'pessimistic_write')) ?? (await makeRow(entities, request.name));
-    return writeLock(entities, request.name, await decide(entities, query, row, request));
+    const jobOwner = await readJobOwner(query, request.holder);
+    return writeLock(entities, request.name, await decide(entities, query, row, request, jobOwner));
   });
 
 async function decide(
@@ -48,6 +49,7 @@ async function decide(
   query: Query,
   row: Row,
   request: StoreRequest<'acquireLock'>,
+  jobOwner?: string,
 ): Promise<ReturnType<typeof decideAcquire>> {
   const { now } = row;
   const stored = toStoredLock(row);
@@ -55,7 +57,7 @@ async function decide(
   const isOther = holder !== undefined && !isSameHolder(holder, request.holder);
   const holderLive = isOther && (await isLive(query, holder));
   const floor = stored === undefined ? await readFenceFloor(entities) : 0;
-  return decideAcquire({ stored, floor, request, askerLive: true, holderLive, now });
+  return decideAcquire({ stored, floor, request, askerLive: true, holderLive, jobOwner, now });
 }
 
 export const renewLock: StoreOperation<'renewLock'> = (db, request) =>
@@ -137,4 +139,9 @@ async function isLive(query: Query, holder: LockHolder): Promise<boolean> {
   if (holder.kind === 'client') return true;
   const job = await findFacts(query, holder.job);
   return job !== undefined && isAttemptLive(job, await openPartOfAttempt(query, job.no, holder), holder);
+}
+
+async function readJobOwner(query: Query, holder: LockHolder): Promise<string | undefined> {
+  if (holder.kind === 'client') return undefined;
+  return (await query<{ owner: string }>(sql`select owner from jobs where id = ${holder.job}`))[0]?.owner;
 }

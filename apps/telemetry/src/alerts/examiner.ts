@@ -4,12 +4,13 @@ import {
   type ReplyOf,
   checkedAddressesMax,
   examineDatabase,
+  examineGossip,
   examineNode,
   listMembers,
 } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, CredentialFile, NODE_ID } from '@das/platform';
+import { BUS, CLOCK, CredentialFile, NODE_ID, readCertificateExpiry } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { type CheckedFacts, isLoopback } from '../core/alerts/cluster-checks.js';
 import { TelemetryView } from '../core/view.js';
@@ -39,12 +40,23 @@ export class Examiner {
     const loads = this.view.listStatus(repliedAt);
     const examine = async (member: Member) => {
       const [{ node }, earliest] = [member, database.now + clock.monotonic() - repliedAt];
-      const request = { addresses: listAddresses(member, alive) };
+      const peers = listPeers(member, alive);
+      const request = { addresses: listAddresses(peers) };
+      const members = peers
+        .flatMap((peer) => (isLoopback(peer.address) ? [] : peer.node))
+        .slice(0, checkedAddressesMax);
+      const gossip = bus.request(examineGossip, { members }, { node, timeoutMs }).catch(() => undefined);
       const reply = await bus.request(examineNode, request, { node, timeoutMs }).catch(() => undefined);
       if (reply === undefined) return member;
       const [{ now, ...facts }, latest] = [reply.body, database.now + clock.monotonic() - askedAt];
       const freeDiskBytes = loads.find((load) => load.node === node)?.machine?.diskBytes;
-      return { ...member, ...facts, freeDiskBytes, clockErrorMs: Math.max(0, earliest - now, now - latest) };
+      return {
+        ...member,
+        ...facts,
+        ...(await gossip)?.body,
+        freeDiskBytes,
+        clockErrorMs: Math.max(0, earliest - now, now - latest),
+      };
     };
     return { database, nodes: await Promise.all(alive.map(examine)) };
   }
@@ -54,19 +66,25 @@ export class Examiner {
     const now = this.clock.now();
     const reached = await Promise.all(addresses.map((address) => canConnect(address).catch(() => false)));
     const { current } = this.credentials;
-    const credential = current && { issuedAt: current.issuedAt, expiresAt: current.expiresAt };
+    const credential = current && {
+      issuedAt: current.issuedAt,
+      expiresAt: current.expiresAt,
+      caExpiresAt: readCertificateExpiry(current.ca),
+      isBusShared: current.natsJwt === undefined,
+    };
     return { now, credential, unreachable: addresses.filter((_, index) => !reached[index]) };
   }
 }
 
-/** Returns the gossip and REST addresses that a node must reach. Nodes behind relays or NAT need no direct connections. */
-function listAddresses(self: Member, members: readonly Member[]): string[] {
+/** Returns the members that a node must reach. Nodes behind relays or NAT need no direct connections. */
+function listPeers(self: Member, members: readonly Member[]): Member[] {
   const isDirect = ({ route, address }: Member): boolean => route === undefined && address !== 'bus';
-  const others = isDirect(self) ? members.filter((member) => member !== self && isDirect(member)) : [];
-  const addresses = others.flatMap(({ address, restUrl = '' }) => [
-    address,
-    /\/\/([^/]+:\d+)/.exec(restUrl)?.[1] ?? [],
-  ]);
+  return isDirect(self) ? members.filter((member) => member !== self && isDirect(member)) : [];
+}
+
+/** Returns the gossip and REST addresses of members. */
+function listAddresses(peers: readonly Member[]): string[] {
+  const addresses = peers.flatMap(({ address, restUrl = '' }) => [address, /\/\/([^/]+:\d+)/.exec(restUrl)?.[1] ?? []]);
   return addresses
     .flat()
     .filter((address) => !isLoopback(address))

@@ -7,7 +7,7 @@ import { Reflector } from '@nestjs/core';
 import type { Credential } from './session-keys.js';
 import { Sessions, getTokenId } from './sessions.js';
 import { type Identity, requireScope, setCaller } from '../shared/caller.js';
-import { Logins } from './logins.js';
+import { Logins } from '../shared/logins.js';
 import { Owners } from '../shared/owners.js';
 import { Tokens } from './tokens.js';
 import { OPERATION } from '../operations/serves.js';

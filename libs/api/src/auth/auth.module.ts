@@ -3,7 +3,6 @@ import { CommonSettings, ConfigError, CredentialFile, deriveKey, loadTokens } fr
 import { APP_GUARD } from '@nestjs/core';
 import { SharedModule } from '../shared/shared.module.js';
 import { AuthGuard } from './auth.guard.js';
-import { Logins } from './logins.js';
 import { SessionKeys } from './session-keys.js';
 import { SessionController } from './session.controller.js';
 import { Sessions } from './sessions.js';
@@ -28,7 +27,6 @@ function createSessionKeys(settings: CommonSettings, credential: CredentialFile)
   controllers: [SessionController, TokensController],
   providers: [
     { provide: SessionKeys, useFactory: createSessionKeys, inject: [CommonSettings, CredentialFile] },
-    Logins,
     Sessions,
     Tokens,
     { provide: APP_GUARD, useClass: AuthGuard },

@@ -7,7 +7,7 @@ import { SessionKeys } from './session-keys.js';
 import { Sessions, getTokenId } from './sessions.js';
 import type { SessionResponse } from './auth.guard.js';
 import { getCaller, requireScope } from '../shared/caller.js';
-import { Logins } from './logins.js';
+import { Logins } from '../shared/logins.js';
 import { Tokens } from './tokens.js';
 import { Serves } from '../operations/serves.js';
 import { routes } from '../operations/openapi.js';

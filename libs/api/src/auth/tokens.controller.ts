@@ -1,9 +1,11 @@
-import { Fault, type RequestOf, api, createToken, listTokens, revokeToken } from '@das/contracts';
-import { CredentialFile, computePin, generateToken } from '@das/platform';
+import { Fault, type RequestOf, api, createToken, listTokens, revokeToken, revokeTokenKey } from '@das/contracts';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CredentialFile, computePin, generateToken } from '@das/platform';
 import { StoreClient } from '@das/store-client';
-import { Controller, Header, Req } from '@nestjs/common';
+import { Controller, Header, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves } from '../operations/serves.js';
+import { askAuthority } from '../shared/ask-authority.js';
 import { getCaller, requireProof } from '../shared/caller.js';
 import { Tokens } from './tokens.js';
 
@@ -11,6 +13,7 @@ import { Tokens } from './tokens.js';
 @Controller()
 export class TokensController {
   constructor(
+    @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
     private readonly tokens: Tokens,
     private readonly credential: CredentialFile,
@@ -40,6 +43,7 @@ export class TokensController {
       throw new Fault('TOKEN_NOT_FOUND', `the token ${id} does not exist`, { hint: 'run das token list' });
     this.tokens.clear();
     if (isFirst) caller.audit({ action: 'token.revoke', object: id, detail: { user: token.user } });
+    if (token.natsKey !== undefined && this.credential.current) await askAuthority(this.bus, revokeTokenKey, { id });
     return token;
   }
 }

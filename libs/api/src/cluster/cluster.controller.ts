@@ -22,17 +22,13 @@ export class ClusterController {
   }
 
   @Serves(api.drainNode)
-  async drain({ node }: RequestOf<typeof api.drainNode>, { caller }: Call) {
-    const reply = await this.nodes.setDrained(node, true);
-    caller.audit({ action: 'node.drain', object: reply.name });
-    return reply;
+  drain({ node }: RequestOf<typeof api.drainNode>, { caller }: Call) {
+    return this.nodes.setDrained(node, true, caller);
   }
 
   @Serves(api.resumeNode)
-  async resume({ node }: RequestOf<typeof api.resumeNode>, { caller }: Call) {
-    const reply = await this.nodes.setDrained(node, false);
-    caller.audit({ action: 'node.resume', object: reply.name });
-    return reply;
+  resume({ node }: RequestOf<typeof api.resumeNode>, { caller }: Call) {
+    return this.nodes.setDrained(node, false, caller);
   }
 
   @Serves(api.getNodeLog)

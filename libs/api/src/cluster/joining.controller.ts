@@ -22,17 +22,18 @@ import {
   NODE_ID,
   createRandomKey,
   generateToken,
-  hashToken,
   writeAudit,
   writeCredential,
 } from '@das/platform';
 import { computePin } from '@das/platform/basics';
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
+import { askAuthority } from '../shared/ask-authority.js';
+import { getCaller, requireProof } from '../shared/caller.js';
+import { Logins } from '../shared/logins.js';
 import { Serves } from '../operations/serves.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
 
-const authorityMs = 10_000;
 const gossipKeyBytes = 32;
 
 /** Passes requests to join and to remove nodes to a node with the authority. */
@@ -45,6 +46,7 @@ export class JoiningController {
     private readonly credential: CredentialFile,
     private readonly common: CommonSettings,
     private readonly rotation: GossipKeyRotation,
+    private readonly logins: Logins,
   ) {}
 
   @Serves(api.inviteNode)
@@ -60,10 +62,11 @@ export class JoiningController {
           hint: 'use --role control, or the NATS server that das up starts',
         },
       );
+    const caller = getCaller(http);
     const { id, text, hash } = generateToken();
     const limits = { validMs: expiresMs, usesLeft: uses === 'any' ? undefined : uses, nodeRole: role };
     const stored = {
-      proof: getProof(http),
+      proof: requireProof(caller),
       id,
       hash,
       user: 'invitation',
@@ -72,20 +75,14 @@ export class JoiningController {
       ...limits,
     };
     const { token } = (await this.bus.request(createToken, stored)).body;
-    writeAudit(
-      this.log,
-      { user: token.createdBy, address: http.ip },
-      { action: 'node.invite', object: id, detail: limits },
-    );
+    caller.audit({ action: 'node.invite', object: id, detail: limits });
     return { id, invitation: `${text}.${computePin(ca)}`, role, expiresAt: token.expiresAt };
   }
 
   @Serves(api.joinNode)
   async join(request: JoinRequest, @Req() http: Request): Promise<JoinReply> {
     this.#requireCredential();
-    const { body: credential } = await askAuthority(
-      this.bus.request(issueCredential, request, { timeoutMs: authorityMs }),
-    );
+    const credential = await this.logins.count(http.res!, askAuthority(this.bus, issueCredential, request));
     const actor = { tokenId: request.invitation.split('_')[1], address: http.ip };
     writeAudit(this.log, actor, { action: 'node.join', object: request.name, detail: { role: credential.role } });
     const { body } = await this.bus.request(bootstrapGossipFrom, { node: this.node }, { node: this.node });
@@ -97,10 +94,9 @@ export class JoiningController {
   @Serves(api.removeNode)
   async remove({ node: name }: RequestOf<typeof api.removeNode>, @Req() http: Request) {
     this.#requireCredential();
-    const { body } = await askAuthority(
-      this.bus.request(expelNode, { name, proof: getProof(http) }, { timeoutMs: authorityMs }),
-    );
-    writeAudit(this.log, { address: http.ip }, { action: 'node.remove', object: name });
+    const caller = getCaller(http);
+    const body = await askAuthority(this.bus, expelNode, { name, proof: requireProof(caller) });
+    caller.audit({ action: 'node.remove', object: name });
     const key = Buffer.from(createRandomKey(gossipKeyBytes)).toString('base64');
     const warnings = await this.rotation.replace(key, name);
     if (!body.isRevoked)
@@ -122,15 +118,3 @@ export class JoiningController {
     });
   }
 }
-
-/** Returns the proof of the caller's token, which the store checks. A session has none. */
-const getProof = ({ headers }: Request): string => hashToken(headers.authorization?.replace(/^Bearer +/i, '') ?? '');
-
-/** @throws Fault AUTHORITY_UNAVAILABLE if no node with the authority replies; the fault of that node. */
-const askAuthority = <T>(request: Promise<T>): Promise<T> =>
-  request.catch((thrown: unknown) => {
-    if (!(thrown instanceof Fault) || !['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT'].includes(thrown.code)) throw thrown;
-    throw new Fault('AUTHORITY_UNAVAILABLE', 'no node with the authority of the cluster replies', {
-      hint: 'run das up on the first machine, and repeat the command',
-    });
-  });

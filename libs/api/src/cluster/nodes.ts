@@ -19,6 +19,7 @@ import {
 } from '@das/contracts';
 import { BUS, serviceNames } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
+import type { Caller } from '../shared/caller.js';
 import { Cluster } from './cluster.js';
 import { checkPermittedFolders } from './permitted-folders.js';
 
@@ -40,10 +41,11 @@ export class Nodes {
    * Drains a node, so that it gets no new work, or resumes it. It is safe to repeat the request.
    * @throws Fault NODE_NOT_FOUND; SERVICE_UNAVAILABLE or a similar fault if the node does not reply.
    */
-  async setDrained(word: string, drained: boolean): Promise<DrainedNode> {
+  async setDrained(word: string, drained: boolean, caller: Caller): Promise<DrainedNode> {
     const node = await this.find(word);
     await this.bus.request(drainNode, { drained }, { node: node.name, timeoutMs: drainMs });
     const { name, id, labels } = node;
+    caller.audit({ action: drained ? 'node.drain' : 'node.resume', object: name });
     return { name, id, labels, drained };
   }
 

@@ -1,5 +1,7 @@
 import { type RequestOf, api } from '@das/contracts';
+import type { CallContext } from '@das/messaging';
 import { Controller } from '@nestjs/common';
+import { getCaller } from '../shared/caller.js';
 import { type Call, Serves } from '../operations/serves.js';
 import { Locks } from './locks.js';
 
@@ -9,17 +11,17 @@ export class LocksController {
   constructor(private readonly locks: Locks) {}
 
   @Serves(api.acquireLock)
-  acquire({ name, ...request }: RequestOf<typeof api.acquireLock>, { signal }: Call) {
-    return this.locks.acquire(name, request, signal);
+  acquire({ name, ...request }: RequestOf<typeof api.acquireLock>, { caller, signal }: Call) {
+    return this.locks.acquire(name, request, caller.user, signal);
   }
 
   @Serves(api.renewLock)
-  renew(request: RequestOf<typeof api.renewLock>) {
-    return this.locks.renew(request);
+  renew(request: RequestOf<typeof api.renewLock>, message: CallContext) {
+    return this.locks.renew(request, getCaller(message).user);
   }
 
   @Serves(api.releaseLock)
-  release(request: RequestOf<typeof api.releaseLock>) {
-    return this.locks.release(request);
+  release(request: RequestOf<typeof api.releaseLock>, { caller }: Call) {
+    return this.locks.release(request, caller);
   }
 }

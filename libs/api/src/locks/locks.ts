@@ -7,11 +7,14 @@ import {
   type LockView,
   type RequestOf,
   lockReleased,
+  releaseLock,
   type api,
 } from '@das/contracts';
 import { type Cancel, toIsoString, type Clock } from '@das/kernel';
 import { CLOCK, BUS, NEW_ID } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
+import { type Caller, requireScope } from '../shared/caller.js';
+import { apiLimits } from '../shared/config.js';
 
 /** Maximum number of requests per node that wait for a lock. Further requests do not wait if the lock is in use. */
 const waitsMax = 256;
@@ -61,8 +64,8 @@ export class Locks implements OnModuleInit, OnModuleDestroy {
    * the same token. Otherwise the client does not know the token of the lock, so this method releases the lock in the background.
    * @throws LockHeldFault; the store's faults.
    */
-  async acquire(name: string, { ttl, token, wait }: LockRequest, gone?: AbortSignal): Promise<LockView> {
-    const holder = { kind: 'client' as const, token: token ?? this.createId() };
+  async acquire(name: string, { ttl, token, wait }: LockRequest, user: string, gone?: AbortSignal): Promise<LockView> {
+    const holder = { kind: 'client' as const, token: token ?? this.createId(), user };
     const request = { name, holder, ttlMs: toMs(ttl) };
     const stop = AbortSignal.any([this.#over.signal, ...(gone === undefined ? [] : [gone])]);
     const waitMs = this.#waits < waitsMax ? toMs(wait) : 0;
@@ -86,18 +89,30 @@ export class Locks implements OnModuleInit, OnModuleDestroy {
    * Extends the TTL.
    * @throws Fault LOCK_LOST if the token does not hold the lock.
    */
-  async renew({ name, token, ttl }: RequestOf<typeof api.renewLock>): Promise<LockView> {
-    const reply = await this.#client.renew({ name, holder: { kind: 'client', token }, ttlMs: toMs(ttl) });
+  async renew({ name, token, ttl }: RequestOf<typeof api.renewLock>, user: string): Promise<LockView> {
+    const reply = await this.#client.renew({ name, holder: { kind: 'client', token, user }, ttlMs: toMs(ttl) });
     if (reply.outcome === 'renewed') return toLockView(name, token, reply);
     throw new Fault('LOCK_LOST', `this token does not hold the lock ${name}; it was released, or its TTL expired`, {
       hint: 'acquire the lock again; a higher fence means that other clients may have held it in the meantime',
     });
   }
 
-  /** Releases the lock. It is safe to repeat the request. */
-  async release({ name, token }: RequestOf<typeof api.releaseLock>): Promise<LockReleased> {
-    const { outcome } = await this.#client.release({ name, holder: { kind: 'client', token } });
+  /** Releases the lock. It is safe to repeat a request with a token. @throws Fault REQUEST_INVALID, SCOPE_MISSING. */
+  async release({ name, token, force }: RequestOf<typeof api.releaseLock>, caller: Caller): Promise<LockReleased> {
+    if (force !== (token === undefined))
+      throw new Fault('REQUEST_INVALID', 'the request needs either the token of the lock or force', { field: 'token' });
+    if (token === undefined) return this.#forceRelease(name, caller);
+    const { outcome } = await this.#client.release({ name, holder: { kind: 'client', token, user: caller.user } });
     return { name, released: outcome === 'released' };
+  }
+
+  async #forceRelease(name: string, caller: Caller): Promise<LockReleased> {
+    requireScope(caller, 'operate', 'a forced release');
+    // A second try could take the lock from its next holder.
+    const options = { once: true, tryMs: apiLimits.storeTimeoutMs };
+    const { by } = (await this.bus.request(releaseLock, { name, holder: { kind: 'any' } }, options)).body;
+    if (by !== undefined) caller.audit({ action: 'lock.force', object: name, detail: by });
+    return { name, released: by !== undefined };
   }
 }
 

@@ -6,6 +6,7 @@ import { StoreClient } from '@das/store-client';
 import { ApiSettings, apiLimits } from './config.js';
 import { Heartbeats } from './heartbeats.js';
 import { Metrics } from './metrics.js';
+import { Logins } from './logins.js';
 import { Owners } from './owners.js';
 
 /** The services that several features use. */
@@ -13,6 +14,7 @@ import { Owners } from './owners.js';
   providers: [
     ApiSettings,
     Heartbeats,
+    Logins,
     Metrics,
     Owners,
     {
@@ -21,6 +23,6 @@ import { Owners } from './owners.js';
       inject: [BUS, CLOCK],
     },
   ],
-  exports: [ApiSettings, StoreClient, Heartbeats, Metrics, Owners],
+  exports: [ApiSettings, StoreClient, Heartbeats, Logins, Metrics, Owners],
 })
 export class SharedModule {}

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { count } from '../values/ids.js';
-import { nodeRoleSchema } from '../values/node-credential.js';
+import { natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
 import { tokenScopes } from './scopes.js';
 
 /** The token in the file `token` of the home. It never expires, and it cannot be revoked. */
@@ -34,6 +34,7 @@ export const tokenRecordSchema = z.object({
   state: z.enum(['valid', 'expired', 'revoked']),
   usesLeft: count('for an invitation: number of machines that can still join').optional(),
   nodeRole: nodeRoleSchema.optional().describe('for an invitation: the role of these machines'),
+  natsKey: natsKeySchema.optional().describe('public key of the NATS credential that is revoked with the token'),
   createdBy: userNameSchema,
   createdAt: z.number().describe('ms since 1970'),
   expiresAt: z.number().optional().describe('ms since 1970'),

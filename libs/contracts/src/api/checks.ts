@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { defineNodeOperation, defineOperation } from '../operation.js';
+import { nodeIdSchema } from '../values/ids.js';
 
 /* The checks of `das doctor` that concern the whole cluster. */
 
@@ -20,6 +21,7 @@ export const runChecks = defineOperation(
 /** Maximum number of addresses that a node tries in one check. */
 export const checkedAddressesMax = 32;
 const addresses = z.array(z.string().max(300)).max(checkedAddressesMax);
+const nodes = z.array(nodeIdSchema).max(checkedAddressesMax);
 
 /** Returns the facts that only a node itself knows. The node opens a TCP connection to each address, and sends nothing. */
 export const examineNode = defineNodeOperation(
@@ -29,8 +31,25 @@ export const examineNode = defineNodeOperation(
   z.object({
     now: z.number().describe('time at which the request arrived (ms since 1970)'),
     unreachable: addresses,
-    credential: z.object({ issuedAt: z.number(), expiresAt: z.number() }).optional().describe('ms since 1970'),
+    credential: z
+      .object({
+        issuedAt: z.number(),
+        expiresAt: z.number(),
+        caExpiresAt: z.number(),
+        isBusShared: z.boolean().describe('all nodes have the same password for the broker'),
+      })
+      .optional()
+      .describe('times in ms since 1970'),
   }),
+  { to: 'worker' },
+);
+
+/** Pings members with gossip packets, which use UDP. Also reports whether another node has claimed this name in the last 10 minutes. */
+export const examineGossip = defineNodeOperation(
+  'membership',
+  'examine',
+  z.object({ members: nodes }),
+  z.object({ silent: nodes, hasNamesake: z.boolean() }),
   { to: 'worker' },
 );
 

@@ -1,8 +1,9 @@
 import { z } from 'zod';
+import { tokenIdSchema } from '../access/tokens.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
-import { invitedRoleSchema, natsKeySchema, removeNode } from '../store/nodes.js';
+import { invitedRoleSchema, removeNode } from '../store/nodes.js';
 import { nodeIdSchema } from '../values/ids.js';
-import { issuedCredentialSchema } from '../values/node-credential.js';
+import { issuedCredentialSchema, natsKeySchema } from '../values/node-credential.js';
 
 export const joinRequestSchema = z.object({
   invitation: z.string().max(100).describe('without the pin'),
@@ -32,6 +33,9 @@ export const expelNode = defineOperation(
   removeNode.request,
   z.object({ role: invitedRoleSchema, isRevoked: z.boolean().describe('false if the broker has a shared password') }),
 );
+
+/** Revokes the NATS key of a token, if the token is revoked. NATS then closes the connections of this key. */
+export const revokeTokenKey = defineOperation('authority.revoke-key', z.object({ id: tokenIdSchema }), z.object({}));
 
 /** A control node was removed. A node that misses this message gets the key with its next credential. */
 export const sessionKeyChanged = defineAnnouncement(

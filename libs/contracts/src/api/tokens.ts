@@ -24,6 +24,7 @@ export const createToken = defineRoute({
       .default(['submit', 'network']),
     validMs: validMsSchema.optional(),
     note: tokenNoteSchema.default(''),
+    natsKey: tokenRecordSchema.shape.natsKey,
   }),
   bodyBytesMax: 2_048,
   reply: tokenRecordSchema.extend({
@@ -41,7 +42,8 @@ export const listTokens = defineRoute({
 });
 
 export const revokeToken = defineRoute({
-  summary: 'Revoke a token or an invitation on all nodes, with its sessions and streams. The request can be repeated.',
+  summary:
+    'Revoke a token or an invitation on all nodes, with its sessions, streams and NATS credential. The request can be repeated.',
   http: 'DELETE /v1/tokens/{tokenId}',
   scope: 'admin',
   request: z.strictObject({ tokenId: tokenIdSchema }),

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Claim } from '../access/senders.js';
+import { userNameSchema } from '../access/tokens.js';
 import { count, nodeIdSchema } from '../values/ids.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
 import { attemptRefSchema } from './attempt.js';
@@ -28,7 +29,7 @@ export const lockNameSchema = z
 export const lockTokenSchema = z
   .string()
   .regex(/^[A-Za-z0-9._~-]{1,128}$/, 'expected 1 to 128 letters, digits, ".", "_", "~" or "-"')
-  .describe('identifies the holder; every client with the token can renew and release the lock');
+  .describe('identifies the holder; every client of the same user with the token can renew and release the lock');
 export const lockTtlMsSchema = z
   .int()
   .min(lockLimits.ttlMsMin)
@@ -46,17 +47,23 @@ const attemptHolder = attemptRefSchema.extend({ kind: z.literal('attempt'), node
 /** Holder of a lock: an attempt while it is live, or a client with a token. */
 export const lockHolderSchema = z.discriminatedUnion('kind', [
   attemptHolder,
-  z.object({ kind: z.literal('client'), token: lockTokenSchema }),
+  z.object({ kind: z.literal('client'), token: lockTokenSchema, user: userNameSchema.optional() }),
 ]);
 export type LockHolder = z.infer<typeof lockHolderSchema>;
 
-/** Holder of a lock, as other clients see it. The token is omitted, because every client with the token can release the lock. */
-export const lockOwnerSchema = z.discriminatedUnion('kind', [attemptHolder, z.object({ kind: z.literal('client') })]);
+/** Holder of a lock, as other clients see it. The lock of an attempt belongs to the owner of its job. */
+export const lockOwnerSchema = z.discriminatedUnion('kind', [
+  attemptHolder.extend({ user: userNameSchema }),
+  z.object({ kind: z.literal('client'), user: userNameSchema }),
+]);
 export type LockOwner = z.infer<typeof lockOwnerSchema>;
+
+/** Stands for the current holder in a forced release. */
+const anyHolder = z.object({ kind: z.literal('any') });
 
 const aboutHolder = {
   from: 'worker',
-  claims: ({ holder }: { readonly holder: LockHolder }): Claim =>
+  claims: ({ holder }: { readonly holder: LockHolder | z.infer<typeof anyHolder> }): Claim =>
     holder.kind === 'attempt' ? { node: holder.node, attempt: holder } : { needsControl: true },
 } as const;
 
@@ -103,8 +110,11 @@ export const renewLock = defineOperation(
 /** Releases a lock. `notHeld`: the caller does not hold the lock, e.g. because it was already released. */
 export const releaseLock = defineOperation(
   'store.release-lock',
-  z.object(held),
-  z.object({ outcome: z.enum(['released', 'notHeld']) }),
+  z.object({ ...held, holder: lockHolderSchema.or(anyHolder) }),
+  z.object({
+    outcome: z.enum(['released', 'notHeld']),
+    by: lockOwnerSchema.optional().describe('after a forced release: the former holder'),
+  }),
   aboutHolder,
 );
 

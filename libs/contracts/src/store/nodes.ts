@@ -1,14 +1,9 @@
 import { z } from 'zod';
 import { defineOperation } from '../operation.js';
 import { digestSchema, nodeIdSchema } from '../values/ids.js';
-import { nodeRoleSchema } from '../values/node-credential.js';
+import { natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
 
 /* The nodes of a secured cluster. Only this table says which role a node has, because a worker can send false gossip. */
-
-export const natsKeySchema = z
-  .string()
-  .regex(/^U[A-Z2-7]{55}$/)
-  .describe('public NATS key of the node');
 
 const identity = { name: nodeIdSchema, role: nodeRoleSchema, natsKey: natsKeySchema };
 export const registeredNodeSchema = z.object(identity);

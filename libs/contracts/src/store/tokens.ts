@@ -35,7 +35,7 @@ export const createToken = defineOperation(
     scopes: tokenScopesSchema,
     note: tokenNoteSchema,
     validMs: validMsSchema.optional(),
-    ...tokenRecordSchema.pick({ usesLeft: true, nodeRole: true }).shape,
+    ...tokenRecordSchema.pick({ usesLeft: true, nodeRole: true, natsKey: true }).shape,
   }),
   z.object({ token: tokenRecordSchema }),
 );

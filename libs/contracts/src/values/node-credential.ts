@@ -7,6 +7,11 @@ import { z } from 'zod';
 export const nodeRoleSchema = z.enum(['worker', 'control', 'store', 'authority']);
 export type NodeRole = z.infer<typeof nodeRoleSchema>;
 
+export const natsKeySchema = z
+  .string()
+  .regex(/^U[A-Z2-7]{55}$/)
+  .describe('public NATS key');
+
 /** The name in the certificate of the NATS server. Nodes verify this name, whatever the address of the server is. */
 export const busTlsName = 'bus.das.internal';
 

@@ -1,4 +1,3 @@
-import type { Socket } from 'node:net';
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
 import {
   type ConnectionOptions,
@@ -16,6 +15,8 @@ import { connect } from './strict-transport.js';
 export interface NatsOptions {
   /** `nats://host:port`, or several URLs separated by commas, which are tried in order. If one of them is `tls://`, every connection requires TLS. */
   readonly url: string;
+  /** Further URLs that a server has announced. They are not trusted. */
+  readonly fallbackUrl?: string | undefined;
   readonly token?: string;
   /** Returns the current credential from the authority. If set, only the server with the certificate for the bus from this CA is accepted. */
   readonly getCredential?: () => { readonly natsJwt: string; readonly natsSeed: string; readonly ca: string };
@@ -51,15 +52,21 @@ const pings = {
 
 const tlsUrl = /(^|,)\s*tls:/;
 
+const splitUrls = (urls = ''): string[] => urls.split(',').flatMap((url) => url.trim() || []);
+
 /**
- * Checks that a certificate belongs to the server of this connection. For an IP address, the client library gives TLS no name, and Node.js
- * would accept any certificate for `localhost`. Node.js passes the options of the connection as `this`.
+ * Accepts only a certificate for one of the given hosts. A server announces the others before TLS begins, so an attacker on the path can
+ * add a host that has a valid certificate.
  */
-const identityCheck = {
-  checkServerIdentity(this: { servername?: string; socket?: Socket }, _host: string, certificate: PeerCertificate) {
-    return checkServerIdentity(this.servername || (this.socket?.remoteAddress ?? ''), certificate);
-  },
-};
+function createIdentityCheck(urls: readonly string[]) {
+  const hosts = urls.map((url) => getTlsName(url.includes('://') ? url : `tls://${url}`).host);
+  return {
+    checkServerIdentity(_host: string, certificate: PeerCertificate): Error | undefined {
+      const errors = hosts.map((host) => checkServerIdentity(host, certificate));
+      return errors.includes(undefined) ? undefined : errors[0];
+    },
+  };
+}
 
 /** The name of the server is fixed. So an address that an attacker announces before TLS begins leads to no other server. */
 function toCredentialSettings({ getCredential, creds }: NatsOptions): ConnectionOptions {
@@ -77,7 +84,8 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
   // The client library ignores the scheme of the URL, so the option `tls` is set for `tls://`. The library then rejects a server without
   // TLS before it sends the token.
   const tls = options.tls ?? (tlsUrl.test(options.url) ? {} : undefined);
-  const servers = options.url.split(',').map((server) => server.trim());
+  const given = splitUrls(options.url);
+  const servers = [...given, ...splitUrls(options.fallbackUrl)];
   const settings: ConnectionOptions = {
     servers,
     noRandomize: true,
@@ -92,7 +100,7 @@ export async function connectNats(options: NatsOptions): Promise<NatsMessageBus>
     noAsyncTraces: true,
     ...(options.sender && { inboxPrefix: formatInbox('node', options.sender.node) }),
     ...(options.token === undefined ? {} : { token: options.token }),
-    ...(tls === undefined ? {} : { tls: { ...tls, ...identityCheck } }),
+    ...(tls === undefined ? {} : { tls: { ...tls, ...createIdentityCheck(given) } }),
     ...toCredentialSettings(options),
   };
   const toBus = (connection: NatsConnection) => new NatsMessageBus(connection, options.log, options.sender?.isVerified);

@@ -20,7 +20,7 @@ export interface Actor {
   readonly address?: string | undefined;
 }
 
-/** Writes a line with `"audit": true` at the level info. The logger adds the time and the name of this node. */
+/** Writes a line with `"audit": true` at every DAS_LOG_LEVEL. The logger adds the time and the name of this node. */
 export function writeAudit(log: Pick<Logger, 'info'>, { user, tokenId, address }: Actor, entry: AuditEntry): void {
   const { action, object, outcome = 'done', detail } = entry;
   const message = [`${action}${object === undefined ? '' : ` ${object}`}`, outcome].join(': ');

@@ -2,11 +2,11 @@ import { readFileSync, unwatchFile, watchFile } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
-import { type Cancel, getErrorMessage } from '@das/kernel';
+import { type Cancel, type Clock, getErrorMessage, toIsoString } from '@das/kernel';
 import type { CommonConfig } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { replaceFile } from '../replace-file.js';
-import { StartError } from '../start-error.js';
+import { CredentialError, StartError } from '../start-error.js';
 
 /** Interval at which the file is checked (ms). Polling also works for mounted files, which send no events. */
 const checkEveryMs = 1_000;
@@ -88,8 +88,16 @@ export function checkCredential({ current }: CredentialFile, node: string, now: 
     throw new StartError(`the credential belongs to the node ${current.name}, not to ${node}`, {
       hint: `use the name ${current.name}, or ${joinAgainHint}`,
     });
-  if (current.expiresAt <= now)
-    throw new StartError(`the credential of ${node} expired at ${new Date(current.expiresAt).toISOString()}`, {
-      hint: joinAgainHint,
-    });
+  if (current.expiresAt <= now) throw createExpiredError(current);
+}
+
+const createExpiredError = ({ name, expiresAt }: NodeCredential): CredentialError =>
+  new CredentialError(`the credential of ${name} expired at ${toIsoString(expiresAt)}`, { hint: joinAgainHint });
+
+/** Calls the listener each second while the credential is expired. A node with the authority renews its own, even after that. */
+export function watchExpiry(file: CredentialFile, clock: Clock, listener: (error: CredentialError) => void): Cancel {
+  if (file.current === undefined || file.current.role === 'authority') return () => undefined;
+  return clock.callEvery(checkEveryMs, () => {
+    if (file.current && file.current.expiresAt <= clock.now()) listener(createExpiredError(file.current));
+  });
 }

@@ -50,3 +50,6 @@ function parseCertificate(text: string): X509Certificate | undefined {
     return undefined;
   }
 }
+
+/** Returns the time at which a certificate (PEM) expires (ms since 1970). */
+export const readCertificateExpiry = (pem: string): number => Date.parse(new X509Certificate(pem).validTo);

@@ -7,7 +7,7 @@ import { type CommonConfig, loadTokens } from '../common-config.js';
 import { ConfigError } from '../config.js';
 import { type CredentialFile, joinAgainHint } from '../credentials/credential-file.js';
 import type { Logger } from '../logging.js';
-import { StartError } from '../start-error.js';
+import { CredentialError, StartError } from '../start-error.js';
 
 /** Pause before the service tries again to connect to NATS (ms). */
 const connectAgainMs = 250;
@@ -18,15 +18,20 @@ const tokenRejected = /authorization|authentication/i;
  */
 const notTrusted = /support 'tls'|certificate|altnames/i;
 
+/** Unlike a timeout of the authentication, this error is about the credential itself. */
+const credentialRejected = /authorization violation/i;
+/** Number of refusals in a row after which a credential counts as revoked. A change of the permissions causes a single one. */
+const refusalsMax = 5;
+
 /**
  * Returns the URL, the token and the certificates of NATS from the settings. Every connection of a service uses them.
  * @throws ConfigError.
  */
 export function readNatsOptions(config: CommonConfig, file?: CredentialFile): Omit<NatsOptions, 'name'> {
-  const url = [config.DAS_NATS_URL, config.DAS_NATS_FALLBACK_URL].filter(Boolean).join(',');
   const first = file?.current;
   const common = {
-    url,
+    url: config.DAS_NATS_URL,
+    fallbackUrl: config.DAS_NATS_FALLBACK_URL,
     tunnelPort: config.DAS_TUNNEL_PORT,
     sender: { node: config.DAS_NODE, isVerified: first?.natsJwt !== undefined },
   };
@@ -63,7 +68,7 @@ export async function connectToNats(
   credential?: CredentialFile,
 ): Promise<NatsMessageBus> {
   const options = readNatsOptions(config, credential);
-  const { url } = options;
+  const url = [options.url, options.fallbackUrl].filter(Boolean).join(',');
   const deadline = clock.monotonic() + config.DAS_CONNECT_TIMEOUT_MS;
   for (;;) {
     try {
@@ -97,10 +102,25 @@ function explainRefusal(url: string, reason: string, { name, role }: NodeCredent
       { hint },
     );
   if (!tokenRejected.test(reason)) return undefined;
-  return new StartError(
-    `NATS at ${url} rejected the credential of ${name} (${reason}); it was revoked, or comes from another authority`,
-    { hint },
-  );
+  const message = `NATS at ${url} rejected the credential of ${name} (${reason}); it was revoked, or comes from another authority`;
+  const isFinal = role !== 'authority' && credentialRejected.test(reason);
+  return isFinal ? new CredentialError(message, { hint }) : new StartError(message, { hint });
+}
+
+/** Calls the listener if the server keeps refusing the credential of a node that has joined. Resolves when the connection closes. */
+export async function watchRefusals(
+  { connection }: NatsMessageBus,
+  url: string,
+  file: CredentialFile,
+  listener: (error: CredentialError) => void,
+): Promise<void> {
+  let refusals = 0;
+  for await (const status of connection.status()) {
+    if (status.type === 'reconnect') refusals = 0;
+    if (status.type !== 'error' || !credentialRejected.test(status.error.message)) continue;
+    const error = ++refusals === refusalsMax && file.current && explainRefusal(url, status.error.message, file.current);
+    if (error instanceof CredentialError) listener(error);
+  }
 }
 
 const createUnreachableError = (url: string, reason: string, waitedMs: number): StartError =>

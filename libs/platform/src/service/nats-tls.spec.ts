@@ -65,6 +65,13 @@ describe('the connection to NATS', () => {
     expect(await connect(secure, 'tls', byName)).toBe(true);
   });
 
+  it('sends the token to an announced server only if its certificate names a given host', async () => {
+    const env = { DAS_NATS_CA: file('cert.pem'), DAS_NATS_FALLBACK_URL: `tls://localhost:${secure.port}` };
+    const connectFor = (host: string) => connect(secure, 'tls', { ...env, DAS_NATS_URL: `tls://${host}:1` });
+    expect(await connectFor('127.0.0.1')).toBe(true);
+    await expect(connectFor('127.0.0.2')).rejects.toThrow(/altnames.*the token was not sent/);
+  });
+
   it('verifies the host of the URL, and not the loopback address, through a tunnel', async () => {
     const env = { DAS_NATS_CA: file('cert.pem'), DAS_TUNNEL_PORT: String(secure.port) };
     const connectTo = (host: string) => connect(secure, 'tls', { ...env, DAS_NATS_URL: `tls://${host}:1` });

@@ -3,6 +3,7 @@ import type { Clock } from '@das/kernel';
 import {
   InProcessBus,
   LocalHandlers,
+  NatsMessageBus,
   type EventLog,
   type MessageBus,
   StoreEventLog,
@@ -13,8 +14,8 @@ import { AttributesPublisher } from './attributes.js';
 import { SystemClock } from '../clock.js';
 import { type CommonConfig, loadCommonConfig } from '../common-config.js';
 import type { Env } from '../config.js';
-import { CredentialFile, checkCredential, getCredentialPath } from '../credentials/credential-file.js';
-import { connectToNats } from './connect.js';
+import { CredentialFile, checkCredential, getCredentialPath, watchExpiry } from '../credentials/credential-file.js';
+import { connectToNats, watchRefusals } from './connect.js';
 import { connectToMqtt } from './connect-mqtt.js';
 import { checkHealth, listenForHealth } from './health.js';
 import { createId } from '../ids.js';
@@ -27,7 +28,7 @@ import {
   type ServiceDefinition,
 } from './service.js';
 import { type ServiceApplication, startApplication } from './service-application.js';
-import { StartError } from '../start-error.js';
+import { type CredentialError, StartError } from '../start-error.js';
 import { isExported } from '../telemetry/exporters.js';
 import { type Tracing, startTracing } from '../telemetry/tracing.js';
 import { RecentLog } from './recent-log.js';
@@ -41,6 +42,8 @@ export interface StartOptions {
   readonly transport?: { readonly bus: MessageBus; readonly events?: EventLog };
   readonly clock?: Clock;
   readonly log?: Logger;
+  /** Called if the credential of the running service has expired or was revoked. The service cannot work again. */
+  readonly onRefused?: ((error: CredentialError) => void) | undefined;
 }
 
 /** Releases the resources of a service, beginning with the newest one. If one step fails, the other steps still run. */
@@ -188,7 +191,9 @@ async function createContext(
   const credential = new CredentialFile(getCredentialPath(config));
   closers.add(() => credential.close());
   checkCredential(credential, config.DAS_NODE, clock.now());
-  const bus = options.transport?.bus ?? (await connectToBus({ definition, config, log, closers }, credential, clock));
+  if (options.onRefused) closers.add(watchExpiry(credential, clock, options.onRefused));
+  const bus =
+    options.transport?.bus ?? (await connectToBus({ definition, config, log, closers, options }, credential, clock));
   const identity = { node: config.DAS_NODE, service: definition.name };
   const typed = new TypedServiceBus(bus, { ...identity, role: credential.current?.role }, clock, createId, {
     log,
@@ -203,7 +208,13 @@ async function createContext(
 }
 
 async function connectToBus(
-  { definition, config, log, closers }: Pick<StartContext, 'definition' | 'config' | 'log' | 'closers'>,
+  {
+    definition,
+    config,
+    log,
+    closers,
+    options,
+  }: Pick<StartContext, 'definition' | 'config' | 'log' | 'closers' | 'options'>,
   credential: CredentialFile,
   clock: Clock,
 ) {
@@ -213,6 +224,8 @@ async function connectToBus(
     ? connectToNats(config, name, clock, log, credential)
     : connectToMqtt({ ...config, DAS_MQTT_URL }, name, clock, log, credential.current?.busToken));
   closers.add(() => bus.close());
+  if (options.onRefused && credential.current && bus instanceof NatsMessageBus)
+    void watchRefusals(bus, config.DAS_NATS_URL, credential, options.onRefused);
   return new InProcessBus(bus, getLocalHandlers(DAS_MQTT_URL ?? config.DAS_NATS_URL), clock);
 }
 

@@ -1,10 +1,22 @@
-import type { LockHolder, LockOwner, ReplyOf, RequestOf, acquireLock, releaseLock, renewLock } from '@das/contracts';
+import {
+  type LockHolder,
+  type LockOwner,
+  type ReplyOf,
+  type RequestOf,
+  type acquireLock,
+  getOwner,
+  type releaseLock,
+  type renewLock,
+} from '@das/contracts';
+
+/** The store adds the user to an attempt, so that a worker cannot name another one. */
+type StoredHolder = LockHolder & { readonly user?: string | undefined };
 
 /** A stored lock. After a release, it has no holder. `until` is the time when the TTL expires, by the clock of the store (ms). */
 export interface StoredLock {
   /** Fencing token of the latest holder. */
   readonly fence: number;
-  readonly holder: LockHolder | undefined;
+  readonly holder: StoredHolder | undefined;
   readonly until: number;
 }
 
@@ -24,15 +36,21 @@ export interface AcquireInput {
   readonly askerLive: boolean;
   /** Whether the holder of the lock still exists: a client, or an attempt that has not ended. */
   readonly holderLive: boolean;
+  /** If the sender is an attempt: the owner of its job. */
+  readonly jobOwner?: string | undefined;
   readonly now: number;
 }
 
-const toOwner = (holder: LockHolder): LockOwner => (holder.kind === 'client' ? { kind: 'client' } : holder);
+const getUser = ({ user }: StoredHolder): string => getOwner({ owner: user });
+const toOwner = (holder: StoredHolder): LockOwner => ({
+  ...(holder.kind === 'client' ? { kind: 'client' } : holder),
+  user: getUser(holder),
+});
 const toExpiry = (until: number, now: number) => ({ expiresAt: until, leftMs: until - now });
 
 /** Grants a lock that is free. If the current holder requests its lock again, the TTL restarts and the fence stays the same. */
 export function decideAcquire(input: AcquireInput): LockDecision<ReplyOf<typeof acquireLock>> {
-  const { stored, floor, request, askerLive, holderLive, now } = input;
+  const { stored, floor, request, askerLive, holderLive, jobOwner, now } = input;
   if (!askerLive) return { reply: { outcome: 'staleAttempt' } };
   const holder = getHolder(stored, now);
   const mine = holder !== undefined && isSameHolder(holder, request.holder);
@@ -40,7 +58,8 @@ export function decideAcquire(input: AcquireInput): LockDecision<ReplyOf<typeof 
     return { reply: { outcome: 'held', by: toOwner(holder), ...toExpiry(stored.until, now) } };
   const last = stored?.fence ?? floor;
   const fence = mine ? last : last + 1;
-  const write = { fence, holder: request.holder, until: now + request.ttlMs };
+  const next = jobOwner === undefined ? request.holder : { ...request.holder, user: jobOwner };
+  const write = { fence, holder: next, until: now + request.ttlMs };
   return { write, reply: { outcome: 'acquired', fence, ...toExpiry(write.until, now) } };
 }
 
@@ -68,12 +87,16 @@ export function decideRelease(
   request: RequestOf<typeof releaseLock>,
   now: number,
 ): LockDecision<ReplyOf<typeof releaseLock>> {
-  if (stored === undefined || !holds(stored, request, now)) return { reply: { outcome: 'notHeld' } };
-  return { write: { fence: stored.fence, holder: undefined, until: now }, reply: { outcome: 'released' } };
+  const isForced = request.holder.kind === 'any';
+  const holder = request.holder.kind === 'any' ? getHolder(stored, now) : request.holder;
+  if (stored === undefined || holder === undefined || !holds(stored, { ...request, holder }, now))
+    return { reply: { outcome: 'notHeld' } };
+  const reply = { outcome: 'released' as const, ...(isForced && { by: toOwner(holder) }) };
+  return { write: { fence: stored.fence, holder: undefined, until: now }, reply };
 }
 
 /** Returns the holder of the lock. Returns undefined if the lock was released or its TTL has expired. */
-export function getHolder(stored: StoredLock | undefined, now: number): LockHolder | undefined {
+export function getHolder(stored: StoredLock | undefined, now: number): StoredHolder | undefined {
   return stored !== undefined && stored.until > now ? stored.holder : undefined;
 }
 
@@ -86,6 +109,6 @@ function holds(stored: StoredLock, asked: { holder: LockHolder; fence?: number |
 /** Compares holders. The node of an attempt is ignored, because the number of an attempt is unique within its part. */
 export function isSameHolder(a: LockHolder, b: LockHolder): boolean {
   if (a.kind === 'client' || b.kind === 'client')
-    return a.kind === 'client' && b.kind === 'client' && a.token === b.token;
+    return a.kind === 'client' && b.kind === 'client' && a.token === b.token && getUser(a) === getUser(b);
   return a.job === b.job && a.generation === b.generation && a.part === b.part && a.attempt === b.attempt;
 }

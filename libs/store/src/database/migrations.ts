@@ -125,7 +125,7 @@ const up = [
   `create table tokens (
     id text primary key, hash bytea not null unique, user_name text not null, scopes text not null, note text not null default '',
     uses_left integer, node_role text, created_by text not null, created_at bigint not null, expires_at bigint, used_at bigint,
-    revoked_at bigint
+    revoked_at bigint, nats_key text
   )`,
   `create table revoked_credentials (id text primary key, request text not null, until bigint not null)`,
 

@@ -9,7 +9,13 @@ export const acquireLock: MemoryOperation<'acquireLock'> = (context, request) =>
   const askerLive = isLive(context, request.holder);
   const holderLive = isLive(context, stored?.holder);
   const now = context.clock.now();
-  return applyDecision(context, request.name, decideAcquire({ stored, floor, request, askerLive, holderLive, now }));
+  const jobOwner =
+    request.holder.kind === 'attempt' ? context.data.jobs.get(request.holder.job)?.spec.owner : undefined;
+  return applyDecision(
+    context,
+    request.name,
+    decideAcquire({ stored, floor, request, askerLive, holderLive, jobOwner, now }),
+  );
 };
 
 export const renewLock: MemoryOperation<'renewLock'> = (context, request) => {

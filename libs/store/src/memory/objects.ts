@@ -54,7 +54,7 @@ export const sealObject: MemoryOperation<'sealObject'> = (context, { key, sha256
     return { outcome: 'sealed' };
   }
   const copy = data.objects.get(key);
-  if (copy === undefined) return { outcome: 'incomplete' };
+  if (copy === undefined || copy.stored !== undefined) return { outcome: 'incomplete' };
   for (const [other] of others) data.objects.delete(other);
   data.objects.set(key, { ...copy, stored: { sha256, key, bytes, files } });
   return { outcome: 'sealed' };

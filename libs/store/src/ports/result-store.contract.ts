@@ -1,4 +1,5 @@
 /// <reference types="jest" />
+import { accessRules } from './contract/access.contract.js';
 import { savePlanRules } from './contract/save-plan.contract.js';
 import { objectRules } from './contract/objects.contract.js';
 import { changeRules } from './contract/changes.contract.js';
@@ -58,6 +59,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       startRules,
       changeRules,
       credentialRules,
+      accessRules,
     ];
     for (const rules of all) rules(setup);
   });

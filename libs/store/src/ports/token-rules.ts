@@ -22,9 +22,9 @@ export function requireAdmin(proved: TokenRecord | undefined): string {
 
 /** Returns the token that a request creates. */
 export function createStoredToken(request: RequestOf<typeof createToken>, createdBy: string, now: number): StoredToken {
-  const { id, user, scopes, note, usesLeft, nodeRole, validMs } = request;
+  const { id, user, scopes, note, usesLeft, nodeRole, natsKey, validMs } = request;
   const expiresAt = validMs === undefined ? undefined : now + validMs;
-  return { id, user, scopes, note, usesLeft, nodeRole, createdBy, createdAt: now, expiresAt };
+  return { id, user, scopes, note, usesLeft, nodeRole, natsKey, createdBy, createdAt: now, expiresAt };
 }
 
 /** Returns the row of the cluster's token. */

@@ -5,6 +5,8 @@ import { connect, createServer } from 'node:net';
 /** The INFO message that a NATS server sends to every new connection. The type contains only the fields that are used here. */
 export interface NatsInfo {
   readonly server_name?: string;
+  /** Not validated. */
+  readonly version?: unknown;
   /** The addresses of all servers of its cluster. Not validated. */
   readonly connect_urls?: unknown;
 }

@@ -8,19 +8,20 @@ import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { loadClusterAuthority } from './certificate.js';
 
-/** Checks that this machine can issue a NATS credential. Returns the function that writes it for a token. @throws UsageError. */
+/** Checks that this machine can issue a NATS credential. Returns its key, and the function that writes it. @throws UsageError. */
 export async function prepareNatsCredential(
   context: Context,
   client: ClusterClient,
   file: string,
-): Promise<(token: TokenRecord) => Promise<void>> {
+): Promise<{ natsKey: string; write(token: TokenRecord): Promise<void> }> {
   const authority = await loadClusterAuthority(context, client, '--nats');
   const path = resolve(context.io.cwd, file);
   if (existsSync(path)) throw new UsageError(`${path} exists`, { hint: 'move it, or name another file' });
-  return async ({ id: tokenId, expiresAt }) => {
-    const { natsKey, natsSeed } = createNatsKeys();
+  const { natsKey, natsSeed } = createNatsKeys();
+  const write = async ({ id: tokenId, expiresAt }: TokenRecord): Promise<void> => {
     const jwt = await issueNatsCredential(authority, { tokenId, natsKey, expiresAt });
     await writeFile(path, formatCreds(jwt, natsSeed), { flag: 'wx', mode: 0o600 });
     context.note(`wrote ${file}; the sender is ${tokenId}, and the inbox prefix is _INBOX.client.${tokenId}`);
   };
+  return { natsKey, write };
 }

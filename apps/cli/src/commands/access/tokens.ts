@@ -22,13 +22,13 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   const issue = certificate
     ? await (await import('./certificate.js')).prepareCertificate(context, client, user)
     : undefined;
-  const issueNats =
+  const forNats =
     nats === undefined
       ? undefined
       : await (await import('./nats-credential.js')).prepareNatsCredential(context, client, nats);
   // The node validates the scopes.
   const scopes = scope?.split(',').map((name) => name.trim()) as TokenRecord['scopes'] | undefined;
-  const created = await client.call(api.createToken, { user, scopes, validMs, note });
+  const created = await client.call(api.createToken, { user, scopes, validMs, note, natsKey: forNats?.natsKey });
   const { nodes } = await client.call(api.listNodes, {}).catch(() => ({ nodes: [] }));
   // A node that listens on all addresses has a loopback address in the home, which is useless on another machine.
   const { port, protocol } = new URL(client.current);
@@ -40,7 +40,7 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   await context.print({ ...created, url }, formatShellWords(['das', 'login', url, created.token]));
   context.note(`this line is shown only once; \`das token revoke ${created.id}\` makes the token invalid`);
   await issue?.(created);
-  await issueNats?.(created);
+  await forNats?.write(created);
 }
 
 function parseExpiry(text: string): number {

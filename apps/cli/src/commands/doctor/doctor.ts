@@ -15,11 +15,11 @@ import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.
 import { checkDisk } from './doctor-disk.js';
 import { checkOpenFiles, checkProxy, findLeftovers } from './doctor-local.js';
 import { checkMqtt } from './doctor-mqtt.js';
+import { checkNatsServers, checkNodeVersion } from './doctor-versions.js';
 import type { Finding } from './finding.js';
 
 const run = promisify(execFile);
 const programTimeoutMs = 5_000;
-const nodeMin = [20, 19] as const;
 type LocalState = Awaited<ReturnType<typeof readState>>;
 
 /** `das doctor`: checks this machine and the cluster. The exit code is 1 if a finding is a `fault`. */
@@ -29,11 +29,12 @@ export async function runDoctor(given: Context): Promise<void> {
   const usedUrl = home.state?.nats?.url ?? '';
   const mqttUrl = isMqttUrl(usedUrl) ? usedUrl : context.io.env['DAS_MQTT_URL'];
   const findings = [
-    checkNodeVersion(),
+    checkNodeVersion(process.versions.node, context.clock.now()),
     ...checkOpenFiles(await readFile('/proc/self/limits', 'utf8').catch(() => '')),
     ...checkProxy(context.io.env),
     ...(await checkMachine(context, !mqttUrl)),
     ...(mqttUrl ? [await checkMqtt(context, mqttUrl)] : []),
+    ...(await checkNatsServers(usedUrl, context.clock)),
     ...home.findings,
     ...(await checkCluster(context, home.state)),
   ];
@@ -43,15 +44,6 @@ export async function runDoctor(given: Context): Promise<void> {
     findings.map(({ level, what, says }) => `${marks[level]}  ${what}: ${says}`).join('\n'),
   );
   if (findings.some(({ level }) => level === 'fault')) throw new ExitError(exitCodes.failed);
-}
-
-function checkNodeVersion(): Finding {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  const isSupported = major > nodeMin[0] || (major === nodeMin[0] && minor >= nodeMin[1]);
-  const says = isSupported
-    ? process.versions.node
-    : `${process.versions.node}; ${nodeMin.join('.')} or newer is required`;
-  return { level: isSupported ? 'ok' : 'fault', what: 'node', says };
 }
 
 /** Checks the programs of a node. If some are missing, the last finding is the command that installs them. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ProblemError } from '@das/client';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
 import { getErrorMessage, toIsoString } from '@das/kernel';
-import { StartError, computePin, createId, replaceFile } from '@das/platform/basics';
+import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
 import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/supervisor';
 import { z } from 'zod';
 import type { Context } from '../../context.js';
@@ -37,7 +37,7 @@ const readJson = <T>(file: string, schema: z.ZodType<T>): Promise<T | undefined>
 export const readCredential = (home: string, name: string): Promise<NodeCredential | undefined> =>
   readJson(getFile(home, name), nodeCredentialSchema);
 
-/** Returns the cluster that the home has joined. @throws UsageError if there is none; StartError if the credential is missing or expired. */
+/** Returns the cluster that the home has joined. @throws UsageError if there is none; CredentialError if the credential is missing or expired. */
 export async function recallCluster({ options, clock }: Context<JoinOptions>, home: string): Promise<JoinedCluster> {
   const { joined } = await readHomeRecord(home);
   if (joined === undefined) throw new UsageError('this machine has not joined a cluster', { hint: inviteHint });
@@ -48,7 +48,7 @@ export async function recallCluster({ options, clock }: Context<JoinOptions>, ho
   const credential = await readCredential(home, joined.name);
   if (credential && credential.expiresAt > clock.now()) return joined;
   const reason = credential ? `expired at ${toIsoString(credential.expiresAt)}` : 'is missing or damaged';
-  throw new StartError(`the credential of ${joined.name} ${reason}`, { hint: inviteHint });
+  throw new CredentialError(`the credential of ${joined.name} ${reason}`, { hint: inviteHint });
 }
 
 /**

@@ -25,13 +25,14 @@ export async function joinCluster(given: Context<JoinOptions>, url: string, all:
   // An invalid value is refused before anything is installed or started, and before the invitation is used up.
   parseRelayOptions(options);
   await checkStart(home, options.bind, listWantedPorts(context));
-  const recalled = invitation ? undefined : await recallCluster(context, home);
+  const run = <T>(work: (own: Context<JoinOptions>) => Promise<T>): Promise<T> =>
+    options.supervised === true ? runSupervised(context, work) : work(context);
+  const recalled = invitation ? undefined : await run((own) => recallCluster(own, home));
   if (options.supervised !== true) await prepareMachine(io, 'join');
   const joined = recalled ?? (await enrolOrRecall(context, home, invitation!));
   checkRole(context, joined);
   if (options.detach === true) return joinDetached(context, homes);
-  const run = (own: Context<JoinOptions>) => serveJoinedNode(own, home, joined);
-  await (options.supervised === true ? runSupervised(context, run) : run(context));
+  await run((own) => serveJoinedNode(own, home, joined));
 }
 
 /** @throws UsageError if a setting that the role needs is missing. */

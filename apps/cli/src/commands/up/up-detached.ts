@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toIsoString } from '@das/kernel';
+import { CredentialError } from '@das/platform/basics';
 import { type ClusterState, createHome, openLog, readState } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
@@ -109,15 +110,15 @@ function readStartError(logFile: string, from: number): string {
  * Runs the command in the background process of `--detach`. Adds a timestamp to each message and to the final error, because both are
  * written to a log.
  */
-export async function runSupervised<Options extends StartOptions>(
+export async function runSupervised<Options extends StartOptions, T>(
   context: Context<Options>,
-  work: (context: Context<Options>) => Promise<void>,
-): Promise<void> {
+  work: (context: Context<Options>) => Promise<T>,
+): Promise<T> {
   const err = (line: string): void => context.io.err(`${toIsoString(context.clock.now())}  ${line}`);
   try {
-    await work({ ...context, io: { ...context.io, err } });
+    return await work({ ...context, io: { ...context.io, err } });
   } catch (thrown) {
     for (const line of formatError(thrown, false)) err(line);
-    throw new ExitError(toExitCode(thrown));
+    throw new ExitError(thrown instanceof CredentialError ? exitCodes.refused : toExitCode(thrown));
   }
 }

@@ -107,9 +107,10 @@ export async function serve(
     else await saveStart(context, command, home);
     const running = { home, nodes, tokenFile: command === 'up' ? tokenFile : undefined };
     await printCluster(context, running, 'ready; press Ctrl-C to stop');
-    await interrupted;
+    const refusal = await Promise.race([interrupted.then(() => undefined), ...nodes.map((node) => node.refusal)]);
     io.err('stopping …');
     await cluster.stop();
+    if (refusal) throw refusal;
   } catch (thrown) {
     if (thrown instanceof StartAbortedError) throw new ExitError(exitCodes.cancelled);
     throw thrown;

@@ -27,6 +27,7 @@ const toRecord = (row: Row): TokenRecord =>
       note: row.note,
       usesLeft: row.uses_left ?? undefined,
       nodeRole: (row.node_role ?? undefined) as NodeRole | undefined,
+      natsKey: row.nats_key ?? undefined,
       createdBy: row.created_by,
       createdAt: row.created_at,
       expiresAt: row.expires_at ?? undefined,
@@ -47,9 +48,9 @@ async function read(query: Query, condition: Sql): Promise<{ token: TokenRecord 
 }
 
 const toInsert = (token: StoredToken, hash: string, createdAt: Sql): Sql =>
-  sql`insert into tokens (id, hash, user_name, scopes, note, uses_left, node_role, created_by, created_at, expires_at)
+  sql`insert into tokens (id, hash, user_name, scopes, note, uses_left, node_role, created_by, created_at, expires_at, nats_key)
     values (${token.id}, decode(${hash}, 'hex'), ${token.user}, ${token.scopes.join()}, ${token.note}, ${token.usesLeft ?? null},
-      ${token.nodeRole ?? null}, ${token.createdBy}, ${createdAt}, ${token.expiresAt ?? null})`;
+      ${token.nodeRole ?? null}, ${token.createdBy}, ${createdAt}, ${token.expiresAt ?? null}, ${token.natsKey ?? null})`;
 
 /** Stores the hash of the cluster's token, and replaces an earlier one. */
 export async function setClusterToken(db: Database, hash: string): Promise<void> {

@@ -38,6 +38,21 @@ describe('objects in Postgres', () => {
     }
   });
 
+  it('replace a doubted copy only if it is damaged', async () => {
+    const [good, bad] = [encodeText('x'), encodeText('y')];
+    const send = async (key: string, raw: Uint8Array) => {
+      await store.putObjectPage({ key, page: 0, confirmed: 0 }, raw);
+      await store.sealObject({ sha256, key, bytes: raw.length });
+      return (await store.findObjects({ objects: [sha256] })).objects;
+    };
+    const stored = [{ sha256, key: 'good', bytes: good.length }];
+    await send('damaged', bad);
+    await store.doubtObject({ key: 'damaged' });
+    expect(await send('good', good)).toEqual(stored);
+    await store.doubtObject({ key: 'good' });
+    expect(await send('false', bad)).toEqual(stored);
+  });
+
   it('are kept for a day after a repeated upload, although the first copy is old', async () => {
     await upload('o-1');
     await sql(`update objects set touched_at = ${past}`);

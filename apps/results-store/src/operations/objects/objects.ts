@@ -7,6 +7,7 @@ import { type Database, type Query, waitForStandbySql } from '../../database/dat
 import { GoneObjectEntity, type JobEntity, ObjectEntity } from '../../database/entities.js';
 import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
+import { findDamaged } from './damaged-copies.js';
 
 /**
  * Minimum interval between two updates of the time at which an object was last used (ms). It is much shorter than `limits.objectKeptMs`, so
@@ -132,6 +133,7 @@ export async function sealObject(
   { key, sha256, bytes, files, job }: StoreRequest<'sealObject'>,
 ): StoreReply<'sealObject'> {
   await storage.seal?.(key);
+  const damaged = await findDamaged(db.query, storage, sha256);
   const outcome = await db.runTransaction(async (query) => {
     // Two uploads of the same object may end at the same time. With this lock, the second upload finds the copy that the first upload has
     // stored.
@@ -139,10 +141,9 @@ export async function sealObject(
     if (job !== undefined) await query(insertReferences(job, [sha256]));
     // Record that the existing copies are in use again, so that the retention does not delete them.
     const copies = await query<ObjectRow>(
-      sql`update objects set touched_at = ${nowMs} where sha256 = ${sha256} and sealed returning key, doubted`,
+      sql`update objects set touched_at = ${nowMs} where sha256 = ${sha256} and sealed returning key`,
     );
-    const good = copies.find(({ doubted }) => !doubted);
-    if (good !== undefined) {
+    if (copies.some((copy) => !damaged.has(copy.key))) {
       // The key of a stored object is no upload, so the caller cannot delete that object.
       const stored = await query(sql`select 1 from objects where key = ${key} and sealed`);
       if (stored.length === 0) await discard(query, [key]);

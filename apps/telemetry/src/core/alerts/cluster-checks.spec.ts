@@ -7,6 +7,7 @@ const healthy = {
   ...{ now: 30 * day, isSuperuser: false, isLocal: true, hasTls: false, connectionsMax: 100, poolSize: 8 },
   ...{ retentionMs: 7 * day, bytes: 1e7, oldestJobAt: 29 * day, backupAt: null, unusedTokens: [] },
 };
+const credential = { issuedAt: 29 * day, expiresAt: 59 * day, caExpiresAt: 3_000 * day, isBusShared: false };
 type Change = Partial<CheckedNode & CheckedFacts['database']>;
 const createFacts = (change: Change): CheckedFacts => ({
   nodes: [
@@ -22,11 +23,19 @@ it.each<[Change, string, string | undefined]>([
   [{ unreachable: ['10.0.0.1:1'] }, 'warning network: b cannot connect to 10.0.0.1:1', 'NETWORK_BLOCKED'],
   [{ address: '127.0.0.1:2' }, 'warning network: b announces 127.0.0.1:2', 'NETWORK_BLOCKED'],
   [{ restUrl: 'http://10.0.0.2:80' }, 'warning access: b accepts tokens without TLS', undefined],
+  [{ silent: ['a'] }, 'warning network: b gets no reply over UDP from a', 'NETWORK_BLOCKED'],
+  [{ hasNamesake: true }, 'fault network: two nodes have the name b', 'NETWORK_BLOCKED'],
+  [{ credential: { ...credential, isBusShared: true } }, 'warning access: the broker has no permissions', undefined],
+  [
+    { credential: { ...credential, caExpiresAt: 90 * day } },
+    'warning expiry: the CA has 60 days',
+    'CREDENTIAL_EXPIRES',
+  ],
   [{ isSuperuser: true }, 'warning access: the nodes are a superuser', 'ACCESS_UNSAFE'],
   [{ isLocal: false }, 'warning access: the connection to Postgres has no TLS', undefined],
   [{ unusedTokens: ['abc'] }, 'warning access: the token abc never expires', 'ACCESS_UNSAFE'],
   [
-    { credential: { issuedAt: 2 * day, expiresAt: 32 * day } },
+    { credential: { ...credential, issuedAt: 2 * day, expiresAt: 32 * day } },
     'warning expiry: the credential of b has 48 hours',
     'CREDENTIAL_EXPIRES',
   ],
@@ -44,5 +53,5 @@ it.each<[Change, string, string | undefined]>([
 });
 
 it('finds nothing in a healthy cluster', () => {
-  expect(listFindings(createFacts({})).filter(({ level }) => level !== 'ok')).toEqual([]);
+  expect(listFindings(createFacts({ credential })).filter(({ level }) => level !== 'ok')).toEqual([]);
 });

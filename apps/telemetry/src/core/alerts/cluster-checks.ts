@@ -15,6 +15,9 @@ export interface CheckedNode extends Pick<Member, 'node' | 'address' | 'version'
   /** Smallest difference between its clock and the clock of the database that fits the duration of the requests (ms). */
   readonly clockErrorMs?: number;
   readonly unreachable?: readonly string[];
+  /** The members that do not reply to its UDP packets. */
+  readonly silent?: readonly string[];
+  readonly hasNamesake?: boolean;
   readonly credential?: ReplyOf<typeof examineNode>['credential'];
   readonly freeDiskBytes?: number | undefined;
 }
@@ -30,6 +33,7 @@ type Flaw = { readonly says: string; readonly isFault?: boolean; readonly isChoi
 
 const hourMs = 3_600_000;
 const backupAgeMsMax = 7 * 24 * hourMs;
+const caNoticeDays = 365;
 const clockErrorMs = { warning: 1_000, fault: 300_000 };
 
 /** Returns whether `host:port` or a URL names a loopback address. */
@@ -46,7 +50,14 @@ const checkClocks = ({ nodes }: CheckedFacts): Flaw[] =>
 
 function checkNetwork({ nodes }: CheckedFacts): Flaw[] {
   const hasNetwork = nodes.some(({ address }) => address !== 'bus' && !isLoopback(address));
-  return nodes.flatMap(({ node, address, unreachable = [] }) => [
+  return nodes.flatMap(({ node, address, unreachable = [], silent = [], hasNamesake = false }) => [
+    hasNamesake && {
+      isFault: true,
+      says: `two nodes have the name ${node}; stop one, and start it with another --name or DAS_NODE`,
+    },
+    silent.length > 0 && {
+      says: `${node} gets no reply over UDP from ${silent.join(', ')}; open their gossip ports for UDP`,
+    },
     unreachable.length > 0 && {
       says: `${node} cannot connect to ${unreachable.join(', ')}; open these ports, or join with --outbound-only`,
     },
@@ -64,6 +75,10 @@ const checkAccess = ({ nodes, database }: CheckedFacts): Flaw[] => [
         says: `${node} accepts tokens without TLS; unset DAS_TLS, unless only a proxy with TLS can reach it`,
       },
   ),
+  nodes.some(({ credential }) => credential?.isBusShared) && {
+    isChoice: true,
+    says: 'the broker has no permissions, so each node can act as any other; use the NATS server that `das up` starts',
+  },
   ...database.unusedTokens.map((id) => ({
     says: `the token ${id} never expires, and was unused for 90 days; run \`das token revoke ${id}\``,
   })),
@@ -87,6 +102,13 @@ const checkExpiry = ({ nodes, database: { now } }: CheckedFacts): Flaw[] =>
         says: `the credential of ${node} has ${Math.max(0, Math.floor((credential.expiresAt - now) / hourMs))} hours left; start a node that has authority.json, which renews it`,
       },
   );
+
+function checkCaExpiry({ nodes, database: { now } }: CheckedFacts): Flaw {
+  const leftMs = Math.min(...nodes.map(({ credential }) => credential?.caExpiresAt ?? Infinity)) - now;
+  const days = Math.max(0, Math.floor(leftMs / (24 * hourMs)));
+  const says = `the CA has ${days} days left; run \`das down\` and \`das authority rotate\`, and let the machines join again`;
+  return days < caNoticeDays && { isFault: leftMs <= 0, says };
+}
 
 function checkVersions({ nodes }: CheckedFacts): Flaw[] {
   const versions = [...new Set(nodes.flatMap(({ version }) => version ?? []))].sort();
@@ -120,7 +142,12 @@ const checks: readonly { what: string; code: AlertCode; ok: string; find: (facts
   { what: 'clock', code: 'CLOCK_DIFFERS', ok: 'the nodes agree with the database', find: checkClocks },
   { what: 'network', code: 'NETWORK_BLOCKED', ok: 'the nodes reach each other', find: checkNetwork },
   { what: 'access', code: 'ACCESS_UNSAFE', ok: 'no unsafe setting', find: checkAccess },
-  { what: 'expiry', code: 'CREDENTIAL_EXPIRES', ok: 'no credential expires soon', find: checkExpiry },
+  {
+    what: 'expiry',
+    code: 'CREDENTIAL_EXPIRES',
+    ok: 'no credential expires soon',
+    find: (facts) => [...checkExpiry(facts), checkCaExpiry(facts)],
+  },
   { what: 'versions', code: 'VERSIONS_DIFFER', ok: 'all nodes run the same version', find: checkVersions },
   { what: 'safety', code: 'DATA_AT_RISK', ok: 'no overdue backup, and enough capacity', find: checkSafety },
 ];

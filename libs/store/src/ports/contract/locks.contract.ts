@@ -39,7 +39,7 @@ export function lockRules(given: NewScenario): void {
       const held = replies.flatMap((reply) => (reply.outcome === 'held' ? [reply] : []));
       expect([had.length, held.length]).toEqual([1, 19]);
       for (const { by, expiresAt, leftMs } of held) {
-        expect([by, expiresAt]).toEqual([{ kind: 'client' }, had[0]?.expiresAt]);
+        expect([by, expiresAt]).toEqual([{ kind: 'client', user: 'admin' }, had[0]?.expiresAt]);
         expect(leftMs).toBeGreaterThan(0);
         expect(leftMs).toBeLessThanOrEqual(ttlMs);
       }
@@ -145,6 +145,16 @@ export function lockRules(given: NewScenario): void {
       expect(await s.store.releaseLock({ name: 'stock', holder: createHolder(job, part), fence })).toEqual({
         outcome: 'notHeld',
       });
+    });
+
+    it('belong to the owner of the job, and can be released by force', async () => {
+      const [job, part] = await s.start(createJobSpec({ owner: 'ann' }));
+      const fence = await acquireFence(s.store, createHolder(job, part));
+      const by = { ...createHolder(job, part), user: 'ann' };
+      expect(await take(s.other, bert)).toMatchObject({ outcome: 'held', by });
+      for (const reply of [{ outcome: 'released', by }, { outcome: 'notHeld' }])
+        expect(await s.other.releaseLock({ name: 'stock', holder: { kind: 'any' } })).toEqual(reply);
+      expect(await acquireFence(s.other, bert)).toBeGreaterThan(fence);
     });
 
     it('are free when the items of the job restart', async () => {

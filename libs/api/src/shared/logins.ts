@@ -5,6 +5,7 @@ import { Inject, Injectable } from '@nestjs/common';
 import type { Response } from 'express';
 
 const [failuresMax, windowMs, addressesMax] = [20, 60_000, 10_000];
+const refusals = ['UNAUTHORIZED', 'INVITATION_INVALID'];
 
 /** Counts the refused credentials of each address. Valid credentials always work, so a stranger cannot lock out a user. */
 @Injectable()
@@ -21,7 +22,7 @@ export class Logins {
     try {
       return await check;
     } catch (error) {
-      throw error instanceof Fault && error.code === 'UNAUTHORIZED' ? this.#refuse(response, error) : error;
+      throw error instanceof Fault && refusals.includes(error.code) ? this.#refuse(response, error) : error;
     }
   }
 

@@ -1,0 +1,47 @@
+import { type Clock, toIsoString } from '@das/kernel';
+import { readNatsInfo } from '@das/supervisor';
+import type { Finding } from './finding.js';
+
+/** The last day with security fixes for each line, from https://github.com/nodejs/Release. Later lines count as supported. */
+const nodeEnds: Readonly<Record<string, string>> = {
+  20: '2026-04-30',
+  22: '2027-04-30',
+  24: '2028-04-30',
+  26: '2029-04-30',
+};
+/** These lines had no long-term support, and have ended. */
+const shortLines = ['21', '23', '25'];
+const nodeMin = '20.19';
+
+const isBefore = (version: string, other: string): boolean => version.localeCompare(other, 'en', { numeric: true }) < 0;
+
+/** Checks the version of Node.js at the time `now` (ms since 1970). */
+export function checkNodeVersion(version: string, now: number): Finding {
+  const [what, line = ''] = ['node', ...version.split('.')];
+  if (isBefore(version, nodeMin)) return { level: 'fault', what, says: `${version}; ${nodeMin} or newer is required` };
+  if (!shortLines.includes(line) && toIsoString(now).slice(0, 10) <= (nodeEnds[line] ?? '9999'))
+    return { level: 'ok', what, says: version };
+  return { level: 'warning', what, says: `${version} no longer gets security fixes; install the current LTS release` };
+}
+
+/**
+ * Checks a version of nats-server for the advisory 2026-23, which concerns servers with accounts. Its fixed versions also contain the fix
+ * for 2026-15, with which a client can cause messages on subjects that it may not use.
+ */
+export function checkNatsVersion(version: string): Finding[] {
+  if (!isBefore(version, isBefore(version, '2.13') ? '2.12.10' : '2.14.2')) return [];
+  const says = `a stranger can crash ${version} if it has accounts (https://advisories.nats.io/CVE/secnote-2026-23.txt); install 2.14.2 or newer`;
+  return [{ level: 'warning', what: 'nats-server', says }];
+}
+
+/** Checks the NATS servers that other machines can reach. `urls` are separated by commas. */
+export async function checkNatsServers(urls: string, clock: Clock): Promise<Finding[]> {
+  const servers = urls.split(',').flatMap((url) => (/^(nats|tls):/.test(url) && URL.canParse(url) ? new URL(url) : []));
+  const replies = servers
+    .filter(({ hostname }) => !/^(127\.|localhost$|\[::1\]$)/.test(hostname))
+    .map(({ hostname, port }) => readNatsInfo(hostname.replace(/^\[|\]$/g, ''), Number(port || 4222), clock));
+  const versions = (await Promise.all(replies)).flatMap(
+    (info) => /^\d+\.\d+\.\d+/.exec(String(info?.version))?.[0] ?? [],
+  );
+  return [...new Set(versions)].flatMap(checkNatsVersion);
+}

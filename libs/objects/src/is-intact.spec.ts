@@ -1,0 +1,17 @@
+import { createBundle, packChunks, sha256 } from '@das/bundles';
+import { isIntact } from './is-intact.js';
+import type { ObjectStorage } from './ports/object-storage.js';
+
+const data = Buffer.from('x');
+const bundle = createBundle([{ path: 'main.py', executable: false, data }]);
+
+it.each([
+  ['file', { sha256: sha256(data) }, data],
+  ['bundle', { sha256: bundle.digest, files: 1 }, Buffer.concat([...packChunks(bundle)])],
+])('tells a good %s from one that is changed, short or missing', async (_, name, good) => {
+  const check = (page: Uint8Array | undefined) =>
+    isIntact({ get: async () => page } as unknown as ObjectStorage, { ...name, key: 'k', bytes: good.length });
+  const short = good.subarray(0, -1);
+  const pages = [good, Buffer.concat([short, Buffer.from('y')]), short, undefined];
+  expect(await Promise.all(pages.map(check))).toEqual([true, false, false, false]);
+});

@@ -1,0 +1,18 @@
+import { FakeClock } from '@das/testing';
+import { type CredentialFile, watchExpiry } from './credential-file.js';
+
+it.each([
+  [
+    'worker',
+    [{ message: expect.stringContaining('of far expired'), hint: expect.stringContaining('das node invite') }],
+  ],
+  ['authority', []],
+])('tells a running %s whether its expired credential is final', (role, expected) => {
+  const [clock, errors] = [new FakeClock(), [] as Error[]];
+  const file = { current: { name: 'far', role, expiresAt: clock.now() + 60_000 } } as CredentialFile;
+  watchExpiry(file, clock, (error) => errors.push(error));
+  clock.advance(59_000);
+  expect(errors).toEqual([]);
+  clock.advance(1_000);
+  expect(errors).toMatchObject(expected);
+});

@@ -1,0 +1,74 @@
+/// <reference types="jest" />
+import type { RequestOf, createToken } from '@das/contracts';
+import { type NewScenario, type Scenario, node1, node2, sha256 } from './scenario.js';
+
+const proof = sha256('the token of the cluster');
+const [id, hash] = ['abcdefghij', sha256('a token')];
+const createKey = (letter: string): string => 'U'.padEnd(56, letter);
+const failsWith = (promise: Promise<unknown>, code: string) => expect(promise).rejects.toMatchObject({ code });
+
+export function accessRules(given: NewScenario): void {
+  let s: Scenario;
+  const create = (more: Partial<RequestOf<typeof createToken>> = {}) =>
+    s.store.createToken({ proof, id, hash, user: 'ann', scopes: ['submit'], note: '', ...more });
+  const prepare = async (): Promise<void> => {
+    s = await given();
+    await s.store.setClusterToken(proof);
+  };
+
+  describe('tokens', () => {
+    beforeEach(prepare);
+
+    it('are created once, found by hash and ID, and revoked once', async () => {
+      const natsKey = createKey('A');
+      const token = { id, user: 'ann', scopes: ['submit'], createdBy: 'admin', state: 'valid', natsKey };
+      for (const _ of [1, 2]) expect(await create({ natsKey })).toMatchObject({ token });
+      await failsWith(create({ hash: sha256('another') }), 'REQUEST_INVALID');
+      for (const key of [{ id }, { hash }]) expect(await s.other.findToken(key)).toMatchObject({ token });
+      for (const isFirst of [true, false])
+        expect(await s.other.revokeToken({ proof, id })).toMatchObject({ isFirst, token: { state: 'revoked' } });
+      expect((await s.store.listTokens({})).tokens).toMatchObject([{ id: 'cluster' }, { id, state: 'revoked' }]);
+    });
+
+    it('are changed only with the proof of an admin', async () => {
+      await create();
+      await failsWith(create({ proof: hash, id: 'bbbbbbbbbb', hash: sha256('another') }), 'UNAUTHORIZED');
+      await failsWith(s.store.revokeToken({ proof: hash, id }), 'UNAUTHORIZED');
+      await failsWith(s.store.revokeToken({ proof, id: 'cluster' }), 'REQUEST_INVALID');
+      await s.store.setClusterToken(sha256('a new one'));
+      await failsWith(s.store.revokeToken({ proof, id }), 'UNAUTHORIZED');
+    });
+  });
+
+  describe('nodes', () => {
+    beforeEach(prepare);
+    const invite = (usesLeft?: number) => create({ scopes: ['join'], nodeRole: 'worker', usesLeft });
+    const admit = (letter: string, name = node2) => s.other.admitNode({ name, natsKey: createKey(letter), hash });
+
+    it('use an invitation once, even at the same time', async () => {
+      await invite(1);
+      const replies = await Promise.allSettled([admit('A', node1), admit('B', node2)]);
+      expect(replies.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
+    });
+
+    it('keep their name until they are removed, and their key stays revoked', async () => {
+      await invite();
+      for (const _ of [1, 2]) expect(await admit('A')).toEqual({ role: 'worker' });
+      await failsWith(admit('B'), 'NODE_NAME_TAKEN');
+      await failsWith(
+        s.store.registerNode({ name: node2, role: 'authority', natsKey: createKey('B') }),
+        'NODE_NAME_TAKEN',
+      );
+      await failsWith(s.store.removeNode({ name: node2, proof: hash }), 'UNAUTHORIZED');
+      for (const _ of [1, 2])
+        expect(await s.store.removeNode({ name: node2, proof })).toEqual({
+          role: 'worker',
+          revokedKeys: [createKey('A')],
+        });
+      expect(await s.store.findNode({ name: node2 })).toEqual({});
+      await failsWith(admit('A'), 'NODE_REMOVED');
+      await admit('B');
+      expect(await s.store.findNode({ name: node2 })).toMatchObject({ node: { natsKey: createKey('B') } });
+    });
+  });
+}
