@@ -196,6 +196,17 @@ describe('a stolen worker credential, while another node runs a job', () => {
     expect(delivered.getReceived()).toBe(0);
   });
 
+  it.each(['das.v1.jobs.submit.cluster', '_INBOX.node.node-1.a.b', '_INBOX.node.node-1.a.from.node-2'])(
+    'cannot publish on %s by naming it as the reply subject of a message to itself',
+    async (subject) => {
+      const loop = 'das.v1.membership.far.attributes.far';
+      const received = new Promise((callback) => thief.nats.subscribe(loop, { callback, max: 1 }));
+      thief.nats.publish(loop, '', { reply: subject });
+      await received;
+      await expect(thief.nats.request(subject, '{}', { timeout: 30_000 })).rejects.toThrow(/Permissions Violation/);
+    },
+  );
+
   it('does not keep the job from completing', async () => {
     await owner.bus.request(contracts.releaseLock, gate);
     expect(await result).toBe('0\n1\n4\n9\n');

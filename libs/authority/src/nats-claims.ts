@@ -39,17 +39,19 @@ export type Revocations = Readonly<Record<string, number>>;
 
 const unlimited = { subs: -1, data: -1, payload: -1 };
 const limits = { ...unlimited, conn: -1, leaf: 0, imports: -1, exports: -1, wildcards: true };
-/** The receiver of a request may reply once, within two minutes (ns). */
-const resp = { max: 1, ttl: 120e9 };
 
-/** Signs the account of the cluster, with the permissions of this version. */
+/**
+ * Signs the account of the cluster, with the permissions of this version. No role has the permission `resp` of NATS. It permits the reply
+ * subject of any received message, so a node could send itself a message and then publish on a subject of its choice.
+ */
 export function signAccount({ nats }: Authority, revocations: Revocations): Promise<string> {
   const signing_keys = Object.entries(nats.roles).map(([role, seed]) => {
     const { publish, subscribe } = listPermissions(role as BusRole);
     return newScopedSigner(toNatsKey(seed), role, {
       pub: { allow: publish },
       sub: { allow: subscribe },
-      resp,
+      // The library would add its default.
+      resp: undefined,
       ...unlimited,
     });
   });

@@ -105,6 +105,16 @@ export const parseSender = (subject: string): string => subject.slice(subject.la
 /** Returns the prefix of the subjects on which a node or a client receives replies. */
 export const formatInbox = (kind: 'node' | 'client', name: string): string => `_INBOX.${kind}.${name}`;
 
+/** Returns the subject for the reply to a request to one node. A worker may use only the subjects that end in its own name. */
+export const formatReplySubject = (sender: string, request: string, receiver: string): string =>
+  `${formatInbox('node', sender)}.${request}.from.${receiver}`;
+
+/** Returns the receiver in `das.v1.<area>.<node>.<verb>.<sender>`, or undefined if any node can reply. */
+export const parseReceiver = (subject: string): string | undefined => {
+  const elements = subject.split('.');
+  return elements.length === 6 ? elements[3] : undefined;
+};
+
 /**
  * Returns the last element of the subject to which the node `self` subscribes: `*` for all senders, or `self`. Returns undefined if its
  * role does not receive the message. A worker also receives its own announcements.

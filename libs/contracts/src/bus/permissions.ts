@@ -1,5 +1,12 @@
 import * as api from '../api/table.js';
-import { type Announcement, type Operation, findSenderFilter, formatInbox, insertNode } from '../operation.js';
+import {
+  type Announcement,
+  type Operation,
+  findSenderFilter,
+  formatInbox,
+  formatReplySubject,
+  insertNode,
+} from '../operation.js';
 import type { NodeRole } from '../values/node-credential.js';
 import { hasRole } from '../access/senders.js';
 import * as messages from './messages.js';
@@ -26,7 +33,7 @@ export function listMessages(): Message[] {
   return [...Object.values<unknown>(messages), ...offered, ...ofServices].filter(isMessage);
 }
 
-/** Returns the permissions of a role as templates for the NATS server. Replies need no entry, because the server permits one per request. */
+/** Returns the permissions of a role as templates for the NATS server. */
 export function listPermissions(role: NodeRole | 'client'): Permissions {
   const all = listMessages();
   const sort = (subjects: string[]): string[] => [...new Set(subjects)].sort();
@@ -34,8 +41,9 @@ export function listPermissions(role: NodeRole | 'client'): Permissions {
     const publish = all.filter(({ access }) => access.from === 'client').map(({ subject }) => `${subject}.${self}`);
     return { publish: sort(publish), subscribe: [`${formatInbox('client', self)}.>`] };
   }
+  const replies = role === 'worker' ? formatReplySubject('*', '*', self) : '_INBOX.>';
   return {
-    publish: sort(all.flatMap((message) => listSent(message, role))),
+    publish: sort([replies, ...all.flatMap((message) => listSent(message, role))]),
     subscribe: sort([`${formatInbox('node', self)}.>`, ...all.flatMap((message) => listReceived(message, role))]),
   };
 }

@@ -1,4 +1,4 @@
-import { type Fault, limits, parseSender } from '@das/contracts';
+import { type Fault, formatReplySubject, limits, parseReceiver, parseSender } from '@das/contracts';
 import { type Cancel, getErrorMessage } from '@das/kernel';
 import {
   type Msg,
@@ -7,7 +7,9 @@ import {
   NoRespondersError,
   PermissionViolationError,
   RequestError,
+  type RequestOptions,
   TimeoutError,
+  nuid,
 } from '@nats-io/nats-core';
 import { MsgHdrsImpl } from '@nats-io/nats-core/internal';
 import { joinRaw } from '../codec.js';
@@ -33,6 +35,7 @@ import { RunningHandlers } from '../running-handlers.js';
 export class NatsMessageBus implements MessageBus {
   readonly #status = new ConnectionListeners();
   readonly #open = new Set<Subscription>();
+  readonly #waiting = new Set<(error: Error) => void>();
   #closing: Promise<void> | undefined;
 
   /** @param verifiesSenders whether the server permits only subjects that end in the name of the sender */
@@ -67,10 +70,23 @@ export class NatsMessageBus implements MessageBus {
     const headers = toNatsHeaders(this.#createHeaders(message));
     const timeout = Math.max(1, options.timeoutMs);
     try {
-      return toMessage(await this.connection.request(message.subject, message.payload, { timeout, headers }));
+      return toMessage(await this.#request(message, { timeout, headers }));
     } catch (error) {
       throw toRequestFault(error, message.subject, timeout);
     }
+  }
+
+  /** A request to one node gets a reply subject of its own, on which no other worker can publish. */
+  #request({ subject, payload }: BusMessage, options: RequestOptions): Promise<Msg> {
+    const receiver = this.verifiesSenders ? parseReceiver(subject) : undefined;
+    if (receiver === undefined) return this.connection.request(subject, payload, options);
+    const reply = formatReplySubject(parseSender(subject), nuid.next(), receiver);
+    // The client library never settles such a request if the connection closes.
+    return new Promise((resolve, reject) => {
+      const replied = this.connection.request(subject, payload, { ...options, noMux: true, reply });
+      this.#waiting.add(reject);
+      void replied.then(resolve, reject).finally(() => this.#waiting.delete(reject));
+    });
   }
 
   async subscribe(subject: string, options: { readonly queue?: string }, handler: BusHandler): Promise<Subscription> {
@@ -168,6 +184,7 @@ export class NatsMessageBus implements MessageBus {
       else if (status.type === 'error') this.log.warn({ err: status.error }, 'the message bus reported an error');
     }
     this.#status.set(false);
+    for (const reject of this.#waiting) reject(new Error('the connection is closed'));
   }
 }
 
