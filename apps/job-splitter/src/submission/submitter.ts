@@ -50,6 +50,8 @@ export interface SubmitOptions extends UploadedInput {
 /** W3C trace context. Invalid values are ignored, as the standard requires. */
 const traceparentPattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
 
+const venvNote = 'the job uses the Python of the nodes, because the active environment needs the scope folders';
+
 /** Accepts jobs and retries from REST and NATS. Validates a submission before it creates the job. The store then notifies the leader. */
 @Injectable()
 export class Submitter {
@@ -96,7 +98,8 @@ export class Submitter {
       await this.nodes.checkLimits(submission);
       await this.nodes.checkFolders(submission);
       await checkObjects(this.objects, listObjects(submission));
-      const record = await this.accept(submission, { ...options, traceparent }, skipped);
+      const notes = parsed.preferredVenv === submission.preferredVenv ? skipped : [...skipped, venvNote];
+      const record = await this.accept(submission, { ...options, traceparent }, notes);
       if (record.spec.job !== options.job) return record;
       this.metrics.count('das_jobs_submitted_total');
       const { job, code, retry, command } = record.spec;
@@ -109,7 +112,7 @@ export class Submitter {
   private async accept(
     given: CheckedSubmission,
     options: SubmitOptions,
-    skipped: readonly string[],
+    earlierNotes: readonly string[],
   ): Promise<JobRecord> {
     const earlier = await this.readEarlierJob(given);
     const { names, sealedEnv, digest } = await this.variables.seal(options.job, given);
@@ -135,7 +138,7 @@ export class Submitter {
         ...notes,
         ...describeLateVariables(known),
         ...used.notes,
-        ...skipped,
+        ...earlierNotes,
         ...(await this.explainConcurrency(submission)),
       ],
     };

@@ -59,6 +59,10 @@ export const removeNode: StoreOperation<'removeNode'> = (db, { name, proof }) =>
     const newest = await entities.findOne(NodeEntity, { where: { name }, order: { removed_at: 'DESC' } });
     const role = checkRemoval(name, newest?.role as RegisteredNode['role'] | undefined);
     await entities.update(NodeEntity, { name, removed_at: IsNull() }, { removed_at: now });
+    // The machine still knows its invitation, and could join again with a new key.
+    await query(
+      sql`update tokens set revoked_at = ${now} where id = ${newest?.invitation ?? null} and revoked_at is null`,
+    );
     const removed = await entities.findBy(NodeEntity, { removed_at: Not(IsNull()) });
     return { role, revokedKeys: removed.map((node) => node.nats_key) };
   });

@@ -1,4 +1,4 @@
-import { mkdir, stat } from 'node:fs/promises';
+import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { objectStorageContract } from '../ports/object-storage.contract.js';
@@ -13,6 +13,12 @@ beforeAll(async () => {
 objectStorageContract('folder', () => new FolderObjectStorage(join(folder, 'objects'), 0));
 
 describe('FolderObjectStorage', () => {
+  it('deletes nothing outside of its folder', async () => {
+    await writeFile(join(folder, 'victim'), 'x');
+    await expect(new FolderObjectStorage(join(folder, 'objects'), 0).delete('../victim')).rejects.toThrow();
+    await stat(join(folder, 'victim'));
+  });
+
   it('rejects a page if the disk has too little free space, and names the folder and the free space', async () => {
     const full = new FolderObjectStorage(folder, 2 ** 60);
     await expect(full.put('o-1', 0, Buffer.from('x'))).rejects.toMatchObject({

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { type FileHandle, open, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Fault, limits } from '@das/contracts';
+import { Fault, limits, storageKeySchema } from '@das/contracts';
 import { getErrorMessage, formatBytes } from '@das/kernel';
 import { noteSealed } from '../memory/fresh-copies.js';
 import { releasePage, takePage } from '../memory/page-pool.js';
@@ -77,8 +77,9 @@ export class FolderObjectStorage implements ObjectStorage {
     }
   }
 
+  /** A key can come from a restored database, so it must not lead out of the folder. */
   #getPath(key: string): string {
-    return join(this.folder, key);
+    return join(this.folder, storageKeySchema.parse(key));
   }
 
   async #checkSpace(bytes: number): Promise<void> {

@@ -3,7 +3,7 @@ import { checkRemoval, decideAdmission, toInvitation } from '../ports/joining/ad
 import { checkRegistration } from '../ports/joining/nodes.js';
 import { requireAdmin } from '../ports/token-rules.js';
 import type { MemoryData, MemoryOperation } from './data.js';
-import { read as readToken } from './tokens.js';
+import { read as readToken, revokeToken } from './tokens.js';
 
 function findHolder(data: MemoryData, name: string): RegisteredNode | undefined {
   const row = [...data.nodes.values()].find((node) => node.name === name && !node.isRemoved);
@@ -39,5 +39,6 @@ export const removeNode: MemoryOperation<'removeNode'> = (context, { name, proof
   const node = all.findLast((one) => one.name === name);
   const role = checkRemoval(name, node?.role);
   node!.isRemoved = true;
+  if (node!.invitation !== undefined) revokeToken(context, { proof, id: node!.invitation });
   return { role, revokedKeys: all.filter(({ isRemoved }) => isRemoved).map(({ natsKey }) => natsKey) };
 };

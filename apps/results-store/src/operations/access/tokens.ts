@@ -16,7 +16,9 @@ import type { StoreOperation } from '../operation.js';
 type Row = TokenEntity & { readonly now: number };
 
 const isValid = sql`(revoked_at is null and (expires_at is null or expires_at > ${nowMs}))`;
-const hasHash = (hash: string): Sql => sql`hash = decode(${hash}, 'hex')`;
+/** Requests prove a token with its hash. The table has the hash of that hash, so a backup contains no proof. */
+const toStored = (hash: string): Sql => sql`sha256(decode(${hash}, 'hex'))`;
+const hasHash = (hash: string): Sql => sql`hash = ${toStored(hash)}`;
 
 const toRecord = (row: Row): TokenRecord =>
   toTokenRecord(
@@ -49,7 +51,7 @@ async function read(query: Query, condition: Sql): Promise<{ token: TokenRecord 
 
 const toInsert = (token: StoredToken, hash: string, createdAt: Sql): Sql =>
   sql`insert into tokens (id, hash, user_name, scopes, note, uses_left, node_role, created_by, created_at, expires_at, nats_key)
-    values (${token.id}, decode(${hash}, 'hex'), ${token.user}, ${token.scopes.join()}, ${token.note}, ${token.usesLeft ?? null},
+    values (${token.id}, ${toStored(hash)}, ${token.user}, ${token.scopes.join()}, ${token.note}, ${token.usesLeft ?? null},
       ${token.nodeRole ?? null}, ${token.createdBy}, ${createdAt}, ${token.expiresAt ?? null}, ${token.natsKey ?? null})`;
 
 /** Stores the hash of the cluster's token, and replaces an earlier one. */
@@ -60,7 +62,7 @@ export async function setClusterToken(db: Database, hash: string): Promise<void>
   await db.runTransaction(async (query) => {
     await query(sql`select 1 from tokens where id = ${clusterToken.id} for update`);
     await query(sql`${insert} on conflict do nothing`);
-    await query(sql`update tokens set hash = decode(${hash}, 'hex') where id = ${clusterToken.id}`);
+    await query(sql`update tokens set hash = ${toStored(hash)} where id = ${clusterToken.id}`);
   });
 }
 

@@ -51,7 +51,7 @@ export function accessRules(given: NewScenario): void {
       expect(replies.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
     });
 
-    it('keep their name until they are removed, and their key stays revoked', async () => {
+    it('keep their name until they are removed, and their key and invitation stay revoked', async () => {
       await invite();
       for (const _ of [1, 2]) expect(await admit('A')).toEqual({ role: 'worker' });
       await failsWith(admit('B'), 'NODE_NAME_TAKEN');
@@ -67,7 +67,10 @@ export function accessRules(given: NewScenario): void {
         });
       expect(await s.store.findNode({ name: node2 })).toEqual({});
       await failsWith(admit('A'), 'NODE_REMOVED');
-      await admit('B');
+      await failsWith(admit('B'), 'INVITATION_INVALID');
+      const fresh = sha256('another invitation');
+      await create({ id: 'bbbbbbbbbb', hash: fresh, scopes: ['join'], nodeRole: 'worker' });
+      await s.other.admitNode({ name: node2, natsKey: createKey('B'), hash: fresh });
       expect(await s.store.findNode({ name: node2 })).toMatchObject({ node: { natsKey: createKey('B') } });
     });
   });
