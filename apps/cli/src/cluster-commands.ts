@@ -49,7 +49,10 @@ function addMaintenanceCommands(program: Command, bound: Bind): void {
   program
     .command('restart')
     .description('restart the nodes of this machine with the installed version; NATS and Postgres keep running')
-    .option('--rolling', 'restart one node at a time and the leader last, so that the cluster stays available')
+    .option(
+      '--rolling',
+      'restart one node at a time and the leader last, so that the cluster stays available; running items begin again, so drain first to keep them',
+    )
     .action(bound(async () => (await import('./commands/maintenance/restart.js')).restartNodes));
   program
     .command('backup <file>')

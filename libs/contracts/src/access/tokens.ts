@@ -8,7 +8,7 @@ export const clusterToken = { id: 'cluster', user: 'admin', scopes: ['admin'] } 
 
 export const tokenIdSchema = z
   .string()
-  .regex(/^([a-z2-7]{10}|cluster)$/, 'expected the ID of a token: 10 of a-z 2-7')
+  .regex(/^([a-z2-7]{10}|cluster)$/, 'expected the ID of a token, as das token list shows it')
   .describe('ID of a token: its part between the first two underscores');
 export const userNameSchema = z
   .string()

@@ -72,5 +72,8 @@ export async function revokeToken(context: Context, given: string): Promise<void
   // Of a complete token, only the ID may appear in an address or an error.
   const tokenId = /^das_([^_]*)_/.exec(given)?.[1] ?? given;
   const revoked = await (await context.createClient()).call(api.revokeToken, { tokenId });
-  await context.print(revoked, `revoked the token ${revoked.id} of ${revoked.user}`);
+  await context.print(
+    revoked,
+    `revoked the token ${revoked.id} of ${revoked.user}; its jobs continue until you cancel them`,
+  );
 }

@@ -67,6 +67,12 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
     context.note(`objects that the backup lacks: ${objects.lost}; unfinished jobs need ${objects.needed} of them`);
   if (!existsSync(join(home, 'token')))
     context.note('the backup has no token; jobs with --env need the old one, so set DAS_TOKEN for the first start');
+  context.note(
+    'tokens and nodes that were revoked after the backup are valid again; check das token list and das nodes',
+  );
+  context.note(
+    'other machines find the cluster only at its old address, so give das up --bind, --port and --nats-port',
+  );
   await context.print({ home, objects }, `restored ${file} in ${home}; start the cluster with \`das up\``);
 }
 

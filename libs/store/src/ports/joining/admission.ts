@@ -47,7 +47,7 @@ export function toInvitation(token: TokenRecord | undefined): StoredInvitation |
 export function checkRemoval(name: string, role: RegisteredNode['role'] | undefined): InvitedRole {
   if (role !== undefined && role !== 'authority') return role;
   throw new Fault('NODE_NOT_FOUND', `no node ${name} has joined with an invitation`, {
-    hint: role ? 'this node reads the authority; stop it, and run das authority rotate' : 'das nodes lists the nodes',
+    hint: role ? 'this node was started with das up; das down on its machine stops it' : 'das nodes lists the nodes',
   });
 }
 
