@@ -72,7 +72,7 @@ describePage('the web page', () => {
     expect(await checkState(page, 'sign in')).toEqual([]);
     await page.getByLabel('Token of the cluster').fill('wrong');
     await page.keyboard.press('Enter');
-    await page.getByText('This is not the token of this cluster').waitFor();
+    await page.getByText('is not a token of this cluster').waitFor();
     await page.getByLabel('Token of the cluster').fill(running.cluster.token);
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: '3 nodes, all 12 slots busy' }).waitFor();
