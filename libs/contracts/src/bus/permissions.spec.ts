@@ -12,8 +12,9 @@ describe('listPermissions', () => {
     expect(exported.filter((message) => !known.has(message)).map(({ name }) => name)).toEqual([]);
   });
 
-  it.each(roles)('lets the role %s send only in its own name', (role) => {
-    expect(listPermissions(role).publish.filter((subject) => !subject.endsWith('.{{name()}}'))).toEqual([]);
+  it.each(roles)('lets the role %s send only in its own name, except for replies of control nodes', (role) => {
+    const others = listPermissions(role).publish.filter((subject) => !subject.endsWith('.{{name()}}'));
+    expect(others).toEqual(['worker', 'client'].includes(role) ? [] : ['_INBOX.>']);
   });
 
   it('lets no node send the requests of clients, and no client send anything else', () => {

@@ -66,10 +66,10 @@ export function accessRules(given: NewScenario): void {
           revokedKeys: [createKey('A')],
         });
       expect(await s.store.findNode({ name: node2 })).toEqual({});
-      await failsWith(admit('A'), 'NODE_REMOVED');
       await failsWith(admit('B'), 'INVITATION_INVALID');
       const fresh = sha256('another invitation');
       await create({ id: 'bbbbbbbbbb', hash: fresh, scopes: ['join'], nodeRole: 'worker' });
+      await failsWith(s.other.admitNode({ name: node2, natsKey: createKey('A'), hash: fresh }), 'NODE_REMOVED');
       await s.other.admitNode({ name: node2, natsKey: createKey('B'), hash: fresh });
       expect(await s.store.findNode({ name: node2 })).toMatchObject({ node: { natsKey: createKey('B') } });
     });
