@@ -84,7 +84,7 @@ export const commonConfig = z.object({
     .enum(['authority', 'shared'])
     .optional()
     .describe(
-      'For a node with DAS_AUTHORITY. authority: NATS knows the authority and verifies each sender. shared: all nodes use one token or credential. Default: shared with DAS_MQTT_URL, DAS_NATS_TOKEN or DAS_NATS_CREDS, and for `das up --nats` without DAS_AUTHORITY.',
+      'For a node with DAS_AUTHORITY. authority: NATS knows the authority and verifies each sender. shared: all nodes use one token or credential. Default: shared with DAS_MQTT_URL, DAS_NATS_TOKEN or DAS_NATS_CREDS, and if `das up` gets `DAS_NATS_URL` without `DAS_AUTHORITY` without DAS_AUTHORITY.',
     ),
   DAS_TLS: z
     .enum(['auto', 'on', 'off'])
