@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import process from 'node:process';
 import {
+  AttemptLister,
   type FolderRefusal,
   type FolderRequest,
   type ReplyOf,
@@ -34,6 +35,7 @@ const exitFailed = 1;
 @Injectable()
 export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy {
   readonly #cancels: Cancel[] = [];
+  readonly #lister = new AttemptLister();
   #highestTerm = 0;
   #shell: ExecutorShell | undefined;
   #outputMonitor: PendingOutputMonitor | undefined;
@@ -171,6 +173,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   handleTerm(term: number): void {
     if (term <= this.#highestTerm) return;
     this.#highestTerm = term;
+    this.#lister.startAgain();
     if (this.#shell !== undefined) this.#sendHeartbeat();
   }
 
@@ -217,7 +220,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       workerMemoryBytes: context.limits.total.memoryBytes,
       gpus: context.pools.gpus,
       python: context.python,
-      attempts: this.shell.listAttempts(),
+      ...this.#lister.list(this.shell.listAttempts()),
       rssBytes: process.memoryUsage.rss(),
       workers: context.pools.size,
       pendingOutput,

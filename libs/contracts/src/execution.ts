@@ -257,7 +257,12 @@ export const executorHeartbeat = defineAnnouncement(
     slots: z.int().min(1),
     draining: z.boolean().describe('the node is stopping and accepts no attempts'),
     ...nodeIdentity,
+    sequence: count('number of this heartbeat in the epoch; needed only by a node that sends `ended`').optional(),
     attempts: z.array(nodeAttemptSchema),
+    ended: z
+      .array(z.string().max(300))
+      .optional()
+      .describe('attempts that ended since the previous heartbeat; if set, `attempts` has only new and changed ones'),
     rssBytes: z.number(),
     workers: z.int().describe('worker processes alive'),
     pendingOutput: pendingOutputSchema.optional(),

@@ -34,6 +34,7 @@ export * from './retry.js';
 export * from './failures.js';
 export * from './timeline.js';
 export * from './away.js';
+export * from './attempt-lists.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';
 export { formatPartId, parsePartId, type PartName } from './part-id.js';

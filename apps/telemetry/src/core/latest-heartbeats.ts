@@ -1,4 +1,4 @@
-import type { ExecutorHeartbeat, NodeStatus } from '@das/contracts';
+import { type ExecutorHeartbeat, type NodeStatus, completeHeartbeat } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 
 /** Time after which a node without heartbeats is no longer reported (ms). */
@@ -10,6 +10,12 @@ export const nodesMax = 1_024;
 export class LatestHeartbeats {
   /** In the order of arrival, oldest first. */
   readonly #heartbeats = new Map<NodeId, { readonly heartbeat: ExecutorHeartbeat; readonly at: number }>();
+
+  /** Returns the heartbeat with all attempts of its node. Call it before {@link recordHeartbeat}. */
+  complete(received: ExecutorHeartbeat, now: number): ExecutorHeartbeat {
+    const previous = this.#heartbeats.get(received.node);
+    return completeHeartbeat(received, previous?.heartbeat, now - (previous?.at ?? now));
+  }
 
   /** Returns the time since the previous heartbeat of the same executor (ms), if there was one. */
   recordHeartbeat(heartbeat: ExecutorHeartbeat, now: number): number | undefined {
@@ -34,7 +40,7 @@ export class LatestHeartbeats {
   }
 }
 
-function toStatus({ epoch: _, attempts, ...own }: ExecutorHeartbeat, agoMs: number): NodeStatus {
+function toStatus({ epoch: _, sequence: _sequence, attempts, ...own }: ExecutorHeartbeat, agoMs: number): NodeStatus {
   const count = (phase: string): number => attempts.filter((attempt) => attempt.phase === phase).length;
   // An attempt with several slots counts once for each of them.
   const running = attempts.flatMap(({ job, phase, slots = 1 }) =>

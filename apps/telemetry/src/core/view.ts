@@ -41,7 +41,8 @@ export class TelemetryView {
   constructor(private readonly self: NodeId) {}
 
   /** Records a heartbeat. `now` and `at` are the time of its arrival: `now` on the monotonic clock, `at` since 1970 (both in ms). */
-  recordHeartbeat(heartbeat: ExecutorHeartbeat, now: number, at: EpochMs): void {
+  recordHeartbeat(received: ExecutorHeartbeat, now: number, at: EpochMs): void {
+    const heartbeat = this.#heartbeats.complete(received, now);
     const gapMs = this.#heartbeats.recordHeartbeat(heartbeat, now);
     if (gapMs !== undefined) this.#heartbeatGaps.add(heartbeat.node, gapMs > lateMs && gapMs <= silentMsMax, now);
     this.activity.recordHeartbeat(heartbeat, at);

@@ -1,5 +1,5 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type ExecutorHeartbeat, executorHeartbeat } from '@das/contracts';
+import { type ExecutorHeartbeat, completeHeartbeat, executorHeartbeat } from '@das/contracts';
 import { type Cancel, type Clock, type NodeId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
@@ -23,9 +23,11 @@ export class Heartbeats implements OnApplicationBootstrap, OnApplicationShutdown
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
-    this.#cancel = await this.bus.subscribe(executorHeartbeat, (heartbeat) => {
+    this.#cancel = await this.bus.subscribe(executorHeartbeat, (received) => {
+      const [previous, at] = [this.#latest.get(received.node), this.clock.monotonic()];
+      const heartbeat = completeHeartbeat(received, previous?.heartbeat, at - (previous?.at ?? at));
       this.#latest.delete(heartbeat.node);
-      this.#latest.set(heartbeat.node, { heartbeat, at: this.clock.monotonic() });
+      this.#latest.set(heartbeat.node, { heartbeat, at });
       deleteOldest(this.#latest, nodesMax);
     });
   }

@@ -1,4 +1,4 @@
-import type { Assignment, AttemptRef } from '@das/contracts';
+import type { Assignment } from '@das/contracts';
 import type { TransitionTable } from '@das/kernel';
 
 /**
@@ -28,5 +28,4 @@ export interface Attempt {
   readonly slot?: number;
 }
 
-export const toAttemptKey = ({ job, generation, part, attempt }: AttemptRef): AttemptKey =>
-  `${job}/${generation}/${part}/${attempt}`;
+export { toAttemptKey } from '@das/contracts';

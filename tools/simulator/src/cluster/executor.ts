@@ -1,4 +1,5 @@
 import {
+  AttemptLister,
   type BodyOf,
   type JobSpec,
   type ReplyOf,
@@ -46,6 +47,8 @@ export class Executor {
   state: ExecutorState;
   readonly runs = new Map<AttemptKey, AttemptRun>();
   readonly #reporter: AttemptReporter;
+  /** Simulated nodes are small, but list their attempts like large ones. */
+  readonly #lister = new AttemptLister(0);
   #announcedTerm = 0;
   #termReadAtMs = Number.NEGATIVE_INFINITY;
 
@@ -86,6 +89,7 @@ export class Executor {
   handleTerm(term: number): void {
     if (term <= this.#announcedTerm) return;
     this.#announcedTerm = term;
+    this.#lister.startAgain();
     this.#sendHeartbeat();
   }
 
@@ -190,7 +194,7 @@ export class Executor {
       ...nodeCapacity,
       sandbox: 'bwrap',
       draining,
-      attempts,
+      ...this.#lister.list(attempts),
       rssBytes: 0,
       workers: slots,
     });

@@ -41,7 +41,7 @@ function listExpectedAttempts(scheduler: SchedulerState, event: SchedulerEvent):
   const { heartbeat } = event;
   const live = [...(scheduler.assigner.nodes.get(heartbeat.node)?.live.values() ?? [])];
   const attempts = live.map(({ ref }) => ({ ...ref, phase: 'running' as const, items: 0, runningMs: 0 }));
-  return { kind: 'heartbeat', heartbeat: { ...heartbeat, attempts } };
+  return { kind: 'heartbeat', heartbeat: { ...heartbeat, attempts, ended: undefined } };
 }
 
 export const schedulerMutants: Readonly<Record<string, Mutant>> = {

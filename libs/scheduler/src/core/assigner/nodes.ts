@@ -26,8 +26,8 @@ const heardMs = 1_500;
 export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbeat, now: number): void {
   state.lost.delete(heartbeat.node);
   const node = trackNode(state, heartbeat.node, now);
-  const hasRestarted = node.epoch !== '' && node.epoch !== heartbeat.epoch;
   if (node.epoch !== heartbeat.epoch) reviewRestrictedJobs(state, heartbeat.node);
+  const isListKnown = updateReported(node, heartbeat);
   node.epoch = heartbeat.epoch;
   node.slots = heartbeat.slots;
   node.gpus = heartbeat.gpus ?? 0;
@@ -38,17 +38,34 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   node.lastHeartbeat = now;
   node.reportedLost = undefined;
-  const reported = new Map(heartbeat.attempts.map((attempt) => [toAttemptKey(attempt), attempt]));
-  for (const live of [...node.live.values()]) {
-    const found = reported.get(toAttemptKey(live.ref));
+  if (isListKnown) compareAttempts(state, node, now);
+}
+
+/** Updates the list of the attempts that the node reports. Returns false if the list is unknown, because a heartbeat was missed. */
+function updateReported(node: TrackedNode, { epoch, sequence, attempts, ended }: ExecutorHeartbeat): boolean {
+  const isNext = epoch === node.epoch && node.sequence !== undefined && sequence === node.sequence + 1;
+  const isKnown = ended === undefined || isNext;
+  node.sequence = isKnown ? sequence : undefined;
+  if (!isKnown) return false;
+  if (ended === undefined) node.reported.clear();
+  for (const key of ended ?? []) node.reported.delete(key);
+  for (const attempt of attempts) node.reported.set(toAttemptKey(attempt), attempt);
+  return true;
+}
+
+function compareAttempts(state: AssignerState, node: TrackedNode, now: number): void {
+  const hasRestarted = node.comparedEpoch !== '' && node.comparedEpoch !== node.epoch;
+  node.comparedEpoch = node.epoch;
+  for (const [key, live] of node.live) {
+    const found = node.reported.get(key);
     // The node restarted and does not list this command. Its assignment is not sent again. Otherwise, the command could run twice, because
     // the node possibly lost the disk on which it records the commands that it has started.
     if (hasRestarted && found === undefined && runsOnce(state, live)) endAttempt(state, live, 'it was restarted', now);
     else compareAttempt(state, live, found, now);
   }
   moveLateAttempts(state, node, now);
-  findUnknownAttempts(state, node, reported, now);
-  confirmStops(state, heartbeat);
+  findUnknownAttempts(state, node, now);
+  confirmStops(state, node);
 }
 
 function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeAttempt | undefined, now: number): void {
@@ -83,22 +100,18 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   job.msPerItem ??= reported.runningMs / reported.items;
 }
 
-function findUnknownAttempts(
-  state: AssignerState,
-  node: TrackedNode,
-  reported: Map<string, NodeAttempt>,
-  now: number,
-): void {
+function findUnknownAttempts(state: AssignerState, node: TrackedNode, now: number): void {
   const unknownAttempts: TrackedNode['unknownAttempts'] = new Map();
   if (now < state.graceUntil) {
     node.unknownAttempts = unknownAttempts;
     return;
   }
   const toStop = [];
-  for (const [key, attempt] of reported) {
+  for (const [key, attempt] of node.reported) {
+    if (node.live.has(key)) continue;
     const { job, generation, part, attempt: number } = attempt;
     const isJobKnown = state.jobs.has(job) ? state.jobs.get(job)?.reload === undefined : state.allLoaded;
-    if (node.live.has(key) || mayStillCount(state, attempt) || !isJobKnown) continue;
+    if (mayStillCount(state, attempt) || !isJobKnown) continue;
     const heartbeats = (node.unknownAttempts.get(key)?.heartbeats ?? 0) + 1;
     if (heartbeats >= unknownHeartbeatsMax) toStop.push({ job, generation, part, attempt: number });
     else unknownAttempts.set(key, { ref: { job, generation, part, attempt: number }, heartbeats });
@@ -122,10 +135,10 @@ function mayStillCount(
   return part !== undefined && attempt <= part.lastAttempt && mayOverlap(part.kind);
 }
 
-function confirmStops(state: AssignerState, heartbeat: ExecutorHeartbeat): void {
+function confirmStops(state: AssignerState, { node, reported }: TrackedNode): void {
   if (state.stopping.size === 0) return;
-  const busy = new Set(heartbeat.attempts.map((attempt) => attempt.job));
-  for (const [job, nodes] of state.stopping) if (!busy.has(job)) confirmStop(state, job, nodes, heartbeat.node);
+  const busy = new Set([...reported.values()].map(({ job }) => job));
+  for (const [job, nodes] of state.stopping) if (!busy.has(job)) confirmStop(state, job, nodes, node);
 }
 
 function confirmStop(state: AssignerState, job: NodeAttempt['job'], nodes: Set<NodeId>, node: NodeId): void {

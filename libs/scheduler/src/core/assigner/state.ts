@@ -5,8 +5,10 @@ import {
   type JobCounts,
   type JobRecord,
   type LabelledNode,
+  type NodeAttempt,
   type OpenPart,
   type PartKind,
+  toAttemptKey,
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
@@ -80,6 +82,8 @@ export interface TrackedPart {
 export interface TrackedNode {
   readonly node: NodeId;
   epoch: string;
+  /** The epoch in which the attempts of the node were last compared with its heartbeats. */
+  comparedEpoch: string;
   slots: number;
   gpus: number;
   workerMemoryBytes: number | undefined;
@@ -97,6 +101,10 @@ export interface TrackedNode {
   level: number;
   /** Live attempts on the node, by {@link toAttemptKey}. */
   readonly live: Map<string, LiveAttempt>;
+  /** The attempts of the node according to its heartbeats, by {@link toAttemptKey}. */
+  readonly reported: Map<string, NodeAttempt>;
+  /** Number of the heartbeat that `reported` reflects. Undefined after a missed heartbeat, until one lists all attempts. */
+  sequence: number | undefined;
   /** Attempts that the node reports and the leader does not know, with the number of heartbeats that listed them. */
   unknownAttempts: Map<string, { readonly ref: AttemptRef; heartbeats: number }>;
 }
@@ -232,7 +240,7 @@ export class AssignerState {
   }
 }
 
-export const toAttemptKey = (ref: AttemptRef): string => `${ref.job}/${ref.generation}/${ref.part}/${ref.attempt}`;
+export { toAttemptKey };
 
 export function trackNode(state: AssignerState, node: NodeId, now: number): TrackedNode {
   let tracked = state.nodes.get(node);
@@ -240,6 +248,7 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
     tracked = {
       node,
       epoch: '',
+      comparedEpoch: '',
       slots: 0,
       gpus: 0,
       workerMemoryBytes: undefined,
@@ -253,6 +262,8 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
       // of its slots for a long time.
       level: Math.max(0, ...[...state.nodes.values()].map(({ level }) => level)),
       live: new Map(),
+      reported: new Map(),
+      sequence: undefined,
       unknownAttempts: new Map(),
     };
     state.nodes.set(node, tracked);
