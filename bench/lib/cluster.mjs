@@ -76,10 +76,10 @@ export async function rejectOnAbort(signal) {
 
 /**
  * Returns a client that sends REST requests to the first node.
- * @param {Cluster} cluster
+ * @param {Pick<Cluster, 'urls' | 'token'>} cluster
  * @param {string | undefined} ca
  */
-function createClient(cluster, ca) {
+export function createClient(cluster, ca) {
   const trust = /** @type {object} */ ({ dispatcher: new Agent({ connect: { ca } }) });
   const headers = { authorization: `Bearer ${cluster.token}` };
   const client = new NodeClient(cluster.urls[0], headers, (url, init) => fetch(url, { ...init, ...trust }));

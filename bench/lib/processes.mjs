@@ -69,3 +69,15 @@ export function readCpuMs() {
     .map(Number);
   return (user + nice + system + interrupts + softInterrupts) * tickMs;
 }
+
+/** Returns the CPU time of a process and its descendants (ms), including those that have ended. Returns 0 if the process has ended. */
+export function readTreeCpuMs(pid) {
+  try {
+    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    const times = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 16);
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+    return [...times.map((ticks) => Number(ticks) * tickMs), ...children.map(readTreeCpuMs)].reduce((a, b) => a + b);
+  } catch {
+    return 0;
+  }
+}
