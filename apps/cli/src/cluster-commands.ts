@@ -1,3 +1,4 @@
+import { limits, nodeFilterSchema } from '@das/contracts';
 import { type Command, Option } from 'commander';
 import type { Bind } from './context.js';
 import { collect } from './job-options.js';
@@ -36,6 +37,16 @@ const addNodeOptions = (command: Command): Command =>
     )
     .addOption(new Option('--supervised').hideHelp())
     .addHelpText('after', slotsHelp);
+
+/** Adds the options that `das nodes` and `das members` share. The node validates their values. */
+function addListOptions(command: Command): Command {
+  for (const [name, field] of Object.entries(nodeFilterSchema.shape)) {
+    const type = field.unwrap();
+    const option = new Option(type.type === 'boolean' ? `--${name}` : `--${name} <${name}>`, field.description);
+    command.addOption('options' in type ? option.choices(type.options) : option);
+  }
+  return command.option('--all', `list all nodes (default: ${limits.listedNodesMax}, nodes with problems first)`);
+}
 
 /** Defines the commands that start, show and manage a cluster. */
 export function addClusterCommands(program: Command, bound: Bind): void {
@@ -122,8 +133,7 @@ function addStatusCommands(program: Command, bound: Bind): void {
     .command('top')
     .description('show nodes and jobs live, until q or Ctrl-C; without a terminal, print them once')
     .action(bound(async () => (await import('./commands/top/top.js')).showTop));
-  program
-    .command('nodes')
+  addListOptions(program.command('nodes'))
     .description('list the nodes with their state, load and labels')
     .action(bound(async () => (await import('./commands/nodes.js')).printNodes));
   addNodeCommands(program, bound);
@@ -166,8 +176,7 @@ function addNodeCommands(program: Command, bound: Bind): void {
 }
 
 function addMembershipCommands(program: Command, bound: Bind): void {
-  program
-    .command('members')
+  addListOptions(program.command('members'))
     .description('list the members of the cluster, as the gossip protocol of one node reports them')
     .option(
       '--wide',

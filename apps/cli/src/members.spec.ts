@@ -44,7 +44,7 @@ describe('das members and das gossip keys', () => {
 
   beforeEach(() => {
     [requests, reply] = [[], members];
-    for (const route of ['GET /v1/members', 'GET /v1/gossip/keys', 'POST /v1/gossip/keys'])
+    for (const route of ['GET /v1/members', 'GET /v1/members?limit=50', 'GET /v1/gossip/keys', 'POST /v1/gossip/keys'])
       stub.routes[route] = (request, response) =>
         void text(request).then((body) => {
           requests.push(`${route} ${body}`.trim());
@@ -66,7 +66,7 @@ describe('das members and das gossip keys', () => {
         'node-2  dead   4.0 s         10.0.0.1:7946  0.1.0',
       ].map((line) => expect.stringMatching(new RegExp(`^${line.replace(/ +/g, ' +')}$`)) as string),
     );
-    expect(requests).toEqual(['GET /v1/members']);
+    expect(requests).toEqual(['GET /v1/members?limit=50']);
   });
 
   it('prints all details with --wide', async () => {

@@ -9,7 +9,7 @@ import {
   membersPollMs,
 } from '@das/election';
 import { type Cancel, type Clock, type NodeId, type Rng, createRng } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, requestPages } from '@das/messaging';
 import { BUS, CLOCK, type CommonConfig, CommonSettings, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { ElectionSettings, createStrategyConfig } from './config.js';
@@ -101,8 +101,8 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
    */
   async readMembers(): Promise<void> {
     try {
-      const { body } = await this.bus.request(listMembers, {}, { timeoutMs: 2_000 });
-      for (const member of body.members) this.handleMember(member);
+      const pages = await requestPages(this.bus, listMembers, { timeoutMs: 2_000 });
+      for (const member of pages.flatMap(({ members }) => members)) this.handleMember(member);
     } catch {
       // The next poll repeats the request.
     }

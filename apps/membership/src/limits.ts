@@ -1,3 +1,5 @@
+import { limits } from '@das/contracts';
+
 /** Limits and intervals that cannot be configured. */
 export const membershipLimits = {
   /** Default port of a seed, as in memberlist. */
@@ -18,7 +20,7 @@ export const membershipLimits = {
   /** Time for which dead and left members stay in the member list (ms). */
   rememberMs: 600_000,
   /** Maximum number of dead and left members in the member list. */
-  departedMax: 1_024,
+  departedMax: limits.nodesMax,
   /**
    * Maximum time that a node waits until it has announced that it leaves (ms). If the announcement does not reach a member, this member
    * detects by probes that the node is gone.
@@ -26,7 +28,7 @@ export const membershipLimits = {
   leaveTimeoutMs: 2_000,
   bootstrapTimeoutMs: 1_000,
   /** Maximum number of found nodes that wait until this node joins them. */
-  joinsMax: 1_024,
+  joinsMax: limits.nodesMax,
   /** Maximum number of nodes that this node joins at the same time. */
   joinsAtOnceMax: 4,
   /**

@@ -8,6 +8,7 @@ import {
   listMembers,
   membershipStats,
   nodeAttributes,
+  takePage,
 } from '@das/contracts';
 import { HandlesRequest, HandlesAnnouncement } from '@das/messaging';
 import { Controller } from '@nestjs/common';
@@ -22,8 +23,9 @@ export class MembershipController {
   constructor(private readonly membership: MembershipService) {}
 
   @HandlesRequest(listMembers)
-  list(): ReplyOf<typeof listMembers> {
-    return { members: this.membership.listMembers() };
+  list(page: RequestOf<typeof listMembers>): ReplyOf<typeof listMembers> {
+    const { entries, ...position } = takePage(this.membership.listMembers(), ({ node }) => node, page);
+    return { members: entries, ...position };
   }
 
   @HandlesRequest(membershipStats)

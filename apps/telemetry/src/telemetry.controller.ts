@@ -22,6 +22,7 @@ import {
   runChecks,
   serviceLog,
   slotHistory,
+  takePage,
 } from '@das/contracts';
 import { HandlesRequest, HandlesAnnouncement } from '@das/messaging';
 import type { Clock } from '@das/kernel';
@@ -94,8 +95,9 @@ export class TelemetryController {
   }
 
   @HandlesRequest(clusterStatus)
-  getStatus(): ReplyOf<typeof clusterStatus> {
-    return { nodes: this.view.listStatus(this.clock.monotonic()) };
+  getStatus(page: RequestOf<typeof clusterStatus>): ReplyOf<typeof clusterStatus> {
+    const { entries, ...position } = takePage(this.view.listStatus(this.clock.monotonic()), ({ node }) => node, page);
+    return { nodes: entries, ...position };
   }
 
   @HandlesRequest(clusterActivity)

@@ -227,7 +227,7 @@ export const nodeViewSchema = z.object({
   startedAt: z.number().optional().describe('start of the executor (ms since 1970)'),
   rttMs: z.number().optional().describe('round-trip time from the node that replies (ms)'),
   route: z.array(z.string()).optional().describe('relays between the node and the broker, the nearest first'),
-  slotJobs: z.array(jobIdSchema).optional().describe('job of each busy slot'),
+  jobSlots: z.record(jobIdSchema, z.int()).optional().describe('number of busy slots by job'),
 });
 export type NodeView = z.infer<typeof nodeViewSchema>;
 

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { nodeSummarySchema } from './nodes/filter.js';
 import { tokenIdSchema, tokenScopesSchema, userNameSchema } from './access/tokens.js';
 import { count, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { syntaxErrorSchema } from './execution.js';
@@ -226,9 +227,13 @@ export const liveEventSchemas = {
     slots: z.object({ all: z.int(), busy: z.int() }),
     jobs: z.object({ running: z.int(), waiting: z.int() }),
     isStoreAway: z.boolean().optional().describe('the database does not respond, so the number of jobs is unknown'),
-    nodes: z.array(nodeViewSchema).describe('all nodes in the first event, afterwards only the nodes that changed'),
+    nodes: z
+      .array(nodeViewSchema)
+      .describe(
+        `all listed nodes in the first event, afterwards only the nodes that changed. Above ${limits.listedNodesMax} nodes, the list contains mainly the nodes with problems`,
+      ),
     gone: z.array(nodeIdSchema).optional().describe('nodes that are no longer listed'),
-    more: z.int().optional().describe('number of further nodes that the event does not contain'),
+    summary: nodeSummarySchema.optional().describe('totals of all nodes; omitted in a small cluster'),
     alerts: z.array(alertSchema),
   }),
   change: changeSchema,

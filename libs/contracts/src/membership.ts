@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
+import { afterField, nextField } from './nodes/pages.js';
 import { nodeIdSchema } from './values/ids.js';
 import { nodeRoleSchema } from './values/node-credential.js';
 import { labelsSchema } from './values/placement.js';
@@ -62,12 +63,12 @@ export const memberLeft = defineAnnouncement('membership.member-left', memberSee
 /** A member has new attributes, or refuted a suspicion (its state is `alive` again). */
 export const memberUpdated = defineAnnouncement('membership.member-updated', memberSeen, aboutReporter);
 
-/** Returns all members that this node knows, including itself. `dead` and `left` members are listed for ten minutes. */
+/** Returns all members that this node knows, including itself, in pages by name. `dead` and `left` members are listed for ten minutes. */
 export const listMembers = defineNodeOperation(
   'membership',
   'list',
-  z.object({}),
-  z.object({ members: z.array(memberSchema) }),
+  z.object(afterField),
+  z.object({ members: z.array(memberSchema), ...nextField }),
   { to: 'worker' },
 );
 

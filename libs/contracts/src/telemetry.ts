@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
+import { afterField, nextField } from './nodes/pages.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { pendingOutputSchema } from './values/output/pending.js';
 import { jobIdSchema, nodeIdSchema } from './values/ids.js';
@@ -50,15 +51,15 @@ export const nodeStatusSchema = z.object({
   sandboxWarning: sandboxWarningSchema,
   cgroupLimits: cgroupLimitsSchema.optional(),
   machine: machineLoadSchema.optional(),
-  slotJobs: z.array(jobIdSchema).optional().describe('job of each busy slot'),
+  jobSlots: z.record(jobIdSchema, z.int()).optional().describe('number of busy slots by job'),
   partsPerSecond: z.number().optional().describe('attempts that the node finished per second, in the last 10 s'),
 });
 export type NodeStatus = z.infer<typeof nodeStatusSchema>;
-/** Returns the latest heartbeat of every executor. Any telemetry service can reply. */
+/** Returns the latest heartbeat of every executor, in pages by name. Any telemetry service can reply. */
 export const clusterStatus = defineOperation(
   'telemetry.status',
-  z.object({}),
-  z.object({ nodes: z.array(nodeStatusSchema) }),
+  z.object(afterField),
+  z.object({ nodes: z.array(nodeStatusSchema), ...nextField }),
 );
 
 /** A change in the cluster that the web page shows to users. */

@@ -7,6 +7,7 @@ export { NatsMessageBus } from './nats/nats-message-bus.js';
 export { connectMqtt } from './mqtt/mqtt-message-bus.js';
 export { MqttConnectError, type MqttOptions } from './mqtt/open-client.js';
 export { StoreEventLog } from './typed/store-event-log.js';
+export { requestPages } from './typed/request-pages.js';
 export { InProcessBus, LocalHandlers } from './in-process-bus.js';
 export { MemoryHub } from './memory/hub.js';
 export { MemoryBus } from './memory/bus.js';

@@ -1,9 +1,10 @@
 import type { ClusterClient } from '@das/client';
-import { type NodeView, type ReplyOf, type getLeader, api } from '@das/contracts';
+import { type ReplyOf, type getLeader, api, limits } from '@das/contracts';
 import { checkDiskSpace, readState } from '@das/supervisor';
 import { resolveOwnHome } from '../client/endpoint.js';
 import type { Context } from '../context.js';
-import { formatNodes } from './nodes.js';
+import { formatSummary } from '../output/node-summary.js';
+import { formatNodes, listWarnings } from './nodes.js';
 
 /** Maximum number of jobs that the API returns at a time. */
 const jobsPerPageMax = 1000;
@@ -30,15 +31,16 @@ export async function printStatus(context: Context): Promise<void> {
   const full = home !== undefined && local ? await checkDiskSpace(home) : undefined;
   if (full !== undefined) io.err(`warning: ${full}`);
   const client = await context.createClient();
-  const [{ nodes: members }, lead, runningJobs] = await Promise.all([
+  const [{ nodes: members, summary }, lead, runningJobs] = await Promise.all([
     client.call(api.listNodes, {}),
     client.call(api.getLeader, {}),
     countRunningJobs(client),
   ]);
   const value = { home, local, nodes: members, leader: lead, runningJobs };
   const lines = [
-    formatNodes(members),
-    ...listWarnings(members),
+    ...(members.length > limits.listedNodesMax
+      ? [...formatSummary(summary), `        \`das nodes${summary.problems > 0 ? ' --problems' : ''}\` lists the nodes`]
+      : [formatNodes(members), ...listWarnings(members)]),
     `leader  ${lead.leader ?? 'none'}, term ${lead.term}`,
     ...listLeaderProblems(lead).map((problem) => `        ${problem}`),
     `jobs    ${runningJobs} running`,
@@ -57,6 +59,3 @@ async function countRunningJobs(client: ClusterClient): Promise<number> {
   } while (cursor !== undefined);
   return count;
 }
-
-const listWarnings = (list: readonly NodeView[]): string[] =>
-  list.flatMap(({ name, warning }) => (warning === undefined ? [] : [`${name}: ${warning}`]));

@@ -1,18 +1,21 @@
 import { type Member, type MembersView, api } from '@das/contracts';
-import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatDuration, formatTable } from '../core/format.js';
+import { addSummary } from '../output/node-summary.js';
+import { type ListOptions, readList } from './nodes.js';
 
-export interface MembersOptions extends GlobalOptions {
+export interface MembersOptions extends ListOptions {
   readonly wide?: boolean;
 }
 
 /** `das members`: lists the members of the gossip protocol, as one node sees them. */
 export async function printMembers(context: Context<MembersOptions>): Promise<void> {
-  const view = await (await context.createClient()).call(api.listMembers, {});
+  const client = await context.createClient();
+  const view = await readList(context.options, (query) => client.call(api.listMembers, query));
   const rows = context.options.wide === true ? formatWide(view) : narrow(view);
   const isShort = context.options.wide !== true;
-  await context.print(isShort ? { reportedBy: view.reportedBy, members: view.members } : view, rows);
+  const text = addSummary(rows, view.members.length, view.summary, 'das members');
+  await context.print(isShort ? { reportedBy: view.reportedBy, members: view.members } : view, text);
 }
 
 const formatAge = ({ sinceMs }: Member): string => formatDuration(sinceMs);

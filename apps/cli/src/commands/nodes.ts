@@ -1,13 +1,38 @@
-import { type NodeView, api } from '@das/contracts';
+import { type NodeView, type NodeFilter, type NodeQuery, api, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
+import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
+import { addSummary } from '../output/node-summary.js';
+
+/** The options of `das nodes` and `das members`. */
+export type ListOptions = GlobalOptions & NodeFilter & { readonly all?: boolean };
+
+/** Lists nodes with `read`. Of a long list, a table gets only the first nodes, and the nodes with problems come first. */
+export async function readList<List extends { readonly next?: string | undefined }>(
+  { state, role, label, release, name, problems, all, json }: ListOptions,
+  read: (query: NodeQuery) => Promise<List>,
+): Promise<List> {
+  const filter = { state, role, label, release, name, problems };
+  if (all === true || json === true) return read(filter);
+  const limit = limits.listedNodesMax;
+  const list = await read({ ...filter, limit });
+  return list.next === undefined ? list : read({ ...filter, limit, sort: 'problems' });
+}
 
 /** `das nodes`: prints the nodes and their load. */
-export async function printNodes(context: Context): Promise<void> {
-  const list = await (await context.createClient()).call(api.listNodes, {});
-  await context.print(list, formatNodes(list.nodes));
+export async function printNodes(context: Context<ListOptions>): Promise<void> {
+  const client = await context.createClient();
+  const list = await readList(context.options, (query) => client.call(api.listNodes, query));
+  const { nodes, summary } = list;
+  const warnings = list.next !== undefined || context.options.problems === true ? listWarnings(nodes) : [];
+  const table = [formatNodes(nodes), ...warnings].join('\n');
+  await context.print(list, addSummary(table, nodes.length, summary, 'das nodes'));
 }
+
+/** Returns a line for each node that has a warning. */
+export const listWarnings = (list: readonly NodeView[]): string[] =>
+  list.flatMap(({ name, warning }) => (warning === undefined ? [] : [`${name}: ${warning}`]));
 
 /** `das node drain NODE` and `das node resume NODE`. The requests are idempotent. */
 export const setDrained =

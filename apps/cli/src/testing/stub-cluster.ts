@@ -101,7 +101,9 @@ export class StubCluster {
 
   #respond(request: IncomingMessage, response: ServerResponse): void {
     this.requests.push(request.url);
-    const route = this.routes[`${request.method} ${request.url}`];
+    // A route that ends in `?*` accepts any query.
+    const key = `${request.method} ${request.url}`;
+    const route = this.routes[key] ?? this.routes[key.replace(/\?.*/, '?*')];
     if (route) return route(request, response);
     const problem = { type: 't', title: 't', status: 404, detail: `no ${request.url}`, code: 'NOT_FOUND' };
     response.writeHead(404).end(JSON.stringify(problem));

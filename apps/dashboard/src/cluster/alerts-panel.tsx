@@ -52,4 +52,4 @@ const titles: Readonly<Record<AlertCode, (node: string) => string>> = {
  * Returns the title of an alert. If the page is older than its node, it may not know the alert. Then the title is the code of the alert.
  */
 const nameAlert = ({ code, node }: Pick<Alert, 'code' | 'node'>): string =>
-  (titles as Partial<typeof titles>)[code]?.(node ?? 'A node') ?? code;
+  (titles as Partial<typeof titles>)[code]?.(node ?? 'Many nodes') ?? code;

@@ -1,24 +1,29 @@
 import type { ClusterEvent } from '@das/contracts';
-import { formatAge, formatCount } from '../format.js';
+import { formatAge, formatCount, formatNumber } from '../format.js';
 
 /** Returns the most important fact about the cluster: a problem, or the use of the slots. */
-export function describeCluster({ alerts, nodes, slots, leader }: ClusterEvent): string {
+export function describeCluster({ alerts, nodes, summary, slots, leader }: ClusterEvent): string {
   const active = alerts.filter(({ until }) => until === undefined);
   // The alert for a lost node begins some seconds after the node has the state `dead`. Until then, the headline names the lost node.
-  const lost = nodes.find(({ state }) => state === 'dead');
+  const lost = nodes.find(isDead);
   const alert = active.find(({ code }) => code === 'NODE_UNAVAILABLE');
+  const dead = summary?.states.find(({ value }) => value === 'dead')?.nodes ?? nodes.filter(isDead).length;
+  if (dead > 1 && alert?.node === undefined) return `${formatCount(dead, 'node')} do not respond`;
   if (alert === undefined && lost !== undefined) return `${lost.name} does not respond`;
   const problem = alert ?? active[0];
   if (problem !== undefined) return problem.text;
   if (leader === undefined) return 'The cluster has no leader, so no job starts';
-  return `${formatCount(nodes.filter(isPresent).length, 'node')}, ${describeSlots(slots)}`;
+  return `${formatCount(summary?.available ?? nodes.filter(isPresent).length, 'node')}, ${describeSlots(slots)}`;
 }
 
+const isDead = ({ state }: ClusterEvent['nodes'][number]): boolean => state === 'dead';
 const isPresent = ({ state }: ClusterEvent['nodes'][number]): boolean => state === 'alive' || state === 'suspect';
 
 function describeSlots({ all, busy }: ClusterEvent['slots']): string {
-  if (busy === 0) return all === 1 ? 'its slot is free' : `all ${all} slots free`;
-  return busy >= all ? `all ${all} slots busy` : `${busy} of ${formatCount(all, 'slot')} busy`;
+  if (busy === 0) return all === 1 ? 'its slot is free' : `all ${formatNumber(all)} slots free`;
+  return busy >= all
+    ? `all ${formatNumber(all)} slots busy`
+    : `${formatNumber(busy)} of ${formatCount(all, 'slot')} busy`;
 }
 
 /** Returns how many jobs run and wait. */

@@ -1,46 +1,56 @@
-import type { NodeView } from '@das/contracts';
+import type { NodeSummary, NodeView } from '@das/contracts';
 import { useState } from 'react';
 import { formatBytes } from '@das/kernel';
+import { describeError } from '../api.js';
 import { formatAge, formatCount, formatNumber } from '../format.js';
 import { useLive, useNodeTime } from '../live/connection.js';
-import { Loading, Panel } from '../ui/panel.js';
+import { useNodeList } from '../live/use-nodes.js';
+import { Button, Loading, Panel } from '../ui/panel.js';
 import { StateShape } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import styles from './cluster.module.css';
 import { DrainButton } from './drain-button.js';
+import { NameFilter, NodeGroups, useNodeFilter } from './node-groups.js';
 import { useHistory, useJobColour } from './use-history.js';
 
-/** Maximum number of nodes in the list. In a larger cluster, the list contains the busiest nodes and has a filter. */
-const listedMax = 50;
 /** Maximum number of slots that are shown as separate cells. For a node with more slots, a bar replaces the cells. */
 const cellsMax = 32;
 
 /** The nodes and their load. The name of a node leads to its page. */
 export function NodesPanel() {
   const cluster = useLive('cluster');
-  const [filter, setFilter] = useState('');
-  const nodes = cluster?.nodes ?? [];
-  const isLarge = nodes.length > listedMax;
-  const found = nodes.filter(({ name }) => name.toLowerCase().includes(filter.trim().toLowerCase()));
-  const listed = isLarge ? [...found].sort((one, other) => other.running - one.running).slice(0, listedMax) : found;
-  const hidden = nodes.length + (cluster?.more ?? 0) - listed.length;
+  if (cluster?.summary !== undefined) return <ManyNodesPanel all={cluster.summary} />;
+  return <Panel title="Nodes">{cluster === undefined ? <Loading /> : <NodesTable nodes={cluster.nodes} />}</Panel>;
+}
+
+/** Number of nodes that the list of a large cluster shows at first, and at most. */
+const [firstRows, rowsMax] = [20, 200];
+
+/** The nodes of a large cluster: groups that are also filters, and the first nodes that match. */
+function ManyNodesPanel({ all }: { readonly all: NodeSummary }) {
+  const [limit, setLimit] = useState(firstRows);
+  const { list, error } = useNodeList({ ...useNodeFilter(), sort: 'problems', limit });
+  const hidden = list === undefined ? 0 : list.summary.nodes - list.nodes.length;
   return (
-    <Panel
-      title="Nodes"
-      note={isLarge ? `the busiest ${listed.length}; ${formatCount(hidden, 'more node')}` : undefined}
-      actions={
-        isLarge && (
-          <input
-            className={`${ui.field} ${ui.end}`}
-            placeholder="Name of a node"
-            aria-label="Filter the nodes"
-            value={filter}
-            onChange={({ target }) => setFilter(target.value)}
-          />
-        )
-      }
-    >
-      {cluster === undefined ? <Loading /> : <NodesTable nodes={listed} />}
+    <Panel title="Nodes" note={`${formatNumber(all.nodes)}, with problems first`} actions={<NameFilter />}>
+      <NodeGroups summary={all} />
+      {error !== null && (
+        <p className={ui.message} role="alert">
+          {describeError(error)}
+        </p>
+      )}
+      {list === undefined ? <Loading /> : list.nodes.length > 0 && <NodesTable nodes={list.nodes} />}
+      <p className={styles.rest}>
+        <span role="status">
+          {list?.nodes.length === 0 && 'No node matches.'}
+          {hidden > 0 && `Not shown: ${formatCount(hidden, 'node')}. Select a group, or enter a name.`}
+        </span>
+        {hidden > 0 && limit < rowsMax && (
+          <Button small onClick={() => setLimit(rowsMax)}>
+            Show more
+          </Button>
+        )}
+      </p>
     </Panel>
   );
 }
@@ -119,14 +129,16 @@ function NodeRow({ node }: { readonly node: NodeView }) {
   );
 }
 
-function describeRole({ leader, state, drained }: NodeView): string {
+function describeRole({ leader, state, drained, warning }: NodeView): string {
   if (state === 'left') return 'stopped';
   if (state !== 'alive') return 'does not respond';
-  return [leader ? 'leads' : '', drained === true ? 'drained' : ''].filter(Boolean).join(', ');
+  return [leader ? 'leads' : '', drained === true ? 'drained' : '', warning === undefined ? '' : 'has a warning']
+    .filter(Boolean)
+    .join(', ');
 }
 
 /** One cell per slot in the color of its job, or a bar for many slots. */
-function Slots({ node: { slots, running, slotJobs = [], state } }: { readonly node: NodeView }) {
+function Slots({ node: { slots, running, jobSlots = {}, state } }: { readonly node: NodeView }) {
   const colour = useJobColour();
   if (state === 'dead' || state === 'left') return null;
   const label = `${running} of ${slots} busy`;
@@ -139,6 +151,9 @@ function Slots({ node: { slots, running, slotJobs = [], state } }: { readonly no
         {formatNumber(running)} <span className={ui.quiet}>of {formatNumber(slots)}</span>
       </div>
     );
+  const slotJobs = Object.entries<number>(jobSlots)
+    .sort()
+    .flatMap(([job, used]) => Array<string>(used).fill(job));
   return (
     <div className={styles.cells} role="img" aria-label={label}>
       {Array.from({ length: slots }, (_, i) => {

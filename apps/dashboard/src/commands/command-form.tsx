@@ -3,6 +3,7 @@ import { type KeyboardEvent, type SyntheticEvent, useState } from 'react';
 import { describeError } from '../api.js';
 import { formatCount } from '../format.js';
 import { useLive } from '../live/connection.js';
+import { useNodes } from '../live/use-nodes.js';
 import { Button } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './commands.module.css';
@@ -19,7 +20,7 @@ export function CommandForm({ history }: { readonly history: readonly string[] }
   const [network, setNetwork] = useState(false);
   const recall = useRecall(history, setText);
   const isLost = useLive('connection')?.state === 'lost';
-  const known = useLive('cluster')?.nodes ?? [];
+  const known = useNodes() ?? [];
   const nodes = known.filter(({ state }) => state === 'alive').map(({ name }) => name);
   const { mutate, isPending, error, data } = useMutation({
     mutationFn: startCommand,

@@ -1,13 +1,14 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { type KeyboardEvent, useState } from 'react';
 import { client } from '../api.js';
-import { useLive } from '../live/connection.js';
+import { useNodes } from '../live/use-nodes.js';
 import { Dialog } from '../ui/dialog.js';
 import { JobStateMark } from '../ui/state.js';
 import ui from '../ui/ui.module.css';
 import { useSettled } from '../ui/settled.js';
 import styles from './frame.module.css';
 
+const nodesMax = 4;
 const resultsMax = 8;
 /** Time after the last key press before the search starts (ms). */
 const typingMs = 250;
@@ -69,7 +70,7 @@ export function SearchDialog({ onClose }: { readonly onClose: () => void }) {
 }
 
 function useResults(text: string) {
-  const nodes = useLive('cluster')?.nodes ?? [];
+  const nodes = useNodes({ name: `*${text.slice(0, 64)}*`, limit: nodesMax }, text !== '') ?? [];
   const { data } = useQuery({
     queryKey: ['find', text],
     queryFn: () => client.call('GET /v1/jobs?view=row', { limit: resultsMax, search: text }),
@@ -78,7 +79,7 @@ function useResults(text: string) {
   const found = text === '' ? [] : nodes.filter(({ name }) => name.toLowerCase().includes(text.toLowerCase()));
   return [
     ...found
-      .slice(0, 4)
+      .slice(0, nodesMax)
       .map(({ name, state }) => ({ href: `#/nodes/${name}`, mark: null, name, note: `node, ${state}` })),
     ...(data?.rows ?? []).map(({ id, name, state }) => ({
       href: `#/jobs/${id}`,

@@ -1,4 +1,4 @@
-import { useLive } from '../live/connection.js';
+import { useNodes } from '../live/use-nodes.js';
 import { replaceQuery, useRoute } from '../route.js';
 import ui from '../ui/ui.module.css';
 import { type Filters, readFilters } from './filters.js';
@@ -17,7 +17,7 @@ interface Props {
 
 /** Fields to filter logs or parts by node, part or item, and state. Logs also have a search for text. */
 export function FilterFields({ what, filters, states, nodes }: Props) {
-  const live = (useLive('cluster')?.nodes ?? []).map(({ name }) => name as string);
+  const live = (useNodes() ?? []).map(({ name }) => name as string);
   const names = [...new Set([...live, ...nodes, ...(filters.node === '' ? [] : [filters.node])])].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );

@@ -2,6 +2,7 @@ import { useEffect } from 'react';
 import { DrainButton } from '../cluster/drain-button.js';
 import { endSentence } from '../format.js';
 import { useLive, useNodeTime } from '../live/connection.js';
+import { useNodes } from '../live/use-nodes.js';
 import { RunningPanel } from '../running/running-panel.js';
 import { Facts } from '../ui/facts.js';
 import { Loading, Panel } from '../ui/panel.js';
@@ -13,12 +14,13 @@ import styles from './node.module.css';
 /** The page of one node: what it has, what it runs, and what it logged. */
 export function NodePage({ name }: { readonly name: string }) {
   const cluster = useLive('cluster');
+  const nodes = useNodes({ name, limit: 10 });
   const now = useNodeTime();
   useEffect(() => {
     document.title = `${name} · DAS Node`;
   }, [name]);
-  if (cluster === undefined) return <Loading />;
-  const node = cluster.nodes.find((one) => one.name === name);
+  if (cluster === undefined || nodes === undefined) return <Loading />;
+  const node = nodes.find((one) => one.name === name);
   if (node === undefined) return <Missing name={name} />;
   const alerts = cluster.alerts.filter((alert) => alert.node === name && alert.until === undefined);
   const problems = new Set([node.warning, node.sandboxWarning, ...alerts.map(({ text }) => text)]);

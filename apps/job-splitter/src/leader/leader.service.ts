@@ -32,7 +32,7 @@ import {
 } from '@das/scheduler';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import type { EventLog, ServiceBus } from '@das/messaging';
+import { type EventLog, type ServiceBus, requestPages } from '@das/messaging';
 import { LeaderSettings } from './leader.config.js';
 import { Scheduler } from './scheduler.js';
 
@@ -148,9 +148,9 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
    * The reply can be outdated, so recent heartbeats outweigh it.
    */
   async #tellGone(scheduler: Scheduler): Promise<void> {
-    const asked = this.bus.request(listMembers, {}, { node: this.node, timeoutMs: membersMs });
+    const asked = requestPages(this.bus, listMembers, { node: this.node, timeoutMs: membersMs });
     const members = await asked.then(
-      ({ body }) => body.members,
+      (pages) => pages.flatMap((page) => page.members),
       () => [],
     );
     for (const member of members)

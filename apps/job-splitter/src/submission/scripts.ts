@@ -15,7 +15,7 @@ import {
 } from '@das/contracts';
 import { type Clock, type NodeId, deleteOldest, getErrorMessage } from '@das/kernel';
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, requestPages } from '@das/messaging';
 import { listCommandFunctions } from './command.js';
 import { type FailedRequests, findFirstSuccess } from './first-success.js';
 import { type ParamsSchema, toParamsSchema } from './params.js';
@@ -117,10 +117,10 @@ export class Scripts {
   }
 
   private async listOthers(max: number): Promise<NodeId[]> {
-    const { body } = await this.bus.request(listMembers, {}, { node: this.node, timeoutMs: 1_000 });
-    const alive = body.members.filter(
-      ({ node, state, services }) => state === 'alive' && node !== this.node && services.includes('executor'),
-    );
+    const pages = await requestPages(this.bus, listMembers, { node: this.node, timeoutMs: 1_000 });
+    const alive = pages
+      .flatMap(({ members }) => members)
+      .filter(({ node, state, services }) => state === 'alive' && node !== this.node && services.includes('executor'));
     return alive.slice(0, max).map(({ node }) => node);
   }
 

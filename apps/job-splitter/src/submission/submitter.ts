@@ -15,7 +15,7 @@ import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { JobId, NodeId, Clock } from '@das/kernel';
 import { ObjectClient } from '@das/objects';
 import { beginJobTrace, withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, requestPages } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
 import { createJobName } from './command.js';
 import { checkObjects } from './input/check-objects.js';
@@ -220,8 +220,8 @@ export class Submitter {
   /** Returns the number of slots of the cluster, or undefined if the leader does not reply soon. */
   private async countSlots(): Promise<number | undefined> {
     try {
-      const { body } = await this.bus.request(clusterStatus, {}, { timeoutMs: 500 });
-      return body.nodes.reduce((sum, { slots }) => sum + slots, 0);
+      const pages = await requestPages(this.bus, clusterStatus, { timeoutMs: 500 });
+      return pages.flatMap(({ nodes }) => nodes).reduce((sum, { slots }) => sum + slots, 0);
     } catch {
       return undefined;
     }

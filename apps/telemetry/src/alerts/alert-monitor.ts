@@ -1,5 +1,5 @@
 import { type Alert, type AlertCode, type AlertEvent, alertCodes, clusterEvents } from '@das/contracts';
-import { type Cancel, type Clock, type NodeId, toEpochMs } from '@das/kernel';
+import { type Cancel, type Clock, type NodeId, type JobId, toEpochMs } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
@@ -118,7 +118,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     const facts = this.view.getFacts(now);
     if (now - this.#storeAskedAt >= storeMs) {
       this.#storeAskedAt = now;
-      const running = facts.nodes.flatMap(({ slotJobs }) => slotJobs ?? []);
+      const running = facts.nodes.flatMap(({ jobSlots = {} }) => Object.keys(jobSlots) as JobId[]);
       const hasFreeSlot = facts.nodes.some(({ slots, running, drained }) => running < slots && drained !== true);
       void this.#store.check([...new Set(running)], hasFreeSlot, at);
     }

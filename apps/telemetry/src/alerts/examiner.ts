@@ -9,7 +9,7 @@ import {
   listMembers,
 } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, requestPages } from '@das/messaging';
 import { BUS, CLOCK, CredentialFile, NODE_ID, readCertificateExpiry } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { type CheckedFacts, isLoopback } from '../core/alerts/cluster-checks.js';
@@ -32,24 +32,25 @@ export class Examiner {
   /** Asks the database and all alive nodes. @throws Fault if the store or the membership service does not reply. */
   async examineCluster(): Promise<CheckedFacts> {
     const { bus, clock } = this;
-    const { members } = (await bus.request(listMembers, {}, { node: this.node, timeoutMs })).body;
+    const members = (await requestPages(bus, listMembers, { node: this.node, timeoutMs })).flatMap(
+      (page) => page.members,
+    );
     const alive = members.filter(({ state, version }) => state === 'alive' && version !== undefined);
     const askedAt = clock.monotonic();
     const { body: database } = await bus.request(examineDatabase, {}, { timeoutMs });
     const repliedAt = clock.monotonic();
-    const loads = this.view.listStatus(repliedAt);
+    const loads = new Map(this.view.listStatus(repliedAt).map((load) => [load.node, load]));
+    const direct = alive.filter(({ route, address }) => route === undefined && address !== 'bus');
     const examine = async (member: Member) => {
       const [{ node }, earliest] = [member, database.now + clock.monotonic() - repliedAt];
-      const peers = listPeers(member, alive);
+      const peers = listPeers(member, direct);
       const request = { addresses: listAddresses(peers) };
-      const members = peers
-        .flatMap((peer) => (isLoopback(peer.address) ? [] : peer.node))
-        .slice(0, checkedAddressesMax);
+      const members = peers.flatMap((peer) => (isLoopback(peer.address) ? [] : peer.node));
       const gossip = bus.request(examineGossip, { members }, { node, timeoutMs }).catch(() => undefined);
       const reply = await bus.request(examineNode, request, { node, timeoutMs }).catch(() => undefined);
       if (reply === undefined) return member;
       const [{ now, ...facts }, latest] = [reply.body, database.now + clock.monotonic() - askedAt];
-      const freeDiskBytes = loads.find((load) => load.node === node)?.machine?.diskBytes;
+      const freeDiskBytes = loads.get(node)?.machine?.diskBytes;
       return {
         ...member,
         ...facts,
@@ -76,10 +77,15 @@ export class Examiner {
   }
 }
 
-/** Returns the members that a node must reach. Nodes behind relays or NAT need no direct connections. */
-function listPeers(self: Member, members: readonly Member[]): Member[] {
-  const isDirect = ({ route, address }: Member): boolean => route === undefined && address !== 'bus';
-  return isDirect(self) ? members.filter((member) => member !== self && isDirect(member)) : [];
+/**
+ * Returns the members that a node tries to reach. Nodes behind relays or NAT are not in `direct`, because they need no direct connections.
+ * Each node tries the members that follow it, so that in a large cluster, all nodes do not connect to the same few.
+ */
+function listPeers(self: Member, direct: readonly Member[]): Member[] {
+  const at = direct.indexOf(self);
+  if (at < 0) return [];
+  const following = direct.slice(at + 1, at + 1 + checkedAddressesMax);
+  return [...following, ...direct.slice(0, Math.min(at, checkedAddressesMax - following.length))];
 }
 
 /** Returns the gossip and REST addresses of members. */

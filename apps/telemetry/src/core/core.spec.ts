@@ -48,7 +48,7 @@ describe('LatestHeartbeats', () => {
         running: 1,
         queued: 0,
         committing: 0,
-        slotJobs: [job],
+        jobSlots: { [job]: 1 },
         workers: 1,
         rssBytes: 1_000,
         draining: false,

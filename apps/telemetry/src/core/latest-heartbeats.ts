@@ -1,10 +1,10 @@
-import { type ExecutorHeartbeat, type NodeStatus, completeHeartbeat } from '@das/contracts';
+import { type ExecutorHeartbeat, type NodeStatus, completeHeartbeat, limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 
 /** Time after which a node without heartbeats is no longer reported (ms). */
 export const heartbeatAgeMsMax = 60_000;
 /** Maximum number of nodes whose heartbeats are kept. If there are more, the node with the oldest heartbeat is removed. */
-export const nodesMax = 1_024;
+export const { nodesMax } = limits;
 
 /** The latest heartbeat of each executor. `now` is always monotonic time (ms). */
 export class LatestHeartbeats {
@@ -43,9 +43,10 @@ export class LatestHeartbeats {
 function toStatus({ epoch: _, sequence: _sequence, attempts, ...own }: ExecutorHeartbeat, agoMs: number): NodeStatus {
   const count = (phase: string): number => attempts.filter((attempt) => attempt.phase === phase).length;
   // An attempt with several slots counts once for each of them.
-  const running = attempts.flatMap(({ job, phase, slots = 1 }) =>
-    phase === 'running' ? Array.from({ length: Math.min(slots, own.slots) }, () => job) : [],
-  );
-  const load = { running: running.length, queued: count('queued'), committing: count('committing') };
-  return { ...own, ...load, agoMs, ...(running.length > 0 && { slotJobs: running.sort() }) };
+  const jobSlots: Record<string, number> = {};
+  for (const { job, phase, slots = 1 } of attempts)
+    if (phase === 'running') jobSlots[job] = (jobSlots[job] ?? 0) + Math.min(slots, own.slots);
+  const running = Object.values(jobSlots).reduce((sum, slots) => sum + slots, 0);
+  const load = { running, queued: count('queued'), committing: count('committing') };
+  return { ...own, ...load, agoMs, ...(running > 0 && { jobSlots }) };
 }

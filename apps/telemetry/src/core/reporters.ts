@@ -1,3 +1,4 @@
+import { limits } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 
 /** Time without an announcement after which a telemetry service counts as unavailable (ms). Services announce themselves every second. */
@@ -8,7 +9,6 @@ const silentMsMax = 3_000;
  * cluster.
  */
 const announcersMax = 2;
-const nodesMax = 1_024;
 
 /** The telemetry services that can report alerts and traces for the cluster. `now` is always monotonic time (ms). */
 export class Reporters {
@@ -18,7 +18,7 @@ export class Reporters {
 
   record(node: NodeId, now: number): void {
     this.#seenAt.set(node, now);
-    deleteOldest(this.#seenAt, nodesMax);
+    deleteOldest(this.#seenAt, limits.nodesMax);
   }
 
   remove(node: NodeId): void {

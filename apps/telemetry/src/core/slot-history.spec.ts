@@ -1,5 +1,5 @@
 import type { NodeStatus } from '@das/contracts';
-import { type JobId, toEpochMs, parseNodeId } from '@das/kernel';
+import { toEpochMs, parseNodeId } from '@das/kernel';
 import { SlotHistory, jobsPerStepMax, stepsMax } from './slot-history.js';
 
 const start = 1_800_000_000_000;
@@ -14,7 +14,7 @@ const status = (slotJobs: readonly string[], change: Partial<NodeStatus> = {}): 
   rssBytes: 0,
   draining: false,
   agoMs: 0,
-  slotJobs: slotJobs as JobId[],
+  jobSlots: Object.fromEntries(slotJobs.map((job) => [job, slotJobs.filter((one) => one === job).length])),
   ...change,
 });
 const machine = (cpu: number) => ({ machine: { cpu, memoryBytes: 1, memoryAllBytes: 2, upMs: 3 } });
@@ -47,7 +47,7 @@ describe('SlotHistory', () => {
     const history = new SlotHistory();
     const many = Array.from({ length: jobsPerStepMax + 10 }, (_, i) => `j${i}`);
     history.record([status([...many, 'j0'])], at(0));
-    history.record([{ ...status([]), slotJobs: undefined }], at(2));
+    history.record([{ ...status([]), jobSlots: undefined }], at(2));
     expect(history.read(15, at(2)).other.at(-2)).toBe(many.length + 1 - 6);
     history.record([status([])], at(15 * 60 + 2));
     const { all, jobs } = history.read(15, at(15 * 60 + 2));

@@ -1,4 +1,4 @@
-import type { NodeStatus, SlotHistoryReply } from '@das/contracts';
+import { type NodeStatus, type SlotHistoryReply, limits } from '@das/contracts';
 import type { EpochMs, JobId, NodeId } from '@das/kernel';
 
 /**
@@ -8,7 +8,7 @@ export const stepsMax = 450;
 /** Maximum number of jobs that a step lists. All other jobs are added up as `other`. */
 export const jobsPerStepMax = 32;
 /** Maximum number of nodes whose CPU load is recorded. The page shows load curves only for small clusters. */
-const loadNodesMax = 50;
+const loadNodesMax = limits.listedNodesMax;
 /** Number of steps that one value of a load curve covers. */
 const stepsPerLoad = 10;
 const jobsShown = 5;
@@ -73,10 +73,11 @@ export class SlotHistory {
 
 function addSample(step: Step, nodes: readonly NodeStatus[]): void {
   step.samples += 1;
-  for (const { node, slots, running, slotJobs = [], machine } of nodes) {
+  for (const { node, slots, running, jobSlots = {}, machine } of nodes) {
     step.all += slots;
     step.busy += running;
-    for (const job of slotJobs) step.jobs.set(job, (step.jobs.get(job) ?? 0) + 1);
+    for (const [job, used] of Object.entries(jobSlots) as [JobId, number][])
+      step.jobs.set(job, (step.jobs.get(job) ?? 0) + used);
     const load = step.cpu.get(node) ?? { sum: 0, samples: 0 };
     if (machine === undefined || (load.samples === 0 && step.cpu.size >= loadNodesMax)) continue;
     step.cpu.set(node, { sum: load.sum + machine.cpu, samples: load.samples + 1 });

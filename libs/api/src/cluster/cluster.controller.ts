@@ -1,4 +1,4 @@
-import { type RequestOf, api } from '@das/contracts';
+import { type RequestOf, type NodeQuery, api, selectNodes } from '@das/contracts';
 import { Controller } from '@nestjs/common';
 import { type Call, Serves } from '../operations/serves.js';
 import { Cluster } from './cluster.js';
@@ -17,8 +17,8 @@ export class ClusterController {
   ) {}
 
   @Serves(api.listNodes)
-  listNodes() {
-    return this.cluster.readNodes();
+  async listNodes(query: NodeQuery, { isStream }: Call) {
+    return selectNodes((await this.cluster.readNodes()).nodes, { ...query, isStream });
   }
 
   @Serves(api.drainNode)
@@ -53,8 +53,8 @@ export class ClusterController {
   }
 
   @Serves(api.listMembers)
-  listMembers() {
-    return this.cluster.readMembersView();
+  listMembers(query: NodeQuery, { isStream }: Call) {
+    return this.cluster.readMembersView({ ...query, isStream });
   }
 
   @Serves(api.listGossipKeys)

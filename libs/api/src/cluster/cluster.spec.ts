@@ -1,5 +1,6 @@
-import { type Member, clusterStatus, listMembers } from '@das/contracts';
+import { type Member, clusterStatus, listMembers, takePage } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
+import { selectWatched } from '../page/live/watched-nodes.js';
 import { Cluster, withReachableRest } from './cluster.js';
 
 const createMember = (address: string, rest: string): Member => ({
@@ -47,6 +48,38 @@ it.each([
     [clusterStatus, { nodes: [status] }],
   ]);
   const bus = { request: async (operation: unknown) => ({ body: replies.get(operation) }) };
-  const { nodes } = await new Cluster(member.node, bus as never).readNodes();
+  const { nodes } = await new Cluster(member.node, bus as never, { monotonic: () => 0 }).readNodes();
   expect(nodes).toMatchObject([{ slots: 4, running }]);
+});
+
+describe('a cluster of 1,000 nodes', () => {
+  const members = Array.from({ length: 1_000 }, (_, i): Member => ({
+    ...{ ...createMember('10.0.0.1:7946', 'http://10.0.0.1:8080'), node: parseNodeId(`n-${1_000 + i}`), version: '1' },
+    ...{ state: i >= 900 ? 'dead' : 'alive', ...(i !== 500 && { restUrl: undefined }) },
+  }));
+  let [now, pages] = [0, 0];
+  const request = async (operation: unknown, page: object) => {
+    if (operation !== listMembers) throw new Error('no reply');
+    pages += 1;
+    const { entries, next } = takePage(members, ({ node }) => node, { ...page, limit: 400 });
+    return { body: { members: entries, next } };
+  };
+  const create = () => new Cluster(parseNodeId('n-1000'), { request } as never, { monotonic: () => now });
+
+  it('is read in pages, at most once per second', async () => {
+    const cluster = create();
+    pages = 0;
+    expect((await cluster.readNodes()).nodes).toHaveLength(1_000);
+    await cluster.readNodes();
+    expect(pages).toBe(3);
+    now += 1_000;
+    await cluster.readNodes();
+    expect(pages).toBe(6);
+  });
+
+  it('has a live state with the nodes that have problems, and with a node on which a page can continue', async () => {
+    const { nodes, summary } = selectWatched((await create().readNodes()).nodes);
+    expect(nodes.map(({ state }) => state)).toEqual([...Array<string>(50).fill('dead'), 'alive']);
+    expect([nodes.at(-1)?.name, summary?.nodes, summary?.problems]).toEqual(['n-1500', 1_000, 100]);
+  });
 });

@@ -2,10 +2,10 @@ import { Inject, Injectable } from '@nestjs/common';
 import {
   type AlertsView,
   type Member,
-  type MembersView,
   type NodeStatus,
   type NodeView,
   type ReplyOf,
+  type api,
   clusterActivity,
   clusterStatus,
   currentTerm,
@@ -16,26 +16,38 @@ import {
   isAvailable,
   nodeMetrics,
   runChecks,
+  limits,
+  selectNodes,
 } from '@das/contracts';
-import { type NodeId, getErrorMessage } from '@das/kernel';
-import { NODE_ID, BUS } from '@das/platform';
-import type { ServiceBus } from '@das/messaging';
+import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
+import { NODE_ID, BUS, CLOCK } from '@das/platform';
+import { type ServiceBus, requestPages } from '@das/messaging';
 
 /** Timeout for the reply of one service, in milliseconds. */
 const askMs = 2_000;
 /** Timeout for the checks of the cluster, which take several requests (ms). */
 const checksMs = 12_000;
 const executorHealth = defineHealth('executor');
+/** The nodes of a large cluster are cached for this time per node (ms). So reading them takes the same share of the CPU at any size. */
+const cachedMsPerNode = 1;
 const memoryStepBytes = 100_000_000;
 
 export type LeaderView = ReplyOf<typeof getLeader>;
 
+interface ClusterView {
+  readonly nodes: NodeView[];
+  readonly leader: LeaderView | undefined;
+}
+
 /** Reports the members, their load and the leader, as this node knows them. */
 @Injectable()
 export class Cluster {
+  #cached: { readonly until: number; readonly view: ClusterView } | undefined;
+
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(CLOCK) private readonly clock: Pick<Clock, 'monotonic'>,
   ) {}
 
   /**
@@ -51,7 +63,8 @@ export class Cluster {
    * Returns the result of {@link readNodes}, and the leader with its term. `leader` is undefined if the election service does not reply.
    * @throws Fault if the membership service does not reply.
    */
-  async read(): Promise<{ nodes: NodeView[]; leader: LeaderView | undefined }> {
+  async read(): Promise<ClusterView> {
+    if (this.#cached !== undefined && this.clock.monotonic() < this.#cached.until) return this.#cached.view;
     const asked = this.readLeader().catch(() => undefined);
     const [members, leader, loads] = await Promise.all([this.readMembers(), asked, this.readLoads()]);
     const ours = members.filter(({ version }) => version !== undefined);
@@ -59,7 +72,10 @@ export class Cluster {
     const nodes = ours.map((member) =>
       toNodeView(withReachableRest(member, self), loads.get(member.node), leader?.leader),
     );
-    return { nodes: nodes.sort((one, other) => (one.name < other.name ? -1 : 1)), leader };
+    const view = { nodes: nodes.sort((one, other) => (one.name < other.name ? -1 : 1)), leader };
+    if (nodes.length > limits.listedNodesMax)
+      this.#cached = { until: this.clock.monotonic() + cachedMsPerNode * nodes.length, view };
+    return view;
   }
 
   /**
@@ -127,7 +143,7 @@ export class Cluster {
    * Returns the members that this node knows from the gossip protocol.
    * @throws Fault if the membership service does not reply.
    */
-  async readMembersView(): Promise<MembersView> {
+  async readMembersView(query: Parameters<typeof selectNodes>[1]): Promise<ReplyOf<typeof api.listMembers>> {
     const by = this.node;
     const asked = this.bus.request(membershipStats, {}, { node: by, timeoutMs: askMs });
     const [members, gossip] = await Promise.all([
@@ -137,17 +153,21 @@ export class Cluster {
         () => undefined,
       ),
     ]);
-    const sorted = [...members].sort((one, other) => (one.node < other.node ? -1 : 1));
-    return { reportedBy: by, members: sorted, gossip };
+    const { nodes, ...page } = selectNodes(
+      members.map((member) => ({ ...member, name: member.node })),
+      query,
+    );
+    return { reportedBy: by, members: nodes.map(({ name: _, ...member }) => member), gossip, ...page };
   }
 
   async readMembers(): Promise<readonly Member[]> {
-    return (await this.bus.request(listMembers, {}, { node: this.node, timeoutMs: askMs })).body.members;
+    const pages = await requestPages(this.bus, listMembers, { node: this.node, timeoutMs: askMs });
+    return pages.flatMap(({ members }) => members);
   }
 
   private async readLoads(): Promise<ReadonlyMap<NodeId, NodeStatus>> {
-    return this.bus.request(clusterStatus, {}, { timeoutMs: askMs }).then(
-      ({ body }) => new Map(body.nodes.map((status) => [status.node, status])),
+    return requestPages(this.bus, clusterStatus, { timeoutMs: askMs }).then(
+      (pages) => new Map(pages.flatMap(({ nodes }) => nodes).map((status) => [status.node, status])),
       () => new Map(),
     );
   }
@@ -204,10 +224,10 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
 /** Rounds the load, so that small changes do not cause an event for every open page. */
 function toMachineView(load: NodeStatus | undefined): Partial<NodeView> {
   if (load === undefined) return {};
-  const { machine, partsPerSecond, slotJobs } = load;
+  const { machine, partsPerSecond, jobSlots } = load;
   return {
     partsPerSecond,
-    slotJobs,
+    jobSlots,
     ...(machine === undefined
       ? {}
       : {

@@ -26,6 +26,8 @@ export interface Call {
   readonly caller: Caller;
   /** Aborted when the client disconnects. NATS does not report this. */
   readonly signal?: AbortSignal;
+  /** True if the reply can have any size. Over NATS, it must fit into a message. */
+  readonly isStream?: boolean;
 }
 
 type Result<O> = ReplyOf<O> | (O extends { paged: true } ? Pages : never);
@@ -87,5 +89,5 @@ const CallParameter = createParamDecorator((_, context: ExecutionContext): Call 
 export function createHttpCall(response: Response, caller = getCaller(response.req)): Call {
   const gone = new AbortController();
   response.once('close', () => response.writableFinished || gone.abort());
-  return { signal: gone.signal, caller };
+  return { signal: gone.signal, caller, isStream: true };
 }

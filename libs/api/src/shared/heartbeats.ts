@@ -1,10 +1,8 @@
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type ExecutorHeartbeat, completeHeartbeat, executorHeartbeat } from '@das/contracts';
+import { type ExecutorHeartbeat, completeHeartbeat, executorHeartbeat, limits } from '@das/contracts';
 import { type Cancel, type Clock, type NodeId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
-
-const nodesMax = 1_000;
 
 export interface KnownHeartbeat {
   readonly heartbeat: ExecutorHeartbeat;
@@ -28,7 +26,7 @@ export class Heartbeats implements OnApplicationBootstrap, OnApplicationShutdown
       const heartbeat = completeHeartbeat(received, previous?.heartbeat, at - (previous?.at ?? at));
       this.#latest.delete(heartbeat.node);
       this.#latest.set(heartbeat.node, { heartbeat, at });
-      deleteOldest(this.#latest, nodesMax);
+      deleteOldest(this.#latest, limits.nodesMax);
     });
   }
 

@@ -4,6 +4,8 @@ import { runChecks } from './checks.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';
+import { nodeQuerySchema, nodeSummarySchema } from '../nodes/filter.js';
+import { nextField } from '../nodes/pages.js';
 import { alertsViewSchema, recentLogLinesMax, serviceLogLineSchema } from '../telemetry.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { anyQuery, noFields, text } from './fields.js';
@@ -11,11 +13,11 @@ import { anyQuery, noFields, text } from './fields.js';
 const ofNode = z.strictObject({ node: text.min(1).max(64).describe('name or ID of a node') });
 
 export const listNodes = defineApiOperation('nodes.list', {
-  summary: 'List the nodes with their labels and load.',
+  summary: 'List the nodes with their labels and load, and summarize them.',
   http: 'GET /v1/nodes',
   scope: 'read',
-  request: noFields,
-  reply: z.object({ nodes: z.array(nodeViewSchema) }),
+  request: nodeQuerySchema,
+  reply: z.object({ nodes: z.array(nodeViewSchema), summary: nodeSummarySchema, ...nextField }),
 });
 
 export const drainNode = defineApiOperation('nodes.drain', {
@@ -81,8 +83,8 @@ export const listMembers = defineApiOperation('cluster.members', {
     'List the members that this node knows from the gossip protocol. Dead and left members are listed for ten minutes.',
   http: 'GET /v1/members',
   scope: 'read',
-  request: noFields,
-  reply: membersViewSchema,
+  request: nodeQuerySchema,
+  reply: membersViewSchema.extend({ summary: nodeSummarySchema, ...nextField }),
 });
 
 export const listGossipKeys = defineApiOperation('gossip-keys.list', {

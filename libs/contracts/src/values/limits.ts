@@ -72,6 +72,10 @@ export const limits = {
   uploadTouchMs: 60_000,
   /** Time for which an ended job with `keep: false` remains after its end, and after the last renewal of its lease (ms). */
   unkeptJobMs: 60_000,
+  /** Maximum number of nodes of a cluster. It bounds every table of nodes. `das doctor` reports a larger cluster. */
+  nodesMax: 4_096,
+  /** A view for people lists at most this number of nodes. It summarizes a larger cluster. */
+  listedNodesMax: 50,
   /** Maximum number of voters of an election. With more voters, an election takes longer and is not safer. */
   votersMax: 15,
   /** Time after its last renewal at which a term expires (ms). */

@@ -104,7 +104,7 @@ export function explainNoneFits(placement: Placement, nodes: readonly LabelledNo
     const missing = conditions.filter((condition) => !isMet(condition, node)).map(formatCondition);
     return `${node.name} lacks ${formatList(missing)}`;
   });
-  return `no node has ${formatList(conditions.map(formatCondition))}: ${shorten(reasons).join(', ')}`;
+  return `no node has ${formatList(conditions.map(formatCondition))}: ${shortenList(reasons).join(', ')}`;
 }
 
 /** A node, or a value of a label, that a placement asks for and that gets no work. */
@@ -153,24 +153,25 @@ function explainUnmet([label, values]: Condition, nodes: readonly LabelledNode[]
     ...(missing.length === 0 ? [] : [`is missing on ${formatList(missing)}`]),
     ...[...others].map(([value, names]) => `is ${JSON.stringify(value)} on ${formatList(names)}`),
   ];
-  return `no node has ${wanted}: it ${shorten(reasons).join(', and ')}`;
+  return `no node has ${wanted}: it ${shortenList(reasons).join(', and ')}`;
 }
 
 /** Formats a condition: `gpu=a100,h100`, or `the label gpu` if the label may have any value. */
 const formatCondition = ([label, values]: Condition): string =>
-  values.length === 0 ? `the label ${label}` : `${label}=${shorten(values).join(',')}`;
+  values.length === 0 ? `the label ${label}` : `${label}=${shortenList(values).join(',')}`;
 
 /** Maximum number of entries that a message lists. */
 const listedMax = 10;
 
-function shorten(entries: readonly string[]): readonly string[] {
+/** Replaces the end of a long list with the number of its entries. */
+export function shortenList(entries: readonly string[]): readonly string[] {
   if (entries.length <= listedMax) return entries;
   return [...entries.slice(0, listedMax - 1), `${entries.length - listedMax + 1} others`];
 }
 
-/** Formats a list: `a, b and c`. */
-function formatList(entries: readonly string[]): string {
-  const shown = shorten(entries);
+/** Formats a list: `a, b and c`. A long list ends with the number of the other entries. */
+export function formatList(entries: readonly string[]): string {
+  const shown = shortenList(entries);
   const last = shown.at(-1) ?? '';
   return shown.length < 2 ? last : `${shown.slice(0, -1).join(', ')} and ${last}`;
 }

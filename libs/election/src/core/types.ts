@@ -1,10 +1,11 @@
+import { limits } from '@das/contracts';
 import type { NodeId, Rng } from '@das/kernel';
 import type { BullyMessage } from './bully/types.js';
 import type { RaftMessage, Vote } from './raft/types.js';
 import type { Mono, TimerKind } from './state.js';
 
 /** Maximum number of nodes that one node remembers. Further nodes are ignored in elections, which is safe because the store decides. */
-export const liveNodesMax = 1_024;
+export const liveNodesMax = limits.nodesMax;
 /**
  * Number of replaced job-splitter instances that a node remembers. If it forgot them, a late heartbeat of a replaced instance would look
  * like a new instance.

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { findProgram } from '@das/platform/basics';
 import { getStateFile } from '@das/supervisor';
-import type { CgroupLimit, NodeView } from '@das/contracts';
+import { type CgroupLimit, type NodeView, shortenList } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import type { Finding } from './finding.js';
@@ -67,7 +67,7 @@ export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
     alive.filter(({ sandbox }) => sandbox === mode).map(({ name }) => name);
   const [strong, weak, open] = [findNodes('bwrap'), findNodes('landlock'), findNodes('none')];
   const toFindings = (level: Finding['level'], names: readonly string[], says: string): Finding[] =>
-    names.length === 0 ? [] : [{ level, what: 'sandbox', says: `${says} on ${names.join(', ')}` }];
+    names.length === 0 ? [] : [{ level, what: 'sandbox', says: `${says} on ${formatNames(names)}` }];
   return [
     ...toFindings('ok', strong, 'bwrap'),
     ...toFindings('warning', weak, 'landlock, which is weaker than bwrap (docs/reference/security.md),'),
@@ -79,17 +79,20 @@ export function checkSandboxes(nodes: readonly NodeView[]): Finding[] {
   ];
 }
 
+const formatNames = (names: readonly string[]): string => shortenList(names).join(', ');
+
 /** Reports how each node enforces the limits of a job. The weakest enforcement comes last. */
 export function checkLimits(nodes: readonly NodeView[]): Finding[] {
   const known = nodes.filter(({ state, cgroupLimits }) => state === 'alive' && cgroupLimits !== undefined);
   const findNodes = (...limits: readonly CgroupLimit[]): string =>
-    known
-      .filter(
-        ({ cgroupLimits = [] }) =>
-          cgroupLimits.length === limits.length && limits.every((limit) => cgroupLimits.includes(limit)),
-      )
-      .map(({ name }) => name)
-      .join(', ');
+    formatNames(
+      known
+        .filter(
+          ({ cgroupLimits = [] }) =>
+            cgroupLimits.length === limits.length && limits.every((limit) => cgroupLimits.includes(limit)),
+        )
+        .map(({ name }) => name),
+    );
   const toFindings = (level: Finding['level'], names: string, says: string): Finding[] =>
     names === '' ? [] : [{ level, what: 'limits', says: `${says} (nodes: ${names})` }];
   return [

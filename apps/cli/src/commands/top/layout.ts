@@ -6,6 +6,8 @@ import { toTerminalText } from '../../core/terminal-text.js';
 /** The state of the cluster that `das top` shows. */
 export interface TopView {
   readonly nodes: readonly NodeView[];
+  /** The totals of a large cluster. `nodes` then contains only some of its nodes. */
+  readonly summary?: ClusterEvent['summary'];
   /** Total numbers of slots and of open jobs. The list `jobs` may omit some open jobs. */
   readonly totals: Pick<ClusterEvent, 'slots' | 'jobs'>;
   /** Running and waiting jobs first, and then the newest ended jobs. */
@@ -30,7 +32,7 @@ export function formatTop(view: TopView): string {
     view.jobs.length === 0
       ? []
       : ['', ...shorten(formatJobs(view.jobs).split('\n'), Infinity, 'job', countUnlisted(view))];
-  return [summarize(view), ...view.alerts.map(formatAlert), '', formatNodes(view.nodes), ...jobs].join('\n');
+  return [summarize(view), ...view.alerts.map(formatAlert), '', ...listNodeLines(view, Infinity), ...jobs].join('\n');
 }
 
 /**
@@ -42,7 +44,7 @@ export function renderTop(view: TopView, { columns, rows }: Size, note = ''): st
   const head = [`${summarize(view)}  ·  q quits`, ...(note === '' ? [] : [note]), ...alerts, ''];
   const left = Math.max(0, rows - head.length);
   const jobLines = view.jobs.length === 0 ? 0 : view.jobs.length + 2;
-  const nodes = shorten(formatNodes(view.nodes).split('\n'), Math.max(Math.ceil(left / 2), left - jobLines), 'node');
+  const nodes = listNodeLines(view, Math.max(Math.ceil(left / 2), left - jobLines));
   const jobs =
     view.jobs.length === 0
       ? []
@@ -68,11 +70,11 @@ function countUnlisted({ jobs, totals }: TopView): number {
   return Math.max(0, totals.jobs.running + totals.jobs.waiting - listed);
 }
 
-function summarize({ nodes, totals: { slots, jobs }, isStoreAway }: TopView): string {
+function summarize({ nodes, summary, totals: { slots, jobs }, isStoreAway }: TopView): string {
   const present = nodes.filter(({ state }) => state === 'alive' || state === 'suspect');
   const leader = nodes.find((node) => node.leader)?.name;
   return [
-    `${formatCount(present.length, 'node')}, ${slots.busy} of ${formatCount(slots.all, 'slot')} busy`,
+    `${formatCount(summary?.available ?? present.length, 'node')}, ${slots.busy} of ${formatCount(slots.all, 'slot')} busy`,
     isStoreAway ? 'jobs unknown' : `${formatCount(jobs.running, 'job')} running, ${jobs.waiting} waiting`,
     leader === undefined ? 'no leader' : `${leader} leads`,
   ].join('  ·  ');
@@ -80,6 +82,9 @@ function summarize({ nodes, totals: { slots, jobs }, isStoreAway }: TopView): st
 
 const formatAlert = ({ code, text }: Alert): string => `! ${code}: ${text}`;
 const formatShare = (share: number | undefined): string => (share === undefined ? '' : `${Math.round(share * 100)} %`);
+
+const listNodeLines = ({ nodes, summary }: TopView, max: number): string[] =>
+  shorten(formatNodes(nodes).split('\n'), max, 'node', summary === undefined ? 0 : summary.nodes - nodes.length);
 
 function formatNodes(nodes: readonly NodeView[]): string {
   const rows = nodes.map((node) => [

@@ -1,5 +1,5 @@
 import { type ClusterClient, NoClusterError, ProblemError, readBody, readServerEvents, withWatch } from '@das/client';
-import { type ClusterEvent, type JobRow, type JobsEvent, type NodeView, api } from '@das/contracts';
+import { type ClusterEvent, type JobRow, type JobsEvent, type NodeView, api, selectNodes } from '@das/contracts';
 import type { TopView } from './layout.js';
 
 /** Pause before the stream is opened again (ms). */
@@ -47,7 +47,8 @@ async function* readViews(events: ReturnType<typeof readServerEvents>): AsyncGen
     const isStoreAway = cluster?.isStoreAway === true;
     if (cluster === undefined || (jobs === undefined && !isStoreAway)) continue;
     yield {
-      nodes: [...nodes.values()].sort((one, other) => (one.name < other.name ? -1 : 1)),
+      nodes: selectNodes([...nodes.values()], { sort: cluster.summary ? 'problems' : 'name', isStream: true }).nodes,
+      summary: cluster.summary,
       totals: { slots: cluster.slots, jobs: cluster.jobs },
       jobs: sortJobs(jobs?.rows ?? []),
       alerts: cluster.alerts.filter(({ until }) => until === undefined),

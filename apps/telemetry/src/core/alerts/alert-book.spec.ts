@@ -122,3 +122,16 @@ describe('AlertBook', () => {
     expect(book.read(at(alertAgeMsMax + 1_000))).toHaveLength(1);
   });
 });
+
+it('reports a hundred nodes with the same problem in one alert, which lasts until the last of them has recovered', () => {
+  const book = new AlertBook();
+  const many = Array.from({ length: 100 }, (_, i) => ({ ...late, node: parseNodeId(`n-${i}`) }));
+  update(book, [late], 0);
+  const [group, ...others] = update(book, [late, ...many], 1_000);
+  expect([group?.node, others]).toEqual([undefined, []]);
+  expect(group?.text).toMatch(/^100 nodes \(n-0, .* and 91 others\); for example, late$/);
+  // The node that had its own alert keeps it.
+  update(book, [late, ...many.slice(99)], 100_000);
+  expect(book.listUnnotified().map(({ id }) => id)).toEqual([expect.stringContaining('node-4'), group?.id]);
+  expect(update(book, [late], 200_000)).toMatchObject([{ id: group?.id, until: at(100_000) }]);
+});

@@ -1,8 +1,10 @@
-import type { Alert, AlertCode } from '@das/contracts';
+import { type Alert, type AlertCode, formatList } from '@das/contracts';
 import { type EpochMs, deleteOldest } from '@das/kernel';
 import { alertRules } from './alert-rules.js';
 
 export const endedAlertsMax = 100;
+/** If more nodes have the same problem, they share one alert. */
+const nodeAlertsMax = 10;
 /** Time for which ended alerts are listed (ms). */
 export const alertAgeMsMax = 86_400_000;
 /** Minimum time between two publications of an active alert whose text changes (ms). */
@@ -42,7 +44,7 @@ export class AlertBook {
    * changed or ended, and that the caller must publish.
    */
   update(codes: readonly AlertCode[], problems: readonly Problem[], now: EpochMs): Alert[] {
-    const present = new Map(problems.map((problem) => [toKey(problem), problem]));
+    const present = new Map(this.#combine(problems).map((problem) => [toKey(problem), problem]));
     for (const [key] of this.#candidates)
       if (codes.includes(parseCode(key)) && !present.has(key)) this.#candidates.delete(key);
     const changed = [...present].flatMap(([key, problem]) => this.#addProblem(key, problem, now) ?? []);
@@ -101,6 +103,24 @@ export class AlertBook {
 
   getNotified(id: string): Notified {
     return this.#find(id)?.notified;
+  }
+
+  /**
+   * Combines the problems of nodes if too many have the same code. A node that already has its own alert keeps it, because the end of this
+   * alert would say that the problem is solved.
+   */
+  #combine(problems: readonly Problem[]): readonly Problem[] {
+    let combined = problems;
+    for (const code of new Set(problems.map((problem) => problem.code))) {
+      const ofNodes = problems.filter((problem) => problem.code === code && problem.node !== undefined);
+      const added = new Set(ofNodes.filter((problem) => !this.#active.has(toKey(problem))));
+      const [first] = added;
+      if (first === undefined || (ofNodes.length <= nodeAlertsMax && !this.#active.has(code))) continue;
+      const names = formatList([...added].map(({ node = '' }) => node));
+      const text = added.size === 1 ? first.text : `${added.size} nodes (${names}); for example, ${first.text}`;
+      combined = [...combined.filter((problem) => !added.has(problem)), { code, text: text.slice(0, 1_000) }];
+    }
+    return combined;
   }
 
   #find(id: string): Entry | undefined {

@@ -55,3 +55,17 @@ it.each<[Change, string, string | undefined]>([
 it('finds nothing in a healthy cluster', () => {
   expect(listFindings(createFacts({ credential })).filter(({ level }) => level !== 'ok')).toEqual([]);
 });
+
+it('lists ten findings of a check, counts the others, and reports a cluster with too many nodes', () => {
+  const create = (i: number) => ({
+    ...base,
+    services: [],
+    node: parseNodeId(`n-${i}`),
+    clockErrorMs: i < 4_096 ? 2_000 : 1e6,
+  });
+  const findings = listFindings({ nodes: Array.from({ length: 4_097 }, (_, i) => create(i)), database: healthy });
+  expect(findings.filter(({ what }) => what === 'clock').slice(10)).toEqual([
+    { level: 'fault', what: 'clock', says: '4087 more findings of this check' },
+  ]);
+  expect(findings.at(-1)?.says).toContain('has 4097 nodes, but supports 4096');
+});

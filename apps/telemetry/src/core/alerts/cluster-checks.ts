@@ -3,9 +3,10 @@ import {
   type Finding,
   type Member,
   type ReplyOf,
-  areVersionsCompatible,
   type examineDatabase,
   type examineNode,
+  areVersionsCompatible,
+  limits,
 } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import type { Problem } from './alert-book.js';
@@ -31,6 +32,8 @@ export interface CheckedFacts {
 /** A result of a check. `isChoice`: the state is often intended, so it causes no alert. */
 type Flaw = { readonly says: string; readonly isFault?: boolean; readonly isChoice?: boolean } | false;
 
+/** Maximum number of findings that one check lists. A further finding counts the others. */
+const findingsMax = 10;
 const hourMs = 3_600_000;
 const backupAgeMsMax = 7 * 24 * hourMs;
 const caNoticeDays = 365;
@@ -128,6 +131,9 @@ function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
   const isOverdue = backupAt === null ? ageMs > backupAgeMsMax - 24 * hourMs : now - backupAt > backupAgeMsMax;
   return [
     isOverdue && { isChoice: backupAt === null, says: 'no backup was taken in the last 7 days; run `das backup FILE`' },
+    nodes.length > limits.nodesMax && {
+      says: `the cluster has ${nodes.length} nodes, but supports ${limits.nodesMax}, so the load of some nodes is unknown; stop the others`,
+    },
     growth > free && {
       says: `at the present rate, the database grows by ${formatBytes(growth)}, but ${formatBytes(free)} are free; lower DAS_JOB_RETENTION_HOURS`,
     },
@@ -160,7 +166,10 @@ export const listFindings = (facts: CheckedFacts): Finding[] =>
   checks.flatMap(({ what, ok, find }): Finding[] => {
     const flaws = find(facts).filter((flaw) => flaw !== false);
     if (flaws.length === 0) return [{ level: 'ok', what, says: ok }];
-    return flaws.map(({ says, isFault }) => ({ level: isFault === true ? 'fault' : 'warning', what, says }));
+    const rest = flaws.splice(findingsMax);
+    const more = { says: `${rest.length} more findings of this check`, isFault: rest.some(({ isFault }) => isFault) };
+    const shown = rest.length === 0 ? flaws : [...flaws, more];
+    return shown.map(({ says, isFault }) => ({ level: isFault === true ? 'fault' : 'warning', what, says }));
   });
 
 /** Returns at most one problem for each check. */

@@ -1,3 +1,4 @@
+import { limits } from '@das/contracts';
 import { deleteOldest } from '@das/kernel';
 
 /** Number of events in the last minutes, such as ends of attempts, and how many of them were failures. */
@@ -7,7 +8,7 @@ export interface EndCounts {
 }
 
 /** Maximum number of names for which events are counted. If there are more, the name that was added first is removed. */
-const namesMax = 1_024;
+const namesMax = limits.nodesMax;
 
 /**
  * Counts how often something ended in the last `windowMs`, for example the attempts of each node. Each name has its own counters, one for

@@ -28,6 +28,7 @@ import { listRunningItems } from '../../jobs/running-items.js';
 import { WaitingReasons } from '../../jobs/waiting-reasons.js';
 import { toJobChanges } from './job-changes.js';
 import { toRow } from './job-row.js';
+import { selectWatched } from './watched-nodes.js';
 import { ProgressRates } from './progress-rates.js';
 import { type ToAgeMax, getOrCreate, shareResult } from '../shared-result.js';
 
@@ -54,7 +55,6 @@ const storeMs = 3_000;
 const runningMs = 5_000;
 const openRowsMax = 40;
 const endedRowsMax = 50;
-const nodesMax = 1_000;
 /** Maximum number of changes of jobs. All changes of the cluster are kept, so that many short jobs do not hide a lost node. */
 const jobChangesMax = 50;
 /** Maximum number of jobs whose progress is cached. All pages that show the same job share the cached progress. */
@@ -142,8 +142,7 @@ export class LiveState implements OnApplicationBootstrap {
       slots: { all, busy },
       jobs: { running: jobs?.event.counts.running ?? 0, waiting: jobs?.event.counts.waiting ?? 0 },
       ...(jobs === undefined ? { isStoreAway: true } : {}),
-      nodes: nodes.slice(0, nodesMax),
-      ...(nodes.length > nodesMax ? { more: nodes.length - nodesMax } : {}),
+      ...selectWatched(nodes),
       alerts,
     };
   }
@@ -219,7 +218,8 @@ export class LiveState implements OnApplicationBootstrap {
     const now = this.clock.monotonic();
     const available = nodes.filter(isAvailable);
     const jobs = new Map<string, number>();
-    for (const job of available.flatMap(({ slotJobs }) => slotJobs ?? [])) jobs.set(job, (jobs.get(job) ?? 0) + 1);
+    for (const [job, slots] of available.flatMap(({ jobSlots = {} }) => Object.entries<number>(jobSlots)))
+      jobs.set(job, (jobs.get(job) ?? 0) + slots);
     for (const [job, slots] of jobs) this.#seen.set(job, { slots, at: now });
     for (const [job, { slots, at }] of this.#seen) {
       if (now - at > runningMs) this.#seen.delete(job);

@@ -1,4 +1,4 @@
-import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode } from '@das/contracts';
+import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode, limits } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
 import { disprovesEstimate } from './progress.js';
 import { type AssignerState, type LiveAttempt, type TrackedNode, toAttemptKey, trackNode } from './state.js';
@@ -187,7 +187,7 @@ export function applyLossReport(state: AssignerState, report: LossReport, now: n
 }
 
 /** Maximum number of lost nodes in memory. No cluster has so many nodes. The oldest entries are deleted first. */
-const lostNodesMax = 1_000;
+const lostNodesMax = limits.nodesMax;
 
 /**
  * Records why and when a node was lost. The next heartbeat of the node deletes this record. If the node is reported as lost several times

@@ -1,0 +1,27 @@
+import type { NodeQuery, NodeView } from '@das/contracts';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { client } from '../api.js';
+import { useLive } from './connection.js';
+
+/** Intervals at which the page requests nodes of a large cluster (ms): a few nodes, and all of them. */
+const [fewMs, allMs] = [2_000, 60_000];
+
+/** Requests nodes of a large cluster, because its live state contains only some of them. Requests nothing in a small cluster. */
+export function useNodeList(query: NodeQuery, isWanted = true) {
+  const isLarge = useLive('cluster')?.summary !== undefined;
+  const { data, error } = useQuery({
+    queryKey: ['nodes', query],
+    queryFn: () => client.call('GET /v1/nodes', query),
+    enabled: isLarge && isWanted,
+    refetchInterval: query.limit === undefined ? allMs : fewMs,
+    placeholderData: keepPreviousData,
+  });
+  return { list: isLarge ? data : undefined, error };
+}
+
+/** Returns all nodes of a small cluster, and the nodes of a large one that match `query`. Returns undefined until they are known. */
+export function useNodes(query: NodeQuery = {}, isWanted = true): readonly NodeView[] | undefined {
+  const cluster = useLive('cluster');
+  const { list } = useNodeList(query, isWanted);
+  return cluster?.summary === undefined ? cluster?.nodes : list?.nodes;
+}
