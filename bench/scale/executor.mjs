@@ -4,10 +4,10 @@ import {
   assignParts,
   attemptFinished,
   commitPart,
-  coordinator,
   executorHeartbeat,
   jobEnded,
   readItems,
+  rollCall,
   stopAttempts,
 } from '../../libs/contracts/dist/index.js';
 import * as core from '../../libs/execution/dist/index.js';
@@ -70,7 +70,7 @@ export class SimulatedExecutor {
       return { outcome: isStale ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
     });
     await this.bus.subscribe(jobEnded, (ended) => this.#handle(core.toJobEndedEvent(ended)));
-    await this.bus.subscribe(coordinator, ({ term }) => this.#handleTerm(term));
+    await this.bus.subscribe(rollCall, ({ term }) => this.#handleTerm(term));
     this.#cancelHeartbeats = this.clock.callAfter(delayMs, () => {
       this.#sendHeartbeat();
       this.#cancelHeartbeats = this.clock.callEvery(core.heartbeatMs, () => this.#sendHeartbeat());

@@ -59,7 +59,7 @@ async function causeElection(running: TestCluster, listener: BusListener): Promi
 async function expectAllMessages(running: TestCluster, listener: BusListener): Promise<void> {
   await until('the client listens', async () => listener.messages.length > 0);
   // Services log a warning about an invalid announcement.
-  await listener.publish(`${contracts.memberLeft.subject}.me`, '{}');
+  await listener.publish(`${contracts.insertNode(contracts.memberLeft.subject, 'node-1')}.me`, '{}');
   await runJobs(running);
   await causeElection(running, listener);
   // After a timeout, the assertion names the missing messages.

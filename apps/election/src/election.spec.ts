@@ -107,7 +107,7 @@ describe('the election service', () => {
       for (const node of [a, b]) {
         const facts = { services: [], labels: {}, address: '127.0.0.1:1' };
         const member = { node, state: 'alive', incarnation: 1, version: '1', sinceMs: 0, ...facts } as const;
-        bus.publish(memberJoined, { reportedBy: by, member });
+        bus.publish(memberJoined, { reportedBy: by, member }, { node: by });
       }
     }
     sendSplitterHeartbeats(bus, clock, [a, b]);
@@ -128,7 +128,7 @@ describe('the election service', () => {
       services: [],
       labels: {},
     };
-    bus.publish(memberJoined, { reportedBy: a, member: { ...foreign, address: '127.0.0.1:1' } });
+    bus.publish(memberJoined, { reportedBy: a, member: { ...foreign, address: '127.0.0.1:1' } }, { node: a });
     const worker = {
       ...foreign,
       node: parseNodeId('w'),
@@ -136,11 +136,15 @@ describe('the election service', () => {
       version: '1',
       role: 'worker',
     } as const;
-    bus.publish(memberJoined, { reportedBy: a, member: worker });
+    bus.publish(memberJoined, { reportedBy: a, member: worker }, { node: a });
     sendSplitterHeartbeats(bus, clock, [a]);
     await clock.advanceAsync(2_000);
     expect([asked, coordinators.all.at(-1)?.leader]).toEqual([[], a]);
-    bus.publish(memberJoined, { reportedBy: a, member: { ...foreign, address: '127.0.0.1:1', version: '1' } });
+    bus.publish(
+      memberJoined,
+      { reportedBy: a, member: { ...foreign, address: '127.0.0.1:1', version: '1' } },
+      { node: a },
+    );
     store.away = true;
     await clock.advanceAsync(10_000);
     store.away = false;

@@ -68,7 +68,7 @@ describe('the election service with other strategies', () => {
   async function startAll(env: Record<string, string>): Promise<NodeId> {
     for (const node of nodes) await start(node, env);
     for (const by of nodes)
-      for (const node of nodes) bus.publish(memberJoined, { reportedBy: by, member: createMember(node) });
+      for (const node of nodes) bus.publish(memberJoined, { reportedBy: by, member: createMember(node) }, { node: by });
     sendSplitterHeartbeats(bus, clock, nodes);
     await clock.advanceAsync(5_000);
     return coordinators.all.at(-1)?.leader as NodeId;
@@ -143,7 +143,7 @@ describe('the election service with other strategies', () => {
   it('raft excludes a node that is a majority of its own list, and reports the mismatch', async () => {
     for (const node of [a, b]) await start(node, { DAS_ELECTION: 'raft', ...voters });
     for (const by of nodes)
-      for (const node of nodes) bus.publish(memberJoined, { reportedBy: by, member: createMember(node) });
+      for (const node of nodes) bus.publish(memberJoined, { reportedBy: by, member: createMember(node) }, { node: by });
     sendSplitterHeartbeats(bus, clock, nodes);
     await clock.advanceAsync(5_000);
     const leader = coordinators.all.at(-1)?.leader as NodeId;
@@ -178,10 +178,10 @@ describe('the election service with other strategies', () => {
     expect(await startAll({ DAS_ELECTION: 'bully' })).toBe(c);
     await clock.advanceAsync(35_000);
     const counted = { startedAt: 0, members: { alive: 3, suspect: 0, dead: 0, left: 0 }, notes: {} };
-    bus.publish(membershipMetrics, { node: a, healthScore: 9, ...counted });
+    bus.publish(membershipMetrics, { node: a, healthScore: 9, ...counted }, { node: a });
     await clock.advanceAsync(1_000);
     expect(coordinators.all.at(-1)).toMatchObject({ leader: c, term: 1 });
-    bus.publish(membershipMetrics, { node: c, healthScore: 5, ...counted });
+    bus.publish(membershipMetrics, { node: c, healthScore: 5, ...counted }, { node: c });
     await clock.advanceAsync(1_000);
     expect(coordinators.all.at(-1)).toMatchObject({ leader: b, term: 2, resigned: false });
   });

@@ -3,16 +3,14 @@ import {
   type ReplyOf,
   type RequestOf,
   assignParts,
-  coordinator,
   checkFolders,
   countFreeSlots,
   drainNode,
   getDrained,
   stopAttempts,
   inspectScript,
-  jobEnded,
   listNodeItems,
-  lockReleased,
+  rollCall,
   takeStack,
 } from '@das/contracts';
 import { HandlesRequest, HandlesAnnouncement } from '@das/messaging';
@@ -70,18 +68,8 @@ export class ExecutorController {
     return { found: await this.executor.running.takeStack(request) };
   }
 
-  @HandlesAnnouncement(coordinator)
-  onCoordinator({ term }: BodyOf<typeof coordinator>): void {
+  @HandlesAnnouncement(rollCall)
+  onRollCall({ term }: BodyOf<typeof rollCall>): void {
     this.executor.handleTerm(term);
-  }
-
-  @HandlesAnnouncement(lockReleased)
-  onLockFreed({ name }: BodyOf<typeof lockReleased>): void {
-    this.executor.handleLockReleased(name);
-  }
-
-  @HandlesAnnouncement(jobEnded)
-  onJobEnded(ended: BodyOf<typeof jobEnded>): void {
-    this.executor.shell.endJob(ended);
   }
 }

@@ -74,8 +74,8 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     this.#shell = new ExecutorShell({ node, bus, log }, shared, this.terms, spool, settings.DAS_SLOTS, kept);
     this.#sendHeartbeat();
     this.describe({ slots: settings.DAS_SLOTS });
-    this.#cancels.push(this.clock.callEvery(heartbeatMs, () => this.#sendHeartbeat()));
-    this.#cancels.push(this.clock.callEvery(heartbeatMs, () => this.#exitIfBroken()));
+    const beat = (): void => (this.#sendHeartbeat(), this.#exitIfBroken(), this.shell.forgetIdleJobs());
+    this.#cancels.push(this.clock.callEvery(heartbeatMs, beat));
   }
 
   /** Returns the reasons why this executor is not ready. */
@@ -159,11 +159,6 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     await withTimeout(this.clock, drainMs, shell.waitUntilIdle(), () => undefined);
     await shell.giveAllBack('the node stops');
     this.#sendHeartbeat();
-  }
-
-  /** Notifies the scripts that wait for the lock `name`. The notification may be lost. */
-  handleLockReleased(name: string): void {
-    this.resources.opened?.locks.notifyReleased(name);
   }
 
   /**

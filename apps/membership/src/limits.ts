@@ -5,11 +5,14 @@ export const membershipLimits = {
   /** Default port of a seed, as in memberlist. */
   seedPort: 7_946,
   /**
-   * Times after its start at which a node announces itself on the message bus again (ms). It also announces itself when it starts, and
-   * every {@link presenceEveryMs}.
+   * Times after its start at which a node announces itself on the message bus again, unless it knows {@link announcersMax} other members
+   * (ms). Every node announces itself when it starts, and the announcers repeat this every {@link presenceEveryMs}.
    */
   presenceSoonMs: [2_000, 5_000],
   presenceEveryMs: 10_000,
+  announcersMax: 5,
+  /** Time after which a silent announcer is replaced (ms). */
+  announcerSilentMs: 15_000,
   /** A service of this node is no longer listed if it has sent no message for this time (ms). Running services send one every 10 s. */
   serviceSilentMs: 30_000,
   countedEveryMs: 5_000,

@@ -6,6 +6,7 @@ import { type RunningService, SystemClock, createId, startService } from '@das/p
 import { natsServer, createTestLog } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { service } from './service.js';
+import { toAllNodes } from './testing/gossip-cluster.js';
 
 const log = createTestLog();
 
@@ -35,7 +36,7 @@ describe('the membership service over NATS, UDP and TCP', () => {
       dead: memberDead,
       left: memberLeft,
     }))
-      await bus.subscribe(announcement, ({ reportedBy, member }) => {
+      await bus.subscribe(toAllNodes(announcement), ({ reportedBy, member }) => {
         told.push(`${reportedBy}: ${member.node} ${word}`);
         look();
       });

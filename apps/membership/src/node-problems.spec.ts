@@ -2,7 +2,7 @@ import { memberPresence, membershipMetrics } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { clusterConfig } from '@das/memberlist';
 import { FakeClock } from '@das/testing';
-import { GossipCluster, someKey } from './testing/gossip-cluster.js';
+import { GossipCluster, toAllNodes, someKey } from './testing/gossip-cluster.js';
 
 /** Problems between nodes, for example different keys. Each one is logged and counted, and the rest of the cluster continues to work. */
 describe('the membership service', () => {
@@ -160,7 +160,8 @@ describe('the membership service', () => {
 
   it('publishes its counters for telemetry', async () => {
     const told = new Promise<unknown>(
-      (resolve) => void cluster.bus.subscribe(membershipMetrics, (body) => body.node === a && resolve(body)),
+      (resolve) =>
+        void cluster.bus.subscribe(toAllNodes(membershipMetrics), (body) => body.node === a && resolve(body)),
     );
     await joinAs(stranger({ label: 'other' }));
     expect(await cluster.during(told)).toMatchObject({

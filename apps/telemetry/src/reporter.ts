@@ -23,6 +23,9 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
   readonly #tracers: Reporters;
   readonly #exportsTraces: boolean;
   #firstSince: number | undefined;
+  /** Since when this node is a collector (ms since 1970). A control node begins as one, because it knows no others yet. */
+  #collectsSince: number | undefined;
+  readonly #listeners: (() => void)[] = [];
   #stop: Cancel = () => undefined;
 
   constructor(
@@ -34,6 +37,27 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     this.#reporters = new Reporters(node);
     this.#tracers = new Reporters(node);
     this.#exportsTraces = isExported(env, 'traces');
+    this.#collectsSince = this.isWorker ? undefined : clock.now();
+  }
+
+  /** Whether this node receives the heartbeats, finished attempts and warnings of all nodes. */
+  get isCollector(): boolean {
+    return this.#collectsSince !== undefined;
+  }
+
+  /** Whether this node sends the traces of jobs, or is the next one to do so. */
+  get isTracer(): boolean {
+    return this.#exportsTraces && this.#tracers.mustAnnounce(this.clock.monotonic());
+  }
+
+  /** Calls `listener` every second, after this node has decided on its duties. */
+  onDecision(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Returns the collectors that can reply better than this node, the best first. */
+  listSeniors(): NodeId[] {
+    return this.#reporters.listSeniors(this.clock.monotonic(), this.#collectsSince);
   }
 
   /** A worker knows only itself, so it never reports for the cluster, and exchanges no alerts. */
@@ -53,9 +77,9 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
       this.bus.publish(reporterPresence, { node: this.node, stops: true, exportsTraces: false });
   }
 
-  record({ node, stops, exportsTraces }: BodyOf<typeof reporterPresence>): void {
+  record({ node, stops, exportsTraces, collectsSince }: BodyOf<typeof reporterPresence>): void {
     if (stops) this.#reporters.remove(node);
-    else if (node !== this.node) this.#reporters.record(node, this.clock.monotonic());
+    else if (node !== this.node) this.#reporters.record(node, this.clock.monotonic(), collectsSince);
     if (!exportsTraces) this.#tracers.remove(node);
     else if (node !== this.node) this.#tracers.record(node, this.clock.monotonic());
   }
@@ -89,7 +113,10 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     this.#reporters.record(this.node, now);
     const exportsTraces = this.#exportsTraces;
     if (exportsTraces) this.#tracers.record(this.node, now);
-    if (this.#reporters.mustAnnounce(now) || (exportsTraces && this.#tracers.mustAnnounce(now)))
-      this.bus.publish(reporterPresence, { node: this.node, stops: false, exportsTraces });
+    const collectsSince = this.#reporters.mustAnnounce(now) ? (this.#collectsSince ?? this.clock.now()) : undefined;
+    this.#collectsSince = collectsSince;
+    if (this.isCollector || this.isTracer)
+      this.bus.publish(reporterPresence, { node: this.node, stops: false, exportsTraces, collectsSince });
+    for (const listener of this.#listeners) listener();
   }
 }

@@ -1,26 +1,19 @@
 import {
-  type AttemptFinished,
   type BodyOf,
-  type ExecutorHeartbeat,
   type MembershipMetrics,
-  type JobState,
   type MemberReport,
   type ReplyOf,
   type RequestOf,
-  attemptFinished,
   clusterActivity,
   clusterStatus,
-  coordinator,
   examineNode,
-  executorHeartbeat,
-  isJobEnded,
-  jobEnded,
+  listRunningAttempts,
   memberLeft,
   membershipMetrics,
   nodeMetrics,
   reporterPresence,
+  rollCall,
   runChecks,
-  serviceLog,
   slotHistory,
   takePage,
 } from '@das/contracts';
@@ -30,16 +23,16 @@ import { CLOCK } from '@das/platform';
 import { Controller, Inject } from '@nestjs/common';
 import { AlertMonitor } from './alerts/alert-monitor.js';
 import { Examiner } from './alerts/examiner.js';
+import { Collector } from './collector.js';
 import { listFindings } from './core/alerts/cluster-checks.js';
 import { TelemetryView } from './core/view.js';
 import { Reporter } from './reporter.js';
 import { TelemetryService } from './telemetry.service.js';
-import { JobTracer } from './traces/job-tracer.js';
 
 /** Maximum number of alerts in a reply. Active alerts come first. */
 const alertsMax = 100;
 
-/** Passes received messages to the {@link TelemetryView}, and replies to requests with its figures. */
+/** Passes received messages to the {@link TelemetryView}, and replies to requests with its figures or with the reply of a collector. */
 @Controller()
 export class TelemetryController {
   constructor(
@@ -48,24 +41,9 @@ export class TelemetryController {
     private readonly telemetry: TelemetryService,
     private readonly alerts: AlertMonitor,
     private readonly reporter: Reporter,
-    private readonly traces: JobTracer,
+    private readonly collector: Collector,
     private readonly examiner: Examiner,
   ) {}
-
-  @HandlesAnnouncement(executorHeartbeat)
-  onHeartbeat(heartbeat: ExecutorHeartbeat): void {
-    this.view.recordHeartbeat(heartbeat, this.clock.monotonic(), this.clock.now());
-  }
-
-  @HandlesAnnouncement(attemptFinished)
-  onFinished(finished: AttemptFinished): void {
-    this.view.recordFinished(finished, this.clock.monotonic());
-  }
-
-  @HandlesAnnouncement(serviceLog)
-  onLog(line: BodyOf<typeof serviceLog>): void {
-    this.telemetry.handleLog(line);
-  }
 
   @HandlesAnnouncement(membershipMetrics)
   onMembership(report: MembershipMetrics): void {
@@ -77,16 +55,9 @@ export class TelemetryController {
     this.reporter.record(presence);
   }
 
-  @HandlesAnnouncement(coordinator)
-  onCoordinator({ leader, term, resigned }: BodyOf<typeof coordinator>): void {
-    this.view.recordLeader(term, resigned, this.clock.monotonic());
-    this.view.activity.recordLeader(leader, term, this.clock.now());
-  }
-
-  @HandlesAnnouncement(jobEnded)
-  onJobEnded({ job, state }: BodyOf<typeof jobEnded>): void {
-    this.view.recordJobEnd(state, this.clock.monotonic());
-    if (isJobEnded(state as JobState) && this.reporter.sendsTraces()) this.traces.traceJob(job);
+  @HandlesAnnouncement(rollCall)
+  onRollCall({ term }: BodyOf<typeof rollCall>): void {
+    this.view.recordLeader(term, false, this.clock.monotonic());
   }
 
   @HandlesAnnouncement(memberLeft)
@@ -95,15 +66,27 @@ export class TelemetryController {
   }
 
   @HandlesRequest(clusterStatus)
-  getStatus(page: RequestOf<typeof clusterStatus>): ReplyOf<typeof clusterStatus> {
-    const { entries, ...position } = takePage(this.view.listStatus(this.clock.monotonic()), ({ node }) => node, page);
-    return { nodes: entries, ...position };
+  getStatus(page: RequestOf<typeof clusterStatus>): Promise<ReplyOf<typeof clusterStatus>> {
+    return this.collector.ask(clusterStatus, page, () => {
+      const { entries, ...position } = takePage(this.view.listStatus(this.clock.monotonic()), ({ node }) => node, page);
+      return { nodes: entries, ...position };
+    });
+  }
+
+  @HandlesRequest(listRunningAttempts)
+  listAttempts(filter: RequestOf<typeof listRunningAttempts>): Promise<ReplyOf<typeof listRunningAttempts>> {
+    return this.collector.ask(listRunningAttempts, filter, () =>
+      this.view.listAttempts(filter, this.clock.monotonic()),
+    );
   }
 
   @HandlesRequest(clusterActivity)
-  getActivity(): ReplyOf<typeof clusterActivity> {
+  getActivity(): Promise<ReplyOf<typeof clusterActivity>> {
     const { activity } = this.view;
-    return { changes: activity.listChanges(), alerts: activity.endReturned(this.alerts.read()).slice(0, alertsMax) };
+    return this.collector.ask(clusterActivity, {}, () => ({
+      changes: activity.listChanges(),
+      alerts: activity.endReturned(this.alerts.read()).slice(0, alertsMax),
+    }));
   }
 
   @HandlesRequest(nodeMetrics)
@@ -122,7 +105,7 @@ export class TelemetryController {
   }
 
   @HandlesRequest(slotHistory)
-  getHistory({ minutes }: RequestOf<typeof slotHistory>): ReplyOf<typeof slotHistory> {
-    return this.view.history.read(minutes, this.clock.now());
+  getHistory({ minutes }: RequestOf<typeof slotHistory>): Promise<ReplyOf<typeof slotHistory>> {
+    return this.collector.ask(slotHistory, { minutes }, () => this.view.history.read(minutes, this.clock.now()));
   }
 }

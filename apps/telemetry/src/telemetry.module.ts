@@ -3,6 +3,7 @@ import { NODE_ID } from '@das/platform';
 import { Module } from '@nestjs/common';
 import { AlertMonitor } from './alerts/alert-monitor.js';
 import { Examiner } from './alerts/examiner.js';
+import { Collector } from './collector.js';
 import { TelemetrySettings } from './config.js';
 import { TelemetryView } from './core/view.js';
 import { Reporter } from './reporter.js';
@@ -18,6 +19,7 @@ import { JobTracer } from './traces/job-tracer.js';
     TelemetryService,
     Reporter,
     AlertMonitor,
+    Collector,
     Examiner,
     JobTracer,
   ],

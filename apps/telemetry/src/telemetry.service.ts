@@ -19,6 +19,7 @@ import { toPrometheusText } from './core/prometheus.js';
 import { TelemetryView } from './core/view.js';
 import { type MetricsListener, listenForMetrics } from './metrics-listener.js';
 import { observeMetrics } from './observe-metrics.js';
+import { Reporter } from './reporter.js';
 
 /**
  * Interval at which the use of the slots is recorded (ms). The shortest step of the history lasts 2 s, so each step contains at least one
@@ -41,12 +42,13 @@ export class TelemetryService implements OnApplicationBootstrap, OnApplicationSh
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly settings: TelemetrySettings,
     private readonly view: TelemetryView,
+    private readonly reporter: Reporter,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
-    this.#stopSampling = this.clock.callEvery(sampleMs, () =>
-      this.view.sample(this.clock.monotonic(), this.clock.now(), this.bus.connected),
-    );
+    this.#stopSampling = this.clock.callEvery(sampleMs, () => {
+      if (this.reporter.isCollector) this.view.sample(this.clock.monotonic(), this.clock.now(), this.bus.connected);
+    });
     const { DAS_METRICS_PORT: port, OTEL_METRIC_EXPORT_INTERVAL: everyMs } = this.settings;
     const listSamples = () => this.view.listSamples(this.clock.monotonic());
     if (port !== undefined) {

@@ -18,7 +18,7 @@ import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { nodeIdentity } from './values/node-identity.js';
-import { defineAnnouncement, defineNodeOperation } from './operation.js';
+import { defineAnnouncement, defineKeyedAnnouncement, defineNodeOperation } from './operation.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
 import { attemptRefSchema } from './store/attempt.js';
 import { leaderRefSchema } from './store/leader.js';
@@ -178,20 +178,26 @@ export type CommitReply = z.infer<typeof commitPart.reply>;
  * The store publishes this message after a transaction that ended a job or replaced its items (a new generation). Executors then stop the
  * workers of the job.
  */
-export const jobEnded = defineAnnouncement(
+export const jobEnded = defineKeyedAnnouncement(
   'store.job-ended',
   z.object({
     job: jobIdSchema,
     state: z.string(),
     belowGeneration: z.int().optional().describe('stop only attempts of generations below this one'),
   }),
+  ({ job }) => job,
   { from: 'store', to: 'worker' },
 );
 
 /** Precedes {@link jobEnded} if the result of the job is small and was stored by a single commit. Workers do not receive it. */
-export const jobResult = defineAnnouncement('store.job-result', z.object({ job: jobIdSchema, result: inlineSchema }), {
-  from: 'store',
-});
+export const jobResult = defineKeyedAnnouncement(
+  'store.job-result',
+  z.object({ job: jobIdSchema, result: inlineSchema }),
+  ({ job }) => job,
+  {
+    from: 'store',
+  },
+);
 
 /** Notifies the leader that it should read this job again. The message may be lost, so the leader also polls. */
 export const jobChanged = defineAnnouncement(
@@ -247,6 +253,13 @@ export const getDrained = defineNodeOperation(
   z.object({ drained: z.boolean() }),
   { to: 'worker' },
 );
+
+/**
+ * The leader of this term receives heartbeats from now on. An executor replies to a new term with a heartbeat, so that it gets work at
+ * once. A message of the election would be too early for this, because the leader subscribes only when its term begins. The leader repeats
+ * the message every 5 s, for nodes that have missed it.
+ */
+export const rollCall = defineAnnouncement('execution.roll-call', z.object({ term: z.int().min(1) }), { to: 'worker' });
 
 /** Heartbeat of an executor with its attempts. Published when the executor starts, and then every second. */
 export const executorHeartbeat = defineAnnouncement(

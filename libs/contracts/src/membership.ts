@@ -48,20 +48,24 @@ export type Member = z.infer<typeof memberSchema>;
 
 const memberSeen = z.object({ reportedBy: nodeIdSchema.describe('node that reports this'), member: memberSchema });
 export type MemberReport = z.infer<typeof memberSeen>;
-const aboutReporter = { from: 'worker', claims: ({ reportedBy }: MemberReport) => ({ node: reportedBy }) } as const;
+const aboutReporter = {
+  from: 'worker',
+  to: 'worker',
+  claims: ({ reportedBy }: MemberReport) => ({ node: reportedBy }),
+} as const;
 
 /* Each membership service notifies only the services on its own node. These messages may be lost, so receivers also poll listMembers. */
 
 /** A member joined, for the first time or again. */
-export const memberJoined = defineAnnouncement('membership.member-joined', memberSeen, aboutReporter);
+export const memberJoined = defineNodeAnnouncement('membership', 'member-joined', memberSeen, aboutReporter);
 /** A member does not reply to probes. It still counts as present and can refute the suspicion. */
-export const memberSuspected = defineAnnouncement('membership.member-suspected', memberSeen, aboutReporter);
+export const memberSuspected = defineNodeAnnouncement('membership', 'member-suspected', memberSeen, aboutReporter);
 /** A suspected member did not refute the suspicion in time. */
-export const memberDead = defineAnnouncement('membership.member-dead', memberSeen, aboutReporter);
+export const memberDead = defineNodeAnnouncement('membership', 'member-dead', memberSeen, aboutReporter);
 /** A member announced that it leaves the cluster. */
-export const memberLeft = defineAnnouncement('membership.member-left', memberSeen, aboutReporter);
+export const memberLeft = defineNodeAnnouncement('membership', 'member-left', memberSeen, aboutReporter);
 /** A member has new attributes, or refuted a suspicion (its state is `alive` again). */
-export const memberUpdated = defineAnnouncement('membership.member-updated', memberSeen, aboutReporter);
+export const memberUpdated = defineNodeAnnouncement('membership', 'member-updated', memberSeen, aboutReporter);
 
 /** Returns all members that this node knows, including itself, in pages by name. `dead` and `left` members are listed for ten minutes. */
 export const listMembers = defineNodeOperation(
@@ -129,8 +133,8 @@ export const keyEditionMax = 1_000_000_000;
 const keyEdition = z.int().min(0).max(keyEditionMax).default(0);
 
 /**
- * A node announces its gossip address when it starts, again shortly afterwards, and then every 10 s. Each node that does not list the
- * sender as `alive` joins it. Nodes whose keys have a lower edition request the sender's keys.
+ * A node announces its gossip address when it starts. Five members repeat this every 10 s, and join each sender that they do not list as
+ * `alive`. Nodes whose keys have a lower edition request the sender's keys.
  */
 export const memberPresence = defineAnnouncement(
   'membership.presence',
@@ -187,13 +191,14 @@ export const membershipStats = defineNodeOperation(
 export type MembershipStats = z.infer<typeof membershipStats.reply>;
 
 /**
- * Sends the state of the gossip protocol to telemetry, every 5 s. The counts in `notes` begin at 0 when the service starts (`startedAt`),
+ * Sends the state of the gossip protocol to the services of this node, every 5 s. The counts in `notes` begin at 0 when the service starts (`startedAt`),
  * and never decrease while it runs.
  */
-export const membershipMetrics = defineAnnouncement(
-  'membership.metrics',
+export const membershipMetrics = defineNodeAnnouncement(
+  'membership',
+  'metrics',
   z.object({ node: nodeIdSchema, startedAt: count, healthScore: count, members: memberCounts, notes: noteCounts }),
-  aboutSender,
+  { ...aboutSender, to: 'worker' },
 );
 export type MembershipMetrics = z.infer<typeof membershipMetrics.body>;
 

@@ -32,6 +32,8 @@ export interface Announcement<Body> {
   readonly subject: string;
   readonly body: z.ZodType<Body>;
   readonly access: MessageAccess<Body>;
+  /** Returns the value of `{key}` in the subject. */
+  getKey?(body: Body): string;
 }
 
 const prefix = 'das.v1';
@@ -93,6 +95,22 @@ export function defineNodeAnnouncement<Body>(
     access: completeAccess(declared),
   };
 }
+
+/**
+ * Defines an announcement about one job or lock (`das.v1.<area>.<fact>.<key>`). A service subscribes to the keys that concern it, so its
+ * traffic does not grow with the work of other nodes.
+ */
+export function defineKeyedAnnouncement<Body>(
+  name: `${string}.${string}`,
+  body: z.ZodType<Body>,
+  getKey: (body: NoInfer<Body>) => string,
+  declared: Access<NoInfer<Body>> = {},
+): Announcement<Body> {
+  return { ...defineAnnouncement(name, body, declared), subject: `${prefix}.${name}.{key}`, getKey };
+}
+
+/** Inserts a key into a subject. The default matches all keys. A dot in the name of a lock would begin a new element. */
+export const insertKey = (subject: string, key = '*'): string => subject.replace('{key}', key.replaceAll('.', '_'));
 
 /** Inserts the name of the node into a subject. Names contain no dots and no wildcards, so the result addresses exactly one node. */
 export function insertNode(subject: string, node: string): string {

@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
+import { nodeAttemptSchema } from './execution.js';
 import { afterField, nextField } from './nodes/pages.js';
 import { nodeIdentity } from './values/node-identity.js';
 import { pendingOutputSchema } from './values/output/pending.js';
-import { jobIdSchema, nodeIdSchema } from './values/ids.js';
+import { jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
 import { machineLoadSchema } from './values/machine-load.js';
 import { defineAnnouncement, defineNodeOperation, defineOperation } from './operation.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema } from './values/sandbox.js';
@@ -16,7 +17,7 @@ export const serviceLogLineSchema = z.object({
 });
 export type ServiceLogLine = z.infer<typeof serviceLogLineSchema>;
 
-/** A log line of a service, usually a warning or an error. All telemetry services receive it. */
+/** A log line of a service, usually a warning or an error. The collectors and the telemetry service of its node receive it. */
 export const serviceLog = defineAnnouncement(
   'telemetry.log',
   serviceLogLineSchema.extend({ node: nodeIdSchema }),
@@ -30,7 +31,12 @@ export const serviceLog = defineAnnouncement(
  */
 export const reporterPresence = defineAnnouncement(
   'telemetry.presence',
-  z.object({ node: nodeIdSchema, stops: z.boolean(), exportsTraces: z.boolean() }),
+  z.object({
+    node: nodeIdSchema,
+    stops: z.boolean(),
+    exportsTraces: z.boolean(),
+    collectsSince: z.number().optional().describe('since when the node receives all heartbeats (ms since 1970)'),
+  }),
   { claims: aboutSender.claims },
 );
 
@@ -60,6 +66,25 @@ export const clusterStatus = defineOperation(
   'telemetry.status',
   z.object(afterField),
   z.object({ nodes: z.array(nodeStatusSchema), ...nextField }),
+);
+
+/** Maximum number of attempts in a reply of {@link listRunningAttempts}. They fit in one message. */
+export const runningAttemptsMax = 2_000;
+
+/** Returns the running attempts in the latest heartbeats whose current items are the oldest. An omitted filter matches all. */
+export const listRunningAttempts = defineOperation(
+  'telemetry.attempts',
+  z.object({
+    job: jobIdSchema.optional(),
+    node: nodeIdSchema.optional(),
+    part: partIdSchema.optional(),
+    item: z.int().optional().describe('an item of a part of `map`'),
+    perJob: z.int().min(1).optional().describe('maximum number of attempts of each job'),
+  }),
+  z.object({
+    nodes: z.array(z.object({ node: nodeIdSchema, ageMs: z.number(), attempts: z.array(nodeAttemptSchema) })),
+    omitted: z.int().describe('number of further attempts that match'),
+  }),
 );
 
 /** A change in the cluster that the web page shows to users. */

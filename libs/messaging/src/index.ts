@@ -8,6 +8,7 @@ export { connectMqtt } from './mqtt/mqtt-message-bus.js';
 export { MqttConnectError, type MqttOptions } from './mqtt/open-client.js';
 export { StoreEventLog } from './typed/store-event-log.js';
 export { requestPages } from './typed/request-pages.js';
+export { SharedSubscriptions, listen } from './typed/subscriptions.js';
 export { InProcessBus, LocalHandlers } from './in-process-bus.js';
 export { MemoryHub } from './memory/hub.js';
 export { MemoryBus } from './memory/bus.js';

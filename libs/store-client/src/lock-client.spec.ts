@@ -18,7 +18,13 @@ const unavailable = new Fault('STORE_UNAVAILABLE', 'the database is unavailable'
 function setUp(nextReply: () => LockReply | Fault | Promise<LockReply>) {
   const clock = new FakeClock();
   const requests: string[] = [];
+  const subscribers = new Map<string, (body: object) => void>();
+  const release = (name: string) => subscribers.get(name)?.({ name });
   const bus = {
+    subscribe: async (_: unknown, listener: (body: object) => void, { key }: { key: string }) => {
+      subscribers.set(key, listener);
+      return () => subscribers.delete(key);
+    },
     request: async (operation: { name: string }) => {
       requests.push(`${operation.name}@${clock.monotonic()}`);
       if (operation.name === releaseLock.name) return { body: { outcome: 'released' }, raw: new Uint8Array() };
@@ -26,12 +32,12 @@ function setUp(nextReply: () => LockReply | Fault | Promise<LockReply>) {
       if (result instanceof Fault) throw result;
       return { body: result, raw: new Uint8Array() };
     },
-  } as unknown as Pick<ServiceBus, 'request'>;
+  } as unknown as ServiceBus;
   const client = new LockClient(bus, clock);
   const stop = new AbortController();
   const acquire = (waitMs: number) => client.acquire(request, waitMs, stop.signal).catch((fault: unknown) => fault);
   const acquires = () => requests.filter((name) => name.startsWith(acquireLock.name)).length;
-  return { clock, client, stop, acquire, requests, acquires };
+  return { clock, client, stop, acquire, requests, acquires, release, subscribers };
 }
 
 describe('LockClient.acquire', () => {
@@ -55,11 +61,11 @@ describe('LockClient.acquire', () => {
 
   it('sends the next request as soon as the lock is released, also if that happens before the wait starts', async () => {
     let nextReply: LockReply = held;
-    const { acquire, client, clock, acquires } = setUp(async () => {
+    const { acquire, release, clock, acquires } = setUp(async () => {
       const result = nextReply;
       if (acquires() === 1) {
         nextReply = acquired;
-        client.notifyReleased('stock');
+        release('stock');
       }
       return result;
     });
@@ -68,24 +74,26 @@ describe('LockClient.acquire', () => {
   });
 
   it('notifies one waiting caller per release, in turn', async () => {
-    const { acquire, client, stop, acquires } = setUp(() => held);
+    const { acquire, release, stop, acquires, subscribers } = setUp(() => held);
     const waiting = Array.from({ length: 20 }, () => acquire(60_000));
     await flushPromises();
     expect(acquires()).toBe(20);
     for (let releases = 1; releases <= 3; releases++) {
-      client.notifyReleased('stock');
+      release('stock');
       await flushPromises();
       expect(acquires()).toBe(20 + releases);
     }
     stop.abort();
     await Promise.all(waiting);
+    await flushPromises();
+    expect(subscribers.size).toBe(0);
   });
 
   it('ignores the release of another lock', async () => {
-    const { acquire, client, stop, acquires } = setUp(() => held);
+    const { acquire, release, stop, acquires } = setUp(() => held);
     const waiting = acquire(60_000);
     await flushPromises();
-    client.notifyReleased('other');
+    release('other');
     await flushPromises();
     expect(acquires()).toBe(1);
     stop.abort();
@@ -152,7 +160,7 @@ describe('LockClient.releaseUncertain', () => {
     const clock = new FakeClock();
     let requests = 0;
     const rejectRequest = () => ((requests += 1), Promise.reject(unavailable));
-    const client = new LockClient({ request: rejectRequest }, clock);
+    const client = new LockClient({ request: rejectRequest } as never, clock);
     const all = Promise.all(Array.from({ length: 300 }, () => client.releaseUncertain(request)));
     await flushPromises();
     expect([requests, clock.pending]).toEqual([256, 256]);

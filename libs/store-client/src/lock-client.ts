@@ -5,11 +5,12 @@ import {
   type ReplyOf,
   type RequestOf,
   acquireLock,
+  lockReleased,
   releaseLock,
   renewLock,
 } from '@das/contracts';
 import { type Clock, toIsoString } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, SharedSubscriptions, listen } from '@das/messaging';
 import { sleep } from '@das/platform/basics';
 import { isTransient, increasePause, retry, retryPauseMs } from './retry.js';
 
@@ -29,22 +30,16 @@ type HeldReply = Extract<LockReply, { outcome: 'held' }>;
 /** Acquires, renews and releases locks in the store. Waits for locks that have another holder. */
 export class LockClient {
   readonly #waiting = new Map<string, Set<() => void>>();
+  /** A release notifies only one caller, because only one can get the lock, and many simultaneous requests would overload the store. */
+  readonly #subscriptions = new SharedSubscriptions((key: string) => [
+    listen(this.bus, lockReleased, ({ name }) => this.#waiting.get(name)?.values().next().value?.(), { key }),
+  ]);
   #releases = 0;
 
   constructor(
-    private readonly bus: Pick<ServiceBus, 'request'>,
+    private readonly bus: Pick<ServiceBus, 'request' | 'subscribe'>,
     private readonly clock: Clock,
   ) {}
-
-  /**
-   * Notifies this client that a lock was released. One of the callers that wait for the lock then sends a request. The others do not,
-   * because only one can get the lock, and many simultaneous requests would overload the store. Each caller also sends a request at least
-   * once per second, so a lost notification does no harm.
-   */
-  notifyReleased(name: string): void {
-    const [notify] = this.#waiting.get(name) ?? [];
-    notify?.();
-  }
 
   /**
    * Sends requests until the lock is acquired or `waitMs` have passed. Callers that wait for the same lock get it in any order. If the
@@ -53,6 +48,12 @@ export class LockClient {
    * Acquire the lock again, or call {@link releaseUncertain}.
    */
   async acquire(request: AcquireRequest, waitMs: number, signal: AbortSignal): Promise<LockReply> {
+    const unsubscribe = waitMs > 0 ? this.#subscriptions.use(request.name) : undefined;
+    return this.#repeat(request, waitMs, signal).finally(unsubscribe);
+  }
+
+  /** Sends a request after each release, and at least once per second, so a lost announcement does no harm. */
+  async #repeat(request: AcquireRequest, waitMs: number, signal: AbortSignal): Promise<LockReply> {
     const until = this.clock.monotonic() + waitMs;
     const getRemainingMs = () => until - this.clock.monotonic();
     let isUncertain = false;

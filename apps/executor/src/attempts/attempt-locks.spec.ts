@@ -23,7 +23,7 @@ function startLocks(says: (operation: string) => object) {
     return { body: said, raw: new Uint8Array() };
   };
   const stop = new AbortController();
-  const client = new LockClient({ request: call } as never, clock);
+  const client = new LockClient({ request: call, subscribe: async () => undefined } as never, clock);
   return {
     clock,
     asked: requests,

@@ -8,7 +8,7 @@ import {
   type RequestOf,
   type assignParts,
   type stopAttempts,
-  type jobEnded,
+  jobEnded,
   attemptFinished,
 } from '@das/contracts';
 import {
@@ -31,7 +31,8 @@ import {
   toJobEndedEvent,
   toNodeAttempt,
 } from '@das/execution';
-import { getErrorMessage } from '@das/kernel';
+import { type Cancel, type JobId, getErrorMessage } from '@das/kernel';
+import { listen } from '@das/messaging';
 import { type ServiceContext, createAttemptTraceparent, withSpan } from '@das/platform';
 import type { WorkingAttempt } from '../running/running-items.js';
 import { AttemptRun } from './attempt-run.js';
@@ -49,6 +50,8 @@ export class ExecutorShell {
   #state: ExecutorState;
   readonly #runs = new Map<AttemptKey, AttemptRun>();
   readonly #reporter: AttemptReporter;
+  /** The subscriptions to the ends of the jobs that have attempts or workers on this node. */
+  readonly #jobs = new Map<JobId, Cancel>();
   readonly #busy = new Set<Promise<void>>();
 
   /** `kept`: the attempts whose output was already in the spool when the service started. */
@@ -62,6 +65,7 @@ export class ExecutorShell {
   ) {
     this.#reporter = new AttemptReporter(context.node, (finished) => context.bus.publish(attemptFinished, finished));
     this.#state = createExecutor(slots, terms.read(), attemptContext.pools.gpus);
+    for (const { job } of kept) this.#watchJob(job);
     this.#handle({ kind: 'restored', assignments: kept });
     spool.start({
       onHandedOver: (key) => this.#onHandedOver(key),
@@ -74,6 +78,7 @@ export class ExecutorShell {
   }
 
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
+    this.#watchJob(spec.job);
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.#state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
@@ -87,7 +92,25 @@ export class ExecutorShell {
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
   }
 
-  endJob(ended: BodyOf<typeof jobEnded>): void {
+  /** Ends the subscriptions for jobs that have neither an attempt nor a worker here. */
+  forgetIdleJobs(): void {
+    const active = new Set([...this.#state.attempts.values()].map(({ assignment }) => assignment.job));
+    for (const [job, cancel] of this.#jobs) {
+      if (active.has(job) || this.attemptContext.pools.hasIdle(job)) continue;
+      this.#jobs.delete(job);
+      cancel();
+    }
+  }
+
+  #watchJob(key: JobId): void {
+    if (this.#jobs.has(key)) return;
+    this.#jobs.set(
+      key,
+      listen(this.context.bus, jobEnded, (ended) => this.#endJob(ended), { key }),
+    );
+  }
+
+  #endJob(ended: BodyOf<typeof jobEnded>): void {
     this.#handle(toJobEndedEvent(ended));
     this.attemptContext.pools.endJob(ended.job, ended.belowGeneration);
   }

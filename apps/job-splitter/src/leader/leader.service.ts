@@ -8,6 +8,7 @@ import {
   listMembers,
   memberDead,
   memberLeft,
+  rollCall,
   splitterHeartbeat,
   type BodyOf,
   type MemberReport,
@@ -32,16 +33,17 @@ import {
 } from '@das/scheduler';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type EventLog, type ServiceBus, requestPages } from '@das/messaging';
+import { type EventLog, type ServiceBus, listen, requestPages } from '@das/messaging';
 import { LeaderSettings } from './leader.config.js';
 import { Scheduler } from './scheduler.js';
 
 const progressMs = 500;
 const membersMs = 2_000;
+const rollCallMs = 5_000;
 
 /**
  * Runs a {@link Scheduler} while this node is the leader. Each term has a new scheduler. Stops the scheduler when another node leads, the
- * term has ended, or the leader's lease has expired. Forwards the messages of the cluster to the scheduler.
+ * term has ended, or the leader's lease has expired. Subscribes to the messages for the scheduler only during a term.
  */
 @Injectable()
 export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdown {
@@ -49,6 +51,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
   #scheduler: Scheduler | undefined;
   readonly #config: AssignerConfig;
   readonly #cancels: Cancel[] = [];
+  #termCancels: Cancel[] = [];
 
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
@@ -70,20 +73,11 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
   async onApplicationBootstrap(): Promise<void> {
     const { bus, clock } = this;
     this.#cancels.push(
-      await bus.subscribe(attemptFinished, (finished) =>
-        this.#scheduler?.handle({ kind: 'attemptFinished', finished }),
-      ),
-      await bus.subscribe(executorHeartbeat, (heartbeat) => this.#scheduler?.handle({ kind: 'heartbeat', heartbeat })),
-      await bus.subscribe(jobChanged, (changed) => this.#scheduler?.handle(toJobChangedEvent(changed))),
-      await bus.subscribe(jobEnded, (ended) => this.#scheduler?.handle(toJobEndedEvent(ended))),
       await bus.subscribe(memberDead, (seen) => this.#onMemberGone(seen)),
       await bus.subscribe(memberLeft, (seen) => this.#onMemberGone(seen)),
       await bus.subscribe(coordinator, (message) => this.#onCoordinatorMessage(message)),
       bus.onConnection((up) => this.#scheduler?.handle({ kind: 'connection', up })),
       clock.callEvery(splitterHeartbeatMs, () => this.#publishHeartbeat()),
-      clock.callEvery(tickMs, () => this.#scheduler?.handle({ kind: 'tick', at: clock.monotonic() })),
-      clock.callEvery(progressMs, () => this.#scheduler?.publishProgress()),
-      clock.callEvery(pollMs, () => this.#scheduler?.handle({ kind: 'poll' })),
     );
     this.#publishHeartbeat();
   }
@@ -138,8 +132,27 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
     });
     this.#scheduler = scheduler;
     this.log.info({ term }, 'leader: became leader');
+    this.#termCancels = this.#feed(scheduler);
     scheduler.handle({ kind: 'poll' });
     void this.#tellGone(scheduler);
+  }
+
+  /** Starts the subscriptions and timers of a term. The broker gets the subscriptions before the roll call, so no reply is missed. */
+  #feed(scheduler: Scheduler): Cancel[] {
+    const { bus, clock } = this;
+    const callRoll = (): void => bus.publish(rollCall, { term: scheduler.term });
+    const cancels = [
+      listen(bus, attemptFinished, (finished) => scheduler.handle({ kind: 'attemptFinished', finished })),
+      listen(bus, executorHeartbeat, (heartbeat) => scheduler.handle({ kind: 'heartbeat', heartbeat })),
+      listen(bus, jobChanged, (changed) => scheduler.handle(toJobChangedEvent(changed))),
+      listen(bus, jobEnded, (ended) => scheduler.handle(toJobEndedEvent(ended))),
+      clock.callEvery(tickMs, () => scheduler.handle({ kind: 'tick', at: clock.monotonic() })),
+      clock.callEvery(progressMs, () => scheduler.publishProgress()),
+      clock.callEvery(pollMs, () => scheduler.handle({ kind: 'poll' })),
+      clock.callEvery(rollCallMs, callRoll),
+    ];
+    callRoll();
+    return cancels;
   }
 
   /**
@@ -159,6 +172,7 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
 
   #leave(): void {
     if (this.#scheduler === undefined) return;
+    for (const cancel of this.#termCancels.splice(0)) cancel();
     this.log.info({ term: this.#scheduler.term }, 'leader: stopped leading');
     this.#scheduler.handle({ kind: 'closed' });
     this.#scheduler = undefined;

@@ -5,6 +5,7 @@ import {
   getLeader,
   inspectScript,
   listMembers,
+  listRunningAttempts,
   slotHistory,
 } from '@das/contracts';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
@@ -46,6 +47,7 @@ export async function startFakeCluster(bus: ServiceBus, leader: () => NodeId | u
     changes: [{ at: 1, kind: 'good' as const, what: 'node-1 joined', more: 'it has 2 slots' }],
     alerts: [],
   }));
+  await bus.handle(listRunningAttempts, async () => ({ nodes: [], omitted: 0 }));
   await bus.handle(slotHistory, async ({ minutes }) => ({
     until: 2_000,
     stepMs: (minutes * 60_000) / 450,

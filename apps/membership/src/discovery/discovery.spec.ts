@@ -1,12 +1,12 @@
 import { memberPresence } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { parseIp } from '@das/memberlist';
+import { Memberlist, parseIp } from '@das/memberlist';
 import { TypedServiceBus } from '@das/messaging';
 import { FakeClock, createTestLog } from '@das/testing';
 import { membershipLimits } from '../limits.js';
 import { GossipNotes } from '../gossip-notes.js';
 import { Seeds } from './seeds.js';
-import { GossipCluster } from '../testing/gossip-cluster.js';
+import { GossipCluster, someKey } from '../testing/gossip-cluster.js';
 
 describe('discovery', () => {
   const [a, b] = [parseNodeId('node-a'), parseNodeId('node-b')];
@@ -30,6 +30,31 @@ describe('discovery', () => {
     await cluster.pass(3_000);
     expect((await cluster.stats(a)).notes['joinFailed']).toBe(1);
   });
+
+  it('needs few joins and five announcers for many nodes that start at once, and heals their partition', async () => {
+    const nodes = Array.from({ length: 16 }, (_, i) => parseNodeId(`node-${1_000 + i}`));
+    const join = jest.spyOn(Memberlist.prototype, 'join');
+    const env = { DAS_GOSSIP_KEYRING_FILE: await cluster.keyring('keys', [someKey(1)]) };
+    const allKnow = async (count: number): Promise<boolean> => {
+      await cluster.pass(500);
+      return (await Promise.all(nodes.map(cluster.stats))).every(({ members }) => members.alive === count);
+    };
+    await Promise.all(nodes.map((node) => cluster.start(node, env)));
+    await cluster.until(() => allKnow(nodes.length), 2_000);
+    expect(join.mock.calls.length).toBeLessThan(5 * nodes.length);
+
+    await cluster.pass(30_000);
+    cluster.presences.length = 0;
+    await cluster.pass(membershipLimits.presenceEveryMs);
+    expect(cluster.presences.map(({ node }) => node).sort()).toEqual(nodes.slice(0, 5));
+
+    // The second half has no announcer at first. The partition lasts until both halves have forgotten each other.
+    await cluster.cut(...nodes.slice(nodes.length / 2));
+    await cluster.until(() => allKnow(nodes.length / 2), 2_000);
+    await cluster.pass(45_000);
+    await cluster.cut();
+    await cluster.until(() => allKnow(nodes.length), 2_000);
+  }, 120_000);
 
   it('releases timers and sockets if the subscription fails at the start', async () => {
     const before = clock.pending;

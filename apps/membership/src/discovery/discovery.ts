@@ -1,5 +1,5 @@
 import { bootstrapGossip, type BodyOf, memberPresence } from '@das/contracts';
-import { type Cancel, type Rng, getErrorMessage } from '@das/kernel';
+import { type Cancel, type Rng, deleteOldest, getErrorMessage } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { mustJoin } from '../core/presence.js';
 import { nameConflictMessage } from '../gossip/gossip-delegates.js';
@@ -11,8 +11,9 @@ import { membershipLimits } from '../limits.js';
 import type { GossipNotes } from '../gossip-notes.js';
 
 /**
- * Finds other nodes over NATS. Each node announces the address of its gossip. Every node that does not know the announced node as a member
- * joins it.
+ * Finds other nodes over NATS. A new node joins any control node, and announces the address of its gossip once. The first five members by
+ * name, the announcers, repeat their announcements, and join each announced node that they do not know as a member. Each half of a
+ * partitioned cluster has its own announcers.
  * So a cluster needs no configured addresses, and the halves of a partitioned cluster find each other again. Memberlist alone does not join
  * the halves again.
  * Discovery never declares a node dead, so an outage of NATS is harmless for nodes with a gossip port.
@@ -21,6 +22,10 @@ export class Discovery {
   readonly #cancels = new Set<Cancel>();
   readonly #queue: JoinQueue;
   readonly #adoption: KeyAdoption;
+  /** The latest announcements of the nodes whose names come before the name of this node. */
+  readonly #earlier = new Map<string, { readonly at: number; readonly edition: number }>();
+  /** The result of the last check while the bus was connected. Otherwise, all nodes would announce themselves after an outage. */
+  #wasAnnouncer = true;
   #stopped = false;
 
   constructor(
@@ -50,11 +55,12 @@ export class Discovery {
    */
   async start(): Promise<void> {
     const { bus, clock } = this.context;
-    const { presenceSoonMs, presenceEveryMs } = membershipLimits;
+    const { presenceSoonMs, presenceEveryMs, announcersMax } = membershipLimits;
     this.#cancels.add(await bus.subscribe(memberPresence, (presence) => this.#onPresence(presence)));
-    this.#cancels.add(bus.onConnection((up) => void (up && this.#publishPresence())));
-    for (const afterMs of presenceSoonMs) this.#cancels.add(clock.callAfter(afterMs, () => this.#publishPresence()));
-    this.#cancels.add(clock.callEvery(presenceEveryMs, () => this.#publishPresence()));
+    this.#cancels.add(bus.onConnection((up) => void (up && this.#wasAnnouncer && this.#publishPresence())));
+    const repeatIfFew = (): void => void (this.gossip.others.length < announcersMax && this.#publishPresence());
+    for (const afterMs of presenceSoonMs) this.#cancels.add(clock.callAfter(afterMs, repeatIfFew));
+    this.#cancels.add(clock.callEvery(presenceEveryMs, () => this.#repeatPresence()));
     this.#publishPresence();
     void this.#requestBootstrap();
   }
@@ -65,6 +71,22 @@ export class Discovery {
     this.#cancels.clear();
     this.#adoption.stop();
     this.#queue.stop();
+  }
+
+  /** An announcer with older keys does not count, because the other nodes must learn of the newer keys. */
+  #isAnnouncer(): boolean {
+    const since = this.context.clock.monotonic() - membershipLimits.announcerSilentMs;
+    const announcers = this.gossip.others.filter(({ name }) => {
+      const heard = this.#earlier.get(name);
+      return heard !== undefined && heard.at >= since && heard.edition >= this.dependencies.keys.ring.edition;
+    });
+    return announcers.length < membershipLimits.announcersMax;
+  }
+
+  #repeatPresence(): void {
+    if (!this.context.bus.connected) return;
+    this.#wasAnnouncer = this.#isAnnouncer();
+    if (this.#wasAnnouncer) this.#publishPresence();
   }
 
   #publishPresence(): void {
@@ -96,7 +118,11 @@ export class Discovery {
       return;
     }
     // Ignore nodes with another label. They belong to another cluster on the same bus, and the two clusters reject each other's gossip.
-    if (presence.label === this.dependencies.label) this.#onFound(presence);
+    if (presence.label !== this.dependencies.label) return;
+    if (presence.node < node)
+      this.#earlier.set(presence.node, { at: this.context.clock.monotonic(), edition: presence.edition });
+    deleteOldest(this.#earlier, membershipLimits.joinsMax);
+    this.#onFound(presence);
   }
 
   /** Joins another node. If that node has newer encryption keys, requests these keys first, because the join may fail without them. */
@@ -110,12 +136,14 @@ export class Discovery {
     if (adopted) {
       this.#queue.resetBackoff();
       // Announce that this node now has the newer keys. Other nodes with old keys can then request them from this node.
-      this.#publishPresence();
+      this.#repeatPresence();
     }
     this.#queue.add(found);
   }
 
+  /** Only announcers react to announcements. Otherwise, each of 1,000 nodes that start together would try to join all others. */
   #isMissing({ node, address, startedAt }: FoundNode): boolean {
+    if (startedAt !== undefined && !this.#isAnnouncer()) return false;
     const known = this.gossip.findMember(node);
     return mustJoin({ address, startedAt: startedAt ?? known?.startedAt ?? 0 }, known);
   }

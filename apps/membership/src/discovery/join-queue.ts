@@ -30,7 +30,7 @@ const toRunKey = ({ node, address, startedAt }: FoundNode): string => `${node} $
 
 /**
  * Joins nodes that discovery has found.
- * - All nodes learn of a new node at once, but only a few of them need to join it. So each node first waits for a random time, which is
+ * - Several nodes learn of a new node at once, but only one of them needs to join it. So each node first waits for a random time, which is
  *   longer in a larger cluster. It then joins only if the new node is still missing.
  * - Several joins run concurrently, so that an unresponsive node does not block the others.
  * - After each failed join, the pause before the next try doubles. A restart of the other node resets the pause.

@@ -2,10 +2,12 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
+  type Announcement,
   type BodyOf,
   type MemberReport,
   bootstrapGossip,
   gossipKeys,
+  insertNode,
   listMembers,
   memberDead,
   memberJoined,
@@ -38,6 +40,12 @@ import { createMembershipService } from '../service.js';
 
 const stepMs = 10;
 export const someKey = (seed: number): string => Buffer.alloc(32, seed).toString('base64');
+
+/** Returns a node announcement whose subscriber gets the messages to all nodes. */
+export const toAllNodes = <Body>(announcement: Announcement<Body>): Announcement<Body> => ({
+  ...announcement,
+  subject: insertNode(announcement.subject, '*'),
+});
 
 /** Runs membership services on an in-memory bus and network with virtual time. Each node has its own folder. */
 export class GossipCluster implements GossipNetwork {
@@ -87,7 +95,7 @@ export class GossipCluster implements GossipNetwork {
       updated: memberUpdated,
     };
     for (const [kind, announcement] of Object.entries(kinds)) {
-      await this.bus.subscribe(announcement, (seen) => {
+      await this.bus.subscribe(toAllNodes(announcement), (seen) => {
         this.told.push(`${seen.reportedBy}: ${kind} ${seen.member.node}`);
         this.seen.push(seen);
       });

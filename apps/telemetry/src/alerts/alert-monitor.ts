@@ -54,7 +54,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     this.#exchange = new AlertExchange(bus, events, {
       record: (event) => this.#book.record(event.alert, event.notified, clock.now()),
       list: () => this.read().map((alert) => this.#toEvent(alert)),
-      onLoaded: () => this.#restoreUnavailable(),
+      onLoaded: () => this.restoreUnavailable(),
     });
     const url = settings.DAS_ALERT_WEBHOOK;
     this.#webhook = url === undefined ? undefined : new Webhook(url, clock, log);
@@ -87,7 +87,8 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     };
   }
 
-  #restoreUnavailable(): void {
+  /** Adds the nodes with an active alert to the unavailable nodes of the view. */
+  restoreUnavailable(): void {
     for (const { code, node, since, text, until } of this.read())
       if (code === 'NODE_UNAVAILABLE' && node !== undefined && until === undefined)
         this.view.activity.restoreUnavailable({ node, since: toEpochMs(since), text });

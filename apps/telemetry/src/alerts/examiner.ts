@@ -39,7 +39,6 @@ export class Examiner {
     const askedAt = clock.monotonic();
     const { body: database } = await bus.request(examineDatabase, {}, { timeoutMs });
     const repliedAt = clock.monotonic();
-    const loads = new Map(this.view.listStatus(repliedAt).map((load) => [load.node, load]));
     const direct = alive.filter(({ route, address }) => route === undefined && address !== 'bus');
     const examine = async (member: Member) => {
       const [{ node }, earliest] = [member, database.now + clock.monotonic() - repliedAt];
@@ -50,12 +49,10 @@ export class Examiner {
       const reply = await bus.request(examineNode, request, { node, timeoutMs }).catch(() => undefined);
       if (reply === undefined) return member;
       const [{ now, ...facts }, latest] = [reply.body, database.now + clock.monotonic() - askedAt];
-      const freeDiskBytes = loads.get(node)?.machine?.diskBytes;
       return {
         ...member,
         ...facts,
         ...(await gossip)?.body,
-        freeDiskBytes,
         clockErrorMs: Math.max(0, earliest - now, now - latest),
       };
     };
@@ -73,7 +70,8 @@ export class Examiner {
       caExpiresAt: readCertificateExpiry(current.ca),
       isBusShared: current.natsJwt === undefined,
     };
-    return { now, credential, unreachable: addresses.filter((_, index) => !reached[index]) };
+    const freeDiskBytes = this.view.findOwnStatus(this.clock.monotonic())?.machine?.diskBytes;
+    return { now, credential, freeDiskBytes, unreachable: addresses.filter((_, index) => !reached[index]) };
   }
 }
 

@@ -11,7 +11,8 @@ interface KnownNode {
   seenAt: EpochMs;
   /** Time at which the node last joined or returned (ms since 1970). */
   readonly availableAt: number;
-  readonly attempts: number;
+  /** Undefined if this service has received no heartbeat of the node. */
+  readonly attempts: number | undefined;
   state: 'available' | 'unavailable' | 'left';
   /** If the node is unavailable, a text about its failure for users. */
   loss: string;
@@ -36,7 +37,8 @@ export class Activity {
   recordHeartbeat(heartbeat: ExecutorHeartbeat, now: EpochMs): void {
     const { node, slots, attempts, machine } = heartbeat;
     const known = this.#nodes.get(node);
-    const isNew = known === undefined || known.state === 'left';
+    const isNew =
+      known === undefined || known.state === 'left' || (known.state === 'available' && known.attempts === undefined);
     const isBack = known?.state === 'unavailable';
     const at = isNew ? now - (machine?.upMs ?? 0) : isBack ? now : known.availableAt;
     this.#nodes.set(node, { seenAt: now, availableAt: at, attempts: attempts.length, state: 'available', loss: '' });
@@ -103,6 +105,18 @@ export class Activity {
     this.#nodes.set(node, { seenAt: since, availableAt: 0, attempts: 0, state: 'unavailable', loss: text });
   }
 
+  /** Adds a node that should send heartbeats. It becomes unavailable if none arrives. */
+  expect(node: NodeId, now: EpochMs): void {
+    if (!this.#nodes.has(node))
+      this.#nodes.set(node, { seenAt: now, availableAt: 0, attempts: undefined, state: 'available', loss: '' });
+  }
+
+  /** Forgets all nodes and changes. */
+  clear(): void {
+    this.#nodes.clear();
+    this.#changes = [];
+  }
+
   #addLoss(node: NodeId, known: KnownNode): void {
     known.state = 'unavailable';
     const moved = known.attempts === 0 ? 'no part ran on it' : `${moveParts(known.attempts)} to other nodes`;
@@ -116,5 +130,6 @@ export class Activity {
   }
 }
 
-const moveParts = (parts: number): string => (parts === 1 ? 'its part moves' : `its ${parts} parts move`);
+const moveParts = (parts: number | undefined): string =>
+  parts === 1 ? 'its part moves' : `its ${parts === undefined ? '' : `${parts} `}parts move`;
 const countSlots = (slots: number): string => `it has ${slots} ${slots === 1 ? 'slot' : 'slots'}`;

@@ -1,5 +1,6 @@
 import { type ExecutorHeartbeat, type NodeStatus, completeHeartbeat, limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
+import type { NodeAttempts } from './running-attempts.js';
 
 /** Time after which a node without heartbeats is no longer reported (ms). */
 export const heartbeatAgeMsMax = 60_000;
@@ -30,6 +31,18 @@ export class LatestHeartbeats {
     this.#removeExpired(now);
     const nodes = [...this.#heartbeats.values()].map(({ heartbeat, at }) => toStatus(heartbeat, now - at));
     return nodes.sort((a, b) => (a.node < b.node ? -1 : 1));
+  }
+
+  listAttempts(now: number): NodeAttempts[] {
+    return [...this.#heartbeats].map(([node, { heartbeat, at }]) => ({
+      node,
+      ageMs: now - at,
+      attempts: heartbeat.attempts,
+    }));
+  }
+
+  keepOnly(kept: NodeId): void {
+    for (const node of this.#heartbeats.keys()) if (node !== kept) this.#heartbeats.delete(node);
   }
 
   #removeExpired(now: number): void {

@@ -13,6 +13,7 @@ import type { ClusterFacts } from './alerts/find-problems.js';
 import { Counters, type Sample, metrics } from './metrics.js';
 import { MembershipFigures } from './membership-figures.js';
 import { LatestHeartbeats } from './latest-heartbeats.js';
+import { type AttemptFilter, selectAttempts } from './running-attempts.js';
 import { SlotHistory } from './slot-history.js';
 
 /**
@@ -23,7 +24,7 @@ const lateMs = 2_000;
 /** Time over which the finished attempts per second are averaged (ms). */
 const finishedMs = 10_000;
 
-/** The state of one telemetry service: the load of all nodes, and the metrics of its own node. */
+/** The state of one telemetry service: the metrics of its own node and, on a collector, the load of all nodes. */
 export class TelemetryView {
   readonly #heartbeats = new LatestHeartbeats();
   readonly #counters = new Counters();
@@ -53,6 +54,13 @@ export class TelemetryView {
     this.activity.check(at, isConnected);
     if (isConnected) this.history.record(this.#listAvailable(now), at);
     else this.#leaderAt = now;
+  }
+
+  /** Call it when this node begins or ceases to be a collector. Otherwise, the time without messages would count as a failure. */
+  forgetCluster(): void {
+    this.#heartbeats.keepOnly(this.self);
+    this.activity.clear();
+    this.#leaderAt = undefined;
   }
 
   recordFinished({ node, outcome, kind, items, busyMs }: AttemptFinished, now: number): void {
@@ -99,13 +107,21 @@ export class TelemetryView {
     return this.#heartbeats.listStatus(now).map((status) => ({ ...status, partsPerSecond: getRate(status.node) }));
   }
 
+  findOwnStatus(now: number): NodeStatus | undefined {
+    return this.listStatus(now).find(({ node }) => node === this.self);
+  }
+
+  listAttempts(filter: AttemptFilter, now: number) {
+    return selectAttempts(this.#heartbeats.listAttempts(now), filter);
+  }
+
   #listAvailable(now: number): NodeStatus[] {
     return this.#heartbeats.listStatus(now).filter(({ agoMs }) => agoMs <= silentMsMax);
   }
 
   listSamples(now: number): Sample[] {
     const node = this.self;
-    const own = this.listStatus(now).find((status) => status.node === node);
+    const own = this.findOwnStatus(now);
     const term = { metric: metrics.term, attributes: { node }, value: this.#term };
     return [
       ...(own === undefined ? [] : toSamples(own)),

@@ -1,6 +1,6 @@
-import { getJob, listParts } from '@das/contracts';
-import { type JobId, type NodeId, type PartId, getErrorMessage } from '@das/kernel';
-import type { ServiceBus } from '@das/messaging';
+import { type JobState, getJob, isJobEnded, jobEnded, listParts } from '@das/contracts';
+import { type Cancel, type JobId, type NodeId, type PartId, getErrorMessage } from '@das/kernel';
+import { type ServiceBus, listen } from '@das/messaging';
 import {
   BUS,
   ENVIRONMENT,
@@ -17,6 +17,7 @@ import {
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import type { AttemptName, SpanLink } from '../core/traces/planned-span.js';
 import { JobTracePlan } from '../core/traces/plan-job-trace.js';
+import { Reporter } from '../reporter.js';
 import type { SpanSender } from './span-sender.js';
 
 const partsPerPage = 1_000;
@@ -36,6 +37,7 @@ const waitingMax = 1_000;
 export class JobTracer implements OnApplicationBootstrap, OnApplicationShutdown {
   readonly #waiting: JobId[] = [];
   #sender: SpanSender | undefined;
+  #unsubscribe: Cancel | undefined;
   #work: Promise<void> | undefined;
 
   constructor(
@@ -43,22 +45,35 @@ export class JobTracer implements OnApplicationBootstrap, OnApplicationShutdown 
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(ENVIRONMENT) private readonly env: Env,
+    private readonly reporter: Reporter,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
     // This module loads libraries for tracing, so import it only if traces are exported.
-    if (isExported(this.env, 'traces'))
-      this.#sender = await (await import('./span-sender.js')).SpanSender.start(this.node);
+    if (!isExported(this.env, 'traces')) return;
+    this.#sender = await (await import('./span-sender.js')).SpanSender.start(this.node);
+    this.reporter.onDecision(() => this.#updateSubscription());
+  }
+
+  #updateSubscription(): void {
+    if (this.reporter.isTracer)
+      this.#unsubscribe ??= listen(this.bus, jobEnded, ({ job, state }) => {
+        if (isJobEnded(state as JobState) && this.reporter.sendsTraces()) this.#traceJob(job);
+      });
+    else {
+      this.#unsubscribe?.();
+      this.#unsubscribe = undefined;
+    }
   }
 
   async onApplicationShutdown(): Promise<void> {
+    this.#unsubscribe?.();
     this.#waiting.length = 0;
     await this.#work;
     await this.#sender?.close();
   }
 
-  /** Creates the trace of an ended job. Call this on only one node of the cluster. */
-  traceJob(job: JobId): void {
+  #traceJob(job: JobId): void {
     if (this.#sender === undefined || this.#waiting.length >= waitingMax) return;
     this.#waiting.push(job);
     this.#work ??= this.#sendAll(this.#sender).finally(() => (this.#work = undefined));

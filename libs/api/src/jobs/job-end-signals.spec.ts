@@ -12,7 +12,6 @@ describe('the signals of a job', () => {
       return () => undefined;
     };
     const signals = new JobSignals(new FakeClock(), { subscribe } as unknown as ServiceBus);
-    await signals.onModuleInit();
     const job = parseJobId('j-1');
     const woken: string[] = [];
     void signals

@@ -1,8 +1,8 @@
-import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { Inject, Injectable } from '@nestjs/common';
 import { type BodyOf, commandOutputStored, jobEnded, jobResult, resultsStored } from '@das/contracts';
 import type { Cancel, JobId, Clock } from '@das/kernel';
 import { CLOCK, BUS, sleep } from '@das/platform';
-import type { ServiceBus } from '@das/messaging';
+import { type ServiceBus, SharedSubscriptions, listen } from '@das/messaging';
 import { apiLimits } from '../shared/config.js';
 
 /** The announcement of a commit that has stored results of items. */
@@ -63,38 +63,29 @@ export class JobEndSignal {
   }
 }
 
-/** Shares one subscription to `store.job-ended` among all waiting requests. Announcements may be lost, so callers also poll the store. */
+/** Subscribes to the announcements about a job while a request waits for them. Announcements may be lost, so callers also poll the store. */
 @Injectable()
-export class JobSignals implements OnModuleInit, OnApplicationShutdown {
+export class JobSignals {
   readonly #waiting = new Map<JobId, Set<JobEndSignal>>();
-  readonly #stops: Cancel[] = [];
+  readonly #ends = new SharedSubscriptions((key: JobId) => {
+    const tell = (state: string, result?: string) => this.#waiting.get(key)?.forEach((one) => one.tell(state, result));
+    return [
+      listen(this.bus, jobResult, ({ result }) => tell('succeeded', result), { key }),
+      listen(this.bus, jobEnded, (ended) => ended.belowGeneration ?? tell(ended.state), { key }),
+    ];
+  });
+  readonly #outputs = new SharedSubscriptions((key: JobId) => {
+    const list = () => [...(this.#waiting.get(key) ?? [])].filter(({ includesOutput }) => includesOutput);
+    return [
+      listen(this.bus, commandOutputStored, () => list().forEach((signal) => signal.notify()), { key }),
+      listen(this.bus, resultsStored, (commit) => list().forEach((signal) => signal.addCommit(commit)), { key }),
+    ];
+  });
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
   ) {}
-
-  async onModuleInit(): Promise<void> {
-    this.#stops.push(
-      await this.bus.subscribe(commandOutputStored, ({ job }) =>
-        this.#waiting.get(job)?.forEach((signal) => signal.includesOutput && signal.notify()),
-      ),
-      await this.bus.subscribe(jobResult, ({ job, result }) =>
-        this.#waiting.get(job)?.forEach((signal) => signal.tell('succeeded', result)),
-      ),
-      await this.bus.subscribe(resultsStored, (commit) =>
-        this.#waiting.get(commit.job)?.forEach((signal) => signal.includesOutput && signal.addCommit(commit)),
-      ),
-    );
-    const stop = await this.bus.subscribe(jobEnded, ({ job, state, belowGeneration }) => {
-      if (belowGeneration === undefined) this.#waiting.get(job)?.forEach((signal) => signal.tell(state));
-    });
-    this.#stops.push(stop);
-  }
-
-  onApplicationShutdown(): void {
-    for (const stop of this.#stops) stop();
-  }
 
   /**
    * Starts to listen for the end of a job. Call it before the job is created, so that no announcement is missed. Close the signal when it
@@ -112,7 +103,9 @@ export class JobSignals implements OnModuleInit, OnApplicationShutdown {
   #listen(job: JobId, includesOutput: boolean): JobEndSignal {
     const signals = this.#waiting.get(job) ?? new Set();
     this.#waiting.set(job, signals);
+    const releases = [this.#ends.use(job), ...(includesOutput ? [this.#outputs.use(job)] : [])];
     const signal: JobEndSignal = new JobEndSignal(this.clock, includesOutput, () => {
+      for (const release of releases) release();
       signals.delete(signal);
       if (signals.size === 0 && this.#waiting.get(job) === signals) this.#waiting.delete(job);
     });

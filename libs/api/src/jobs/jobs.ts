@@ -22,7 +22,7 @@ import { Heartbeats } from '../shared/heartbeats.js';
 import { ApiSettings, apiLimits } from '../shared/config.js';
 import { checkChanges } from './check-changes.js';
 import type { JobEndSignal } from './job-end-signals.js';
-import { listRunningItems } from './running-items.js';
+import { itemsMax, listRunningItems } from './running-items.js';
 import { getHookName, toJobView } from './view.js';
 import { WaitingReasons } from './waiting-reasons.js';
 import type { Caller } from '../shared/caller.js';
@@ -51,7 +51,8 @@ export class Jobs {
   async read(id: string): Promise<JobView> {
     const { record, counts } = await this.store.readJob(id);
     const { spec, state } = record;
-    const running = isJobEnded(state) ? [] : listRunningItems(spec.job, this.heartbeats.list());
+    const known = isJobEnded(state) ? undefined : await this.heartbeats.readOrOmit({ job: spec.job, perJob: itemsMax });
+    const running = listRunningItems(spec.job, known?.nodes ?? []);
     const view = toJobView(record, counts);
     const jaeger = this.settings.DAS_JAEGER_URL;
     return {

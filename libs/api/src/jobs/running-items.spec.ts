@@ -1,10 +1,11 @@
-import { parseJobId } from '@das/kernel';
+import { parseJobId, parseNodeId } from '@das/kernel';
 import type { KnownHeartbeat } from '../shared/heartbeats.js';
 import { listRunningItems } from './running-items.js';
 
 const job = parseJobId('j-1');
 const hear = (node: string, ageMs: number, ...attempts: object[]): KnownHeartbeat => ({
-  heartbeat: { node, attempts: attempts.map((attempt) => ({ job, phase: 'running', items: 0, ...attempt })) } as never,
+  node: parseNodeId(node),
+  attempts: attempts.map((attempt) => ({ job, phase: 'running', items: 0, ...attempt })) as never,
   ageMs,
 });
 
@@ -19,9 +20,9 @@ describe('listRunningItems', () => {
     ]);
   });
 
-  it('omits other jobs, attempts that do not run, and silent nodes', () => {
+  it('omits other jobs, and attempts that do not run', () => {
     const attempt = { part: 'map:0-1', itemMs: 1 };
     const others = hear('a', 0, { ...attempt, job: 'j-2' }, { ...attempt, phase: 'committing' });
-    expect(listRunningItems(job, [others, hear('b', 6_000, attempt)])).toEqual([]);
+    expect(listRunningItems(job, [others])).toEqual([]);
   });
 });

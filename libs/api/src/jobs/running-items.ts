@@ -2,10 +2,8 @@ import { type NodeAttempt, type RunningDetail, type RunningItem, parsePartId } f
 import type { JobId } from '@das/kernel';
 import type { KnownHeartbeat } from '../shared/heartbeats.js';
 
-/** Maximum age of a heartbeat (ms). An older one is ignored, because its node is possibly lost. */
-export const heartbeatAgeMsMax = 5_000;
 /** Maximum length of the list. Clients poll jobs, and a large cluster has thousands of slots. */
-const itemsMax = 10;
+export const itemsMax = 10;
 
 /** Returns the oldest running items of a job, oldest first. */
 export const listRunningItems = (job: JobId, known: readonly KnownHeartbeat[]): RunningItem[] =>
@@ -13,17 +11,13 @@ export const listRunningItems = (job: JobId, known: readonly KnownHeartbeat[]): 
 
 /** Returns one item for each running attempt in the heartbeats, oldest first. Without `job`, returns the items of all jobs. */
 export function listReportedItems(known: readonly KnownHeartbeat[], job?: JobId): RunningDetail[] {
-  const items = known
-    .filter(({ ageMs }) => ageMs <= heartbeatAgeMsMax)
-    .flatMap((one) =>
-      one.heartbeat.attempts.flatMap((attempt) =>
-        job === undefined || attempt.job === job ? toRunningItem(attempt, one) : [],
-      ),
-    );
+  const items = known.flatMap((one) =>
+    one.attempts.flatMap((attempt) => (job === undefined || attempt.job === job ? toRunningItem(attempt, one) : [])),
+  );
   return items.sort((a, b) => b.ms - a.ms);
 }
 
-function toRunningItem(attempt: NodeAttempt, { heartbeat: { node }, ageMs }: KnownHeartbeat): RunningDetail[] {
+function toRunningItem(attempt: NodeAttempt, { node, ageMs }: KnownHeartbeat): RunningDetail[] {
   const { job, part, phase, items, itemMs, importing } = attempt;
   const name = parsePartId(part);
   if (phase !== 'running' || itemMs === undefined || name === undefined) return [];

@@ -1,16 +1,15 @@
 import { LockClient, describeHolder } from '@das/store-client';
-import { Inject, Injectable, type OnModuleDestroy, type OnModuleInit } from '@nestjs/common';
+import { Inject, Injectable, type OnModuleDestroy } from '@nestjs/common';
 import {
   Fault,
   type LockRequest,
   type LockReleased,
   type LockView,
   type RequestOf,
-  lockReleased,
   releaseLock,
   type api,
 } from '@das/contracts';
-import { type Cancel, toIsoString, type Clock } from '@das/kernel';
+import { toIsoString, type Clock } from '@das/kernel';
 import { CLOCK, BUS, NEW_ID } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { type Caller, requireScope } from '../shared/caller.js';
@@ -33,11 +32,10 @@ export class LockHeldFault extends Fault {
 
 /** The lock API for clients of REST and NATS. */
 @Injectable()
-export class Locks implements OnModuleInit, OnModuleDestroy {
+export class Locks implements OnModuleDestroy {
   readonly #client: LockClient;
   readonly #over = new AbortController();
   #waits = 0;
-  #unsubscribe: Cancel = () => undefined;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -47,14 +45,9 @@ export class Locks implements OnModuleInit, OnModuleDestroy {
     this.#client = new LockClient(bus, clock);
   }
 
-  async onModuleInit(): Promise<void> {
-    this.#unsubscribe = await this.bus.subscribe(lockReleased, ({ name }) => this.#client.notifyReleased(name));
-  }
-
   /** Ends waiting requests before the connections close. Otherwise the shutdown would wait for them. */
   onModuleDestroy(): void {
     this.#over.abort();
-    this.#unsubscribe();
   }
 
   /**

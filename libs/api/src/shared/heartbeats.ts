@@ -1,42 +1,27 @@
-import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type ExecutorHeartbeat, completeHeartbeat, executorHeartbeat, limits } from '@das/contracts';
-import { type Cancel, type Clock, type NodeId, deleteOldest } from '@das/kernel';
+import { Inject, Injectable } from '@nestjs/common';
+import { type ReplyOf, type RequestOf, listRunningAttempts } from '@das/contracts';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK } from '@das/platform';
+import { BUS } from '@das/platform';
 
-export interface KnownHeartbeat {
-  readonly heartbeat: ExecutorHeartbeat;
-  readonly ageMs: number;
-}
+const timeoutMs = 1_500;
 
-/** Keeps the latest heartbeat of each executor. */
+type Filter = RequestOf<typeof listRunningAttempts>;
+export type RunningAttempts = ReplyOf<typeof listRunningAttempts>;
+/** The running attempts in the latest heartbeat of a node. */
+export type KnownHeartbeat = RunningAttempts['nodes'][number];
+
+/** Asks the telemetry services about the latest heartbeats, because this node does not receive them. */
 @Injectable()
-export class Heartbeats implements OnApplicationBootstrap, OnApplicationShutdown {
-  readonly #latest = new Map<NodeId, { readonly heartbeat: ExecutorHeartbeat; readonly at: number }>();
-  #cancel: Cancel = () => undefined;
+export class Heartbeats {
+  constructor(@Inject(BUS) private readonly bus: ServiceBus) {}
 
-  constructor(
-    @Inject(CLOCK) private readonly clock: Clock,
-    @Inject(BUS) private readonly bus: ServiceBus,
-  ) {}
-
-  async onApplicationBootstrap(): Promise<void> {
-    this.#cancel = await this.bus.subscribe(executorHeartbeat, (received) => {
-      const [previous, at] = [this.#latest.get(received.node), this.clock.monotonic()];
-      const heartbeat = completeHeartbeat(received, previous?.heartbeat, at - (previous?.at ?? at));
-      this.#latest.delete(heartbeat.node);
-      this.#latest.set(heartbeat.node, { heartbeat, at });
-      deleteOldest(this.#latest, limits.nodesMax);
-    });
+  /** @throws Fault if no telemetry service replies. */
+  async read(filter: Filter): Promise<RunningAttempts> {
+    return (await this.bus.request(listRunningAttempts, filter, { timeoutMs, once: true })).body;
   }
 
-  onApplicationShutdown(): void {
-    this.#cancel();
-  }
-
-  /** Returns the heartbeats. The list includes lost nodes. */
-  list(): KnownHeartbeat[] {
-    const now = this.clock.monotonic();
-    return [...this.#latest.values()].map(({ heartbeat, at }) => ({ heartbeat, ageMs: now - at }));
+  /** Returns no attempts if no telemetry service replies. Use it for views that are useful without them. */
+  readOrOmit(filter: Filter): Promise<RunningAttempts> {
+    return this.read(filter).catch(() => ({ nodes: [], omitted: 0 }));
   }
 }

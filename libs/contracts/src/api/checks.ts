@@ -31,6 +31,7 @@ export const examineNode = defineNodeOperation(
   z.object({
     now: z.number().describe('time at which the request arrived (ms since 1970)'),
     unreachable: addresses,
+    freeDiskBytes: z.number().optional(),
     credential: z
       .object({
         issuedAt: z.number(),

@@ -5,6 +5,7 @@ import {
   findSenderFilter,
   formatInbox,
   formatReplySubject,
+  insertKey,
   insertNode,
 } from '../operation.js';
 import type { NodeRole } from '../values/node-credential.js';
@@ -51,7 +52,7 @@ export function listPermissions(role: NodeRole | 'client'): Permissions {
 /** The address in the subject of a gossip frame is not known when the credential is issued. */
 const listSubjects = (message: Message): string[] =>
   [message.subject, ...('near' in message && message.near !== undefined ? [message.near] : [])].map((subject) =>
-    subject.replace('{address}', '*'),
+    insertKey(subject).replace('{address}', '*'),
   );
 
 function listSent(message: Message, role: NodeRole): string[] {

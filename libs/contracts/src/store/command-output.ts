@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { count, jobIdSchema } from '../values/ids.js';
 import { commandRunSchema, jobStateSchema } from '../job.js';
-import { defineAnnouncement, defineOperation } from '../operation.js';
+import { defineKeyedAnnouncement, defineOperation } from '../operation.js';
 import { outputStreams } from '../values/output/frames.js';
 
 /* The output of commands that run once. Clients can read it while the command runs. The bytes are numbered from 0, across both streams. */
@@ -55,6 +55,11 @@ export const readCommandOutput = defineOperation(
 );
 
 /** Notifies clients that read the output of a command. The message may be lost, so they also poll. */
-export const commandOutputStored = defineAnnouncement('store.command-output-stored', z.object({ job: jobIdSchema }), {
-  from: 'store',
-});
+export const commandOutputStored = defineKeyedAnnouncement(
+  'store.command-output-stored',
+  z.object({ job: jobIdSchema }),
+  ({ job }) => job,
+  {
+    from: 'store',
+  },
+);

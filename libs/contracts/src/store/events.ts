@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Claim } from '../access/senders.js';
 import { type JobEvent, clusterEvents, eventKindSchema, eventPageSchema, jobEventSchema } from '../events.js';
-import { defineAnnouncement, defineOperation } from '../operation.js';
+import { defineKeyedAnnouncement, defineOperation } from '../operation.js';
 import { count, jobIdSchema } from '../values/ids.js';
 
 /* The events of jobs. The store adds the state events itself, in the transaction that changes the state. */
@@ -47,4 +47,9 @@ export const findNewestEvent = defineOperation(
 );
 
 /** Notifies the followers of a job. The message may be lost, so they also poll. */
-export const eventsAdded = defineAnnouncement('store.events-added', z.object({ job: jobIdSchema }), { from: 'store' });
+export const eventsAdded = defineKeyedAnnouncement(
+  'store.events-added',
+  z.object({ job: jobIdSchema }),
+  ({ job }) => job,
+  { from: 'store' },
+);

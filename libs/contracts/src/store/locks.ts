@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Claim } from '../access/senders.js';
 import { userNameSchema } from '../access/tokens.js';
 import { count, nodeIdSchema } from '../values/ids.js';
-import { defineAnnouncement, defineOperation } from '../operation.js';
+import { defineKeyedAnnouncement, defineOperation } from '../operation.js';
 import { attemptRefSchema } from './attempt.js';
 
 /* Locks of users: mutual exclusion by name, with a TTL and a fencing token. The clock of the database decides when a lock expires. */
@@ -119,7 +119,12 @@ export const releaseLock = defineOperation(
 );
 
 /** Notifies waiting clients that a lock was released. The message may be lost, so they also retry every second. */
-export const lockReleased = defineAnnouncement('store.lock-released', z.object({ name: lockNameSchema }), {
-  from: 'store',
-  to: 'worker',
-});
+export const lockReleased = defineKeyedAnnouncement(
+  'store.lock-released',
+  z.object({ name: lockNameSchema }),
+  ({ name }) => name,
+  {
+    from: 'store',
+    to: 'worker',
+  },
+);

@@ -3,7 +3,7 @@ import { count, digestSchema, jobIdSchema, nodeIdSchema } from '../values/ids.js
 import { failureSchema, jobStateSchema, openPartSchema } from '../job.js';
 import { limits } from '../values/limits.js';
 import { packPlaceSchema } from '../objects.js';
-import { defineAnnouncement, defineOperation } from '../operation.js';
+import { defineKeyedAnnouncement, defineOperation } from '../operation.js';
 import { sandboxSchema } from '../values/sandbox.js';
 import { type Range, attemptRefSchema, attemptTimingSchema, generation, rangeSchema } from './attempt.js';
 
@@ -196,7 +196,7 @@ export const commitPart = defineOperation(
 );
 
 /** Notifies the followers of a job that a commit has stored results of items. The message may be lost, so they also poll. */
-export const resultsStored = defineAnnouncement(
+export const resultsStored = defineKeyedAnnouncement(
   'store.results-stored',
   z.object({
     job: jobIdSchema,
@@ -206,6 +206,7 @@ export const resultsStored = defineAnnouncement(
     /** All results of the commit, if they are small. */
     output: z.object({ rows: z.array(outputRowSchema), lines: z.string().max(limits.inlineCharsMax) }).optional(),
   }),
+  ({ job }) => job,
   { from: 'store' },
 );
 

@@ -18,6 +18,7 @@ export interface CallContext {
   readonly id: string;
   /**
    * True if an earlier announcement of this sender was lost, or if the sender restarted. The handler should then request the current data.
+   * Announcements about other keys also count as lost.
    */
   readonly gap?: boolean;
 }
@@ -29,6 +30,13 @@ export interface CallOptions {
   readonly tryMs?: number;
   /** Fails after the first try. Use it to find out whether a service exists, without waiting for it to start. */
   readonly once?: boolean;
+}
+
+/** Limits a subscription. The broker applies the filter, so other messages do not reach this node. */
+export interface AnnouncementFilter {
+  /** The job or lock of an announcement with a key. */
+  readonly key?: string;
+  readonly from?: NodeId;
 }
 
 /**
@@ -64,6 +72,7 @@ export interface ServiceBus {
   subscribe<Body>(
     announcement: Announcement<Body>,
     listener: (body: Body, context: CallContext) => void,
+    filter?: AnnouncementFilter,
   ): Promise<Cancel>;
   /**
    * Handles an operation without Nest, for performance-critical code and tests. Services use Nest controllers with

@@ -14,6 +14,7 @@ import type { Cancel, Clock, JobId } from '@das/kernel';
 import { encodeJson } from '../codec.js';
 import type { EventLog, EventQuery, LoggedEvent } from '../ports/event-log.js';
 import type { ServiceBus } from '../ports/service-bus.js';
+import { SharedSubscriptions, listen } from './subscriptions.js';
 
 /** Interval at which followers read without an announcement (ms). */
 const pollMs = 2_000;
@@ -33,7 +34,9 @@ export class StoreEventLog implements EventLog {
   readonly #waiting: Waiting[] = [];
   readonly #followers = new Set<{ readonly job: JobId; readonly wake: () => void; readonly cancel: Cancel }>();
   #isSending = false;
-  #subscription: Promise<Cancel | undefined> | undefined;
+  readonly #subscriptions = new SharedSubscriptions((key: JobId) => [
+    listen(this.bus, eventsAdded, () => this.#wakeFollowers(key), { key }),
+  ]);
 
   constructor(
     private readonly bus: ServiceBus,
@@ -69,7 +72,7 @@ export class StoreEventLog implements EventLog {
 
   /** Does not wait for the store. After a failed read, the next poll continues at the same position. */
   async follow(job: JobId, options: EventQuery, listener: (event: LoggedEvent) => void): Promise<Cancel> {
-    await this.#subscribe();
+    const unsubscribe = this.#subscriptions.use(job);
     let { after } = options;
     let [isReading, isBehind] = [false, false];
     const catchUp = async (): Promise<void> => {
@@ -91,25 +94,18 @@ export class StoreEventLog implements EventLog {
       catchUp().then(() => (end(), isBehind && this.#followers.has(follower) && wake()), end);
     };
     const stopPolling = this.clock.callEvery(pollMs, wake);
-    const follower = { job, wake, cancel: () => (stopPolling(), void this.#followers.delete(follower)) };
+    const follower = { job, wake, cancel: () => (stopPolling(), unsubscribe(), void this.#followers.delete(follower)) };
     this.#followers.add(follower);
     wake();
     return follower.cancel;
   }
 
   async close(): Promise<void> {
-    (await this.#subscription)?.();
     for (const { cancel } of this.#followers) cancel();
   }
 
-  /** Subscribes for the first follower, so that other services get no announcements. After a failure, the next follower tries again. */
-  #subscribe(): Promise<unknown> {
-    const notify = ({ job }: { readonly job: JobId }): void => {
-      for (const follower of this.#followers) if (follower.job === job) follower.wake();
-    };
-    return (this.#subscription ??= this.bus
-      .subscribe(eventsAdded, notify)
-      .catch(() => (this.#subscription = undefined)));
+  #wakeFollowers(job: JobId): void {
+    for (const follower of this.#followers) if (follower.job === job) follower.wake();
   }
 
   async #readPage(job: JobId, { after, kinds }: EventQuery, limit: number) {

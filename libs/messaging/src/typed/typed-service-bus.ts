@@ -4,6 +4,7 @@ import {
   type NodeRole,
   type Operation,
   findSenderFilter,
+  insertKey,
   insertNode,
 } from '@das/contracts';
 import type { Cancel, Clock, NodeId } from '@das/kernel';
@@ -13,7 +14,7 @@ import { decodeBody, encodeBody, encodeJson } from '../codec.js';
 import { planRetry } from '../core/retry.js';
 import { type BusLog, silentLog } from '../log.js';
 import type { BusHandler, BusMessage, MessageBus, Subscription } from '../ports/message-bus.js';
-import type { TypedReply, CallContext, CallOptions, ServiceBus } from '../ports/service-bus.js';
+import type { AnnouncementFilter, TypedReply, CallContext, CallOptions, ServiceBus } from '../ports/service-bus.js';
 import { parseErrorReply, toFault } from '../rpc.js';
 import { Numbering, createSubscriber } from './announcements.js';
 import { acceptNestPackets } from './nest-packets.js';
@@ -84,8 +85,9 @@ export class TypedServiceBus implements ServiceBus {
   }
 
   publish<Body>(announcement: Announcement<Body>, body: Body, options: { readonly node?: NodeId } = {}): void {
-    const subject = this.#address(announcement.subject, options.node);
-    const envelope = { ...this.#createEnvelope(announcement.name), ...this.#numbering.takeNext(subject) };
+    const ofAllKeys = this.#address(announcement.subject, options.node);
+    const subject = insertKey(ofAllKeys, announcement.getKey?.(body));
+    const envelope = { ...this.#createEnvelope(announcement.name), ...this.#numbering.takeNext(ofAllKeys) };
     this.bus
       .publish({ subject, envelope, payload: encodeJson(body) })
       .catch((error: unknown) => this.#logUnsent(announcement.name, toFault(error)));
@@ -94,10 +96,11 @@ export class TypedServiceBus implements ServiceBus {
   async subscribe<Body>(
     announcement: Announcement<Body>,
     listener: (body: Body, context: CallContext) => void,
+    { key, from }: AnnouncementFilter = {},
   ): Promise<Cancel> {
     const checkSender = this.role && createSenderCheck(announcement, this.#log);
     const subscriber = createSubscriber(announcement, listener, this.#log, checkSender);
-    return this.#subscribe(announcement, announcement.subject, undefined, subscriber);
+    return this.#subscribe(announcement, insertKey(announcement.subject, key), { from }, subscriber);
   }
 
   async handle<Request, Reply>(
@@ -109,9 +112,9 @@ export class TypedServiceBus implements ServiceBus {
     const busHandler = acceptNestPackets(
       createRequestHandler(operation, handler, this.#tracer, this.#log, checkSender),
     );
-    const cancel = await this.#subscribe(operation, operation.subject, queue, busHandler);
+    const cancel = await this.#subscribe(operation, operation.subject, { queue }, busHandler);
     if (operation.near === undefined) return cancel;
-    const cancelNear = await this.#subscribe(operation, operation.near, undefined, busHandler);
+    const cancelNear = await this.#subscribe(operation, operation.near, {}, busHandler);
     return () => (cancel(), cancelNear());
   }
 
@@ -211,12 +214,12 @@ export class TypedServiceBus implements ServiceBus {
   async #subscribe(
     message: Operation<unknown, unknown> | Announcement<unknown>,
     subject: string,
-    queue: string | undefined,
+    { queue, from }: { readonly queue?: string | undefined; readonly from?: NodeId | undefined },
     handler: BusHandler,
   ): Promise<Cancel> {
     const sender = findSenderFilter(message, this.role === 'worker' ? 'worker' : 'authority', this.node);
     if (sender === undefined) return () => undefined;
-    const filter = `${insertNode(subject, this.node)}.${sender}`;
+    const filter = `${insertNode(subject, this.node)}.${from ?? sender}`;
     const subscription = await this.bus.subscribe(filter, queue === undefined ? {} : { queue }, handler);
     return () => void closeQuietly(subscription, this.#log);
   }

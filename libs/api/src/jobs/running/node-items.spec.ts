@@ -7,7 +7,7 @@ const job = parseJobId('j-1');
 /** The node `n<i>` runs the items from 10 i on. A higher number has the older item. */
 const known = Array.from({ length: 500 }, (_, i): KnownHeartbeat => {
   const attempts = [{ job, phase: 'running', items: 0, part: `map:${10 * i}-${10 * i + 10}`, itemMs: i }];
-  return { heartbeat: { node: `n${i}`, attempts } as never, ageMs: 0 };
+  return { node: `n${i}`, attempts, ageMs: 0 } as never;
 });
 const describeOn = (node: string) => ({ job, node, ms: 1_000, memoryBytes: 7 }) as RunningDetail;
 

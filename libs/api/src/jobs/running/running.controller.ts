@@ -41,7 +41,8 @@ export class RunningController {
   async list({ job: id, ...query }: RequestOf<typeof api.listRunning>, { caller }: Call): Promise<RunningList> {
     const job =
       id === undefined ? undefined : (await this.store.readJob(await this.owners.resolve(caller, id))).record.spec.job;
-    const list = await collectRunning(this.heartbeats.list(), { ...query, job }, async (node, request) => {
+    const { nodes } = await this.heartbeats.read({ job, node: query.node });
+    const list = await collectRunning(nodes, { ...query, job }, async (node, request) => {
       return (await this.bus.request(listNodeItems, request, { node, timeoutMs: listMs })).body;
     });
     return { ...list, items: await this.#addInputs(await this.owners.filter(caller, list.items)) };
@@ -52,7 +53,8 @@ export class RunningController {
     const { spec, state } = (await this.store.readJob(id)).record;
     const { job } = spec;
     if (isJobEnded(state)) throw new Fault('JOB_ENDED', `job ${job} has ended (${state}), so no item is running`);
-    const found = await findStack(this.heartbeats.list(), { ...query, job }, async (node, request) => {
+    const { nodes } = await this.heartbeats.read({ ...query, job });
+    const found = await findStack(nodes, { ...query, job }, async (node, request) => {
       return (await this.bus.request(takeStack, request, { node, timeoutMs: stackMs })).body.found;
     });
     const [shown] = await this.#addInputs(found === undefined ? [] : [found]);

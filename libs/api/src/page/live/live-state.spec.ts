@@ -4,12 +4,12 @@ import { LiveState } from './live-state.js';
 
 const createState = (bus: object, monotonic: () => number): LiveState =>
   new LiveState(
-    { monotonic } as never,
-    bus as never,
+    { monotonic, callAfter: () => undefined } as never,
+    { subscribe: async () => undefined, ...bus } as never,
     {} as never,
     { read: async () => ({ nodes: [] }) } as never,
     { find: () => ({}) } as never,
-    { list: () => [] } as never,
+    { readOrOmit: async () => ({ nodes: [] }) } as never,
   );
 
 it('the state of the web page contains a job that has just ended, without reading the ended jobs every second', async () => {
@@ -23,14 +23,14 @@ it('the state of the web page contains a job that has just ended, without readin
     [listJobRows, { rows: openJobs, now: 0 }],
   ]);
   const bus = {
-    subscribe: async (event: unknown, listener: () => unknown) => event === jobEnded && (endJob = listener),
+    subscribe: async (event: unknown, listener: (body: object) => unknown) =>
+      event === jobEnded && (endJob = () => listener({})),
     request: async (operation: unknown, { lastEnded = false }: { lastEnded?: boolean }) => {
       if (lastEnded) reads += 1;
       return { body: lastEnded ? { rows: endedJobs } : replies.get(operation) };
     },
   };
   const state = createState(bus, () => now);
-  await state.onApplicationBootstrap();
   for (; now < 5_000; now += 1_000) await state.getLiveJobs();
   expect(reads).toBe(1);
   endJob();

@@ -1,4 +1,4 @@
-import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
 import {
   type Alert,
   type Change,
@@ -13,7 +13,6 @@ import {
   type StoredRow,
   clusterActivity,
   getJob,
-  jobEnded,
   listJobRows,
   rowLimits,
   summarizeJobs,
@@ -23,7 +22,8 @@ import type { Clock, JobId } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
 import { Cluster, type LeaderView } from '../../cluster/cluster.js';
-import { Heartbeats } from '../../shared/heartbeats.js';
+import { JobEndWatch } from '../job-end-watch.js';
+import { Heartbeats, type KnownHeartbeat } from '../../shared/heartbeats.js';
 import { listRunningItems } from '../../jobs/running-items.js';
 import { WaitingReasons } from '../../jobs/waiting-reasons.js';
 import { toJobChanges } from './job-changes.js';
@@ -68,13 +68,15 @@ interface Slots {
   readonly leader: LeaderView | undefined;
   /** Number of slots that each running job uses. */
   readonly jobs: ReadonlyMap<string, number>;
+  /** The attempt with the oldest item of each job. */
+  readonly oldest: readonly KnownHeartbeat[];
   readonly all: number;
   readonly busy: number;
 }
 
 /** The state that open web pages show. It is read only while a page needs it, and at most once per second. */
 @Injectable()
-export class LiveState implements OnApplicationBootstrap {
+export class LiveState implements OnApplicationShutdown {
   readonly #rates = new ProgressRates();
   readonly #seen = new Map<string, { readonly slots: number; readonly at: number }>();
   readonly #jobReads = new Map<JobId, () => Promise<LiveJob>>();
@@ -87,6 +89,7 @@ export class LiveState implements OnApplicationBootstrap {
   #openJobs: readonly JobId[] = [];
   /** Changes whenever a job has ended. */
   #ends = 0;
+  readonly #endWatch: JobEndWatch;
   /** The nodes, alerts and totals of the cluster. */
   readonly getCluster: () => Promise<ClusterState>;
   readonly #summaries = new Map<string | undefined, () => Promise<JobsSummary>>();
@@ -103,6 +106,7 @@ export class LiveState implements OnApplicationBootstrap {
     private readonly heartbeats: Heartbeats,
   ) {
     const toAgeMax = (): number => sharedMs;
+    this.#endWatch = new JobEndWatch(bus, clock, () => (this.#ends += 1));
     this.#getSlots = shareResult(clock, toAgeMax, () => this.#readSlots());
     this.#getJobs = shareResult(clock, toProgressAgeMax, () => this.#readJobs());
     this.#getEndedRows = this.#shareUntilEnd(sharedMs, quietRowsMs, () => this.#readEndedRows());
@@ -111,8 +115,8 @@ export class LiveState implements OnApplicationBootstrap {
     this.getChanges = shareResult(clock, toAgeMax, () => this.#readChanges());
   }
 
-  async onApplicationBootstrap(): Promise<void> {
-    await this.bus.subscribe(jobEnded, () => (this.#ends += 1));
+  onApplicationShutdown(): void {
+    this.#endWatch.stop();
   }
 
   /** Returns the totals of the stored jobs of one user, or of all users. The field `hours` covers the last 30 days. */
@@ -125,10 +129,11 @@ export class LiveState implements OnApplicationBootstrap {
   #shareUntilEnd<T>(forMs: number, quietMs: number, load: () => Promise<T>): () => Promise<T> {
     let known = -1;
     const toAgeMax: ToAgeMax = (_, result) => (known === this.#ends && result !== undefined ? quietMs : forMs);
-    return shareResult(this.clock, toAgeMax, () => {
+    const read = shareResult(this.clock, toAgeMax, () => {
       known = this.#ends;
       return load();
     });
+    return () => (this.#endWatch.renew(), read());
   }
 
   async #readCluster(): Promise<ClusterState> {
@@ -201,8 +206,8 @@ export class LiveState implements OnApplicationBootstrap {
     return { ...position, rows: rows.map((row) => this.#toRow(row, slots, now)) };
   }
 
-  #toRow(row: StoredRow, { jobs, all, busy }: Slots, now: number) {
-    const [oldest] = jobs.has(row.job) ? listRunningItems(row.job, this.heartbeats.list()) : [];
+  #toRow(row: StoredRow, { jobs, oldest: known, all, busy }: Slots, now: number) {
+    const [oldest] = jobs.has(row.job) ? listRunningItems(row.job, known) : [];
     return toRow(row, {
       slots: jobs.get(row.job) ?? 0,
       rate: this.#rates.getRate(row.job),
@@ -214,7 +219,10 @@ export class LiveState implements OnApplicationBootstrap {
   }
 
   async #readSlots(): Promise<Slots> {
-    const { nodes, leader } = await this.clusterView.read();
+    const [{ nodes, leader }, { nodes: oldest }] = await Promise.all([
+      this.clusterView.read(),
+      this.heartbeats.readOrOmit({ perJob: 1 }),
+    ]);
     const now = this.clock.monotonic();
     const available = nodes.filter(isAvailable);
     const jobs = new Map<string, number>();
@@ -228,7 +236,7 @@ export class LiveState implements OnApplicationBootstrap {
     const sum = (key: 'slots' | 'running'): number => available.reduce((total, node) => total + node[key], 0);
     const [all, busy] = [sum('slots'), sum('running')];
     this.isFull = all > 0 && busy >= all;
-    return { nodes, leader, jobs, all, busy };
+    return { nodes, leader, jobs, oldest, all, busy };
   }
 
   async #readJobs(): Promise<{ event: JobsEvent; changes: Change[] }> {

@@ -1,4 +1,4 @@
-import type { ExecutorHeartbeat, Report, RunningItem } from '@das/contracts';
+import type { Report, RunningItem } from '@das/contracts';
 import { type JobId, parseNodeId } from '@das/kernel';
 import { type SlotAttempt, createTimeline } from '@das/store';
 import { createReport } from './report.js';
@@ -149,8 +149,9 @@ describe('the notes of a report', () => {
     const ended = [...even, ran('node-2', 0, 0, 1_000), step];
     const timeline = createTimeline({ now: startedAt + 10_000, startedAt }, ended);
     const attempt = { job: 'j-1', part: 'map:0-1', attempt: 1, phase: 'running', slot: 0, runningMs: 5_000 };
-    const heartbeat = { node: 'node-2', attempts: [attempt] } as unknown as ExecutorHeartbeat;
-    for (const known of [[], [{ heartbeat, ageMs: 0 }]]) {
+    const heartbeat = { node: 'node-2', attempts: [attempt], ageMs: 0 } as never;
+    for (const nodes of [[], [heartbeat]]) {
+      const known = { nodes, omitted: 0 };
       const report = createReport(addRunning(timeline, 'j-1' as JobId, known));
       expect(toTexts(report).filter((text) => text.includes('pace'))).toEqual([]);
       expect(report.nodes.map(({ itemMs }) => itemMs)).toEqual([100, 100]);

@@ -21,8 +21,8 @@ const done = (to: number): SlotAttempt => ({
 function timelineAt(now: number, attempts: readonly SlotAttempt[], running: Partial<NodeAttempt> = {}) {
   const attempt = { job, generation: 1, part: formatPartId('map', 7, 9, 0), attempt: 1, items: 0, runningMs: 400 };
   const attempts_ = [{ ...attempt, phase: 'running' as const, slot: 1, ...running }];
-  const heartbeat = { node, epoch: 'e', slots: 2, draining: false, attempts: attempts_, rssBytes: 0, workers: 1 };
-  return addRunning(createTimeline({ now, startedAt: 0 }, attempts), job, [{ heartbeat, ageMs: 100 }]);
+  const nodes = [{ node, attempts: attempts_, ageMs: 100 }];
+  return addRunning(createTimeline({ now, startedAt: 0 }, attempts), job, { nodes, omitted: 0 });
 }
 
 describe('running attempts', () => {

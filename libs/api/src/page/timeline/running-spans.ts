@@ -1,23 +1,21 @@
 import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateAwayPeriods } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { StoredTimeline } from '@das/store';
-import type { KnownHeartbeat } from '../../shared/heartbeats.js';
-import { heartbeatAgeMsMax } from '../../jobs/running-items.js';
+import type { RunningAttempts } from '../../shared/heartbeats.js';
 
 /** Adds the running attempts of the latest heartbeats to a timeline from the store. */
-export function addRunning(timeline: StoredTimeline, job: JobId, known: readonly KnownHeartbeat[]): StoredTimeline {
+export function addRunning(timeline: StoredTimeline, job: JobId, known: RunningAttempts): StoredTimeline {
   if (timeline.endedAt !== undefined) return timeline;
   const slots = [...timeline.slots];
   const spans = copySpans(timeline.spans);
   const ended = new Set(spans.lane.map((lane, i) => `${lane} ${spans.kind[i]} ${spans.item[i]} ${spans.attempt[i]}`));
-  let running = 0;
-  for (const { heartbeat, ageMs } of known) {
-    if (ageMs > heartbeatAgeMsMax) continue;
-    for (const { job: owner, part, attempt, phase, slot, runningMs } of heartbeat.attempts) {
+  let running = known.omitted;
+  for (const { node, attempts, ageMs } of known.nodes) {
+    for (const { job: owner, part, attempt, phase, slot, runningMs } of attempts) {
       const name = parsePartId(part);
       if (owner !== job || phase !== 'running' || slot === undefined || name === undefined) continue;
-      let lane = slots.findIndex(([node, number]) => node === heartbeat.node && number === slot);
-      if (lane < 0) lane = slots.push([heartbeat.node, slot]) - 1;
+      let lane = slots.findIndex(([other, number]) => other === node && number === slot);
+      if (lane < 0) lane = slots.push([node, slot]) - 1;
       if (ended.has(`${lane} ${name.kind} ${name.from} ${attempt}`)) continue;
       const ms = Math.round(Math.max(0, Math.min(runningMs + ageMs, timeline.now - timeline.startedAt)));
       spans.lane.push(lane);

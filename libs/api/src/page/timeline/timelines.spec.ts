@@ -8,7 +8,9 @@ const emptySpans = { lane: [], start: [], ms: [], item: [], items: [], out: [], 
 type Handler = (message: object) => void;
 
 let known: object[] = [];
-const heartbeats = { list: () => known } as never;
+const heartbeats = { readOrOmit: async () => ({ nodes: known, omitted: 0 }) } as never;
+const subscribe = async () => undefined;
+const createClock = (monotonic: () => number) => ({ monotonic, callAfter: () => undefined }) as never;
 
 describe('Timelines', () => {
   it('share a result, but read the timeline again when the job has ended', async () => {
@@ -26,8 +28,12 @@ describe('Timelines', () => {
       },
     };
     const store = { resolve: async (id: string) => parseJobId(id) };
-    const timelines = new Timelines({ monotonic: () => 0 } as never, bus as never, store as never, heartbeats);
-    await timelines.onApplicationBootstrap();
+    const timelines = new Timelines(
+      createClock(() => 0),
+      bus as never,
+      store as never,
+      heartbeats,
+    );
     await timelines.read('j-1');
     await timelines.read('j-1');
     expect(reads).toBe(1);
@@ -51,8 +57,8 @@ describe('Timelines', () => {
     };
     const store = { resolve: async (id: string) => parseJobId(id) };
     const timelines = new Timelines(
-      { monotonic: () => now } as never,
-      { request } as never,
+      createClock(() => now),
+      { request, subscribe } as never,
       store as never,
       heartbeats,
     );
@@ -79,7 +85,12 @@ describe('Timelines', () => {
       asked.push(operation);
       return { body: timeline };
     };
-    const timelines = new Timelines({ monotonic: () => 0 } as never, { request } as never, {} as never, heartbeats);
+    const timelines = new Timelines(
+      createClock(() => 0),
+      { request, subscribe } as never,
+      {} as never,
+      heartbeats,
+    );
     const [one, other] = [
       await timelines.readAttempts(parseJobId('j-1')),
       await timelines.readAttempts(parseJobId('j-1')),
@@ -97,7 +108,12 @@ describe('Timelines', () => {
       return { body: { ...body, now: 50_000 + Math.floor(now) } };
     };
     const create = () =>
-      new Timelines({ monotonic: () => now } as never, { request } as never, {} as never, heartbeats);
+      new Timelines(
+        createClock(() => now),
+        { request, subscribe } as never,
+        {} as never,
+        heartbeats,
+      );
     const job = parseJobId('j-1');
     beforeEach(() => {
       [now, asked, known, body] = [0, [], [], { startedAt: 1, slots: [], spans: emptySpans, counts: {} }];
@@ -117,7 +133,7 @@ describe('Timelines', () => {
       const timelines = create();
       const attempt = { job, generation: 1, part: formatPartId('map', 0, 2, 0), attempt: 1, items: 0, runningMs: 5 };
       const running = { ...attempt, phase: 'running', slot: 0 };
-      known = [{ heartbeat: { node: parseNodeId('node-1'), attempts: [running] }, ageMs: 600.6 }];
+      known = [{ node: parseNodeId('node-1'), attempts: [running], ageMs: 600.6 }];
       await timelines.readAttempts(job);
       now = 600.6;
       expect(spansSchema.parse((await timelines.readAttempts(job)).spans).out).toEqual(['running']);

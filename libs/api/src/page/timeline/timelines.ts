@@ -1,6 +1,6 @@
-import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { type Report, type Timeline, clusterActivity, jobEnded, readTimeline, timelineLimits } from '@das/contracts';
-import { type Cancel, type Clock, type JobId, deleteOldest } from '@das/kernel';
+import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
+import { type Report, type Timeline, clusterActivity, readTimeline, timelineLimits } from '@das/contracts';
+import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { StoredTimeline } from '@das/store';
@@ -10,6 +10,7 @@ import { listRunningItems } from '../../jobs/running-items.js';
 import type { ReportTimeline } from './report-notes.js';
 import { createReport } from './report.js';
 import { type RecentAttempts, addRunning } from './running-spans.js';
+import { JobEndWatch } from '../job-end-watch.js';
 import { type ToAgeMax, convertOnce, getOrCreate, shareResult } from '../shared-result.js';
 
 /**
@@ -51,31 +52,29 @@ export interface Period {
 
 /** The timelines and reports of jobs. The store has the ended attempts, and heartbeats contain the running ones. */
 @Injectable()
-export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown {
+export class Timelines implements OnApplicationShutdown {
   readonly #reads = new Map<string, () => Promise<ReportTimeline>>();
   readonly #recent = new Map<JobId, () => Promise<RecentAttempts | undefined>>();
   /** Jobs whose timelines have bins. */
   readonly #large = new Set<JobId>();
-  #cancel: Cancel = () => undefined;
+  readonly #endWatch: JobEndWatch;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
     private readonly heartbeats: Heartbeats,
-  ) {}
-
-  async onApplicationBootstrap(): Promise<void> {
-    // When a job ends, discard its cached timelines, because they lack its last attempts. The next request reads the timeline again.
-    this.#cancel = await this.bus.subscribe(jobEnded, ({ job }) => this.#forgetTimelines(job));
+  ) {
+    this.#endWatch = new JobEndWatch(bus, clock, (job) => this.#forgetTimelines(job));
   }
 
-  #forgetTimelines(job: JobId): void {
-    for (const key of this.#reads.keys()) if (key.startsWith(`${job} `)) this.#reads.delete(key);
+  /** Discards the cached timelines of a job that has ended, because they lack its last attempts. Without `job`, discards all. */
+  #forgetTimelines(job: JobId | undefined): void {
+    for (const key of this.#reads.keys()) if (job === undefined || key.startsWith(`${job} `)) this.#reads.delete(key);
   }
 
   onApplicationShutdown(): void {
-    this.#cancel();
+    this.#endWatch.stop();
   }
 
   /** @throws Fault JOB_NOT_FOUND. */
@@ -103,17 +102,14 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
    * @throws Fault JOB_NOT_FOUND.
    */
   readAttempts(job: JobId, { from, to }: Period = {}): Promise<ReportTimeline> {
+    this.#endWatch.renew();
     const key = `${job} ${from} ${to}`;
     return getOrCreate(this.#reads, key, readsMax, () => this.#shareAttempts(job, { from, to }))();
   }
 
   #shareAttempts(job: JobId, period: Period): () => Promise<ReportTimeline> {
     const readStored = shareResult(this.clock, toStoredAgeMax, () => this.#readStored(job, period));
-    const readAll = async (): Promise<ReportTimeline> => {
-      const timeline = this.#addRunning(job, await readStored());
-      const [oldest] = timeline.endedAt === undefined ? listRunningItems(job, this.heartbeats.list()) : [];
-      return { ...timeline, oldest };
-    };
+    const readAll = async (): Promise<ReportTimeline> => this.#addRunning(job, await readStored());
     return shareResult(this.clock, () => runningMs, readAll);
   }
 
@@ -132,7 +128,7 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
       if (this.#large.has(job)) return undefined;
       const at = this.clock.monotonic();
       const recentMs = repeatedMs + at - (readAt ?? at);
-      const { now, endedAt, slots, spans } = this.#addRunning(job, await this.#readStored(job, { recentMs }));
+      const { now, endedAt, slots, spans } = await this.#addRunning(job, await this.#readStored(job, { recentMs }));
       readAt = at;
       // The announcement of the end can be lost.
       if (endedAt !== undefined) this.#forgetTimelines(job);
@@ -148,9 +144,10 @@ export class Timelines implements OnApplicationBootstrap, OnApplicationShutdown 
     return { ...body, readAt: this.clock.monotonic() };
   }
 
-  #addRunning(job: JobId, { readAt, ...timeline }: ReadTimeline): StoredTimeline {
-    const now = this.clock.monotonic();
-    return addRunning({ ...timeline, now: Math.round(timeline.now + now - readAt) }, job, this.heartbeats.list());
+  async #addRunning(job: JobId, { readAt, ...stored }: ReadTimeline): Promise<ReportTimeline> {
+    const known = stored.endedAt === undefined ? await this.heartbeats.readOrOmit({ job }) : { nodes: [], omitted: 0 };
+    const now = Math.round(stored.now + this.clock.monotonic() - readAt);
+    return { ...addRunning({ ...stored, now }, job, known), oldest: listRunningItems(job, known.nodes)[0] };
   }
 
   /** Returns recent changes in the cluster, such as the loss of a node. Returns an empty list if no telemetry service replies. */

@@ -1,0 +1,118 @@
+import {
+  type Announcement,
+  Fault,
+  type Operation,
+  attemptFinished,
+  coordinator,
+  executorHeartbeat,
+  jobEnded,
+  listMembers,
+  serviceLog,
+} from '@das/contracts';
+import { type Cancel, type Clock, type NodeId, withTimeout } from '@das/kernel';
+import { type ServiceBus, listen, requestPages } from '@das/messaging';
+import { BUS, CLOCK } from '@das/platform';
+import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
+import { AlertMonitor } from './alerts/alert-monitor.js';
+import { TelemetryView } from './core/view.js';
+import { Reporter } from './reporter.js';
+import { TelemetryService } from './telemetry.service.js';
+
+/** Time without a reply of the best collector after which the next one is asked too (ms). */
+const patienceMs = 300;
+
+/**
+ * Fills the {@link TelemetryView}: always with the messages of this node, and with the messages of all nodes while {@link Reporter} selects
+ * this node as a collector. Other nodes pass questions about the cluster to a collector.
+ */
+@Injectable()
+export class Collector implements OnModuleInit, OnApplicationShutdown {
+  #own: Cancel[] = [];
+  #others: Cancel[] | undefined;
+
+  constructor(
+    @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(BUS) private readonly bus: ServiceBus,
+    private readonly view: TelemetryView,
+    private readonly telemetry: TelemetryService,
+    private readonly alerts: AlertMonitor,
+    private readonly reporter: Reporter,
+  ) {}
+
+  onModuleInit(): void {
+    this.#own = this.#listenToNodes(this.bus.node);
+    if (this.reporter.isCollector) this.#others = this.#listenToCluster();
+    this.reporter.onDecision(() => this.#update());
+  }
+
+  onApplicationShutdown(): void {
+    for (const cancel of [...this.#own, ...(this.#others ?? [])]) cancel();
+  }
+
+  /**
+   * Returns the reply of the collector that knows the most. `replyHere` creates the reply of this node.
+   * @throws Fault SERVICE_UNAVAILABLE if no collector replies.
+   */
+  async ask<Request, Reply>(
+    operation: Operation<Request, Reply>,
+    body: Request,
+    replyHere: () => Reply,
+  ): Promise<Reply> {
+    const addressed = { ...operation, subject: operation.near ?? operation.subject };
+    const [askBest, ...others] = [
+      ...this.reporter.listSeniors().map((node) => async () => {
+        return (await this.bus.request(addressed, body, { node, once: true })).body;
+      }),
+      ...(this.reporter.isCollector ? [async () => replyHere()] : []),
+    ];
+    const asked = askBest?.() ?? Promise.reject(new Error('no collector is known'));
+    return withTimeout(this.clock, patienceMs, asked, () => Promise.reject(new Error('the collector is slow')))
+      .catch(() => Promise.any([asked, ...others.map((askOther) => askOther())]))
+      .catch(() =>
+        Promise.reject(new Fault('SERVICE_UNAVAILABLE', 'no telemetry service that collects heartbeats replies')),
+      );
+  }
+
+  #update(): void {
+    const { isCollector } = this.reporter;
+    if (isCollector === (this.#others !== undefined)) return;
+    for (const cancel of this.#others ?? []) cancel();
+    this.#others = isCollector ? this.#listenToCluster() : undefined;
+    this.view.forgetCluster();
+    if (isCollector) void this.#expectMembers();
+  }
+
+  /** The previous collectors may have failed together with other nodes. Without the list of members, these losses would cause no alert. */
+  async #expectMembers(): Promise<void> {
+    this.alerts.restoreUnavailable();
+    const pages = await requestPages(this.bus, listMembers, { node: this.bus.node, once: true }).catch(() => []);
+    for (const { node, state, slots } of pages.flatMap(({ members }) => members))
+      if (state !== 'left' && slots !== undefined) this.view.activity.expect(node, this.clock.now());
+  }
+
+  #listenToCluster(): Cancel[] {
+    const { bus, clock, view } = this;
+    return [
+      ...this.#listenToNodes(undefined),
+      listen(bus, jobEnded, ({ state }) => view.recordJobEnd(state, clock.monotonic())),
+      listen(bus, coordinator, ({ leader, term, resigned }) => {
+        view.recordLeader(term, resigned, clock.monotonic());
+        view.activity.recordLeader(leader, term, clock.now());
+      }),
+    ];
+  }
+
+  /** Without `from`, listens to all other nodes. */
+  #listenToNodes(from: NodeId | undefined): Cancel[] {
+    const { bus, clock, view } = this;
+    const on = <Body>(announcement: Announcement<Body>, record: (body: Body) => void): Cancel =>
+      from === undefined
+        ? listen(bus, announcement, (body, context) => context.from !== bus.node && record(body))
+        : listen(bus, announcement, record, { from });
+    return [
+      on(executorHeartbeat, (heartbeat) => view.recordHeartbeat(heartbeat, clock.monotonic(), clock.now())),
+      on(attemptFinished, (finished) => view.recordFinished(finished, clock.monotonic())),
+      on(serviceLog, (line) => this.telemetry.handleLog(line)),
+    ];
+  }
+}
