@@ -3,6 +3,7 @@ import { chmod, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { readHomeRecord } from '@das/supervisor';
 import { startProcess } from '../command-line.js';
 import { dasProgram, parseLines, writeFiles } from '../harness.js';
 
@@ -28,6 +29,11 @@ async function das(home: string, ...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await tryDas(home, ...words);
   if (code !== 0) throw new Error(`das ${words.join(' ')}: ${stderr}`);
   return stdout.trim();
+}
+
+async function readPorts(home: string) {
+  const { natsPort, restPorts } = await readHomeRecord(join(folder, home));
+  return [natsPort, restPorts['node-1']];
 }
 
 beforeAll(async () => {
@@ -73,6 +79,7 @@ it('backs up a stopped cluster, and overwrites neither a file nor a home', async
   const token = readFileSync(join(folder, 'old/token'), 'utf8').trim();
   expect(gunzipSync(readFileSync(join(folder, 'stopped.tar.gz'))).includes(token)).toBe(false);
   expect((await tryDas('old', 'backup', '../stopped.tar.gz')).stderr).toContain('exists already');
+  expect((await tryDas('old', 'backup', '../no/file.tar.gz')).stderr).toMatch(/the folder .* does not exist/);
   expect((await tryDas('old', 'restore', '../stopped.tar.gz')).stderr).toContain('is not empty');
 });
 
@@ -86,10 +93,12 @@ it('refuses a changed file before it creates the home', async () => {
 });
 
 it('completes a job from a backup that was taken while it ran, with its code and its variables', async () => {
+  const ports = await readPorts('old');
   await rm(join(folder, 'old'), { recursive: true });
   expect(statSync(join(folder, 'running.tar.gz')).mode & 0o777).toBe(0o600);
   await das('new', 'restore', '../running.tar.gz');
   expect(readdirSync(join(folder, 'new/objects'))).toHaveLength(1);
+  expect(await readPorts('new')).toEqual(ports);
   await das('new', 'up', '--detach');
   expect(parseLines(await das('new', 'results', job, '--follow'))).toEqual([0, 3, 6, 9, 12, 15]);
 });

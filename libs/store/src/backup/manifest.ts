@@ -2,6 +2,7 @@ import { z } from 'zod';
 
 /** A name in the database. It needs no escaping. */
 const identifier = z.string().regex(/^[a-z_][a-z0-9_]{0,62}$/);
+const port = z.int().min(1).max(65_535);
 
 /** The first entry of a backup. */
 export const manifestSchema = z.object({
@@ -12,6 +13,8 @@ export const manifestSchema = z.object({
   tables: z.array(z.object({ name: identifier, columns: z.array(identifier) })),
   sequences: z.array(z.object({ name: identifier, value: z.string().regex(/^\d+$/) })),
   storage: z.string().describe('DAS_OBJECTS of the cluster'),
+  natsPort: port.optional(),
+  restPorts: z.record(z.string(), port).optional().describe('by the name of the node'),
 });
 export type Manifest = z.infer<typeof manifestSchema>;
 export const manifestName = 'manifest.json';

@@ -1,6 +1,6 @@
 import { createWriteStream, existsSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import type pg from 'pg';
@@ -18,6 +18,8 @@ export interface BackupOptions {
   readonly allObjects: boolean;
   /** The contents of secret files, by their path in the home. */
   readonly secrets: ReadonlyMap<string, Buffer>;
+  /** Joined machines and logins find a restored cluster only at these ports. */
+  readonly ports?: Pick<Manifest, 'natsPort' | 'restPorts'>;
   readonly signal?: AbortSignal;
 }
 
@@ -31,8 +33,10 @@ export type ObjectCounts = Record<'included' | 'omitted' | 'missing', number>;
 export async function writeBackup(db: pg.Client, options: BackupOptions): Promise<ObjectCounts> {
   const { file, signal } = options;
   if (existsSync(file)) throw new BackupError(`${file} exists already`, { hint: 'choose another name' });
+  if (!existsSync(dirname(file)))
+    throw new BackupError(`the folder ${dirname(file)} does not exist`, { hint: 'create it, or choose another path' });
   await db.query('begin isolation level repeatable read read only');
-  const manifest = await readManifest(db, options.storage);
+  const manifest = await readManifest(db, options);
   const counts = { included: 0, omitted: 0, missing: 0 };
   const partial = `${file}.${process.pid}.partial`;
   try {
@@ -49,7 +53,7 @@ export async function writeBackup(db: pg.Client, options: BackupOptions): Promis
   return counts;
 }
 
-async function readManifest(db: pg.Client, storage: string): Promise<Manifest> {
+async function readManifest(db: pg.Client, { storage, ports }: BackupOptions): Promise<Manifest> {
   const tables = await listTables(db);
   if (!tables.some(({ name }) => name === migrationsTable))
     throw new BackupError('the database has no tables of DAS Node', { hint: 'check --home and DAS_DATABASE_URL' });
@@ -59,7 +63,7 @@ async function readManifest(db: pg.Client, storage: string): Promise<Manifest> {
        array(select json_build_object('name', sequencename, 'value', last_value::text) from pg_sequences
          where schemaname = current_schema() and last_value is not null) as sequences`,
   );
-  return manifestSchema.parse({ format: 1, ...rows[0], tables, storage });
+  return manifestSchema.parse({ format: 1, ...rows[0], tables, storage, ...ports });
 }
 
 async function* listEntries(

@@ -4,7 +4,14 @@ import { join, resolve } from 'node:path';
 import { formatBytes } from '@das/kernel';
 import { readSecretSetting } from '@das/platform/basics';
 import { checkBackup, raiseFences, restoreBackup, useDatabase, writeBackup } from '@das/store/backup';
-import { checkHome, checkHomeIsFree, createHome, updateHomeRecord, useHomeDatabase } from '@das/supervisor';
+import {
+  checkHome,
+  checkHomeIsFree,
+  createHome,
+  readHomeRecord,
+  updateHomeRecord,
+  useHomeDatabase,
+} from '@das/supervisor';
 import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
@@ -30,8 +37,10 @@ export async function backUp(
   }
   const file = resolve(context.io.cwd, path);
   const secrets = hasSecrets ? await readSecrets(home, context) : new Map<string, Buffer>();
+  const { natsPort, restPorts } = await readHomeRecord(home);
+  const wanted = { file, storage, allObjects, secrets, ports: { natsPort, restPorts } };
   const objects = await runOnDatabase(context, (url, signal) =>
-    useDatabase(url, (db) => writeBackup(db, { file, storage, allObjects, secrets, signal })),
+    useDatabase(url, (db) => writeBackup(db, { ...wanted, signal })),
   );
   if (objects.omitted > 0) context.note(`objects of ended jobs omitted: ${objects.omitted}; --objects includes them`);
   if (objects.missing > 0) context.note(`objects that are missing in ${storage} and in the backup: ${objects.missing}`);
@@ -62,7 +71,8 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   const settings = Object.entries(withNodeSettings(context).io.env).flatMap(([name, value]) =>
     value && /^DAS_(DATABASE_URL|DATABASE_URL_FILE|OBJECTS|PG_BIN)$/.test(name) ? [[name, value] as const] : [],
   );
-  await updateHomeRecord(home, { up: { options: {}, settings: Object.fromEntries(settings) } });
+  const { natsPort, restPorts } = manifest;
+  await updateHomeRecord(home, { natsPort, restPorts, up: { options: {}, settings: Object.fromEntries(settings) } });
   if (objects.lost > 0)
     context.note(`objects that the backup lacks: ${objects.lost}; unfinished jobs need ${objects.needed} of them`);
   if (!existsSync(join(home, 'token')))
@@ -70,9 +80,7 @@ export async function restore(context: Context<GlobalOptions & { databaseOnly?: 
   context.note(
     'tokens and nodes that were revoked after the backup are valid again; check das token list and das nodes',
   );
-  context.note(
-    'other machines find the cluster only at its old address, so give das up --bind, --port and --nats-port',
-  );
+  context.note('other machines find the cluster only at its old address, so give das up the old --bind');
   await context.print({ home, objects }, `restored ${file} in ${home}; start the cluster with \`das up\``);
 }
 
