@@ -16,7 +16,6 @@ import type { PostgresResultStore } from './operations/postgres-result-store.js'
 import { Admission } from './api/admission.js';
 import { ChangeNotifier } from './api/change-notifier.js';
 import { ExamineController } from './api/examine.controller.js';
-import { Renewals } from './api/renewals.js';
 import { RetentionTimer } from './api/retention-timer.js';
 import { RESULT_STORE } from './api/tokens.js';
 import { WorkerGuard } from './api/worker-guard.js';
@@ -43,7 +42,6 @@ const createReadiness =
     { provide: READINESS, useFactory: createReadiness, inject: [RESULT_STORE] },
     Admission,
     ChangeNotifier,
-    Renewals,
     RetentionTimer,
     WorkerGuard,
   ],

@@ -6,6 +6,7 @@ import {
   areVersionsCompatible,
   expelNode,
   issueCredential,
+  renewCredential,
   revokeTokenKey,
   sessionKeyChanged,
   softwareVersion,
@@ -19,7 +20,7 @@ import { RESULT_STORE } from './tokens.js';
 
 const clockDifferenceMsMax = 300_000;
 
-/** Registers this node, and admits and removes others. Only a node that reads the authority handles these requests. */
+/** Registers this node, and admits, renews and removes others. Only a node that reads the authority handles these requests. */
 @Injectable()
 export class Admission implements OnApplicationBootstrap {
   constructor(
@@ -37,6 +38,7 @@ export class Admission implements OnApplicationBootstrap {
     const natsKey = toNatsKey(this.credential.current!.natsSeed);
     await this.store.registerNode({ name: this.settings.DAS_NODE, role: 'authority', natsKey });
     await this.bus.handle(issueCredential, (request) => this.#admit(path, request));
+    await this.bus.handle(renewCredential, (request) => this.#renew(path, request));
     await this.bus.handle(expelNode, (request) => this.#expel(path, request));
     await this.bus.handle(revokeTokenKey, async ({ id }) => {
       const { token } = await this.store.findToken({ id });
@@ -47,19 +49,28 @@ export class Admission implements OnApplicationBootstrap {
 
   async #admit(path: string, request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
     const { name, natsKey, certificateRequest } = request;
-    const now = this.clock.now();
     const { role } = await this.store.admitNode({ name, natsKey, hash: hashToken(request.invitation), isTrial: true });
-    checkFit(request, now);
+    checkFit(request, this.clock.now());
     const { issueNodeCredential, loadAuthority } = await import('@das/authority');
-    const terms = { now, lifetimeMs: this.settings.DAS_CREDENTIAL_LIFETIME_MS, like: this.credential.current! };
     const issued = await issueNodeCredential(
       await loadAuthority(path),
       { name, role, natsKey, certificateRequest },
-      terms,
+      this.#createTerms(),
     );
     // Only a request that gets its credential uses up the invitation.
     await this.store.admitNode({ name, natsKey, hash: hashToken(request.invitation) });
     return { ...issued, role };
+  }
+
+  async #renew(path: string, request: RequestOf<typeof renewCredential>): Promise<ReplyOf<typeof renewCredential>> {
+    const { loadAuthority, renewNodeCredential } = await import('@das/authority');
+    const { node } = await this.store.findNode({ name: request.node });
+    return renewNodeCredential(await loadAuthority(path), request, node, this.#createTerms());
+  }
+
+  #createTerms() {
+    const lifetimeMs = this.settings.DAS_CREDENTIAL_LIFETIME_MS;
+    return { now: this.clock.now(), lifetimeMs, like: this.credential.current! };
   }
 
   async #expel(path: string, request: RequestOf<typeof expelNode>): Promise<ReplyOf<typeof expelNode>> {
