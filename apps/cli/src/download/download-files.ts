@@ -6,7 +6,13 @@ import { readChunks } from '@das/bundles';
 import { type ClusterClient, ProblemError, readBody } from '@das/client';
 import { type ListedFile, type OutputFile, api, hasOwnObject } from '@das/contracts';
 import pMap from 'p-map';
-import { continueOnNextNode, interruptionsMax, toDamagedError, toInterruptedError } from './download-faults.js';
+import {
+  continueOnNextNode,
+  explainMissing,
+  interruptionsMax,
+  toDamagedError,
+  toInterruptedError,
+} from './download-faults.js';
 import { downloadPacked } from './download-packs.js';
 import { DownloadPlan, type FileDestination, toPartPath } from './download-plan.js';
 import { moveSharedFiles } from './shared-files.js';
@@ -67,7 +73,7 @@ async function downloadFile(
     const digest = await fetchBytes(client, file, part, signal).catch(async (error: unknown) => {
       // The local disk is full or broken. The incomplete file is deleted, because it would only take up space.
       if ((error as NodeJS.ErrnoException).syscall !== undefined) await rm(part, { force: true });
-      throw error;
+      throw explainMissing(error, file.path);
     });
     if (digest !== file.sha256) {
       await rm(part);

@@ -24,6 +24,10 @@ describe('the download of files in packs', () => {
     const url = await startTestServer((request, response) => {
       if (!request.url?.startsWith('/v1/objects/')) return response.end(JSON.stringify({ files }));
       const reply = replies.shift() ?? 'unused';
+      if (reply === 'missing')
+        return response
+          .writeHead(404, { 'content-type': 'application/problem+json' })
+          .end(JSON.stringify({ type: '', title: '', status: 404, code: 'OBJECT_NOT_FOUND', detail: 'not stored' }));
       response.writeHead(200, { 'content-length': 6 });
       return reply.length === 6 ? response.end(reply) : response.write(reply, () => response.destroy());
     });
@@ -32,6 +36,11 @@ describe('the download of files in packs', () => {
     download = () => downloadFiles({ ...place, client, signal: new AbortController().signal });
   });
   const read = () => files.map(({ path }) => readFileSync(join(folder, path), 'utf8'));
+
+  it('names a file whose pack the cluster lacks', async () => {
+    replies = ['missing'];
+    await expect(download()).rejects.toThrow('the cluster no longer has the content of a');
+  });
 
   it('requests a pack once, and again only if its connection breaks or one of its files is missing', async () => {
     replies = ['on', 'onetwo'];

@@ -6,7 +6,13 @@ import { type ClusterClient, readBody } from '@das/client';
 import { type OutputFile, api } from '@das/contracts';
 import { yieldTurn } from '@das/platform/basics';
 import pMap from 'p-map';
-import { continueOnNextNode, interruptionsMax, toDamagedError, toInterruptedError } from './download-faults.js';
+import {
+  continueOnNextNode,
+  explainMissing,
+  interruptionsMax,
+  toDamagedError,
+  toInterruptedError,
+} from './download-faults.js';
 import { toPartPath } from './download-plan.js';
 import { toOutputError } from '../process-io.js';
 
@@ -31,7 +37,10 @@ export async function downloadPacked(
   }
   const folders = new Set<string>();
   const savePack = async ([object, files]: [string | undefined, Target[]]): Promise<void> => {
-    const pack = object === undefined ? new Uint8Array() : await fetchPack(client, object, signal);
+    const explain = (error: unknown): never => {
+      throw explainMissing(error, files[0]![1].path);
+    };
+    const pack = object === undefined ? new Uint8Array() : await fetchPack(client, object, signal).catch(explain);
     for (const [index, target] of files.entries()) {
       if (index % filesPerTurn === 0) await yieldTurn();
       signal.throwIfAborted();
