@@ -16,7 +16,7 @@ export const startBrowser = (): Promise<Browser> => chromium.launch({ executable
 
 /** Signs in with the token of the cluster. */
 export async function signIn(page: Page, token: string): Promise<void> {
-  await page.getByLabel('Token of the cluster').fill(token);
+  await page.getByLabel('Your token').fill(token);
   await page.keyboard.press('Enter');
   await page.getByRole('navigation', { name: 'Pages' }).waitFor();
 }

@@ -68,12 +68,12 @@ describePage('the web page', () => {
 
   it('signs in with the token', async () => {
     await page.goto(running.node(1).url);
-    await page.getByLabel('Token of the cluster').waitFor();
+    await page.getByLabel('Your token').waitFor();
     expect(await checkState(page, 'sign in')).toEqual([]);
-    await page.getByLabel('Token of the cluster').fill('wrong');
+    await page.getByLabel('Your token').fill('wrong');
     await page.keyboard.press('Enter');
     await page.getByText('is not a token of this cluster').waitFor();
-    await page.getByLabel('Token of the cluster').fill(running.cluster.token);
+    await page.getByLabel('Your token').fill(running.cluster.token);
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: '3 nodes, all 12 slots busy' }).waitFor();
   });

@@ -111,6 +111,7 @@ describe('a machine that joins', () => {
 
   it('explains how to submit jobs, and starts again with or without its arguments', async () => {
     expect((await das('far', 'status')).stderr).toMatch(/is a worker.*das login/s);
+    expect((await das('far', 'doctor')).stdout).toMatch(/^ok +cluster: far is ready; /m);
     for (const words of [[], [url, invitation]]) {
       expect((await das('far', 'down')).stdout).toMatch(/^stopped /);
       expect((await das('far', 'join', ...words, '--detach')).stdout).toMatch(/^far {2}worker/);
@@ -119,6 +120,7 @@ describe('a machine that joins', () => {
 
   it('is refused with a used invitation, or with the name of another node', async () => {
     expect((await das('twin', 'join', url, invitation)).stderr).toMatch(/invitation .* is used up.*das node invite/s);
+    expect((await das('first', 'token', 'list')).stdout).toMatch(/invitation +join +used up/);
     const again = await invite();
     for (const name of ['far', 'node-1'])
       expect((await das('twin', 'join', ...again, '--name', name)).stderr).toMatch(/already has a node.*--name/s);

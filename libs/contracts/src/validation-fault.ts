@@ -97,6 +97,6 @@ function describeExpected(issue: Issue): string {
     case 'invalid_value':
       return `one of ${issue.values.map((value) => JSON.stringify(value)).join(', ')}`;
     default:
-      return issue.message;
+      return issue.message.replace(/^expected /, '');
   }
 }

@@ -1,3 +1,4 @@
+import { optionUnits } from '@das/contracts';
 import { parseTypedValue } from '@das/input';
 import { UsageError } from '@das/kernel';
 
@@ -20,6 +21,13 @@ export function parseRange(text: string): [number, number] {
     throw createValueError(text, 'a range', '--range', 'A:B with A <= B, for the integers A to B-1, e.g. 0:1000');
   }
   return [from, to];
+}
+
+/** Parses a duration such as `30d`, and returns it in ms. @throws UsageError. */
+export function parseDuration(text: string, field: string): number {
+  const ms = optionUnits.duration.parse(text);
+  if (typeof ms === 'number') return ms;
+  throw createValueError(text, optionUnits.duration.noun, field, optionUnits.duration.expected);
 }
 
 /** Parses a whole number of at least `min`. @throws UsageError. */

@@ -24,7 +24,7 @@ export function SignIn({ problem }: { readonly problem: string | undefined }) {
       <form className={ui.panel} onSubmit={(event) => void submit(event)}>
         <Logo />
         <h1>Sign in</h1>
-        <label htmlFor="token">Token of the cluster</label>
+        <label htmlFor="token">Your token</label>
         <input
           id="token"
           name="token"

@@ -1,9 +1,9 @@
-import { type TokenRecord, api, optionUnits } from '@das/contracts';
+import { type TokenRecord, api } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatShellWords, formatTable } from '../../core/format.js';
-import { createValueError } from '../../core/parse.js';
+import { parseDuration } from '../../core/parse.js';
 
 interface CreateOptions extends GlobalOptions {
   readonly scope?: string;
@@ -16,7 +16,7 @@ interface CreateOptions extends GlobalOptions {
 /** `das token create USER`: prints the line with which the user logs in. */
 export async function createToken(context: Context<CreateOptions>, user: string): Promise<void> {
   const { scope, expires, note, certificate, nats } = context.options;
-  const validMs = expires === undefined ? undefined : parseExpiry(expires);
+  const validMs = expires === undefined ? undefined : parseDuration(expires, '--expires');
   const client = await context.createClient();
   // Check first, so that a failure leaves no token behind.
   const issue = certificate
@@ -43,22 +43,15 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   await forNats?.write(created);
 }
 
-function parseExpiry(text: string): number {
-  const { noun, expected } = optionUnits.duration;
-  const ms = optionUnits.duration.parse(text);
-  if (typeof ms === 'number') return ms;
-  throw createValueError(text, noun, '--expires', expected);
-}
-
 /** `das token list`: prints the tokens and the invitations. */
 export async function printTokens(context: Context): Promise<void> {
   const list = await (await context.createClient()).call(api.listTokens, {});
   const toText = (ms: number | undefined): string => (ms === undefined ? 'never' : toIsoString(ms));
-  const rows = list.tokens.map(({ id, user, scopes, state, expiresAt, usedAt, note }) => [
+  const rows = list.tokens.map(({ id, user, scopes, state, usesLeft, expiresAt, usedAt, note }) => [
     id,
     user,
     scopes.join(','),
-    state,
+    state === 'valid' && usesLeft === 0 ? 'used up' : state,
     toText(expiresAt),
     toText(usedAt),
     note,

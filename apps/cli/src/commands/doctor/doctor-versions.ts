@@ -30,8 +30,8 @@ export function checkNodeVersion(version: string, now: number): Finding {
  */
 export function checkNatsVersion(version: string): Finding[] {
   if (!isBefore(version, isBefore(version, '2.13') ? '2.12.10' : '2.14.2')) return [];
-  const says = `a stranger can crash ${version} if it has accounts (https://advisories.nats.io/CVE/secnote-2026-23.txt); install 2.14.2 or newer`;
-  return [{ level: 'warning', what: 'nats-server', says }];
+  const says = `a stranger can crash nats-server ${version} if it has accounts (https://advisories.nats.io/CVE/secnote-2026-23.txt); install 2.14.2 or newer`;
+  return [{ level: 'warning', what: 'advisory', says }];
 }
 
 /** Checks the NATS servers that other machines can reach. `urls` are separated by commas. */

@@ -117,19 +117,20 @@ async function examineHome({ io, options }: Context): Promise<{ findings: Findin
   }
 }
 
-/** A machine that has joined gets no token. */
-const withoutLogin: Finding = {
-  level: 'warning',
-  what: 'cluster',
-  says: 'not checked without a login; run `das token create USER` on the first machine, and the printed `das login` here',
-};
+/** A machine that has joined gets no token, so it knows only the state of its own node. */
+const describeJoinedNodes = ({ nodes }: NonNullable<LocalState>): Finding[] =>
+  nodes.map(({ name, state }) => ({
+    level: state === 'ready' ? 'ok' : 'warning',
+    what: 'cluster',
+    says: `${name} is ${state}; to check the other nodes, run \`das token create USER\` on the first machine, and the printed \`das login\` here`,
+  }));
 
 async function checkCluster(context: Context, local: LocalState): Promise<Finding[]> {
   const findings: Finding[] = [];
   try {
     const { home, token } = await resolveEndpoint(context.options, context.io);
     const hasJoined = home?.startedBy === 'join' && local !== undefined;
-    if (hasJoined && (token === undefined || home?.isWorker === true)) return [withoutLogin];
+    if (hasJoined && (token === undefined || home?.isWorker === true)) return describeJoinedNodes(local);
     const client = await context.createClient();
     if (client.urls.length === 0)
       return [{ level: 'warning', what: 'cluster', says: 'none found; start one with `das up`, or set DAS_URL' }];

@@ -1,9 +1,9 @@
-import { type InputOf, api, optionUnits } from '@das/contracts';
+import { type InputOf, api } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { readHomeRecord } from '@das/supervisor';
 import { type GlobalOptions, resolveEndpoint } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
-import { createValueError, parseInteger } from '../../core/parse.js';
+import { parseDuration, parseInteger } from '../../core/parse.js';
 import { formatJoinCommand, isLoopback } from '../../output/join-command.js';
 
 type Wanted = InputOf<typeof api.inviteNode>;
@@ -20,7 +20,7 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
   const wanted: Wanted = {
     role,
     uses: uses === 'any' ? uses : parseInteger(uses, '--uses', 1),
-    expiresMs: parseExpiry(expires),
+    expiresMs: parseDuration(expires, '--expires'),
   };
   const client = await context.createClient();
   const invited = await client.call(api.inviteNode, wanted);
@@ -34,16 +34,10 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
   await context.print({ ...invited, url, command }, command);
 }
 
-function parseExpiry(text: string): number {
-  const { noun, expected } = optionUnits.duration;
-  const ms = optionUnits.duration.parse(text);
-  if (typeof ms === 'number') return ms;
-  throw createValueError(text, noun, '--expires', expected);
-}
-
 /** `das node remove NAME`. */
 export async function removeNode(context: Context, node: string): Promise<void> {
   const removed = await (await context.createClient()).call(api.removeNode, { node });
   for (const warning of removed.warnings) context.io.err(`warning: ${warning}`);
-  await context.print(removed, `${removed.name} is removed; run \`das down\` on its machine`);
+  context.note('das nodes lists it as dead for ten more minutes; its home may still have input files of jobs');
+  await context.print(removed, `removed ${removed.name}`);
 }
