@@ -1,3 +1,4 @@
+import { claimTerm, renewTerm } from '@das/contracts';
 import { type ServiceDefinition, loadConfig } from '@das/platform';
 import { PagesController } from './api/pages.controller.js';
 import { ObjectsController } from './api/store.controller.js';
@@ -7,6 +8,7 @@ import { ResultsStoreModule } from './results-store.module.js';
 /** The results-store: owns the database with jobs, items, parts and results. Only this service grants terms and accepts commits. */
 export const service: ServiceDefinition = {
   name: 'results-store',
+  urgent: [claimTerm, renewTerm],
   getModule: ({ env }) => {
     const hasStorage = loadConfig(storeConfig, env).DAS_OBJECTS !== 'remote';
     return { module: ResultsStoreModule, controllers: hasStorage ? [ObjectsController, PagesController] : [] };

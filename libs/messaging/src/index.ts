@@ -10,6 +10,7 @@ export { StoreEventLog } from './typed/store-event-log.js';
 export { requestPages } from './typed/request-pages.js';
 export { SharedSubscriptions, listen } from './typed/subscriptions.js';
 export { InProcessBus, LocalHandlers } from './in-process-bus.js';
+export { createPriorityBus } from './priority-bus.js';
 export { MemoryHub } from './memory/hub.js';
 export { MemoryBus } from './memory/bus.js';
 export { MemoryEventLog } from './memory/event-log.js';

@@ -1,6 +1,8 @@
+import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform';
 import type { Socket } from 'node:net';
 import pg from 'pg';
+import { renewTerm } from '../operations/terms.js';
 import { storeDatabasePerTest } from '../testing/test-store.js';
 import { createDataSource } from './connect.js';
 import { Database } from './database.js';
@@ -22,6 +24,15 @@ describe('a transaction with pipelined statements', () => {
   const readKept = async (): Promise<number[]> =>
     (await pool.query<{ n: number }>('select n from kept order by n')).rows.map(({ n }) => n);
   const insert = (n: number) => sql`insert into kept (n) values (${n})`;
+
+  it('waits for the renewal of a term, which needs the same connection', async () => {
+    await pool.query(`update leadership_term set leader = 'a'`);
+    const ended: string[] = [];
+    const writes = [1, 2, 3].map((n) => db.runTransaction((query) => query(insert(n))).then(() => ended.push(`${n}`)));
+    await renewTerm(db, { node: parseNodeId('a'), term: 0 }, new Uint8Array()).then(() => ended.push('renewal'));
+    await Promise.all(writes);
+    expect(ended).toEqual(['renewal', '1', '2', '3']);
+  });
 
   it('commits its last write', async () => {
     const done = db.runTransaction(async (query, writeAtCommit) => {

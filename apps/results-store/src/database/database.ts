@@ -60,6 +60,15 @@ export class Database {
     }
   };
 
+  /** Like {@link query}, but takes the next free connection, before all statements that wait for one. */
+  readonly queryFirst: Query = (statement) => {
+    const rows = this.query<never>(statement);
+    // The driver has no priorities. The call above has appended its request to this queue, unless it opens a new connection.
+    const { _pendingQueue: waiting } = this.pool as unknown as { _pendingQueue: unknown[] };
+    waiting.unshift(...waiting.splice(-1));
+    return rows;
+  };
+
   /**
    * Runs `act` with the repositories and query builders of TypeORM. Each statement is its own transaction, as in {@link query}.
    * @throws Fault STORE_UNAVAILABLE if the database is unavailable; any error of `act`.

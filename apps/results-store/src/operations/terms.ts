@@ -19,7 +19,7 @@ const toTerm = ({ term, leader }: TermRow) => ({ term, ...(leader !== null && { 
 export const claimTerm: StoreOperation<'claimTerm'> = async (db, { node, above, ifExpired = false }) => {
   const waitMs = ifExpired && above > 0 ? limits.termLeaseMs : 0;
   const hasExpired = sql`abs(${nowMs} - renewed_at) >= ${waitMs}`;
-  const [granted] = await db.query<TermRow>(
+  const [granted] = await db.queryFirst<TermRow>(
     sql`with locked as (select from leadership_term
        where id = 1 and term = ${above} and exists (select from leadership_renewal where ${hasExpired}) for update),
      renewed as (update leadership_renewal set renewed_at = ${nowMs} where exists (select from locked) and ${hasExpired} returning id)
@@ -34,7 +34,7 @@ export const claimTerm: StoreOperation<'claimTerm'> = async (db, { node, above, 
 };
 
 export const renewTerm: StoreOperation<'renewTerm'> = async (db, { node, term }) => {
-  const [held] = await db.query(
+  const [held] = await db.queryFirst(
     sql`update leadership_renewal set renewed_at = ${nowMs}
      where id = 1 and exists (select 1 from leadership_term where id = 1 and term = ${term} and leader = ${node}) returning id`,
   );

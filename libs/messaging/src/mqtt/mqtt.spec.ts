@@ -4,6 +4,7 @@ import { Fault, limits } from '@das/contracts';
 import { SystemClock, createId } from '@das/platform';
 import { type Mosquitto, mosquittoServer, skipsMosquitto, startMosquitto } from '@das/testing';
 import { connectAsync } from 'mqtt';
+import { floodContract } from '../ports/contract/flood.contract.js';
 import { bytes, collector, decodePayload, getFaultCode, message } from '../ports/contract/tools.contract.js';
 import { messageBusContract } from '../ports/message-bus.contract.js';
 import type { BusHandler, MessageBus } from '../ports/message-bus.js';
@@ -41,6 +42,8 @@ async function connect({ url, token }: Pick<Mosquitto, 'url' | 'token'>): Promis
     stopServer: () => broker().kill(),
     startServer: () => broker().restart(),
   }));
+
+  floodContract(() => connect(broker()));
 
   it.each(['a/#', 'a/+/b', '$share/q/a', 'a/'.repeat(300)])('ignores the response topic %.12s', async (hostile) => {
     const [bus, stock] = [await connect(broker()), await connectStockClient()];

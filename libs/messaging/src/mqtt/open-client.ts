@@ -4,6 +4,7 @@ import { limits } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { IClientOptions, IConnackPacket, MqttClient } from 'mqtt';
 import type { BusLog } from '../log.js';
+import { ReadPacer } from '../read-pacer.js';
 
 export interface MqttOptions {
   /** `mqtt://host[:port]`, or `mqtts://host[:port]` for TLS. */
@@ -73,6 +74,8 @@ export async function openClient(options: MqttOptions): Promise<OpenClient> {
   const clientId = `${options.name}/${id}`;
   const { user: username, password } = options;
   const client = new MqttClient(() => socket, { ...clientOptions, clientId, username, password });
+  const pacer = new ReadPacer();
+  client.handleMessage = ({ length = 0 }, next) => void (pacer.mustPauseAfter(length) ? setImmediate(next) : next());
   try {
     const { properties = {} } = await waitForConnack(client, socket);
     const lacks = listMissingFeatures(properties);

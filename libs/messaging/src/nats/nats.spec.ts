@@ -1,6 +1,7 @@
 import { type NatsServer, startNatsServer } from '@das/supervisor';
 import { natsServer } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { floodContract } from '../ports/contract/flood.contract.js';
 import { messageBusContract } from '../ports/message-bus.contract.js';
 import { connectNats } from './connect.js';
 import type { NatsMessageBus } from './nats-message-bus.js';
@@ -16,6 +17,8 @@ messageBusContract('nats', async () => ({
 }));
 
 describe('connectNats', () => {
+  floodContract(connect);
+
   it('connects to a server on an IPv6 address with the URL of the server', async () => {
     const dir = createTestFolder();
     const six = await startNatsServer({ dir, host: '::1' });

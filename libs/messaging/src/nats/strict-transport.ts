@@ -1,6 +1,7 @@
 import type { ConnectionOptions, NatsConnection, ServerInfo } from '@nats-io/nats-core';
 import { NatsConnectionImpl, setTransportFactory } from '@nats-io/nats-core/internal';
 import { NodeTransport, nodeResolveHost } from '@nats-io/transport-node/lib/node_transport.js';
+import { ReadPacer } from '../read-pacer.js';
 
 /**
  * A NATS server sends one line before TLS begins. The client library keeps all bytes that arrive with this line, and later treats them as
@@ -13,6 +14,17 @@ class StrictTransport extends NodeTransport {
     if ((info.tls_required || info.tls_available) && received.indexOf('\n') !== received.length - 1)
       throw new Error('the server sent unencrypted data after its greeting');
     return info;
+  }
+
+  override setupHandlers(): void {
+    super.setupHandlers();
+    const { socket } = this;
+    const pacer = new ReadPacer();
+    socket.on('data', ({ length }: Buffer) => {
+      if (!pacer.mustPauseAfter(length)) return;
+      socket.pause();
+      setImmediate(() => socket.resume());
+    });
   }
 }
 

@@ -1,3 +1,4 @@
+import type { Operation } from '@das/contracts';
 import type { DynamicModule, INestApplication, Type } from '@nestjs/common';
 import type { Clock, NodeId } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
@@ -38,6 +39,8 @@ export interface ServiceContext {
 /** A service: a Nest module that handles messages, and HTTP requests if it has an API. */
 export interface ServiceDefinition {
   readonly name: ServiceName;
+  /** Requests that must not wait behind the others. The service receives them on a second connection to the broker. */
+  readonly urgent?: readonly Operation<unknown, unknown>[];
   /** Returns the Nest module of the service. Called after the service has connected to the message bus. */
   getModule(context: ServiceContext): Type | DynamicModule | Promise<DynamicModule>;
   /** Returns the address on which the service listens for HTTP requests. Omitted if the service has no HTTP API. */

@@ -8,6 +8,7 @@ import {
   type MessageBus,
   StoreEventLog,
   TypedServiceBus,
+  createPriorityBus,
 } from '@das/messaging';
 import { ModulesContainer } from '@nestjs/core';
 import { AttributesPublisher } from './attributes.js';
@@ -219,14 +220,22 @@ async function connectToBus(
   clock: Clock,
 ) {
   const { DAS_MQTT_URL } = config;
-  const name = `${config.DAS_NODE}/${definition.name}`;
-  const bus = await (DAS_MQTT_URL === undefined
-    ? connectToNats(config, name, clock, log, credential)
-    : connectToMqtt({ ...config, DAS_MQTT_URL }, name, clock, log, credential.current?.busToken));
-  closers.add(() => bus.close());
+  const connect = async (purpose: string): Promise<MessageBus> => {
+    const name = `${config.DAS_NODE}/${purpose}`;
+    const opened = await (DAS_MQTT_URL === undefined
+      ? connectToNats(config, name, clock, log, credential)
+      : connectToMqtt({ ...config, DAS_MQTT_URL }, name, clock, log, credential.current?.busToken));
+    closers.add(() => opened.close());
+    return opened;
+  };
+  const bus = await connect(definition.name);
   if (options.onRefused && credential.current && bus instanceof NatsMessageBus)
     void watchRefusals(bus, config.DAS_NATS_URL, credential, options.onRefused);
-  return new InProcessBus(bus, getLocalHandlers(DAS_MQTT_URL ?? config.DAS_NATS_URL), clock);
+  const { urgent } = definition;
+  const remote = urgent
+    ? createPriorityBus(bus, await connect(`${definition.name}-urgent`), urgent, config.DAS_NODE)
+    : bus;
+  return new InProcessBus(remote, getLocalHandlers(DAS_MQTT_URL ?? config.DAS_NATS_URL), clock);
 }
 
 /**
