@@ -57,7 +57,7 @@ export const electionConfig = z.object({
     .enum(['bully', 'raft', 'lease'])
     .default('bully')
     .describe(
-      'Strategy that chooses the node that campaigns for leadership; the store then grants the term. bully: the live node with the highest rank. raft: the node elected by a majority of DAS_ELECTION_VOTERS. lease: any node, as soon as the leader has not renewed its term for 3 s. Must be the same on all nodes.',
+      'Strategy that chooses the node that campaigns for leadership; the store then grants the term. bully: the live node with the highest rank. raft: the node elected by a majority of DAS_ELECTION_VOTERS. lease: any of the five live nodes with the highest rank, as soon as the leader has not renewed its term for 3 s. Must be the same on all nodes.',
     ),
   DAS_ELECTION_PRIORITY: priorities
     .default({})

@@ -32,13 +32,13 @@ export class ElectionController {
   ) {}
 
   @HandlesAnnouncement(electionCall)
-  onCall({ from, to, round, yields, preempt }: BodyOf<typeof electionCall>): void {
-    if (to === this.node) this.election.handleMessage({ kind: 'election', from, round, yields, preempt });
+  onCall({ from, round, yields, preempt }: BodyOf<typeof electionCall>): void {
+    this.election.handleMessage({ kind: 'election', from, round, yields, preempt });
   }
 
   @HandlesAnnouncement(electionOk)
-  onOk({ from, to, round, leader }: BodyOf<typeof electionOk>): void {
-    if (to === this.node) this.election.handleMessage({ kind: 'ok', from, round, leader });
+  onOk({ from, round, leader }: BodyOf<typeof electionOk>): void {
+    this.election.handleMessage({ kind: 'ok', from, round, leader });
   }
 
   @HandlesAnnouncement(coordinator)

@@ -7,6 +7,7 @@ import {
   type VoteStore,
   strategies,
   membersPollMs,
+  readMembersAgainMs,
 } from '@das/election';
 import { type Cancel, type Clock, type NodeId, type Rng, createRng } from '@das/kernel';
 import { type ServiceBus, requestPages } from '@das/messaging';
@@ -30,6 +31,7 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
   #state: ElectorState;
   readonly #effects: StrategyEffects;
   readonly #cancels: Cancel[] = [];
+  #cancelPoll: Cancel = () => undefined;
 
   /** @throws ConfigError if settings contradict each other. */
   constructor(
@@ -58,9 +60,8 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
    * Also reads the current term from the store, because the store rejects a claim that does not name this term.
    */
   onApplicationBootstrap(): void {
-    this.#cancels.push(this.bus.onConnection((up) => this.handle({ kind: up ? 'connected' : 'disconnected' })));
-    this.#cancels.push(this.clock.callEvery(membersPollMs, () => void this.readMembers()));
-    this.#cancels.push(this.#watchLoop());
+    this.#cancels.push(this.bus.onConnection((up) => this.#onConnection(up)));
+    this.#cancels.push(this.#watchLoop(), () => this.#cancelPoll());
     this.handle({ kind: 'started' });
     this.#effects.readTerm();
     void this.readMembers();
@@ -96,23 +97,27 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
   }
 
   /**
-   * Reads the members from the membership service. If this fails, the next poll repeats the request.
+   * Reads the members from the membership service, and plans the next poll. The list is long in a large cluster, so polls are rare.
    * Before the first reply, this node knows no other members. It can still claim a term, because the store decides which node leads.
    */
   async readMembers(): Promise<void> {
-    try {
-      const pages = await requestPages(this.bus, listMembers, { timeoutMs: 2_000 });
-      for (const member of pages.flatMap(({ members }) => members)) this.handleMember(member);
-    } catch {
-      // The next poll repeats the request.
-    }
+    const pages = await requestPages(this.bus, listMembers, { timeoutMs: 2_000 }).catch(() => undefined);
+    if (this.#state.phase === 'stopped') return;
+    for (const member of pages?.flatMap(({ members }) => members) ?? []) this.handleMember(member);
+    this.#cancelPoll();
+    this.#cancelPoll = this.clock.callAfter(pages ? membersPollMs : readMembersAgainMs, () => void this.readMembers());
   }
 
   findLeader(): ReplyOf<typeof getLeader> {
     return this.#strategy.findLeader(this.#state, this.clock.monotonic());
   }
 
-  /** Measures the delay of the event loop once per heartbeat. The strategy avoids a leader with a slow event loop. */
+  #onConnection(up: boolean): void {
+    this.handle({ kind: up ? 'connected' : 'disconnected' });
+    if (up) void this.readMembers();
+  }
+
+  /** Measures the delay of the event loop once per heartbeat. The strategy avoids a new leader with a slow event loop. */
   #watchLoop(): Cancel {
     const { clock } = this;
     const every = this.#state.config.timings.heartbeatMs;

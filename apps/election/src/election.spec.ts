@@ -1,4 +1,12 @@
-import { electionCall, electionOk, getLeader, memberJoined, splitterHeartbeat } from '@das/contracts';
+import {
+  electionCall,
+  electionOk,
+  getLeader,
+  insertNode,
+  listMembers,
+  memberJoined,
+  splitterHeartbeat,
+} from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
 import { ConfigError, type RunningService, startService } from '@das/platform';
@@ -118,7 +126,8 @@ describe('the election service', () => {
 
   it('sends no messages to foreign members and workers', async () => {
     const asked: string[] = [];
-    await bus.subscribe(electionCall, ({ to }) => asked.push(to));
+    for (const to of ['w', 'z'])
+      await hub.connect().subscribe(`${insertNode(electionCall.subject, to)}.*`, {}, async () => void asked.push(to));
     await start(a);
     const foreign = {
       node: parseNodeId('z'),
@@ -152,9 +161,25 @@ describe('the election service', () => {
     expect(new Set(asked)).toEqual(new Set(['z']));
   });
 
+  it('reads the members as soon as membership runs, after a reconnect, and otherwise once per minute', async () => {
+    await start(a);
+    await clock.advanceAsync(5_000);
+    let reads = 0;
+    const membership = new TypedServiceBus(hub.connect(), { node: a, service: 'membership' }, clock, createId);
+    await membership.handle(listMembers, async () => ((reads += 1), { members: [] }));
+    await clock.advanceAsync(59_000);
+    expect(reads).toBe(1);
+    await clock.advanceAsync(6_000);
+    expect(reads).toBe(2);
+    hub.stop();
+    hub.start();
+    await clock.advanceAsync(1_000);
+    expect(reads).toBe(3);
+  });
+
   it('ignores replies and heartbeats for other nodes', async () => {
     await start(a);
-    bus.publish(electionOk, { from: b, to: parseNodeId('node-x'), round: 'r' });
+    bus.publish(electionOk, { from: b, round: 'r' }, { node: parseNodeId('node-x') });
     bus.publish(splitterHeartbeat, { epoch: 'other' }, { node: b });
     await clock.advanceAsync(3_000);
     expect(coordinators.all).toEqual([]);

@@ -8,11 +8,11 @@ export function sendToNode(bus: ServiceBus, to: NodeId, message: AddressedMessag
   switch (message.kind) {
     case 'election': {
       const { from, round, yields, preempt } = message;
-      return bus.publish(electionCall, { from, to, round, yields, preempt });
+      return bus.publish(electionCall, { from, round, yields, preempt }, { node: to });
     }
     case 'ok': {
       const { from, round, leader } = message;
-      return bus.publish(electionOk, { from, to, round, leader });
+      return bus.publish(electionOk, { from, round, leader }, { node: to });
     }
     default: {
       const { from, voters, list, ...content } = message;

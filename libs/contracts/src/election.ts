@@ -4,13 +4,13 @@ import { limits } from './values/limits.js';
 import { defineAnnouncement, defineNodeAnnouncement, defineNodeOperation } from './operation.js';
 
 /**
- * With `DAS_ELECTION=bully`, a node that wants to lead asks the node `to` whether it objects (message "election" of the bully algorithm).
+ * With `DAS_ELECTION=bully`, a node that wants to lead asks the receiver whether it objects (message "election" of the bully algorithm).
  */
-export const electionCall = defineAnnouncement(
-  'election.election',
+export const electionCall = defineNodeAnnouncement(
+  'election',
+  'election',
   z.object({
     from: nodeIdSchema,
-    to: nodeIdSchema,
     round: z.string().max(64),
     yields: z.boolean().optional().describe('the sender is unhealthy, so every healthier node objects'),
     preempt: z
@@ -24,11 +24,11 @@ export const electionCall = defineAnnouncement(
  * Reply to {@link electionCall}: the sender objects and campaigns itself, or it names the current leader (message "OK" of the bully
  * algorithm).
  */
-export const electionOk = defineAnnouncement(
-  'election.ok',
+export const electionOk = defineNodeAnnouncement(
+  'election',
+  'ok',
   z.object({
     from: nodeIdSchema,
-    to: nodeIdSchema,
     round: z.string().max(64),
     leader: z.object({ node: nodeIdSchema, term: z.int() }).optional(),
   }),

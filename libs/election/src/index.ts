@@ -3,6 +3,7 @@ export { checkVoters, hashVoters, votersMax } from './core/raft/voters.js';
 export {
   claimOptions,
   membersPollMs,
+  readMembersAgainMs,
   readTermAgainMs,
   renewOptions,
   toCoordinatorBody,

@@ -14,8 +14,10 @@ export const claimOptions = { tryMs: 500, timeoutMs: 1_500 };
 export const renewOptions = { tryMs: 400, timeoutMs: 2_000 };
 /** Time between a failed request for the store's current term and the next try (ms). */
 export const readTermAgainMs = 2_000;
-/** Interval at which the election reads the list of members, in case the message about a change was lost (ms). */
-export const membersPollMs = 5_000;
+/** Interval at which the election reads the list of members, in case it has not noticed that the message about a change was lost (ms). */
+export const membersPollMs = 60_000;
+/** Time between a failed request for the list of members and the next try (ms). */
+export const readMembersAgainMs = 2_000;
 
 /** Returns the announcement that `leader` publishes for this effect. `now` is its monotonic clock (ms). Only `raft` has `voters`. */
 export function toCoordinatorBody(

@@ -66,6 +66,8 @@ interface DampingTimings {
   readonly yieldMs: number;
   /** A node is unhealthy if its event loop is delayed by more than this in three consecutive heartbeats. */
   readonly loopLagMs: number;
+  /** A longer delay of the event loop lets probes of the membership service fail. The node then counts as busy for `tenureMs`. */
+  readonly busyLagMs: number;
 }
 
 export interface RaftTimings {
@@ -133,6 +135,7 @@ export const defaultTimings: Timings = {
     successorFirstMs: 100,
     yieldMs: 300_000,
     loopLagMs: 250,
+    busyLagMs: 80,
   },
   raft: createRaftTimings(1_000),
 };

@@ -188,6 +188,21 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
       expect(leaderIn(w)).not.toBe(leader);
     });
 
+    it('keeps a leader whose load delays its event loop and worsens its health score', () => {
+      const { w, leader } = startCluster();
+      run(w, 40_000);
+      for (let i = 0; i < 100; i += 1) {
+        w.deliverHint(leader, { kind: 'loopLag', lagMs: i < 50 ? 400 : 100 });
+        w.deliverHint(leader, { kind: 'health', score: 8 });
+        run(w, 1_000);
+      }
+      expect(w.checker.steppedUpAt).toHaveLength(1);
+      run(w, 30_000);
+      w.deliverHint(leader, { kind: 'health', score: 8 });
+      run(w, times.crashMs);
+      expect(leaderIn(w)).not.toBe(leader);
+    });
+
     it('ignores false reports about members', () => {
       const { w, leader } = startCluster();
       for (let i = 0; i < 40; i += 1) {

@@ -141,7 +141,7 @@ describe('bully with faults', () => {
     cluster.startAll();
     cluster.time.runUntil(40_000);
     expect(cluster.listActingLeaders()).toEqual(['c']);
-    for (let i = 0; i < 3; i += 1) cluster.deliverHint('c', { kind: 'loopLag', lagMs: 400 });
+    cluster.deliverHint('c', { kind: 'health', score: 4 });
     cluster.time.runUntil(41_000);
     expect(cluster.listActingLeaders()).toEqual(['b']);
     cluster.crash('b');

@@ -1,4 +1,5 @@
 import type { NodeId } from '@das/kernel';
+import { hasTurn } from '../elector/candidates.js';
 import { isEligible, isDeferring } from '../elector/eligibility.js';
 import { createStrategy } from '../elector/elector.js';
 import { findHighestRanked } from '../rank.js';
@@ -36,7 +37,7 @@ function onMemberLost(context: StepContext<BullyState>, node: NodeId): void {
   dropObjector(context, node);
   const { heard, phase, isDisconnected } = context.state;
   const silent = heard?.node === node && context.now - heard.at >= context.t.heartbeatMs * 2;
-  if (silent && phase === 'following' && !isDisconnected) callElection(context);
+  if (silent && phase === 'following' && !isDisconnected && hasTurn(context)) callElection(context);
 }
 
 function endElection(context: StepContext<BullyState>): void {

@@ -1,4 +1,5 @@
 import type { NodeId } from '@das/kernel';
+import { listRivals } from '../elector/candidates.js';
 import { isEligible, isDeferring } from '../elector/eligibility.js';
 import { announce, claim, getLeaderHint, withdraw } from '../elector/term.js';
 import type { StepContext } from '../elector/step-context.js';
@@ -46,17 +47,19 @@ export function sendElection(context: StepContext<BullyState>): void {
 }
 
 /**
- * Returns the nodes that may object to this node as leader: the live nodes of higher rank, and the holder of the current term. The holder
+ * Returns the nodes that may object to this node as leader: its rivals of higher rank, and the holder of the current term. The holder
  * may object whatever its rank, because it may still lead although its messages do not arrive here. If this node is unhealthy or has often
- * lost the leadership, all live nodes may object.
+ * lost the leadership, all its rivals may object.
  */
 function listObjectors(context: StepContext<BullyState>): NodeId[] {
   const { live, ignored, holder, termOver, config } = context.state;
   const lowest = isDeferring(context.state, context.now);
+  const rivals = listRivals(context);
   const canObject = (node: NodeId): boolean =>
     node !== context.self &&
     context.now >= (ignored.get(node) ?? -Infinity) &&
-    (lowest || outranks(node, context.self, config.priorities) || (node === holder && !termOver));
+    ((rivals.has(node) && (lowest || outranks(node, context.self, config.priorities))) ||
+      (node === holder && !termOver));
   return [...live].filter(canObject);
 }
 

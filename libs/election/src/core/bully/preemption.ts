@@ -1,4 +1,5 @@
 import type { NodeId } from '@das/kernel';
+import { isCandidate } from '../elector/candidates.js';
 import { canYieldLeadership } from '../elector/yield-leadership.js';
 import { isEligible, isDeferring } from '../elector/eligibility.js';
 import { handOver } from '../elector/term.js';
@@ -9,14 +10,15 @@ import type { BullyState } from './types.js';
 /** Interval at which a node repeats its request to take over from a lower-ranked leader (ms). */
 const askEveryMs = 1_000;
 
-/** Handles a Coordinator message. If this node outranks the leader and has been eligible for long enough, it requests the leadership. */
+/** Handles a Coordinator message. If this node is a candidate, outranks the leader and has been eligible for long enough, it requests the leadership. */
 export function onOutrankedLeader(context: StepContext<BullyState>, leader: NodeId): void {
   const { config, outranksSince } = context.state;
   const better =
     config.preempt &&
     outranks(context.self, leader, config.priorities) &&
     isEligible(context.state, context.now) &&
-    !isDeferring(context.state, context.now);
+    !isDeferring(context.state, context.now) &&
+    isCandidate(context);
   if (!better) return context.change({ outranksSince: undefined });
   const since = outranksSince?.leader === leader ? outranksSince : { leader, at: context.now, askedAt: undefined };
   const due =

@@ -2,6 +2,7 @@ import { assertNever, type NodeId, type Rng } from '@das/kernel';
 import type { ElectionStrategy } from '../election-strategy.js';
 import type { ElectionConfig, Mono, ElectorState, TimerKind } from '../state.js';
 import type { ElectionEvent, ElectionMessage, Step } from '../types.js';
+import { hasTurn } from './candidates.js';
 import { resignIfUnhealthy } from './yield-leadership.js';
 import { describeMissingLeader, isEligible, noteLoopLag, campaignSoon } from './eligibility.js';
 import { describeNamesake, onCoordinator, onMemberAlive, onMemberLost } from './follower.js';
@@ -52,7 +53,7 @@ function createElectorState(config: ElectionConfig): ElectorState {
     splitter: undefined,
     replacedEpochs: [],
     namesakeAt: undefined,
-    health: { score: 0, slowHeartbeats: 0 },
+    health: { score: 0, slowHeartbeats: 0, busyUntil: 0 },
     demotions: [],
     yieldsUntil: 0,
     isDisconnected: false,
@@ -147,8 +148,7 @@ function onElectorEvent(context: StepContext, event: ElectorEvent): void {
       context.change({ health: { ...context.state.health, score: event.score } });
       return resignIfUnhealthy(context);
     case 'loopLag':
-      noteLoopLag(context, event.lagMs);
-      return resignIfUnhealthy(context);
+      return noteLoopLag(context, event.lagMs);
     case 'resign':
       return handOver(context, 'resigned', event.to);
     default:
@@ -207,8 +207,9 @@ function onElectionTimer(context: StepContext, late: number): void {
   }
   if (context.state.phase !== 'following') return;
   context.change({ graced: false });
-  if (isEligible(context.state, context.now)) context.candidacy.campaign(context);
-  else withdraw(context);
+  if (!isEligible(context.state, context.now)) withdraw(context);
+  else if (hasTurn(context)) context.candidacy.campaign(context);
+  else context.setTimer('election', context.t.heartbeatMs);
 }
 
 /**

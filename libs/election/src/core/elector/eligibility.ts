@@ -3,7 +3,7 @@ import type { Mono, ElectorState } from '../state.js';
 import type { StepContext } from './step-context.js';
 
 /** A node with this or a higher health score is unhealthy. The membership service measures the score; 0 is healthy. */
-const unhealthyScore = 4;
+export const unhealthyScore = 4;
 /** Number of consecutive heartbeats with a slow event loop after which a node counts as unhealthy. */
 const slowHeartbeatsMax = 3;
 const demotionsMax = 3;
@@ -44,7 +44,7 @@ export function campaignSoon(context: StepContext): void {
 }
 
 /** Returns whether the network or the processor of this node is too slow. */
-export const isUnhealthy = ({ health }: ElectorState): boolean =>
+const isUnhealthy = ({ health }: ElectorState): boolean =>
   health.score >= unhealthyScore || health.slowHeartbeats >= slowHeartbeatsMax;
 
 /**
@@ -55,9 +55,10 @@ export const isDeferring = (state: ElectorState, now: Mono): boolean => isUnheal
 
 export function noteLoopLag(context: StepContext, lagMs: number): void {
   const { health } = context.state;
-  const slowHeartbeats =
-    lagMs > context.t.damping.loopLagMs ? Math.min(health.slowHeartbeats + 1, slowHeartbeatsMax) : 0;
-  context.change({ health: { ...health, slowHeartbeats } });
+  const { loopLagMs, busyLagMs, tenureMs } = context.t.damping;
+  const slowHeartbeats = lagMs > loopLagMs ? Math.min(health.slowHeartbeats + 1, slowHeartbeatsMax) : 0;
+  const busyUntil = lagMs > busyLagMs ? context.now + tenureMs : health.busyUntil;
+  context.change({ health: { ...health, slowHeartbeats, busyUntil } });
 }
 
 /**

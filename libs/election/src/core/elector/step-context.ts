@@ -95,13 +95,16 @@ export interface StrategyHooks<S extends ElectorState> {
   readonly name: StrategyName;
   /** If true, this node replaces another leader only after its term has expired in the store, or after it has resigned. */
   readonly waitsForExpiry?: boolean;
+  /** Returns false for a live node that can never lead. By default, every node can. */
+  canLead?(state: S, node: NodeId): boolean;
   /** Returns the state of a node that has not started. */
   createState(elector: ElectorState): S;
   onStarted(context: StepContext<S>): void;
   /** Returns the time for which a follower waits for a leader before {@link campaign} (ms). It is random and changes with each call. */
   chooseTimeoutMs(context: StepContext<S>): number;
   /**
-   * Called when no leader is known and this node is an eligible follower. The strategy either campaigns now, or waits for a leader again.
+   * Called when no leader is known and this node is an eligible follower whose turn it is. The strategy either campaigns now, or waits
+   * for a leader again.
    */
   campaign(context: StepContext<S>): void;
   /** Handles a message of this strategy. Ignores messages of other strategies. */

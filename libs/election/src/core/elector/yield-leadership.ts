@@ -1,5 +1,5 @@
 import { getBackoffMs } from '@das/kernel';
-import { isUnhealthy } from './eligibility.js';
+import { unhealthyScore } from './eligibility.js';
 import { handOver } from './term.js';
 import type { StepContext } from './step-context.js';
 
@@ -19,8 +19,13 @@ export function canYieldLeadership(context: StepContext): boolean {
   return tenure !== undefined && context.now - tenure.since >= calculateMinTenureMs(context);
 }
 
-/** Resigns if this leader is unhealthy, has led for long enough, and other nodes are alive. */
+/**
+ * Resigns if this leader has a bad network, has led for long enough, and other nodes are alive. A busy leader stays, because its load also
+ * worsens its health score, and the next leader would get the same load.
+ */
 export function resignIfUnhealthy(context: StepContext): void {
   const others = [...context.state.live].some((node) => node !== context.self);
-  if (others && isUnhealthy(context.state) && canYieldLeadership(context)) handOver(context, 'unhealthy');
+  const { score, busyUntil } = context.state.health;
+  const hasBadNetwork = score >= unhealthyScore && context.now >= busyUntil;
+  if (others && hasBadNetwork && canYieldLeadership(context)) handOver(context, 'unhealthy');
 }

@@ -117,6 +117,7 @@ function findSuccessor(context: RaftContext): NodeId | undefined {
  */
 export const raft = createStrategy<RaftState>({
   name: 'raft',
+  canLead: ({ config }, node) => config.voters.includes(node),
   createState: (elector) => ({
     ...elector,
     vote: { round: 0, votedFor: undefined },
