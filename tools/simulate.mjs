@@ -3,7 +3,14 @@
 // If a seed violates an invariant, prints the command that repeats this run. `--help` lists all options. See docs/internals/simulation.md.
 import process from 'node:process';
 import { parseArgs } from 'node:util';
-import { runEndurance, findMutants, mutants, parseSimulationOptions, runSeeds } from './simulator/dist/index.js';
+import {
+  runEndurance,
+  findMutants,
+  mutants,
+  parseSimulationOptions,
+  runSeeds,
+  simulateLarge,
+} from './simulator/dist/index.js';
 
 const help = `node tools/simulate.mjs [options]
   --seeds A:B         first and last seed (default 1:100); one number runs one seed
@@ -13,6 +20,10 @@ const help = `node tools/simulate.mjs [options]
   --fault-phase SECONDS  duration of the fault phase (default 20)
   --trace             print all events; only for one seed
   --hours H           run one cluster for H hours of virtual time instead, with 1 % packet loss and a restart every ten minutes
+  --large N           run one cluster of N nodes instead, 20 to 2,000. During a job, it loses its leader and a tenth of its
+                      nodes at once, and then as many workers join at once
+  --control-nodes N   with --large: number of control nodes (default 5); the other nodes are workers
+  --slots N           with --large: slots of each node (default 64)
   --without TEXT      disable one safety rule, by its name in the output of --mutants
   --mutants           disable one safety rule at a time instead, and check that the invariants detect it
 `;
@@ -24,6 +35,9 @@ const options = {
   jobs: { type: 'string' },
   'fault-phase': { type: 'string' },
   hours: { type: 'string' },
+  large: { type: 'string' },
+  'control-nodes': { type: 'string', default: '5' },
+  slots: { type: 'string', default: '64' },
   trace: { type: 'boolean', default: false },
   mutants: { type: 'boolean', default: false },
   without: { type: 'string' },
@@ -109,6 +123,26 @@ function formatSummary({ runs, virtualMs, faults, broken }, seconds) {
   return `${runs} seeds (${chosen.join(', ')}), ${hours} virtual hours, ${seconds.toFixed(1)} s (${rate} seeds/s), ${broken} broken; faults: ${kinds.join(', ')}`;
 }
 
+/** Runs a large cluster, and returns its figures as a text. */
+function runLarge(strategy, seed) {
+  const nodes = number('large', values.large, 20, 2_000);
+  const controlNodes = number('control-nodes', values['control-nodes'], 3, nodes);
+  const slots = number('slots', values.slots, 1, 256);
+  const run = simulateLarge(seed, strategy, { nodes, controlNodes, slots });
+  return (
+    `${nodes} nodes with ${slots} slots, ${controlNodes} control nodes; a new leader after ${run.failoverMs} ms, ` +
+    `${run.toOne} messages to one node, ${run.toAll} to all control nodes and ${run.claims} claims; ` +
+    `${run.items} items complete after ${(run.jobMs / 1_000).toFixed(1)} virtual s`
+  );
+}
+
+/** Runs a cluster for hours, and returns its figures as a text. */
+function runHours(strategy, seed) {
+  const hours = number('hours', values.hours, 0.1, 1_000);
+  const { jobs, restarts, largest } = runEndurance(parseSimulationOptions(seed, { ...change, strategy }), hours);
+  return `${hours} virtual hours, ${jobs} jobs, ${restarts} restarts; largest: ${largest}`;
+}
+
 const began = performance.now();
 const measureSeconds = () => (performance.now() - began) / 1_000;
 
@@ -118,15 +152,12 @@ if (values.mutants) {
     `${missed === 0 ? 'the invariants detect every disabled safety rule' : `${missed} disabled safety rules were not detected`}, ${measureSeconds().toFixed(1)} s`,
   );
   process.exitCode = missed === 0 ? 0 : 1;
-} else if (values.hours !== undefined) {
-  const hours = number('hours', values.hours, 0.1, 1_000);
+} else if (values.hours !== undefined || values.large !== undefined) {
+  const run = values.large === undefined ? runHours : runLarge;
   const seed = parseSeeds(values.seeds ?? '1').from;
   for (const strategy of chosen) {
     try {
-      const { jobs, restarts, largest } = runEndurance(parseSimulationOptions(seed, { ...change, strategy }), hours);
-      console.log(
-        `${strategy}: ${hours} virtual hours, ${jobs} jobs, ${restarts} restarts, ${measureSeconds().toFixed(1)} s; largest: ${largest}`,
-      );
+      console.log(`${strategy}: ${run(strategy, seed)}; ${measureSeconds().toFixed(1)} s`);
     } catch (error) {
       console.log(error.message);
       process.exitCode = 1;

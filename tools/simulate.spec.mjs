@@ -49,6 +49,20 @@ describe('tools/simulate.mjs', { concurrency: 2 }, () => {
     assert.equal(code, 0, output);
   });
 
+  const [nodes, slots] = ['test', 'ci'].includes(tier) ? [200, 2] : [1_000, 64];
+  test(`${nodes} nodes with ${slots} slots survive that a tenth of them and the leader crash, and that a tenth joins`, async () => {
+    const { code, output } = await simulate('--large', String(nodes), '--slots', String(slots), '--strategy', 'all');
+    assert.equal(code, 0, output);
+    assert.equal(output.match(new RegExp(`; ${nodes * slots * 5} items complete`, 'g'))?.length, 3, output);
+  });
+
+  test('an election among sixty control nodes needs few messages', async () => {
+    const { code, output } = await simulate('--large', '60', '--control-nodes', '60', '--slots', '1');
+    assert.equal(code, 0, output);
+    const counts = /(\d+) messages to one node, (\d+) to all control nodes and (\d+) claims/.exec(output).slice(1);
+    assert.ok(Math.max(...counts) <= 50, output);
+  });
+
   test('prints the command that replays a violated invariant, and the replay prints all events', async () => {
     const broken = ['--without', 'heartbeats are not compared with the assignments'];
     const { code, output } = await simulate('--seeds', '1:8', ...broken);

@@ -6,5 +6,6 @@ export { mutants } from './mutants/mutants.js';
 export { InvariantViolation } from './cluster/invariant-checker.js';
 export { type SimulationOptions, parseSimulationOptions } from './cluster/options.js';
 export { type Seeds, runSeeds } from './runs/run-seeds.js';
+export { type LargeRun, type LargeSize, simulateLarge } from './runs/large.js';
 export { type Run, simulate } from './runs/simulate.js';
 export type { Mutation } from './cluster/mutation.js';

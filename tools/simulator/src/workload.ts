@@ -123,7 +123,7 @@ const shapes: readonly ((rng: Rng, items: number) => Shape)[] = [
   }),
 ];
 
-/** The size of every simulated node. */
+/** The size of a simulated node. A run can have another number of slots. */
 export const nodeCapacity = { slots: 2, gpus: 1, workerMemoryBytes: 2 ** 31 } as const;
 /** The options of the jobs that need more than one slot of a node. Three of {@link needsPeriod} jobs have them. */
 const needs = [{ cpus: 2 }, { gpus: 1 }, { limits: { memoryBytes: 2 ** 30 + 1 } }] as const;
@@ -145,6 +145,18 @@ const onceSpec = { run: 'words', words: ['x'], once: true, perItem: false, items
 /** Returns whether the job is a command that runs once. */
 export const isOnce = ({ command }: JobSpec): boolean => command?.once === true;
 
+const noFaults = { raises: new Map(), crashes: new Map(), unstableTries: 0, staged: false, cancelAfterMs: undefined };
+const toBasicSpec = (name: string, contact: NodeId) =>
+  ({
+    job: parseJobId(name),
+    name,
+    language: 'python',
+    filename: 'job.py',
+    code: codeDigest,
+    params: {},
+    contact,
+  }) as const;
+
 /** Creates a random job. It depends only on `rng`, not on other events of the run. */
 export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: number): JobPlan {
   const draw = shapes[Math.floor(rng() * shapes.length)] as (typeof shapes)[number];
@@ -153,19 +165,12 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
   const items = more.items ?? drawn;
   const base = drawBetween(rng, 0, 1_000);
   const spec: JobSpec = {
-    job: parseJobId(name),
-    name,
-    language: 'python',
-    filename: 'job.py',
-    code: codeDigest,
+    ...toBasicSpec(name, contact),
     functions: { ...noFunctions, ...functions },
     input: input === 'range' ? { kind: input, from: base, to: base + items } : { kind: input },
-    params: {},
     options: { retries: manyRetries, tolerate: 0, priority: 100, buckets: 4, ...needs[base % needsPeriod], ...options },
-    contact,
     ...(once && { language: 'command', command: onceSpec }),
   };
-  const noFaults = { raises: new Map(), crashes: new Map(), unstableTries: 0, staged: false, cancelAfterMs: undefined };
   const pace = { blockItems: drawBetween(rng, 4, 20), msPerItem: drawBetween(rng, 5, 120) };
   const pauseAfterMs = functions.map === true && base % 7 === 0 ? 2 * base : undefined;
   const extras = once ? { functions: {} } : drawExtras(rng, contact);
@@ -176,6 +181,17 @@ export function drawJob(rng: Rng, name: string, contact: NodeId, submitAtMs: num
   };
   const plan = { spec: mixed, ...noFaults, ...pace, ...more, items, submitAtMs, pauseAfterMs };
   return withSlowItem(rng, input === 'blocks' && base % 3 > 0 ? toOpenJob(plan, base) : plan);
+}
+
+/** Creates a job that maps a range. All items take the same time, and none fails. */
+export function createPlainJob(contact: NodeId, submitAtMs: number, items: number, msPerItem: number): JobPlan {
+  const spec: JobSpec = {
+    ...toBasicSpec('plain', contact),
+    functions: { ...noFunctions, map: true },
+    input: { kind: 'range', from: 0, to: items },
+    options: { retries: manyRetries, tolerate: 0, priority: 100, buckets: 1 },
+  };
+  return { spec, ...noFaults, items, blockItems: items, msPerItem, submitAtMs };
 }
 
 const neverMs = 3_600_000;

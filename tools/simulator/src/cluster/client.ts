@@ -172,7 +172,7 @@ export class Client {
     const retry = (): void => {
       if (isSettled) return;
       isSettled = true;
-      this.#contact = Math.floor(cluster.rng() * cluster.names.length);
+      this.#contact = Math.floor(cluster.rng() * cluster.controlNames.length);
       if (cluster.mutation.forgetfulClient === true) this.#position = { last: undefined, reach: 0 };
       cluster.runAfter(retryPauseMs, () => this.#request(op, request, done, raw));
     };

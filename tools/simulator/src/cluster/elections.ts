@@ -37,7 +37,7 @@ export class Election {
       self: process.name,
       instance,
       priorities: {},
-      voters: cluster.names,
+      voters: cluster.voters,
       preempt: true,
       timings: defaultTimings,
     });
@@ -100,7 +100,7 @@ export class Election {
 
   #announce(effect: Of<'announce'>): void {
     const { cluster, process } = this;
-    const voters = this.strategy.name === 'raft' ? cluster.names : undefined;
+    const voters = this.strategy.name === 'raft' ? cluster.voters : undefined;
     cluster.sendCoordinator(process, toCoordinatorBody(effect, process.name, process.readClock(), voters));
   }
 

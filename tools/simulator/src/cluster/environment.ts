@@ -29,6 +29,9 @@ import type { Act, StoreRequest, OperationName } from './operations.js';
  */
 const faultRate = { latencyMs: [1, 25], duplicates: 0.02, stragglers: 0.02 } as const;
 
+/** In a large cluster: number of transactions after which all parts of a job are checked. */
+const largePartsCheckEvery = 5_000;
+
 /** The surroundings of the simulated services: time, the network, the store, the services of other nodes, and the checks of their actions. */
 export abstract class Environment {
   readonly time = new VirtualTime();
@@ -40,6 +43,11 @@ export abstract class Environment {
   readonly watch: Watch;
   readonly strategy: ElectionStrategy;
   readonly names: readonly NodeId[];
+  readonly controlNames: readonly NodeId[];
+  /** With `raft`: the nodes that vote. */
+  readonly voters: readonly NodeId[];
+  /** Number of messages that the election services have sent, each counted once. */
+  readonly electionMessages = { toOne: 0, toAll: 0, claims: 0 };
   readonly machines = new Map<string, Machine>();
   readonly log: string[] = [];
   readonly schedulerStep: SchedulerStep;
@@ -47,6 +55,8 @@ export abstract class Environment {
   readonly coordinatorStep: CoordinatorStep;
   readonly mutation;
   #runs = 0;
+  /** The nodes that have ever announced themselves as leader. */
+  readonly #leaders = new Set<NodeId>();
   readonly #startedCommands = new Set<JobId>();
 
   constructor(readonly options: SimulationOptions) {
@@ -61,13 +71,16 @@ export abstract class Environment {
       () => this.time.now,
       this.log,
       () => this.store.data,
+      options.large === undefined ? 1 : largePartsCheckEvery,
     );
-    this.watch = new Watch(this.time, this.store.data, this.checker);
+    this.watch = new Watch(this.time, this.store.data, this.checker, options.slots);
     this.strategy = strategies[strategy];
     this.schedulerStep = mutation.wrapScheduler?.(stepScheduler) ?? stepScheduler;
     this.coordinatorStep = mutation.wrapCoordinator?.(onCoordinator) ?? onCoordinator;
     this.executorStep = mutation.wrapExecutor?.(executorStep) ?? executorStep;
     this.names = Array.from({ length: options.nodes }, (_, i) => parseNodeId(`n${i + 1}`));
+    this.controlNames = this.names.slice(0, options.large?.controlNodes);
+    this.voters = options.large === undefined ? this.names : this.controlNames.slice(0, 5);
   }
 
   /** @throws RangeError if the node does not exist. */
@@ -106,14 +119,17 @@ export abstract class Environment {
 
   sendCoordinator(by: Process, message: BodyOf<typeof coordinator>): void {
     if (!message.resigned) this.checker.checkLeader(by.name, message.term);
-    this.bus.tell(by.name, this.machines.values(), ({ name }) => {
-      const { election, splitter, executor } = this.getNode(name);
+    this.electionMessages.toAll += 1;
+    this.#leaders.add(by.name);
+    const receivers = this.controlNames.map((name) => this.getNode(name).machine);
+    this.bus.tell(by.name, receivers, ({ name }) => {
+      const { election, splitter } = this.getNode(name);
       election?.handle({ kind: 'message', message: toCoordinatorMessage(message) });
       splitter?.handleCoordinator(message);
-      executor?.handleTerm(message.term);
     });
   }
   sendMessage(from: NodeId, to: NodeId, event: ElectionEvent): void {
+    this.electionMessages.toOne += 1;
     const machine = this.machines.get(to);
     if (machine !== undefined) this.bus.tell(from, [machine], () => this.getNode(to).election?.handle(event));
   }
@@ -124,6 +140,9 @@ export abstract class Environment {
     this.bus.tell(machine.name, [machine], () =>
       this.getNode(machine.name).election?.handle({ kind: 'splitterHeartbeat', epoch }),
     );
+  }
+  sendRollCall(by: Process, term: number): void {
+    this.bus.tell(by.name, this.machines.values(), ({ name }) => this.getNode(name).executor?.handleTerm(term));
   }
   onSchedulerEffects(process: Process, event: SchedulerEvent, effects: readonly SchedulerEffect[]): void {
     if (effects.length === 0) return;
@@ -164,9 +183,9 @@ export abstract class Environment {
   keepTerm(process: Process, term: number): void {
     this.getNode(process.name).disk.highestTerm = term;
   }
-  /** Sends a message to all nodes with a scheduler. In reality, the message goes to every node, but nodes without a scheduler ignore it. */
+  /** Sends a message to all nodes with a scheduler. */
   #toSchedulers(from: Process, event: SchedulerEvent): void {
-    const schedulers = this.names
+    const schedulers = [...this.#leaders]
       .map((name) => this.getNode(name))
       .filter(({ splitter }) => splitter?.scheduler !== undefined)
       .map(({ machine }) => machine);
@@ -176,6 +195,7 @@ export abstract class Environment {
   /* ── the store ────────────────────────────────────────────────────────────────────────────────── */
 
   onStoreRequest(op: OperationName, request: unknown): void {
+    if (op === 'claimTerm') this.electionMessages.claims += 1;
     if (op === 'commitPart') this.checker.recordAttempt(request as StoreRequest<'commitPart'>);
   }
   onTransaction(act: Act): void {

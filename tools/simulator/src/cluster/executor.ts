@@ -58,7 +58,7 @@ export class Executor {
     highestTerm: number,
     private readonly epoch: string,
   ) {
-    this.state = createExecutor(nodeCapacity.slots, highestTerm, nodeCapacity.gpus);
+    this.state = createExecutor(cluster.options.slots, highestTerm, nodeCapacity.gpus);
     this.#reporter = new AttemptReporter(process.name, (finished) => cluster.onAttemptFinished(this.process, finished));
   }
 
@@ -192,6 +192,7 @@ export class Executor {
       node,
       epoch: this.epoch,
       ...nodeCapacity,
+      slots,
       sandbox: 'bwrap',
       draining,
       ...this.#lister.list(attempts),

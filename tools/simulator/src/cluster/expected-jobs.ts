@@ -37,10 +37,10 @@ export class ExpectedJobs {
     return isJobEnded(this.#state);
   }
 
-  checkAct(job: MemoryJob, act: Act): void {
+  checkAct(job: MemoryJob, act: Act, checksParts: boolean): void {
     this.#checkGeneration(job);
     if (act.op === 'commitPart') this.#commit(job, act as Act<'commitPart'>);
-    this.#checkParts(job);
+    if (checksParts || job.state !== this.#state) this.#checkParts(job);
     this.#checkState(job);
   }
 

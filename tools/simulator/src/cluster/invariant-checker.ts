@@ -24,6 +24,7 @@ export class InvariantChecker {
   readonly #expectedJobs = new Map<string, ExpectedJobs>();
   readonly #obeyed = new Map<string, number>();
   #term = 0;
+  #checks = 0;
   #mayCommit = false;
   /** The attempt of the current commit is live, and so is another attempt of its part. */
   #hasRival = false;
@@ -33,6 +34,8 @@ export class InvariantChecker {
     private readonly now: () => number,
     private readonly log: readonly string[],
     private readonly data: () => MemoryData,
+    /** Number of transactions after which all parts of a job are checked. */
+    private readonly partsCheckEvery: number,
   ) {}
 
   fail(promise: string, what: string): never {
@@ -139,7 +142,8 @@ export class InvariantChecker {
     let expectedJob = this.#expectedJobs.get(id);
     if (expectedJob === undefined)
       this.#expectedJobs.set(id, (expectedJob = new ExpectedJobs(id, (promise, text) => this.fail(promise, text))));
-    expectedJob.checkAct(job, act);
+    this.#checks += 1;
+    expectedJob.checkAct(job, act, this.#checks % this.partsCheckEvery === 0);
   }
 }
 

@@ -1,10 +1,18 @@
 import type { StrategyName } from '@das/election';
+import { nodeCapacity } from '../workload.js';
 import type { Mutation } from './mutation.js';
 
 /** Options of one simulated run. The seed determines everything else. */
 export interface SimulationOptions {
   readonly seed: number;
   readonly nodes: number;
+  /** Number of slots of each node. */
+  readonly slots: number;
+  /**
+   * Set for a large cluster. Its first `controlNodes` nodes are control nodes, and the others are workers. It runs no gossip, and checks
+   * all parts of a job only now and then, because both would take hours.
+   */
+  readonly large?: { readonly controlNodes: number };
   readonly strategy: StrategyName;
   /** Duration of the fault phase (ms of virtual time). */
   readonly faultPeriodMs: number;
@@ -35,6 +43,7 @@ export function parseSimulationOptions(seed: number, given: Partial<SimulationOp
   return {
     seed,
     nodes: sizes[seed % sizes.length] ?? 3,
+    slots: nodeCapacity.slots,
     strategy: 'bully',
     faultPeriodMs: 20_000,
     jobs: 3 + (seed % 3),

@@ -50,11 +50,13 @@ export class SimNode {
     cluster.say(() => `${this.name}: starts`);
     this.stopping = false;
     machine.start();
-    this.members = new Members(cluster, machine.spawn(), this.findPeer);
-    this.#startElection();
-    this.startSplitter();
+    if (cluster.options.large === undefined) this.members = new Members(cluster, machine.spawn(), this.findPeer);
+    if (cluster.controlNames.includes(this.name)) {
+      this.#startElection();
+      this.startSplitter();
+    }
     this.startExecutor();
-    this.members.start();
+    this.members?.start();
   }
 
   #startElection(): void {
@@ -65,12 +67,14 @@ export class SimNode {
     const election = new Election(cluster, process, cluster.strategy, this.disk.votes, instance);
     this.election = election;
     election.start();
-    process.runEvery(membersPollMs, () => this.#readMembers());
-    this.#readMembers();
+    process.runEvery(membersPollMs, () => this.readMembers());
+    this.readMembers();
   }
 
-  #readMembers(): void {
-    for (const name of this.members?.present ?? [])
+  /** Passes the live members to the election, as its poll does. */
+  readMembers(): void {
+    const { cluster } = this;
+    for (const name of this.members?.present ?? cluster.controlNames.filter((node) => cluster.getNode(node).machine.up))
       this.election?.handle({ kind: 'memberAlive', node: name as NodeId });
   }
 
@@ -145,6 +149,7 @@ export class SimNode {
       machine.hear(() => {
         const up = machine.onBus && !cluster.bus.away;
         this.election?.handle({ kind: up ? 'connected' : 'disconnected' });
+        if (up) this.readMembers();
         this.splitter?.handle({ kind: 'connection', up });
       }),
     );

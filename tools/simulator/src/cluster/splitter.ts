@@ -101,6 +101,7 @@ export class Splitter {
     this.cluster.checker.checkLeader(process.name, term);
     this.cluster.say(() => `${process.name}: starts the scheduler of term ${term}`);
     this.scheduler = createScheduler(term, process.name, defaultAssignerConfig, trustedUntil, process.readClock());
+    this.cluster.sendRollCall(process, term);
     this.handle({ kind: 'poll' });
   }
 

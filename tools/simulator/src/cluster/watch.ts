@@ -23,6 +23,7 @@ export class Watch {
     private readonly time: VirtualTime,
     private readonly data: MemoryData,
     private readonly checker: InvariantChecker,
+    private readonly slots: number,
   ) {}
 
   /**
@@ -56,12 +57,13 @@ export class Watch {
 
   /** Checks that a node has the slots and GPUs that the jobs of its running attempts request, even if an assignment names fewer. */
   checkLoad(process: Process, running: ReadonlyArray<{ spec: JobSpec; assignment: Assignment }>): void {
+    const capacity = { ...nodeCapacity, slots: this.slots };
     let [slots, gpus] = [0, 0];
     for (const { spec, assignment } of running) {
-      slots += Math.max(assignment.slots ?? 1, countNeededSlots(spec.options, nodeCapacity));
+      slots += Math.max(assignment.slots ?? 1, countNeededSlots(spec.options, capacity));
       gpus += spec.options.gpus ?? 0;
     }
-    if (slots > nodeCapacity.slots || gpus > nodeCapacity.gpus)
+    if (slots > capacity.slots || gpus > capacity.gpus)
       this.checker.fail('no node is overbooked', `the attempts of ${process.name} use ${slots} slots and ${gpus} GPUs`);
   }
 

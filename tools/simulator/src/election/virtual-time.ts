@@ -11,18 +11,22 @@ interface Entry {
 export class VirtualTime {
   now = 0;
   #no = 0;
+  /** A binary heap. The next entry is the first one. */
   readonly #heap: Entry[] = [];
 
   runAt(at: number, run: () => void): void {
     const entry = { at: Math.max(at, this.now), no: this.#no++, run };
-    let low = 0;
-    let high = this.#heap.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isBefore(entry, this.#heap[middle] as Entry)) low = middle + 1;
-      else high = middle;
+    const heap = this.#heap;
+    let place = heap.length;
+    for (
+      let parent = (place - 1) >> 1;
+      place > 0 && isBefore(entry, heap[parent] as Entry);
+      parent = (place - 1) >> 1
+    ) {
+      heap[place] = heap[parent] as Entry;
+      place = parent;
     }
-    this.#heap.splice(low, 0, entry);
+    heap[place] = entry;
   }
 
   runAfter(ms: number, run: () => void): void {
@@ -30,12 +34,25 @@ export class VirtualTime {
   }
 
   runUntil(end: number): void {
-    for (let next = this.#heap.at(-1); next !== undefined && next.at <= end; next = this.#heap.at(-1)) {
-      this.#heap.pop();
+    for (let next = this.#heap[0]; next !== undefined && next.at <= end; next = this.#heap[0]) {
+      this.#removeFirst();
       this.now = next.at;
       next.run();
     }
     this.now = end;
+  }
+
+  #removeFirst(): void {
+    const heap = this.#heap;
+    const last = heap.pop() as Entry;
+    let place = 0;
+    for (let child = 1; child < heap.length; child = 2 * place + 1) {
+      if (child + 1 < heap.length && isBefore(heap[child + 1] as Entry, heap[child] as Entry)) child += 1;
+      if (isBefore(last, heap[child] as Entry)) break;
+      heap[place] = heap[child] as Entry;
+      place = child;
+    }
+    if (heap.length > 0) heap[place] = last;
   }
 }
 
