@@ -18,8 +18,6 @@ const ofControlNode = [
   ...ofWorker,
   'store.session-key-changed.*', // after an action of an operator
   'election.coordinator.*', // from the leader
-  'election.election.*',
-  'election.ok.*',
   'jobs.waiting.*', // from the leader, at most twice per second
   'store.tokens-changed.*', // after an action of an operator
   'telemetry.alert.*', // when an alert begins or ends

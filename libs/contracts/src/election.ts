@@ -55,7 +55,7 @@ export const coordinator = defineAnnouncement(
         "epoch of the leader's job-splitter instance that the term was claimed for; no other instance acts in this term",
       ),
   }),
-  { to: 'worker', claims: ({ leader }) => ({ node: leader }) },
+  { claims: ({ leader }) => ({ node: leader }) },
 );
 
 const round = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
