@@ -92,11 +92,6 @@ async function openAccess({ home, natsUrl: url }, closers) {
   };
   const bus = await connect(like, 'bench');
   closers.push(() => bus.close());
-  await bus.request(registerNode, {
-    name: parseNodeId('leader'),
-    role: 'authority',
-    natsKey: authorities.createNatsKeys().natsKey,
-  });
   const { natsSeed, natsKey } = authorities.createNatsKeys();
   const natsJwt = await signSystemUser(authority, natsKey, clock.now() + lifetimeMs);
   const system = await connectNats({ url, name: 'bench', getCredential: () => ({ natsJwt, natsSeed, ca }) });

@@ -11,6 +11,7 @@ import {
   stopAttempts,
 } from '../../libs/contracts/dist/index.js';
 import * as core from '../../libs/execution/dist/index.js';
+import { listen } from '../../libs/messaging/dist/index.js';
 import { createId, sleep } from '../../libs/platform/dist/index.js';
 import { StoreClient } from '../../libs/store-client/dist/index.js';
 
@@ -36,6 +37,7 @@ export class SimulatedExecutor {
   #cancelHeartbeats = () => undefined;
   /** @type {Map<string, { stop: AbortController, startedAt?: number }>} */
   #runs = new Map();
+  #jobs = new Set();
   #lister = new AttemptLister();
   #identity = { id: crypto.randomUUID(), epoch: createId() };
   #reporter;
@@ -61,7 +63,8 @@ export class SimulatedExecutor {
 
   /** @param {number} delayMs spreads the heartbeats of nodes that start together, as the clocks of real machines do */
   async start(delayMs) {
-    await this.bus.handle(assignParts, async ({ leaderRef: { term }, assignments }) => {
+    await this.bus.handle(assignParts, async ({ leaderRef: { term }, spec, assignments }) => {
+      this.#watchJob(spec.job);
       this.options.onAssigned(term);
       return { outcome: this.#handle({ kind: 'assigned', term, assignments }), highestTerm: this.#state.highestTerm };
     });
@@ -69,7 +72,6 @@ export class SimulatedExecutor {
       const isStale = this.#handle({ kind: 'stopRequested', term, attempts }) === 'staleTerm';
       return { outcome: isStale ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
     });
-    await this.bus.subscribe(jobEnded, (ended) => this.#handle(core.toJobEndedEvent(ended)));
     await this.bus.subscribe(rollCall, ({ term }) => this.#handleTerm(term));
     this.#cancelHeartbeats = this.clock.callAfter(delayMs, () => {
       this.#sendHeartbeat();
@@ -83,6 +85,12 @@ export class SimulatedExecutor {
     this.#state = { ...core.createExecutor(this.options.slots, 0), draining: true };
     for (const { stop } of this.#runs.values()) stop.abort();
     await this.bus.close();
+  }
+
+  #watchJob(key) {
+    if (this.#jobs.has(key)) return;
+    this.#jobs.add(key);
+    listen(this.bus, jobEnded, (ended) => this.#handle(core.toJobEndedEvent(ended)), { key });
   }
 
   #handleTerm(term) {
@@ -144,6 +152,7 @@ export class SimulatedExecutor {
     this.#handle({ kind: 'returned', key });
   }
 
+  /** @param {Assignment} assignment */
   async #readLines({ job, generation, from, to, lines }, signal) {
     let text = lines ?? '';
     for (let next = lines === undefined ? from : to; next < to;) {

@@ -86,7 +86,7 @@ async function waitForEnd({ das, signal }, job, until) {
     const view = await das.call(api.getJob, { job }).catch(() => undefined);
     if (view?.failure) console.error(view.failure);
     if (['succeeded', 'failed', 'cancelled'].includes(view?.state) || clock.monotonic() > until) return view?.state;
-    await pause(500, undefined, { signal });
+    await pause(1_000, undefined, { signal });
   }
 }
 

@@ -13,7 +13,7 @@ export const nodeConfig = z.object({
     .transform((list) => list.split(',').map((name) => name.trim()))
     .pipe(z.array(z.enum(serviceNames)).min(1))
     .describe(
-      'Services of this node, separated by commas. A node without results-store uses the instances on other nodes.',
+      'Services of this node, separated by commas. A node without results-store uses the instances on other nodes. Without this setting, `das up` omits the results-store after the fifth node.',
     ),
 });
 

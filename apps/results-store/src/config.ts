@@ -23,7 +23,7 @@ export const storeConfig = z.object({
   DAS_DATABASE_URL_FILE: z.string().optional().describe('File that contains DAS_DATABASE_URL.'),
   DAS_DATABASE_POOL: integerSetting(
     { min: 2, max: 100, default: 8 },
-    'Maximum number of Postgres connections of one results-store. The sum for all results-stores must be below max_connections.',
+    'Maximum number of Postgres connections of one results-store. The sum for all results-stores must be below max_connections. `das up` starts at most five results-stores.',
   ),
   DAS_CONNECT_TIMEOUT_MS: integerSetting(
     { min: 100, max: 600_000, default: 10_000 },

@@ -19,3 +19,16 @@ describe('a node permits the folders of its user only in a cluster on loopback',
     expect(env['DAS_ALLOW_OWN']).toBe(expected);
   });
 });
+
+it.each([
+  [4, {}, undefined],
+  [5, {}, 'membership,election,job-splitter,executor,telemetry'],
+  [5, { DAS_NODE_SERVICES: 'results-store' }, 'results-store'],
+])(
+  'only the first five nodes run a results-store, unless the user chooses the services: %d, %j',
+  (index, env, services) => {
+    const node = { name: 'a', index, home: '/h', tokenFile: '/h/token', gpus: [] };
+    const servers = { natsUrl: 'nats://a:1', databaseUrl: 'postgres://a/das' };
+    expect(createNodeEnvironment({ home: '/h', nodes: ['a'], env }, node, servers)['DAS_NODE_SERVICES']).toBe(services);
+  },
+);

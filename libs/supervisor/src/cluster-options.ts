@@ -54,6 +54,12 @@ export interface ClusterOptions extends RelayChoices {
 /** Services of a node that joins a cluster. Without a results-store, the node sends its requests to the results-stores of other nodes. */
 const servicesWithoutStore = 'membership,election,job-splitter,executor,telemetry';
 
+/**
+ * Only so many nodes of a machine run a results-store, unless DAS_NODE_SERVICES chooses the services. With the default pool, they need at
+ * most 40 of the 100 connections that Postgres accepts by default. The cluster works while one of them runs.
+ */
+const storesMax = 5;
+
 const servicesOfWorker = 'membership,executor,telemetry';
 
 /** The main script of a node. In the bundle, this URL names the bundle of the node. */
@@ -134,6 +140,7 @@ export function createNodeEnvironment(
   },
 ): Record<string, string | undefined> {
   const stored = servers.databaseUrl;
+  const hasStore = stored !== undefined && (node.index < storesMax || Boolean(options.env['DAS_NODE_SERVICES']));
   const grpcPort = Number(options.env['DAS_GRPC_PORT']);
   return {
     ...options.env,
@@ -164,7 +171,7 @@ export function createNodeEnvironment(
       ? { DAS_OBJECTS: join(resolve(options.home), 'objects') }
       : {}),
     DAS_NODE_PROCESSES: options.split === true ? 'split' : 'single',
-    ...(stored === undefined ? { DAS_NODE_SERVICES: servicesWithoutStore } : {}),
+    ...(!hasStore && { DAS_NODE_SERVICES: servicesWithoutStore }),
     ...(options.joined?.role === 'worker' && { DAS_NODE_SERVICES: servicesOfWorker }),
     ...options.nodeEnv?.(node.name),
   };

@@ -4,6 +4,7 @@ import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
 import type { Logger } from '@das/platform';
 import { Scenario } from '@das/store/contract';
 import { FakeClock } from '@das/testing';
+import pg from 'pg';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';
 import { storeDatabasePerTest, testStore } from '../testing/test-store.js';
 import { WorkerGuard } from './worker-guard.js';
@@ -58,6 +59,15 @@ it('accepts requests about an attempt or its job only from the node of the attem
   expect(await isAccepted(contracts.stageOutput, { attempt: { ...attempt, generation: 2 } }, owner)).toBe(false);
 });
 
+it('checks only the part of the item that a worker reads, and all open parts if that part belongs to another node', async () => {
+  const query = jest.spyOn(pg.Client.prototype, 'query');
+  expect(await store.checkClaim(owner, { runs: job, item: 0 })).toBe('true');
+  expect(query.mock.calls).toEqual([[expect.objectContaining({ text: expect.stringContaining('limit 1') })]]);
+  query.mockRestore();
+  expect(await store.checkClaim(owner, { runs: job, item: -1 })).toBe('true');
+  expect(await isAccepted(contracts.readItems, { job, from: 0 }, other)).toBe(false);
+});
+
 it('refuses the features of control nodes to a worker', async () => {
   const requests = [
     [contracts.appendBlock, { job }],
@@ -77,6 +87,20 @@ it('takes the role from the table of nodes', async () => {
   await register('worker');
   expect(await isAccepted(contracts.readItems, { job }, other)).toBe(false);
   expect(await isAccepted(contracts.readItems, { job }, own)).toBe(true);
+});
+
+it('reads the role of a known worker again only before it refuses a request', async () => {
+  const findNode = jest.fn().mockResolvedValue({ node: { role: 'worker' } });
+  guard = new WorkerGuard({ node: own, role: 'store' }, clock, log, {
+    findNode,
+    checkClaim: store.checkClaim.bind(store),
+  });
+  expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(true);
+  clock.advance(10_000);
+  expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(true);
+  expect(findNode).toHaveBeenCalledTimes(1);
+  findNode.mockResolvedValue({ node: { role: 'control' } });
+  expect(await isAccepted(contracts.appendBlock, { job }, owner)).toBe(true);
 });
 
 it('lets a worker read for 10 s after its commit, and write its logs later too', async () => {

@@ -8,6 +8,8 @@ import { RESULT_STORE } from './tokens.js';
 
 /** Time for which the guard remembers a role or a true claim (ms). */
 const rememberedMs = 10_000;
+/** The same for the claim `ran`, which never becomes false. Its check can read all parts of a job. */
+const ranRememberedMs = 3_600_000;
 /** Maximum number of remembered roles, and of remembered claims. */
 const rememberedMax = 10_000;
 
@@ -51,18 +53,20 @@ export class WorkerGuard {
     }
   }
 
-  async #check<Request>(
-    { name, access }: Operation<Request, unknown>,
-    request: Request,
-    sender: string,
-  ): Promise<void> {
-    const claims = access.listClaims(request);
+  /** The role of a known worker is read again only before a refusal, because an outdated `worker` grants nothing. */
+  async #check<Request>(operation: Operation<Request, unknown>, request: Request, sender: string): Promise<void> {
+    const claims = operation.access.listClaims(request);
     const needsControl = claims.some((claim) => claim.needsControl === true);
     const stored = new Map(claims.flatMap(listStoredClaims).map((claim) => [formatClaim(claim), claim]));
-    if ((!needsControl && stored.size === 0) || (await this.#isControl(sender))) return;
-    if (needsControl) throw createRefusal(`${sender} is a worker, and only control nodes may send this ${name}`);
+    if (!needsControl && stored.size === 0) return;
+    if (this.#roles.get(sender)?.isControl !== false && (await this.#isControl(sender))) return;
+    const refuse = async (message: string): Promise<void> => {
+      if (!(await this.#isControl(sender))) throw createRefusal(message);
+    };
+    if (needsControl) return refuse(`${sender} is a worker, and only control nodes may send this ${operation.name}`);
     for (const [text, claim] of stored)
-      if (!(await this.#isTrue(sender, text, claim))) throw createRefusal(`${name}: ${sender} does not have ${text}`);
+      if (!(await this.#isTrue(sender, text, claim)))
+        return refuse(`${operation.name}: ${sender} does not have ${text}`);
   }
 
   /** An unknown sender is not remembered, because a node that starts may register a moment later. */
@@ -80,7 +84,7 @@ export class WorkerGuard {
     const [key, now] = [`${sender} ${text}`, this.clock.monotonic()];
     if (now < (this.#trueUntil.get(key) ?? now)) return true;
     const verdict = await this.store.checkClaim(sender, claim);
-    if (verdict === 'true') remember(this.#trueUntil, key, now + rememberedMs);
+    if (verdict === 'true') remember(this.#trueUntil, key, now + ('ran' in claim ? ranRememberedMs : rememberedMs));
     return verdict !== 'false';
   }
 }
@@ -90,9 +94,9 @@ function remember<Value>(entries: Map<string, Value>, key: string, value: Value)
   deleteOldest(entries.set(key, value), rememberedMax);
 }
 
-const listStoredClaims = ({ attempt, runs, ran }: Claim): StoredClaim[] => [
+const listStoredClaims = ({ attempt, runs, item, ran }: Claim): StoredClaim[] => [
   ...(attempt ? [{ attempt }] : []),
-  ...(runs ? [{ runs }] : []),
+  ...(runs ? [{ runs, item }] : []),
   ...(ran ? [{ ran }] : []),
 ];
 

@@ -44,7 +44,7 @@ export const waitForStandbySql = sql`select pg_logical_emit_message(true, 'das',
 export class Database {
   constructor(
     private readonly pool: Pool,
-    private readonly clock: Clock,
+    readonly clock: Clock,
     private readonly dataSource: DataSource,
   ) {}
 

@@ -2,6 +2,7 @@ import { Fault } from '@das/contracts';
 import type { ObjectStorage } from '@das/objects';
 import { type ClaimChecker, type ClaimVerdict, type ResultStore, type StoredClaim, StoreAdapter } from '@das/store';
 import type { JobId } from '@das/kernel';
+import { sleep } from '@das/platform';
 import type { Database } from '../database/database.js';
 import { sql } from '../database/sql.js';
 import * as plans from './save-plan.js';
@@ -33,6 +34,12 @@ import { abandonJob, deleteExpired, deleteJob } from './retention.js';
 import { stageOutput } from './staged.js';
 import * as terms from './terms.js';
 import * as views from './reads/views.js';
+
+/**
+ * The commit of a part that ran for `longPartMs` waits up to `gatherMs` for other commits. In a large cluster, commits arrive too evenly to
+ * meet by chance, and a transaction for one commit costs several times as much CPU time as a place in a batch.
+ */
+const [longPartMs, gatherMs] = [5_000, 25];
 
 /** The handlers that need only the database. */
 const handlers = {
@@ -72,6 +79,7 @@ function requireStorage(storage: ObjectStorage | undefined): ObjectStorage {
  */
 export class PostgresResultStore extends StoreAdapter<Database> implements ResultStore, ClaimChecker {
   readonly #commits: GroupCommit<CommitTask, CommitReply>;
+  #gathering: Promise<void> | undefined;
 
   /**
    * @param storage contains the bytes of objects; undefined if this node has no access to it
@@ -97,9 +105,14 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
   /** Uses group commit: all commits that arrive during a transaction share the next transaction. */
   async #commit(request: CommitRequest, raw: Uint8Array): Promise<CommitReply> {
     const task = await commitTask(request, raw);
+    if (request.busyMs >= longPartMs) await this.#waitForOthers();
     const { job, generation, part } = request.attempt;
     const key = `${job} ${generation} ${part}`;
     return this.#commits.submit({ task, key, alone: request.sealed !== undefined, bytes: raw.length });
+  }
+
+  #waitForOthers(): Promise<void> {
+    return (this.#gathering ??= sleep(this.db.clock, gatherMs).then(() => (this.#gathering = undefined)));
   }
 
   /**

@@ -84,7 +84,8 @@ async function loadParts(
     keys.filter((key) => !has.has(formatKey(key))),
   );
   const byJob = new Map<number, FoundPart[]>();
-  for (const found of [...open, ...settled]) byJob.set(found.jobNo, [...(byJob.get(found.jobNo) ?? []), found]);
+  for (const found of [...open, ...settled])
+    (byJob.get(found.jobNo) ?? byJob.set(found.jobNo, []).get(found.jobNo))?.push(found);
   return byJob;
 }
 

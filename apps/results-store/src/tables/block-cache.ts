@@ -6,9 +6,12 @@ const cacheBytesMax = 16 * 1024 * 1024;
 /** Maximum number of entries. The blocks of an open job can be much smaller than the memory that an entry needs. */
 const entriesMax = 2_000;
 
+type Blocks = ReadonlyMap<number, Uint8Array>;
+
 /** A cache with a limit in bytes. It evicts the least recently used entries. */
 export class BlockCache {
   readonly #entries = new Map<string, Uint8Array>();
+  readonly #loads = new Map<string, Promise<Blocks>>();
   #bytes = 0;
 
   constructor(private readonly bytesMax = cacheBytesMax) {}
@@ -32,6 +35,13 @@ export class BlockCache {
       this.#drop(oldest);
     }
     return bytes;
+  }
+
+  /** Calls `load`, unless a load with this name is in progress. When a job starts, thousands of parts miss the same block at once. */
+  share(name: string, load: () => Promise<Blocks>): Promise<Blocks> {
+    const loading = this.#loads.get(name) ?? load().finally(() => this.#loads.delete(name));
+    this.#loads.set(name, loading);
+    return loading;
   }
 
   #drop(name: string): void {

@@ -12,6 +12,8 @@ export interface Claim {
   readonly attempt?: { job: JobId; generation: number; part: PartId; attempt: number } | undefined;
   /** The sender has an attempt of an open part of this job. */
   readonly runs?: JobId | undefined;
+  /** For `runs`: an item of that part, if the body names one. The store then need not search all open parts. */
+  readonly item?: number | undefined;
   /** The sender has or had an attempt of this job. */
   readonly ran?: JobId | undefined;
   /** The body uses a feature that only control nodes may use. */

@@ -184,7 +184,7 @@ export const readItems = defineOperation(
   'store.read-items',
   z.object({ job: jobIdSchema, generation, from: count('first item'), to: count('end of the range (exclusive)') }),
   z.object({ from: z.number(), to: z.number() }),
-  { from: 'worker', claims: ({ job }) => ({ runs: job }) },
+  { from: 'worker', claims: ({ job, from }) => ({ runs: job, item: from }) },
 );
 
 export const listBlocks = defineOperation(

@@ -25,7 +25,7 @@ export function takeItemsPage(
   for (const block of blocks) {
     if (at >= to || block.from > at) break;
     if (block.to <= at) continue;
-    const start = skipLines(block.bytes, 0, at - block.from);
+    const start = findLineStart(block.bytes, at - block.from);
     const fitted = fitLines(block.bytes, start, Math.min(to, block.to) - at, left);
     if (fitted.lines > 0) pieces.push(block.bytes.subarray(start, fitted.end));
     at += fitted.lines;
@@ -33,6 +33,19 @@ export function takeItemsPage(
     if (at < Math.min(to, block.to)) break;
   }
   return { to: at, pieces };
+}
+
+const linesPerMark = 128;
+/** The start of every 128th line of a block. A block can have 100,000 lines, and thousands of parts read it. */
+const marksOfBlocks = new WeakMap<Uint8Array, number[]>();
+
+/** Returns the position of a line, or the length of `bytes` if there are fewer lines. The bytes must never change. */
+function findLineStart(bytes: Uint8Array, line: number): number {
+  const marks = marksOfBlocks.get(bytes) ?? [0];
+  const mark = Math.floor(line / linesPerMark);
+  if (mark > 0) marksOfBlocks.set(bytes, marks);
+  while (marks.length <= mark) marks.push(skipLines(bytes, marks.at(-1)!, linesPerMark));
+  return skipLines(bytes, marks[mark]!, line % linesPerMark);
 }
 
 /** Returns the position that is `lines` lines after `start`, or the length of `bytes` if there are fewer lines. */

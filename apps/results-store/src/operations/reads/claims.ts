@@ -3,7 +3,8 @@ import type { JobId } from '@das/kernel';
 import { type ClaimVerdict, type StoredClaim, mayCommit } from '@das/store';
 import type { Database } from '../../database/database.js';
 import type { OpenPartEntity } from '../../database/entities.js';
-import { type Sql, sql } from '../../database/sql.js';
+import { type Sql, inline, sql } from '../../database/sql.js';
+import { encodePartKind } from '../../tables/codes.js';
 import { openPart, toPartKey } from '../../tables/part-rows.js';
 
 /** Returns whether a claim of a node is true. */
@@ -12,8 +13,20 @@ export async function checkClaim(db: Database, node: string, claim: StoredClaim)
   if (!nodeIdSchema.safeParse(node).success) return 'false';
   if ('attempt' in claim) return checkAttempt(db, node, claim.attempt);
   if ('ran' in claim) return (await findPart(db, claim.ran, matchAttempt(node))).verdict;
+  const { runs: job, item } = claim;
+  if (item !== undefined && (await checkRuns(db, node, job, selectPartOfItem(item))) === 'true') return 'true';
+  return checkRuns(db, node, job, matchAttempt(node));
+}
+
+/** Selects the open part that can contain the item. It reads one row, whereas a job on a large cluster has 100,000 open parts. */
+const selectPartOfItem = (item: number): Sql =>
+  sql`p.generation = j.generation and p.kind = ${inline(encodePartKind('map'))} and p.from_item <= ${item} order by p.from_item desc limit 1`;
+
+/** Returns whether the node may commit one of the selected open parts of the job. */
+async function checkRuns(db: Database, node: string, job: JobId, selection: Sql): Promise<ClaimVerdict> {
   const rows = await db.query<OpenPartEntity | { attempts: null }>(
-    sql`select p.* from jobs j left join open_parts p on p.job_no = j.no and ${matchAttempt(node)} where j.id = ${claim.runs}`,
+    sql`select p.* from jobs j left join lateral (select * from open_parts p where p.job_no = j.no and ${selection}) p on true
+       where j.id = ${job}`,
   );
   if (rows.length === 0) return 'obsolete';
   const parts = rows.flatMap((row) => (row.attempts === null ? [] : [openPart(row)]));
@@ -21,8 +34,9 @@ export async function checkClaim(db: Database, node: string, claim: StoredClaim)
   return runs ? 'true' : 'false';
 }
 
-/** Matches the beginning of a stored attempt: its number and its node. */
-const matchAttempt = (node: string, attempt?: number): Sql => sql`p.attempts ~ ${`\\[${attempt ?? '\\d+'},"${node}",`}`;
+/** Matches the beginning of a stored attempt: its number and its node. The cheaper first condition excludes the parts of other nodes. */
+const matchAttempt = (node: string, attempt?: number): Sql =>
+  sql`p.attempts like ${`%"${node}"%`} and p.attempts ~ ${`\\[${attempt ?? '\\d+'},"${node}",`}`;
 
 async function checkAttempt(db: Database, node: string, attempt: AttemptRef): Promise<ClaimVerdict> {
   const key = toPartKey(0, attempt.generation, attempt.part);

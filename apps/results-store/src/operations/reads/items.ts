@@ -14,6 +14,9 @@ import { findInput } from '../retries.js';
 const blocksPerReadMax = 500;
 
 interface HeadRow {
+  /** The job that has the input, and its generation. */
+  readonly jobNo: number;
+  readonly generation: number;
   readonly no: number;
   readonly from: number;
   readonly to: number;
@@ -26,39 +29,40 @@ export async function readItems(
   request: StoreRequest<'readItems'>,
 ): StoreReply<'readItems'> {
   const { from, to, generation } = request;
-  const job = await findJob(db.query, request.job);
-  const input = await findInput(db.query, job);
-  const ofInput = sql`job_no = ${input.no} and generation = ${generation === job.generation ? input.generation : 0}`;
+  const ofInput = sql`job_no = input.no and generation = input.generation`;
   const heads = await db.query<HeadRow>(
-    sql`select no, from_item as "from", to_item as "to", bytes from blocks
-     where ${ofInput} and to_item > ${from}
-       and to_item <= coalesce((select min(to_item) from blocks where ${ofInput} and to_item >= ${to}), ${to})
-     order by to_item limit ${inline(blocksPerReadMax)}`,
+    sql`select input.no as "jobNo", input.generation, head.* from jobs j join jobs input on input.no = coalesce(j.input_of, j.no)
+     cross join lateral (select no, from_item as "from", to_item as "to", bytes from blocks
+       where ${ofInput} and to_item > ${from}
+         and to_item <= coalesce((select min(to_item) from blocks where ${ofInput} and to_item >= ${to}), ${to})
+       order by to_item limit ${inline(blocksPerReadMax)}) head
+     where j.id = ${request.job} and j.generation = ${generation}::bigint order by head."to"`,
   );
+  if (heads.length === 0) await findJob(db.query, request.job);
   // The first block does not count, because most of its items may come before `from`.
   let bytes = -(heads[0]?.bytes ?? 0);
   const wanted = heads.filter((head) => (bytes += head.bytes) - head.bytes < limits.pageBytesMax);
-  const blocks = await withBytes(db, cache, input.no, input.generation, wanted);
+  const blocks = await withBytes(db, cache, wanted);
   const page = takeItemsPage(blocks, from, to, limits.pageBytesMax);
   return { body: { from, to: page.to }, raw: Buffer.concat(page.pieces) };
 }
 
 /** Returns the blocks with their uncompressed bytes. Blocks never change within a generation, so they are cached for later requests. */
-async function withBytes(
-  db: Database,
-  cache: BlockCache,
-  jobNo: number,
-  generation: number,
-  heads: readonly HeadRow[],
-): Promise<ItemBlock[]> {
+async function withBytes(db: Database, cache: BlockCache, heads: readonly HeadRow[]): Promise<ItemBlock[]> {
+  const { jobNo, generation } = heads[0] ?? { jobNo: 0, generation: 0 };
   const name = (no: number) => `${jobNo}/${generation}/${no}`;
   const known = new Map(heads.map(({ no }) => [no, cache.get(name(no))]));
   const missing = heads.filter(({ no }) => !known.get(no)).map(({ no }) => no);
   if (missing.length > 0) {
-    const rows = await db.query<{ no: number; packed: boolean; data: Buffer }>(
-      sql`select no, packed, data from blocks where job_no = ${jobNo} and generation = ${generation} and no = any(${missing}::int[])`,
-    );
-    for (const row of rows) known.set(row.no, cache.put(name(row.no), await unpack(row)));
+    const loaded = await cache.share(`${name(0)} ${missing.join()}`, async () => {
+      const rows = await db.query<{ no: number; packed: boolean; data: Buffer }>(
+        sql`select no, packed, data from blocks where job_no = ${jobNo} and generation = ${generation} and no = any(${missing}::int[])`,
+      );
+      const blocks = new Map<number, Uint8Array>();
+      for (const row of rows) blocks.set(row.no, cache.put(name(row.no), await unpack(row)));
+      return blocks;
+    });
+    for (const [no, bytes] of loaded) known.set(no, bytes);
   }
   return heads.flatMap(({ no, from, to }) => {
     const bytes = known.get(no);

@@ -1,0 +1,41 @@
+import { Scenario, createLines, decodeText } from '@das/store/contract';
+import { FakeClock, until } from '@das/testing';
+import pg from 'pg';
+import { storeDatabasePerTest, testStore } from './testing/test-store.js';
+import type { PostgresResultStore } from './operations/postgres-result-store.js';
+
+const database = storeDatabasePerTest();
+const clock = new FakeClock();
+let store: PostgresResultStore;
+let scenario: Scenario;
+
+beforeEach(async () => {
+  store = await testStore(database.url, clock);
+  scenario = new Scenario(store, store);
+  await scenario.lead();
+});
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await store.close();
+});
+
+it('parts that start together read their items from any place in a block', async () => {
+  const job = await scenario.createWithItems(createLines(0, 1_000), 1_000);
+  const starts = [900, 0, 127, 128, 129, 256, 997, 511];
+  const pages = await Promise.all(starts.map((from) => store.readItems({ job, generation: 1, from, to: from + 3 })));
+  expect(pages.map(({ raw }) => decodeText(raw))).toEqual(starts.map((from) => createLines(from, from + 3)));
+});
+
+it('the commits of long parts wait for each other, and the commit of a short part does not wait', async () => {
+  const job = await scenario.create();
+  const [first, short, second] = await scenario.assign(job, [0, 3, 6, 10]);
+  const query = jest.spyOn(pg.Client.prototype, 'query');
+  const commitLong = (part = first!) => scenario.commit(job, part, { more: { busyMs: 5_000 } });
+  const long = [commitLong(first)];
+  expect(await scenario.commit(job, short!)).toMatchObject({ commit: 1 });
+  long.push(commitLong(second));
+  await until(async () => (await store.getJob({ job })).counts?.open === 2);
+  clock.advance(25);
+  expect(await Promise.all(long)).toMatchObject([{ commit: 2 }, { commit: 3 }]);
+  expect(query.mock.calls.filter(([text]: unknown[]) => text === 'commit')).toHaveLength(2);
+});

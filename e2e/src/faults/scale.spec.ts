@@ -1,0 +1,30 @@
+import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { startProcess } from '../command-line.js';
+import { repository } from '../harness.js';
+import { full } from './work.js';
+
+const [nodes, slots, churn] = full ? [200, 64, 100] : [12, 20, 6];
+
+it(`${nodes} simulated executors complete their jobs under one leader, while ${churn} leave and ${churn} join`, async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'das-scale-'));
+  try {
+    const seconds = full ? 20 : 2;
+    const options = { nodes, slots, churn, seconds, 'event-seconds': seconds, 'item-ms': full ? 2_000 : 500 };
+    const words = Object.entries({ ...options, 'idle-seconds': 0, out: 'report.json' }).map(
+      ([name, value]) => `--${name}=${value}`,
+    );
+    // Other tests can leave the leader without CPU time for longer than the default timeout.
+    const env = { ...process.env, TMPDIR: folder, DAS_ELECTION_TIMEOUT_MS: '5000' };
+    const command = [process.execPath, join(repository, 'bench/scale.mjs'), ...words];
+    const { code, stdout, stderr } = await startProcess(command, folder, env).ended;
+    expect(code === 0 ? '' : `exit code ${code}\n${stdout}${stderr}`).toBe('');
+    const { jobs } = JSON.parse(await readFile(join(folder, 'report.json'), 'utf8')) as { jobs: object[] };
+    const outcome = { nodes, isComplete: true, leaderChanges: 0 };
+    expect(jobs).toMatchObject([outcome, { ...outcome, event: `${churn} replaced` }]);
+    expect(await readdir(folder)).toEqual(['report.json']);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}, 400_000);

@@ -1,0 +1,34 @@
+import { api } from '@das/contracts';
+import { lines, script, sleepy, testCluster, until } from '../harness.js';
+import { expectCompleteResult } from './work.js';
+
+it('only five nodes connect to the database, and a job survives the loss of all of them', async () => {
+  await using running = await testCluster({ nodes: 6, slots: 4, env: { DAS_TLS: 'on' } });
+  const rest = running.node(6);
+  const members = await until('all members report their services', async () => {
+    const { members: all } = await rest.call(api.listMembers, {});
+    return all.filter(({ services }) => services.includes('job-splitter')).length === 6 && all;
+  });
+  const stores = members.filter(({ services }) => services.includes('results-store'));
+  expect(stores.map(({ node }) => node).sort()).toEqual(['node-1', 'node-2', 'node-3', 'node-4', 'node-5']);
+  const kill = (...numbers: number[]) =>
+    Promise.all(numbers.map((number) => running.cluster.getNode(`node-${number}`).kill('SIGKILL')));
+
+  await kill(2, 3, 4, 5);
+  await until('the node without a store leads', async () => (await rest.leader()).leader === 'node-6');
+  // The leader reads the sizes of stored items, which the store refuses to a node that has not registered.
+  const work = {
+    items: 200,
+    submission: { code: script(sleepy(0.05)), itemsPerPart: 4 },
+    expected: lines(200, (n) => n * 2),
+  };
+  const { id } = await rest.upload(
+    work.submission,
+    lines(work.items, (n) => n),
+  );
+  await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
+  await kill(1);
+  await running.cluster.getNode('node-2').restart();
+  await running.waitForEnd(id, 6);
+  await expectCompleteResult(rest, id, work);
+}, 240_000);
