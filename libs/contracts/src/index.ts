@@ -37,7 +37,7 @@ export * from './away.js';
 export * from './attempt-lists.js';
 export { type NodeFilter, type NodeQuery, type NodeSummary, nodeFilterSchema } from './nodes/filter.js';
 export { takePage } from './nodes/pages.js';
-export { type ListedNode, selectNodes } from './nodes/selection.js';
+export { selectNodes } from './nodes/selection.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';
 export { formatPartId, parsePartId, type PartName } from './part-id.js';

@@ -77,13 +77,22 @@ export const listRunningAttempts = defineOperation(
   z.object({
     job: jobIdSchema.optional(),
     node: nodeIdSchema.optional(),
+    nodes: z.array(nodeIdSchema).optional(),
     part: partIdSchema.optional(),
     item: z.int().optional().describe('an item of a part of `map`'),
     perJob: z.int().min(1).optional().describe('maximum number of attempts of each job'),
+    loadsAbove: z
+      .int()
+      .optional()
+      .describe('if more attempts match, the reply has `loads` and only the oldest attempt'),
   }),
   z.object({
     nodes: z.array(z.object({ node: nodeIdSchema, ageMs: z.number(), attempts: z.array(nodeAttemptSchema) })),
     omitted: z.int().describe('number of further attempts that match'),
+    loads: z
+      .array(z.object({ node: nodeIdSchema, attempts: z.int(), runningMs: z.array(z.number()) }))
+      .optional()
+      .describe('for each node, the number of attempts that match, and how long a few typical ones have run (ms)'),
   }),
 );
 

@@ -15,6 +15,12 @@ export const timelineLimits = {
   exceptionsMax: 5_000,
   /** Maximum number of values in all bins together. */
   cellsMax: 200_000,
+  /** Maximum number of slots with their own lane. If a job uses more slots, each node has one lane. */
+  lanesMax: 1_024,
+  /** Maximum number of attempts that a timeline with one lane per node lists one by one. */
+  wideExceptionsMax: 1_000,
+  /** Maximum number of nodes that a request for a timeline selects. */
+  selectedNodesMax: 128,
   marksMax: 200,
   /** Maximum number of attempts in one live event `spans`. */
   eventAttemptsMax: 2_000,
@@ -71,6 +77,12 @@ export const timelineSchema = z.object({
   startedAt: z.number().describe('submission of the job (ms since 1970, database clock)'),
   endedAt: z.number().optional().describe('end of the job (ms since 1970, database clock)'),
   slots: slotsSchema,
+  widths: z
+    .array(count('number of slots'))
+    .optional()
+    .describe(
+      `set if the job used more than ${timelineLimits.lanesMax} slots. Each entry of \`slots\` then stands for this number of slots of its node, and \`bins\` contains their average, including running attempts`,
+    ),
   away: z
     .array(
       z.object({
@@ -97,6 +109,7 @@ export const timelineSchema = z.object({
     .object({
       from: z.number().describe('start of the first bin (ms since 1970)'),
       stepMs: z.number().positive(),
+      count: count('number of bins of each lane; set together with `widths`').optional(),
       busy: z.array(z.array(z.int().min(0).max(100))).describe('percentage of each bin that each slot was busy'),
       pace: z
         .array(z.array(z.int().min(0)))
@@ -153,16 +166,19 @@ export const reportSchema = z.object({
       }),
     )
     .describe('what the slots did; the sum is `slotMs`'),
-  nodes: z.array(
-    z.object({
-      name: nodeIdSchema,
-      slots: count('slots that ran attempts of the job'),
-      attempts: count('committed attempts'),
-      items: count('items done'),
-      codeMs: z.number().min(0).describe('user code of committed attempts (ms)'),
-      itemMs: z.number().min(0).describe('time per item (ms); 0 if the node completed no item'),
-    }),
-  ),
+  nodes: z
+    .array(
+      z.object({
+        name: nodeIdSchema,
+        slots: count('slots that ran attempts of the job'),
+        attempts: count('committed attempts'),
+        items: count('items done'),
+        codeMs: z.number().min(0).describe('user code of committed attempts (ms)'),
+        itemMs: z.number().min(0).describe('time per item (ms); 0 if the node completed no item'),
+      }),
+    )
+    .describe('all nodes of the job; of many nodes, only the slowest ones, the slowest first'),
+  moreNodes: count('number of further nodes; omitted if `nodes` contains all').optional(),
   notes: z
     .array(
       z.object({

@@ -72,6 +72,7 @@ export {
 } from './ports/reply-pages.js';
 export { InvalidRequestError } from './core/invalid-request.js';
 export { type SlotAttempt, listSlotAttempts } from './core/timeline/slot-attempts.js';
+export { planLanes } from './core/timeline/lanes.js';
 export { createEmptyUse } from './core/timeline/slot-use.js';
 export { type JobTimes, type StoredTimeline, createTimeline } from './core/timeline/timeline.js';
 export { type BinRange, type Cell, createBinnedTimeline, divideTime, findInside } from './core/timeline/bins.js';

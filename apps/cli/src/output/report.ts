@@ -18,7 +18,7 @@ function formatItemTime(ms: number): string {
 }
 
 /** Returns the report of a job as tables, with the notes at the end. */
-export function formatReport({ slots, wallMs, slotMs, speedUp, shares, nodes, notes }: Report): string {
+export function formatReport({ slots, wallMs, slotMs, speedUp, shares, nodes, moreNodes, notes }: Report): string {
   if (slots === 0) return 'no attempt has used a slot yet';
   const formatPercent = (ms: number): string => `${((100 * ms) / Math.max(1, slotMs)).toFixed(1)} %`;
   const total = ['total', formatDuration(slotMs), formatPercent(slotMs)];
@@ -37,7 +37,10 @@ export function formatReport({ slots, wallMs, slotMs, speedUp, shares, nodes, no
     '',
     formatTable(['WHERE THE TIME WENT', 'TIME', 'SHARE'], [...rows, total]),
     '',
-    formatTable(['NODE', 'SLOTS', 'PARTS', 'ITEMS', 'PER ITEM'], byNode),
+    formatTable([moreNodes === undefined ? 'NODE' : 'SLOWEST NODES', 'SLOTS', 'PARTS', 'ITEMS', 'PER ITEM'], byNode),
+    ...(moreNodes === undefined
+      ? []
+      : [`… ${formatCount(moreNodes, 'more node')}; the timeline on the web page shows all`]),
     ...(notes.length === 0 ? [] : ['', ...notes.map(({ text }) => `note: ${text}`)]),
   ].join('\n');
 }

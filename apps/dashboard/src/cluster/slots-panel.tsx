@@ -64,7 +64,7 @@ function Chart({ history }: { readonly history: SlotHistoryView }) {
   const toY = (value: number): number => heightPx - (value / most) * heightPx;
   return (
     <div className={styles.chart}>
-      <span style={{ top: 0 }}>{Math.round(most)}</span>
+      <span style={{ top: 0 }}>{most < 10_000 ? Math.round(most) : `${Math.round(most / 1_000)}k`}</span>
       <span style={{ top: heightPx - 12 }}>0</span>
       <div ref={area} className={styles.area} style={{ height: heightPx }}>
         <svg viewBox={`0 0 ${steps} ${heightPx}`} preserveAspectRatio="none" role="img" aria-label={describe(history)}>

@@ -108,10 +108,14 @@ function Notes({ report: { notes }, onPeriod }: { readonly report: Report; reado
   );
 }
 
-function Nodes({ report: { nodes } }: { readonly report: Report }) {
+function Nodes({ report: { nodes, moreNodes } }: { readonly report: Report }) {
   return (
     <details className={styles.nodes}>
-      <summary>By node</summary>
+      <summary>
+        {moreNodes === undefined
+          ? 'By node'
+          : `The slowest ${nodes.length} of ${formatNumber(nodes.length + moreNodes)} nodes`}
+      </summary>
       <table>
         <thead>
           <tr>

@@ -4,7 +4,7 @@ import { drawAway, drawAxis, drawFolds, drawMarks, drawNames } from './draw-fram
 import { drawExceptions, drawRate, drawWork } from './draw-work.js';
 import { listenToGestures } from './gestures.js';
 import { type Palette, readPalette } from './palette.js';
-import { type Row, type Rows, placeRows } from './rows.js';
+import { type NodeGroup, type Row, type Rows, groupNodes, placeRows } from './rows.js';
 import { type Scene, type TimelineData, space } from './scene.js';
 import { type AttemptDetails, findAgain, findAttempt, moveSelection, readDetails } from './selection.js';
 
@@ -59,6 +59,7 @@ export class TimelineChart {
     private readonly canvas: HTMLCanvasElement,
     private readonly onSelect: (selection: Selection | undefined) => void,
     private readonly onView: (view: Period | undefined) => void,
+    private readonly onOpen: (group: NodeGroup) => void,
   ) {
     this.#resize.observe(canvas.parentElement ?? canvas);
     this.#stopListening = listenToGestures(canvas, {
@@ -162,7 +163,10 @@ export class TimelineChart {
   #click(x: number, y: number): void {
     const row = this.#findRow(y);
     const isName = this.#layout !== undefined && x < this.#layout.axis.left;
-    if (row !== undefined && (row.slot === undefined || (isName && this.#open.has(row.node)))) {
+    const { slots = [], widths } = this.#input?.data.timeline ?? {};
+    const group = groupNodes(slots).find(({ name }) => name === row?.node);
+    if (group !== undefined && (group.nodes.length > 1 || widths !== undefined)) this.onOpen(group);
+    else if (row !== undefined && (row.slot === undefined || (isName && this.#open.has(row.node)))) {
       if (!this.#open.delete(row.node)) this.#open.add(row.node);
       this.draw();
     } else this.#select(this.#find(x, y), true);
@@ -219,11 +223,11 @@ export class TimelineChart {
     const width = this.canvas.parentElement?.clientWidth ?? 0;
     const hasMarks = data.timeline.marks.length > 0 || expectedEnd !== undefined;
     const top = hasMarks ? space.marks : space.top;
-    const rows = placeRows(data.timeline.slots, this.#open, top);
+    const rows = placeRows(data.timeline.slots, this.#open, top, data.timeline.widths !== undefined);
     g.font = `500 12.5px ${palette.sans}`;
-    const names = new Set([...data.timeline.slots.map(([node]) => node), 'items/s']);
+    const names = new Set([...rows.rows.map(({ node }) => node), 'items/s']);
     const nameWidth = Math.max(...[...names].map((name) => g.measureText(name).width));
-    const left = space.left + Math.min(nameWidth, width * 0.2) + 14;
+    const left = space.left + Math.min(nameWidth, width * (data.timeline.widths ? 0.3 : 0.2)) + 14;
     const axis = createAxis(this.#view ?? { from: 0, to: end }, data.idle, left, width - space.right);
     return { axis, rows, top, width, height: rows.bottom + space.gap + space.rate + space.axis };
   }

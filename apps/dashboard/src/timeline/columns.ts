@@ -45,11 +45,20 @@ export type Bins = NonNullable<Timeline['bins']>;
  * Replaces the first columns of `rates` with rates from the bins. The bins do not contain attempts that ended after the bins were created.
  * So the later columns keep the rates that were calculated from the list of attempts.
  */
-export function replaceByBins(rates: Float32Array, axis: Axis, bins: Bins, startedAt: number, itemMs: number): void {
+export function replaceByBins(
+  rates: Float32Array,
+  axis: Axis,
+  bins: Bins,
+  startedAt: number,
+  itemMs: number,
+  widths?: readonly number[],
+): void {
   const binned = (bins.busy[0] ?? []).map((_, bin) =>
     bins.busy.reduce((sum, busy, lane) => {
       const pace = bins.pace[lane]?.[bin] ?? 0;
-      return pace === 0 || itemMs === 0 ? sum : sum + (1_000 * (busy[bin] ?? 0)) / (pace * itemMs);
+      return pace === 0 || itemMs === 0
+        ? sum
+        : sum + (1_000 * (busy[bin] ?? 0) * (widths?.[lane] ?? 1)) / (pace * itemMs);
     }, 0),
   );
   rates.forEach((rate, x) => (rates[x] = binned[findBin(axis, bins, startedAt, (x + 0.5) / rates.length)] ?? rate));

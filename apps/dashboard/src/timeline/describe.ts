@@ -14,8 +14,10 @@ export const legend: readonly { readonly outcome: AttemptOutcome; readonly name:
   { outcome: 'spare', name: 'Without a result' },
 ];
 
+const namesMax = 10;
+
 /** Describes the timeline in a sentence, for people who cannot see it. */
-export function describeTimeline({ slots, counts, away }: Timeline, { wallMs = 0, state }: JobRow): string {
+export function describeTimeline({ slots, widths, counts, away }: Timeline, { wallMs = 0, state }: JobRow): string {
   const nodes = new Set(slots.map(([node]) => node)).size;
   const all = Object.values(counts).reduce((sum, count) => sum + count, 0);
   const exceptions = [
@@ -27,9 +29,11 @@ export function describeTimeline({ slots, counts, away }: Timeline, { wallMs = 0
   const facts = exceptions.flatMap(([count, what]) => (count > 0 ? [`${formatNumber(count)} ${what}`] : []));
   const lost = [...new Set(away.map(({ node }) => node))];
   return (
-    `${formatCount(all, 'attempt')} on ${formatCount(slots.length, 'slot')} of ${formatCount(nodes, 'node')} in ` +
+    `${formatCount(all, 'attempt')} on ${formatCount(widths?.reduce((sum, width) => sum + width, 0) ?? slots.length, 'slot')} of ${formatCount(nodes, 'node')} in ` +
     `${formatDuration(wallMs)}${state === 'running' ? ' so far' : ''}${facts.length === 0 ? '' : `: ${facts.join(', ')}`}.` +
-    (lost.length === 0 ? '' : ` ${lost.join(', ')} ${lost.length === 1 ? 'was' : 'were'} unavailable for a time.`)
+    (lost.length === 0
+      ? ''
+      : ` ${lost.length > namesMax ? formatCount(lost.length, 'node') : lost.join(', ')} ${lost.length === 1 ? 'was' : 'were'} unavailable for a time.`)
   );
 }
 
@@ -55,14 +59,14 @@ export function describeWork({ kind, item, items }: AttemptDetails): string {
  * Describes an attempt in two or three lines: duration and outcome; node, slot and attempt number; durations of the phases, if they are
  * known.
  */
-export function describeAttempt({ out, ms, node, slot, attempt, phases }: AttemptDetails): string[] {
+export function describeAttempt({ out, ms, node, slot, attempt, phases, isWide }: AttemptDetails): string[] {
   const names = ['queued', 'start', 'fetch', 'run'];
   const phase = phases.flatMap((time, i) => (time > 0 && i > 0 ? [`${names[i]} ${formatShortTime(time)}`] : []));
   const rest = ms - phases.slice(1).reduce((sum, time) => sum + time, 0);
   if (phases.length > 0 && rest > 0 && out !== 'running') phase.push(`commit ${formatShortTime(rest)}`);
   return [
     `${formatShortTime(ms)}, ${outcomeTexts[out]}`,
-    `${node}, slot ${slot + 1}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
+    `${node}${isWide ? '' : `, slot ${slot + 1}`}${attempt > 1 ? `, attempt ${attempt}` : ''}`,
     ...(phase.length === 0 ? [] : [phase.join(', ')]),
   ];
 }

@@ -83,7 +83,7 @@ export function drawRate(scene: Scene): void {
   const count = Math.max(1, Math.round(axis.right - axis.left));
   const { bins, startedAt, itemMs } = timeline;
   const rates = measureRate(axis, attempts, count);
-  if (bins !== undefined) replaceByBins(rates, axis, bins, startedAt, itemMs);
+  if (bins !== undefined) replaceByBins(rates, axis, bins, startedAt, itemMs, timeline.widths);
   const most = rates.reduce((max, rate) => Math.max(max, rate), 0);
   const right = Math.min(axis.right, toX(axis, now));
   g.font = `12px ${palette.sans}`;

@@ -7,6 +7,8 @@ import type { TimelineData } from './scene.js';
 export interface AttemptDetails {
   readonly node: string;
   readonly slot: number;
+  /** If true, the lane is a complete node, so the slot is not known. */
+  readonly isWide?: boolean;
   /** Start of the attempt (ms since the submission). */
   readonly start: number;
   readonly ms: number;
@@ -27,6 +29,7 @@ export function readDetails({ timeline, attempts }: TimelineData, i: number): At
   return {
     node,
     slot,
+    ...(timeline.widths && { isWide: true }),
     start: spans.start[at] ?? 0,
     ms: spans.ms[at] ?? 0,
     kind: spans.kind[at] ?? 'map',

@@ -1,5 +1,5 @@
 import type { AttemptOutcome, JobRow, JobView, Timeline } from '@das/contracts';
-import { useEffect, useRef, useState } from 'react';
+import { useCallback, useEffect, useRef, useState } from 'react';
 import { formatNumber } from '../format.js';
 import { Button, Failed, Loading, Panel } from '../ui/panel.js';
 import { useTheme } from '../ui/theme.js';
@@ -9,6 +9,8 @@ import { type Selection, TimelineChart } from './chart.js';
 import { describeSelection, describeTimeline, legend } from './describe.js';
 import { Details } from './details.js';
 import { LegendIcon } from './legend-icon.js';
+import { NodePath } from './node-path.js';
+import type { NodeGroup } from './rows.js';
 import type { TimelineData } from './scene.js';
 import styles from './timeline.module.css';
 import { chooseEnd, useTimeline } from './use-timeline.js';
@@ -24,7 +26,10 @@ interface Props {
 export function TimelinePanel({ job, row, chart }: Props) {
   const [view, setView] = useState<Period>();
   const [hidden, setHidden] = useState<ReadonlySet<AttemptOutcome>>(new Set());
-  const { data, error, refetch } = useTimeline(job, view);
+  // The groups that the user has opened, the outermost first.
+  const [path, setPath] = useState<readonly NodeGroup[]>([]);
+  const { data, error, refetch } = useTimeline(job, view, path.at(-1)?.nodes.join(','));
+  const open = useCallback((group: NodeGroup) => setPath((before) => [...before, group]), []);
   const toggle = (outcome: AttemptOutcome): void =>
     setHidden((before) => {
       const next = new Set(before);
@@ -45,9 +50,10 @@ export function TimelinePanel({ job, row, chart }: Props) {
         )
       }
     >
+      <NodePath timeline={data?.timeline} path={path} setPath={setPath} />
       {data === undefined && (error === null ? <Loading /> : <Failed error={error} retry={() => void refetch()} />)}
       {isEmpty && <p className={ui.message}>Each part appears here as soon as a slot runs it.</p>}
-      {data !== undefined && !isEmpty && <Chart {...{ data, row, hidden, chart, setView, job }} />}
+      {data !== undefined && !isEmpty && <Chart {...{ data, row, hidden, chart, setView, open, job }} />}
     </Panel>
   );
 }
@@ -102,20 +108,21 @@ interface ChartProps {
   readonly hidden: ReadonlySet<AttemptOutcome>;
   readonly chart: { current: TimelineChart | null };
   readonly setView: (view: Period | undefined) => void;
+  readonly open: (group: NodeGroup) => void;
 }
 
 /** Draws the timeline on a canvas. React renders only the details of the selected attempt. */
-function Chart({ data, row, job, hidden, chart, setView }: ChartProps) {
+function Chart({ data, row, job, hidden, chart, setView, open }: ChartProps) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const [selection, setSelection] = useState<Selection>();
   const theme = useTheme();
   const end = useRef(0);
   useEffect(() => {
     if (canvas.current === null) return undefined;
-    const created = new TimelineChart(canvas.current, setSelection, setView);
+    const created = new TimelineChart(canvas.current, setSelection, setView, open);
     chart.current = created;
-    return () => created.close();
-  }, [chart, setView]);
+    return () => (created.close(), setView(undefined));
+  }, [chart, setView, open]);
   const { leftMs, state } = row;
   useEffect(() => {
     const expectedEnd = state === 'running' && leftMs !== undefined ? data.now + leftMs : undefined;

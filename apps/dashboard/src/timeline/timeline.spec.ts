@@ -5,7 +5,7 @@ import { addRange, measureRate, replaceByBins, shareAttempts, shareBins } from '
 import { describeAttempt, describeTimeline, describeWork } from './describe.js';
 import { findIdle, mergeSpans, prepareTimeline } from './merge-spans.js';
 import { paintAttempts, paintShares, toPixel } from './pixels.js';
-import { groupByNode, placeRows } from './rows.js';
+import { groupByNode, groupNodes, placeRows } from './rows.js';
 import { findAgain, findAttempt, moveSelection, readDetails } from './selection.js';
 import { addLatest, chooseEnd, widen } from './use-timeline.js';
 
@@ -102,6 +102,18 @@ describe('rows', () => {
   it('shows one row for each node if there are more than 64 slots, but all slots of an open node', () => {
     const { rows, rowOfLane } = placeRows(slotsOf(20, 4), new Set(['node-2']), 0);
     expect([rows.length, rows[0]?.lanes, rows[1]?.slot, rowOfLane[8]]).toEqual([23, [0, 1, 2, 3], 0, 5]);
+  });
+
+  it('shows one row for each group of nodes if there are more than 64 nodes', () => {
+    const { rows, rowOfLane, bottom } = placeRows(slotsOf(1_000, 1), new Set(), 0, true);
+    expect([rows.length, rows[1]?.node, rows.at(-1)?.node, rowOfLane[999]]).toEqual([
+      32,
+      'node-33 +31',
+      'node-993 +7',
+      31,
+    ]);
+    expect(bottom).toBeLessThan(600);
+    expect(groupNodes(slotsOf(64, 2)).map(({ nodes }) => nodes.length)).toEqual(Array(64).fill(1));
   });
 });
 

@@ -19,8 +19,8 @@ const binsMs = 10_000;
  */
 const marginShare = 0.5;
 
-/** Returns the timeline of a job. While the job runs, the timeline is updated whenever an attempt begins or ends. */
-export function useTimeline(job: JobView, view: Period | undefined) {
+/** Returns the timeline of a job. While the job runs, the timeline is updated whenever an attempt begins or ends. `nodes` selects some nodes. */
+export function useTimeline(job: JobView, view: Period | undefined, nodes: string | undefined) {
   const latest = useRef<AttemptsEvent>(undefined);
   const {
     data: timeline,
@@ -49,11 +49,23 @@ export function useTimeline(job: JobView, view: Period | undefined) {
   const requestAgain = () => void queries.invalidateQueries({ queryKey: ['timeline', job.id] });
   useChange(state, requestAgain);
   useChange(isDuring ? `${change.at} ${change.what}` : undefined, requestAgain);
-  const part = usePart(job.id, timeline, view);
-  const shown = part ?? timeline;
+  const some = useSelected(job.id, nodes);
+  const whole = nodes === undefined ? timeline : some.data;
+  const shown = usePart(job.id, whole, view, nodes) ?? whole;
   const data = useMemo(() => shown && prepareTimeline(shown), [shown]);
-  return { data, error, refetch };
+  return { data, ...(nodes === undefined ? { error, refetch } : { error: some.error, refetch: some.refetch }) };
 }
+
+/** Requests the timeline of some nodes. Live events do not update it, so it is requested again while the job runs. */
+const useSelected = (id: string, nodes: string | undefined) =>
+  useQuery({
+    queryKey: ['timeline', id, nodes],
+    queryFn: () => client.call('GET /v1/jobs/{id}/timeline', { job: id, nodes }),
+    enabled: nodes !== undefined,
+    structuralSharing: false,
+    refetchInterval: ({ state }) => state.data?.endedAt === undefined && binsMs,
+    gcTime: 10_000,
+  });
 
 /** Calls `act` when a value changes. Does not call it for the first known value. */
 function useChange(value: string | undefined, act: () => void): void {
@@ -88,13 +100,19 @@ function applySpans(id: string, event: SpansEvent): void {
  * Requests the visible period of a large job. Returns undefined if the complete job is visible, or if its timeline already contains all
  * attempts.
  */
-function usePart(id: string, whole: Timeline | undefined, view: Period | undefined): Timeline | undefined {
+function usePart(
+  id: string,
+  whole: Timeline | undefined,
+  view: Period | undefined,
+  nodes: string | undefined,
+): Timeline | undefined {
   const period = whole?.bins === undefined || view === undefined ? undefined : widen(view);
   const { data } = useQuery({
-    queryKey: ['timeline', id, period?.from, period?.to],
+    queryKey: ['timeline', id, period?.from, period?.to, nodes],
     queryFn: () =>
       client.call('GET /v1/jobs/{id}/timeline', {
         job: id,
+        nodes,
         from: (whole?.startedAt ?? 0) + (period?.from ?? 0),
         to: (whole?.startedAt ?? 0) + (period?.to ?? 0),
       }),

@@ -1,10 +1,11 @@
+import type { NodeId } from '@das/kernel';
 import { z } from 'zod';
 import { jobViewSchema } from '../api-bodies.js';
 import { jobGroupSchema, jobRowsSchema, jobsSummarySchema, rowLimits } from '../dashboard.js';
 import { jobStateSchema } from '../job.js';
 import { jobChangesSchema, partsPageSchema } from '../store/index.js';
-import { reportSchema, timelineSchema } from '../timeline.js';
-import { jobCursorSchema, jobIdSchema, partIdSchema } from '../values/ids.js';
+import { reportSchema, timelineSchema, timelineLimits } from '../timeline.js';
+import { jobCursorSchema, jobIdSchema, partIdSchema, nodeIdSchema } from '../values/ids.js';
 import { defineApiOperation } from './define.js';
 import { limit, ofJob, text, wholeNumber } from './fields.js';
 
@@ -103,12 +104,19 @@ export const listParts = defineApiOperation('jobs.parts', {
 const time = z.number().min(0).max(Number.MAX_SAFE_INTEGER).optional();
 
 export const getTimeline = defineApiOperation('jobs.timeline', {
-  summary: 'Get when the attempts of a job used which slots. Above 20,000 attempts, the reply contains bins.',
+  summary:
+    'Get when the attempts of a job used which slots. Above 20,000 attempts, the reply contains bins. Above 1,024 slots, it sums up each node.',
   http: 'GET /v1/jobs/{id}/timeline',
   scope: 'read',
   request: ofJob.extend({
     from: time.describe('only attempts that ended after this time (ms since 1970)'),
     to: time.describe('only attempts that began before this time (ms since 1970)'),
+    nodes: text
+      .max(10_000)
+      .transform((list) => list.split(','))
+      .pipe(z.array(nodeIdSchema as z.ZodType<NodeId, string>).max(timelineLimits.selectedNodesMax))
+      .optional()
+      .describe(`only these nodes: at most ${timelineLimits.selectedNodesMax} names, separated by commas`),
   }),
   reply: timelineSchema,
 });

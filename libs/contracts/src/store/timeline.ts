@@ -7,6 +7,7 @@ import { jobIdSchema, nodeIdSchema } from '../values/ids.js';
 export const slotUseSchema = z.object({
   node: nodeIdSchema,
   slot: z.int(),
+  slots: z.int().optional().describe('set if the sums cover this number of slots of the node'),
   code: z.number().describe('user code of committed attempts'),
   itemsCode: z.number().describe('user code of committed `map` attempts, which processed the `items`'),
   nodeLost: z.number().describe('attempts that were lost with the node, and the time until its next attempt'),
@@ -35,6 +36,11 @@ export const readTimeline = defineOperation(
       .min(0)
       .optional()
       .describe('consider only attempts that ended within this time (ms); the reply then has no `bins`'),
+    nodes: z.array(nodeIdSchema).max(timelineLimits.selectedNodesMax).optional().describe('consider only these nodes'),
+    runningNodes: z
+      .int()
+      .optional()
+      .describe('return one lane per node, because the job runs on many slots of this number of nodes'),
     attemptsMax: z.int().min(1).max(timelineLimits.attemptsMax).default(timelineLimits.attemptsMax),
   }),
   timelineSchema

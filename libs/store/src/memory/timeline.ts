@@ -1,4 +1,3 @@
-import { timelineLimits } from '@das/contracts';
 import {
   type BinRange,
   type Cell,
@@ -7,12 +6,14 @@ import {
   findBin,
   findBinStart,
 } from '../core/timeline/bins.js';
+import { planLanes } from '../core/timeline/lanes.js';
+import { groupBy } from '../core/timeline/group-by.js';
 import { type SlotAttempt, listSlotAttempts } from '../core/timeline/slot-attempts.js';
-import { createTimeline, groupBy, listSlots, toSlotKey } from '../core/timeline/timeline.js';
+import { createTimeline, toSlotKey } from '../core/timeline/timeline.js';
 import { type MemoryOperation, requireJob } from './data.js';
 
 export const readTimeline: MemoryOperation<'readTimeline'> = (context, request) => {
-  const { job: id, from, to, recentMs = Infinity, attemptsMax } = request;
+  const { job: id, from, to, recentMs = Infinity, attemptsMax, nodes, runningNodes } = request;
   const job = requireJob(context, id);
   const times = {
     now: context.clock.now(),
@@ -21,16 +22,16 @@ export const readTimeline: MemoryOperation<'readTimeline'> = (context, request) 
   };
   const attempts = [...job.parts.values()]
     .flatMap((part) => listSlotAttempts(part, job))
-    .filter((attempt) => attempt.to > times.now - recentMs);
+    .filter((attempt) => attempt.to > times.now - recentMs && (nodes?.includes(attempt.node) ?? true));
   const period = { from: from ?? times.startedAt, to: to ?? times.endedAt ?? times.now };
   const shown = attempts.filter((attempt) => attempt.to >= period.from && attempt.from <= period.to);
-  if (shown.length <= attemptsMax) return createTimeline(times, attempts, { from, to });
-  const range = divideTime(times, period.from, period.to, listSlots(attempts).length);
   const committed = attempts.filter(({ phases }) => phases.length > 0);
+  const { lanes, wide, max } = planLanes(committed, runningNodes);
+  if (shown.length <= attemptsMax && wide === undefined) return createTimeline(times, attempts, { from, to });
+  const range = divideTime(times, period.from, period.to, lanes);
   const others = attempts.filter(({ phases }) => phases.length === 0);
   const exceptions = shown.filter(({ out, phases }) => out !== 'done' && phases.length > 0);
-  const max = timelineLimits.exceptionsMax;
-  return createBinnedTimeline(times, range, toCells(committed, range), others, exceptions, { max });
+  return createBinnedTimeline(times, range, toCells(committed, range), others, exceptions, { max, wide });
 };
 
 function toCells(attempts: readonly SlotAttempt[], range: BinRange): Cell[] {

@@ -9,6 +9,7 @@ import {
   divideTime,
   findInside,
   listSlotAttempts,
+  planLanes,
 } from '@das/store';
 import type { Query } from '../../database/database.js';
 import type { OpenPartEntity, PartEntity } from '../../database/entities.js';
@@ -25,6 +26,8 @@ interface TimedJob {
   readonly created_at: number;
   readonly finished_at: number | null;
   readonly decision: Decision | null;
+  /** The nodes that the request selects. */
+  readonly nodes?: readonly string[] | undefined;
 }
 
 const toCode = (state: Parameters<typeof encodeEndedState>[0]): Sql => inline(encodeEndedState(state));
@@ -40,8 +43,14 @@ const mapCode = inline(encodePartKind('map'));
  * Matches the parts that may have used a slot. The column `slot` contains the slot of the committed attempt. A cancelled part has no such
  * attempt, but its other attempts may have used a slot.
  */
-const usedSlot = ({ no, generation }: TimedJob): Sql =>
-  sql`job_no = ${no} and generation = ${generation} and (slot >= 0 or (state = ${cancelled} and attempts <> '[]'))`;
+const usedSlot = ({ no, generation, nodes }: TimedJob): Sql =>
+  sql`job_no = ${no} and generation = ${generation} and (slot >= 0 or (state = ${cancelled} and attempts <> '[]'))
+    and ${nodes === undefined ? sql`true` : sql`string_to_array(attempts, '"') && ${[...nodes]}::text[]`}`;
+/** A part can have attempts on other nodes than the selected ones. */
+const keepSelected = ({ nodes }: TimedJob, attempts: SlotAttempt[]): SlotAttempt[] =>
+  nodes === undefined ? attempts : attempts.filter(({ node }) => nodes.includes(node));
+/** The node of a part that has only one attempt. */
+const onlyNode = sql`split_part(attempts, '"', 2) collate "C"`;
 /**
  * Matches the parts that are read one by one, mainly parts with several attempts and cancelled parts. Their columns contain no times of
  * attempts. There are few such parts, because a part gets another attempt only if the previous one was lost or returned.
@@ -64,25 +73,36 @@ const division = sql`split_part(attempts, ',', 6)`;
 const planForMany = sql`select set_config('plan_cache_mode', 'force_custom_plan', true), set_config('work_mem', '256MB', true)`;
 
 export const readTimeline: StoreOperation<'readTimeline'> = async (db, request) => {
-  const { job: id, from, to, recentMs, attemptsMax } = request;
+  const { job: id, from, to, recentMs, attemptsMax, nodes, runningNodes } = request;
   const [row] = await db.query<TimedJob>(
     sql`select no, generation, created_at, finished_at, decision, ${nowMs} as now from jobs where id = ${id}`,
   );
-  const job = requireRow(id, row);
+  const job = { ...requireRow(id, row), nodes };
   const { now, created_at: startedAt, finished_at: finishedAt } = job;
   const times = { now, startedAt, ...(finishedAt === null ? {} : { endedAt: finishedAt }) };
   if (recentMs !== undefined) return readRecent(db.query, job, times, now - recentMs, attemptsMax);
   const [count] = await db.query<{ parts: number }>(
     sql`select count(*)::int as parts from (select from parts where ${usedSlot(job)} limit ${attemptsMax + 1}) as found`,
   );
-  if ((count?.parts ?? 0) > attemptsMax)
-    return db.runTransaction(async (query) => {
+  const parts = count?.parts ?? 0;
+  if (parts > Math.min(attemptsMax, timelineLimits.lanesMax) || runningNodes !== undefined) {
+    const binned = await db.runTransaction(async (query) => {
       await query(planForMany);
-      return readBins(query, job, times, { from, to, attemptsMax });
+      const lanes = planLanes(await readSlots(query, job), runningNodes);
+      if (parts <= attemptsMax && lanes.wide === undefined) return undefined;
+      return readBins(query, job, times, { from, to, attemptsMax }, lanes);
     });
+    if (binned !== undefined) return binned;
+  }
   const ended = await readEnded(db.query, job, sql`true`, attemptsMax);
   return createTimeline(times, [...(await readOpen(db.query, job)), ...ended], { from, to });
 };
+
+/** Reads the slots that the job used. */
+const readSlots = (query: Query, job: TimedJob) =>
+  query<Pick<SlotAttempt, 'node' | 'slot'>>(
+    sql`select ${onlyNode} as node, slot from parts where ${usedSlot(job)} and not ${isSpecial} group by 1, 2`,
+  );
 
 /** Reads only the attempts that ended after `since`. Unlike a complete timeline, this needs little CPU time outside of Postgres. */
 async function readRecent(query: Query, job: TimedJob, times: JobTimes, since: number, max: number) {
@@ -95,47 +115,56 @@ async function readRecent(query: Query, job: TimedJob, times: JobTimes, since: n
 }
 
 /** Returns the ended attempts of the open parts. */
-async function readOpen(query: Query, { no, generation }: TimedJob): Promise<SlotAttempt[]> {
+async function readOpen(query: Query, job: TimedJob): Promise<SlotAttempt[]> {
+  const { no, generation } = job;
   const rows = await query<OpenPartEntity>(
     sql`select * from open_parts where job_no = ${no} and generation = ${generation} and attempts like '%"%,"%' limit ${specialMax}`,
   );
-  return rows.flatMap((row) => listSlotAttempts(openPart(row), {}));
+  return keepSelected(
+    job,
+    rows.flatMap((row) => listSlotAttempts(openPart(row), {})),
+  );
 }
 
 async function readEnded(query: Query, job: TimedJob, condition: Sql, max: number) {
   const rows = await query<PartEntity>(sql`select * from parts where ${usedSlot(job)} and ${condition} limit ${max}`);
   const end = { decision: job.decision, finishedAt: job.finished_at };
-  return rows.flatMap((row) => listSlotAttempts(toEndedPart(row), end));
+  return keepSelected(
+    job,
+    rows.flatMap((row) => listSlotAttempts(toEndedPart(row), end)),
+  );
 }
 
 type Period = Pick<RequestOf<typeof operation>, 'from' | 'to' | 'attemptsMax'>;
 
-async function readBins(query: Query, job: TimedJob, times: JobTimes, { from, to, attemptsMax }: Period) {
+async function readBins(
+  query: Query,
+  job: TimedJob,
+  times: JobTimes,
+  { from, to, attemptsMax }: Period,
+  { lanes, wide, max: exceptionsMax }: ReturnType<typeof planLanes>,
+) {
   const since = Math.round(from ?? times.startedAt);
   const until = Math.max(since, Math.round(to ?? times.endedAt ?? times.now));
-  // Count the slots that the job used. The count determines how long the periods (bins) of the timeline are, so an estimate from some of
-  // the parts is sufficient.
-  const [slots] = await query<{ count: number }>(
-    sql`select count(distinct (slot, split_part(attempts, '"', 2)))::int as count
-     from (select slot, attempts from parts where ${usedSlot(job)} limit 10000) as sample`,
-  );
-  const range = divideTime(times, since, until, slots?.count ?? 1);
-  const { cells, special } = await readCells(query, job, range);
+  const range = divideTime(times, since, until, lanes);
+  const { cells, special } = await readCells(query, job, range, wide !== undefined);
   const open = await readOpen(query, job);
   const inside = findInside(cells, range);
   const isComplete =
-    (from ?? to) !== undefined && inside.reduce((sum, { attempts }) => sum + attempts, 0) <= attemptsMax;
+    wide === undefined &&
+    (from ?? to) !== undefined &&
+    inside.reduce((sum, { attempts }) => sum + attempts, 0) <= attemptsMax;
   const isException = sql`(${otherKinds} or state <> ${committed}) and (state <> ${replaced} or ${division} <> '0')`;
   const first = inside.reduce((least, cell) => Math.min(least, cell.first), Infinity);
   const last = inside.reduce((most, cell) => Math.max(most, cell.last), 0);
   // Parts end roughly in the order of their items, so the items of the period are a small range.
   const isShown = isComplete ? sql`${anyKind} and from_item between ${Math.min(first, last)} and ${last}` : isException;
-  const max = isComplete ? attemptsMax : timelineLimits.exceptionsMax;
+  const max = isComplete ? attemptsMax : exceptionsMax;
   const isRepeated = sql`${isSpecial} and ${anyKind} and from_item = any(${special})`;
   const repeated = special.length === 0 ? [] : await readEnded(query, job, isRepeated, specialMax);
   const isInside = sql`not ${isSpecial} and ${endedAt} >= ${since} and ${beganAt} <= ${until}`;
   const shown = await readEnded(query, job, sql`${isShown} and ${isInside} order by ${endedAt} desc`, max);
-  return createBinnedTimeline(times, range, cells, [...open, ...repeated], shown, { max, isComplete });
+  return createBinnedTimeline(times, range, cells, [...open, ...repeated], shown, { max, isComplete, wide });
 }
 
 /**
@@ -153,7 +182,7 @@ interface StoredCell extends Cell {
  */
 const selectTimedParts = (job: TimedJob, { from, stepMs, count }: BinRange): Sql => sql`
   select kind, state, slot, from_item, ran_ms, start_ms, fetch_ms, busy_ms::float8,
-    case when not ${isSpecial} then split_part(attempts, '"', 2) collate "C" end as node,
+    case when not ${isSpecial} then ${onlyNode} end as node,
     ${endedAt} - ${from}::bigint as at, ${endedAt} - ${from + count * stepMs}::bigint as late,
     ran_ms - ${decodeDurationSql('queued_ms')} as ms,
     case when state = ${replaced} then ${division} end as division,
@@ -173,9 +202,9 @@ const sumWhere = (value: Sql, condition: Sql): Sql =>
  * Parts that match `isSpecial` are not in the sums. Each of them has its own row without a node. A single row with an array of these parts
  * would be slower, because Postgres would then sort all parts.
  */
-const selectCells = (job: TimedJob, range: BinRange): Sql => sql`
+const selectCells = (job: TimedJob, range: BinRange, isWide: boolean): Sql => sql`
   with cells as materialized (
-    select node, slot, case when ${isSpecial} then from_item when at < 0 then -1 - (-1 - at) / ${range.outerStepMs}::bigint
+    select node, ${isWide ? sql`0` : sql`slot`} as slot, case when ${isSpecial} then from_item when at < 0 then -1 - (-1 - at) / ${range.outerStepMs}::bigint
         when late < 0 then at / ${range.stepMs}::bigint when late < ms then ${range.count}::bigint
         else ${range.count}::bigint + 1 + late / ${range.outerStepMs}::bigint end as bin,
       sum(ms)::float8 as ms, greatest(0, sum(ms) - ${sumWhere(sql`late`, sql`late > 0`)}) as "shownMs", sum(busy_ms) as code,
@@ -192,8 +221,8 @@ const selectCells = (job: TimedJob, range: BinRange): Sql => sql`
  * Reads the sums of a timeline by slot and bin. `special` contains the first items of the parts that match `isSpecial`. These parts are not
  * in the sums, so the caller must read them one by one.
  */
-async function readCells(query: Query, job: TimedJob, range: BinRange) {
-  const rows = await query<StoredCell | (StoredCell & { readonly node: null })>(selectCells(job, range));
+async function readCells(query: Query, job: TimedJob, range: BinRange, isWide: boolean) {
+  const rows = await query<StoredCell | (StoredCell & { readonly node: null })>(selectCells(job, range, isWide));
   return {
     cells: rows.filter(({ node }) => node !== null),
     special: rows.filter(({ node }) => node === null).map(({ first }) => first),

@@ -69,3 +69,13 @@ it('lists ten findings of a check, counts the others, and reports a cluster with
   ]);
   expect(findings.at(-1)?.says).toContain('has 4097 nodes, but supports 4096');
 });
+
+it('reports that many nodes did not reply, without an alert', () => {
+  const nodes = Array.from({ length: 11 }, (_, i) => ({
+    ...base,
+    services: ['telemetry'],
+    node: parseNodeId(`n-${i}`),
+  }));
+  expect(listFindings({ nodes, database: healthy })[1]?.says).toMatch(/^11 nodes did not reply/);
+  expect(findCheckProblems({ nodes, database: healthy })).toEqual([]);
+});

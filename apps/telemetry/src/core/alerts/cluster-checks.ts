@@ -143,10 +143,24 @@ function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
   ];
 }
 
+/** In a large cluster, replies can come too late. The other checks then know nothing about these nodes. */
+function checkReplies({ nodes }: CheckedFacts): Flaw {
+  const silent = nodes.filter(
+    ({ services, clockErrorMs }) => services.includes('telemetry') && clockErrorMs === undefined,
+  );
+  const says = `${silent.length} nodes did not reply in time, so they were not checked; run \`das doctor\` again`;
+  return silent.length > findingsMax && { isChoice: true, says };
+}
+
 /** The checks of the cluster. `das doctor` prints their findings, and the alerts report their changes. */
 const checks: readonly { what: string; code: AlertCode; ok: string; find: (facts: CheckedFacts) => Flaw[] }[] = [
   { what: 'clock', code: 'CLOCK_DIFFERS', ok: 'the nodes agree with the database', find: checkClocks },
-  { what: 'network', code: 'NETWORK_BLOCKED', ok: 'the nodes reach each other', find: checkNetwork },
+  {
+    what: 'network',
+    code: 'NETWORK_BLOCKED',
+    ok: 'the nodes reach each other',
+    find: (facts) => [checkReplies(facts), ...checkNetwork(facts)],
+  },
   { what: 'access', code: 'ACCESS_UNSAFE', ok: 'no unsafe setting', find: checkAccess },
   {
     what: 'expiry',

@@ -18,6 +18,9 @@ const slowNodePace = 0.7;
 /** The report mentions the start of workers only if it took at least this share of the slot time (slots × wall time). */
 const startShare = 0.1;
 
+/** More losses of nodes share one note, so that they leave room for the other notes. */
+const lossNotesMax = 4;
+
 /** Returns sentences about what slowed a job down, and what would help. */
 export function findNotes(timeline: ReportTimeline, report: Facts): ReportNote[] {
   const notes = [
@@ -43,7 +46,14 @@ function describeRunningItem({ oldest, itemMs, now }: ReportTimeline, { wallMs }
   return [{ text, from: now - ms }];
 }
 
-function describeLostNodes({ away, spans, slots, startedAt, now }: StoredTimeline): ReportNote[] {
+function describeLostNodes({ away, spans, slots, counts, startedAt, now }: StoredTimeline): ReportNote[] {
+  if (away.length > lossNotesMax) {
+    const names = [...new Set(away.map(({ node }) => node))];
+    const who = names.length === 1 ? `${names[0]} was` : `${names.length} nodes were`;
+    const times = away.length > names.length ? `, ${away.length} times in total` : '';
+    const text = `${who} unavailable${times}. Attempts that ran again: ${counts.lost}. No result was lost.`;
+    return [{ text, from: Math.min(...away.map(({ from }) => from)) }];
+  }
   return away.map(({ node, from, to }) => {
     // A node can be lost several times. This note describes one loss, so count only the attempts that ended during this loss.
     const isLost = (i: number): boolean => {
@@ -121,10 +131,11 @@ function describeSlowItems(timeline: StoredTimeline, { slots, wallMs }: Facts): 
 
 function describeSlowNodes(timeline: StoredTimeline, { nodes, slotMs }: Facts): ReportNote[] {
   const parts = listParts(timeline);
+  const allItems = nodes.reduce((sum, { items }) => sum + items, 0);
+  const allMs = nodes.reduce((sum, { items, itemMs }) => sum + itemMs * items, 0);
   return nodes.flatMap((node) => {
-    const others = nodes.filter((other) => other !== node);
-    const items = others.reduce((sum, other) => sum + other.items, 0);
-    const itemMs = others.reduce((sum, other) => sum + other.itemMs * other.items, 0) / items;
+    if (node.items === allItems) return [];
+    const itemMs = (allMs - node.itemMs * node.items) / (allItems - node.items);
     const pace = itemMs / node.itemMs;
     if (!(pace <= slowNodePace) || (node.itemMs - itemMs) * node.items < costShare * slotMs) return [];
     // One long item also raises the average of its node. On a slow node, most parts are slow.

@@ -1,4 +1,4 @@
-import { type Report, type SlotUse, shareKinds } from '@das/contracts';
+import { type Report, type SlotUse, shareKinds, limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { type StoredTimeline, createEmptyUse } from '@das/store';
 import { type ReportTimeline, findNotes } from './report-notes.js';
@@ -13,7 +13,8 @@ export function createReport(timeline: ReportTimeline): Report {
   const { startedAt, endedAt = timeline.now } = timeline;
   const wallMs = Math.max(0, endedAt - startedAt);
   const use = addRunning(timeline, wallMs);
-  const slotMs = use.length * wallMs;
+  const slots = use.reduce((total, lane) => total + (lane.slots ?? 1), 0);
+  const slotMs = slots * wallMs;
   const sum = (toMs: (slot: Use) => number): number => use.reduce((total, slot) => total + toMs(slot), 0);
   const codeMs = sum(({ code, running }) => code + running);
   const known = kinds.flatMap((kind) =>
@@ -22,8 +23,17 @@ export function createReport(timeline: ReportTimeline): Report {
   const idleMs = slotMs - known.reduce((total, { ms }) => total + ms, 0);
   const shares = kinds.map((kind) => known.find((share) => share.kind === kind) ?? { kind, ms: Math.max(0, idleMs) });
   const nodes = toNodes(use);
-  const report = { slots: use.length, wallMs, slotMs, speedUp: wallMs === 0 ? 0 : codeMs / wallMs, shares, nodes };
-  return { ...report, notes: findNotes(timeline, report) };
+  const report = { slots, wallMs, slotMs, speedUp: wallMs === 0 ? 0 : codeMs / wallMs, shares, nodes };
+  return { ...report, ...selectSlowest(nodes), notes: findNotes(timeline, report) };
+}
+
+/** Number of nodes that the report of a large cluster lists. */
+const slowestMax = 10;
+
+function selectSlowest(nodes: Report['nodes']): Pick<Report, 'nodes' | 'moreNodes'> {
+  if (nodes.length <= limits.listedNodesMax) return { nodes };
+  const slowest = nodes.toSorted((one, other) => other.itemMs - one.itemMs).slice(0, slowestMax);
+  return { nodes: slowest, moreNodes: nodes.length - slowestMax };
 }
 
 /** How a slot spent its time. `running` is the time of its running attempt, because the data from the store covers only ended attempts. */
@@ -45,12 +55,12 @@ function addRunning({ spans, slots, use }: StoredTimeline, wallMs: number): Use[
 
 function toNodes(use: readonly SlotUse[]): Report['nodes'] {
   const nodes = new Map<NodeId, Report['nodes'][number]>();
-  for (const { node: name, attempts, items, itemsCode, code } of use) {
+  for (const { node: name, slots = 1, attempts, items, itemsCode, code } of use) {
     const before = nodes.get(name) ?? { name, slots: 0, attempts: 0, items: 0, codeMs: 0, itemMs: 0 };
     const sums = { attempts: before.attempts + attempts, items: before.items + items, codeMs: before.codeMs + code };
     nodes.set(name, {
       name,
-      slots: before.slots + 1,
+      slots: before.slots + slots,
       ...sums,
       itemMs: sums.items === 0 ? 0 : (before.itemMs * before.items + itemsCode) / sums.items,
     });

@@ -2,10 +2,12 @@ import { type Spans, type SpansEvent, parsePartId, timelineLimits, updateAwayPer
 import type { JobId } from '@das/kernel';
 import type { StoredTimeline } from '@das/store';
 import type { RunningAttempts } from '../../shared/heartbeats.js';
+import { addRunningToLanes } from './running-lanes.js';
 
 /** Adds the running attempts of the latest heartbeats to a timeline from the store. */
 export function addRunning(timeline: StoredTimeline, job: JobId, known: RunningAttempts): StoredTimeline {
   if (timeline.endedAt !== undefined) return timeline;
+  if (timeline.widths !== undefined) return addRunningToLanes(timeline, known);
   const slots = [...timeline.slots];
   const spans = copySpans(timeline.spans);
   const ended = new Set(spans.lane.map((lane, i) => `${lane} ${spans.kind[i]} ${spans.item[i]} ${spans.attempt[i]}`));

@@ -1,11 +1,18 @@
 import { Inject, Injectable, type OnApplicationShutdown } from '@nestjs/common';
-import { type Report, type Timeline, clusterActivity, readTimeline, timelineLimits } from '@das/contracts';
-import { type Clock, type JobId, deleteOldest } from '@das/kernel';
+import {
+  type Report,
+  type Timeline,
+  type RequestOf,
+  clusterActivity,
+  readTimeline,
+  timelineLimits,
+} from '@das/contracts';
+import { type Clock, type JobId, type NodeId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import type { StoredTimeline } from '@das/store';
 import { StoreClient } from '@das/store-client';
-import { Heartbeats } from '../../shared/heartbeats.js';
+import { Heartbeats, type RunningAttempts } from '../../shared/heartbeats.js';
 import { listRunningItems } from '../../jobs/running-items.js';
 import type { ReportTimeline } from './report-notes.js';
 import { createReport } from './report.js';
@@ -48,6 +55,8 @@ type ReadTimeline = StoredTimeline & { readonly readAt: number };
 export interface Period {
   readonly from?: number | undefined;
   readonly to?: number | undefined;
+  /** Selects the attempts of these nodes. */
+  readonly nodes?: NodeId[] | undefined;
 }
 
 /** The timelines and reports of jobs. The store has the ended attempts, and heartbeats contain the running ones. */
@@ -101,15 +110,24 @@ export class Timelines implements OnApplicationShutdown {
    * does not grow with the number of pages.
    * @throws Fault JOB_NOT_FOUND.
    */
-  readAttempts(job: JobId, { from, to }: Period = {}): Promise<ReportTimeline> {
+  readAttempts(job: JobId, { from, to, nodes }: Period = {}): Promise<ReportTimeline> {
     this.#endWatch.renew();
-    const key = `${job} ${from} ${to}`;
-    return getOrCreate(this.#reads, key, readsMax, () => this.#shareAttempts(job, { from, to }))();
+    const key = `${job} ${from} ${to} ${nodes?.join()}`;
+    return getOrCreate(this.#reads, key, readsMax, () => this.#shareAttempts(job, { from, to, nodes }))();
   }
 
   #shareAttempts(job: JobId, period: Period): () => Promise<ReportTimeline> {
     const readStored = shareResult(this.clock, toStoredAgeMax, () => this.#readStored(job, period));
-    const readAll = async (): Promise<ReportTimeline> => this.#addRunning(job, await readStored());
+    let runningNodes: number | undefined;
+    const readWide = shareResult(this.clock, toStoredAgeMax, () => this.#readStored(job, { ...period, runningNodes }));
+    const readAll = async (): Promise<ReportTimeline> => {
+      const stored = await readStored();
+      const known = await this.#readRunning(job, stored, period.nodes);
+      runningNodes = known.loads?.length;
+      // Until its first parts have ended, the store does not know that a job runs on many slots.
+      const isTooNarrow = runningNodes !== undefined && stored.widths === undefined;
+      return this.#addRunning(job, isTooNarrow ? await readWide() : stored, known);
+    };
     return shareResult(this.clock, () => runningMs, readAll);
   }
 
@@ -128,7 +146,10 @@ export class Timelines implements OnApplicationShutdown {
       if (this.#large.has(job)) return undefined;
       const at = this.clock.monotonic();
       const recentMs = repeatedMs + at - (readAt ?? at);
-      const { now, endedAt, slots, spans } = await this.#addRunning(job, await this.#readStored(job, { recentMs }));
+      const stored = await this.#readStored(job, { recentMs });
+      const known = await this.#readRunning(job, stored);
+      if (known.loads !== undefined) return undefined;
+      const { now, endedAt, slots, spans } = this.#addRunning(job, stored, known);
       readAt = at;
       // The announcement of the end can be lost.
       if (endedAt !== undefined) this.#forgetTimelines(job);
@@ -136,7 +157,10 @@ export class Timelines implements OnApplicationShutdown {
     });
   }
 
-  async #readStored(job: JobId, which: Period & { readonly recentMs?: number }): Promise<ReadTimeline> {
+  async #readStored(
+    job: JobId,
+    which: Omit<RequestOf<typeof readTimeline>, 'job' | 'attemptsMax'>,
+  ): Promise<ReadTimeline> {
     const { attemptsMax } = timelineLimits;
     const { body } = await this.bus.request(readTimeline, { job, ...which, attemptsMax }, readOptions);
     if (body.bins !== undefined) this.#large.add(job);
@@ -144,8 +168,12 @@ export class Timelines implements OnApplicationShutdown {
     return { ...body, readAt: this.clock.monotonic() };
   }
 
-  async #addRunning(job: JobId, { readAt, ...stored }: ReadTimeline): Promise<ReportTimeline> {
-    const known = stored.endedAt === undefined ? await this.heartbeats.readOrOmit({ job }) : { nodes: [], omitted: 0 };
+  async #readRunning(job: JobId, { endedAt }: ReadTimeline, nodes?: NodeId[]): Promise<RunningAttempts> {
+    if (endedAt !== undefined) return { nodes: [], omitted: 0 };
+    return this.heartbeats.readOrOmit({ job, nodes, loadsAbove: timelineLimits.lanesMax });
+  }
+
+  #addRunning(job: JobId, { readAt, ...stored }: ReadTimeline, known: RunningAttempts): ReportTimeline {
     const now = Math.round(stored.now + this.clock.monotonic() - readAt);
     return { ...addRunning({ ...stored, now }, job, known), oldest: listRunningItems(job, known.nodes)[0] };
   }

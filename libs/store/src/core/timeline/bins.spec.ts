@@ -72,7 +72,7 @@ describe('the bins of a timeline', () => {
 
   it('are longer for a job with many slots, and divide the time of a running job until now', () => {
     expect(divideTime(times, 0, 5_999, 1)).toEqual({ from: 0, stepMs: 10, count: 600, outerStepMs: 15 });
-    expect(divideTime({ now: 9_000, startedAt: 0 }, 0, 5_999, 1_000)).toMatchObject({ stepMs: 60, outerStepMs: 45 });
+    expect(divideTime({ now: 9_000, startedAt: 0 }, 0, 5_999, 1_000)).toMatchObject({ stepMs: 60, outerStepMs: 90 });
   });
 
   it('are omitted if the timeline lists all attempts of the period; the use of the slots also contains repeated attempts', () => {

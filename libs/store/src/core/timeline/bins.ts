@@ -1,5 +1,6 @@
 import type { SlotUse } from '@das/contracts';
-import { type SlotAttempt, placeAttempts } from './slot-attempts.js';
+import { countSlots } from './lanes.js';
+import { type SlotAttempt, type UsedSlot, placeAttempts } from './slot-attempts.js';
 import { addItems, createEmptyUse } from './slot-use.js';
 import {
   type JobTimes,
@@ -69,7 +70,8 @@ const outerBins = 200;
 export function divideTime(times: JobTimes, from: number, to: number, slots: number): BinRange {
   const wanted = Math.max(1, Math.min(binsMax, Math.floor(cellsMax / Math.max(1, slots))));
   const stepMs = Math.max(1, Math.ceil((to - from + 1) / wanted));
-  const outerStepMs = Math.max(1, Math.ceil(((times.endedAt ?? times.now) - times.startedAt) / outerBins));
+  const wallMs = (times.endedAt ?? times.now) - times.startedAt;
+  const outerStepMs = Math.max(1, Math.ceil(wallMs / Math.min(outerBins, wanted)));
   return { from, stepMs, count: Math.ceil((to - from + 1) / stepMs), outerStepMs };
 }
 
@@ -101,27 +103,34 @@ export const findInside = <T extends Cell>(cells: readonly T[], { count }: BinRa
  * `shown`: the attempts that the timeline lists one by one, although they are also in `cells`.
  * `max`: the maximum number of attempts that the timeline lists.
  * `isComplete`: `shown` contains all attempts of the period that are in `cells`. The timeline then has no bins.
+ * `wide`: all slots that the cells cover. With it, each node has one lane, and a cell may cover several slots of its node.
  */
 export function createBinnedTimeline(
   times: JobTimes,
   range: BinRange,
-  cells: readonly Cell[],
+  allCells: readonly Cell[],
   repeated: readonly SlotAttempt[],
   shown: readonly SlotAttempt[],
-  { max, isComplete = false }: { readonly max: number; readonly isComplete?: boolean },
+  { max, isComplete = false, wide }: BinOptions,
 ): StoredTimeline {
-  const others = placeAttempts(repeated, cells);
+  const placed = placeAttempts(repeated, wide ?? allCells);
+  const widths = wide && countSlots([...wide, ...placed]);
+  const toLanes = <T extends UsedSlot>(all: readonly T[]) => (wide ? all.map((one) => ({ ...one, slot: 0 })) : all);
+  const [cells, others] = [toLanes(allCells), toLanes(placed)];
   const until = findBinStart(range, range.count);
   const near = others.filter(
     ({ from, to, out }) => to >= range.from && from <= until && (isComplete || out !== 'done'),
   );
-  const newest = [...shown, ...near].sort((a, b) => b.to - a.to).slice(0, max);
+  const newest = [...toLanes(shown), ...near].sort((a, b) => b.to - a.to).slice(0, max);
   const slots = listSlots([...cells, ...others]);
   const lanes = new Map(slots.map(([node, slot], lane) => [toSlotKey({ node, slot }), lane]));
   const rows = slots.map(() => Array.from({ length: range.count + 1 }, () => ({ ms: 0, itemsCode: 0, items: 0 })));
   for (const cell of cells) {
     const bin = rows[lanes.get(toSlotKey(cell)) ?? 0]?.[cell.bin];
-    if (bin !== undefined) Object.assign(bin, { ms: cell.shownMs, itemsCode: cell.itemsCode, items: cell.items });
+    if (bin === undefined) continue;
+    bin.ms += cell.shownMs / (widths?.get(cell.node) ?? 1);
+    bin.itemsCode += cell.itemsCode;
+    bin.items += cell.items;
   }
   const itemMs = findMedianPace(cells);
   const filled = rows.map((row) => fillBins(row, range.stepMs, itemMs));
@@ -135,6 +144,7 @@ export function createBinnedTimeline(
   return {
     ...times,
     slots,
+    ...(widths && { widths: slots.map(([node]) => widths.get(node) ?? 1) }),
     away: listAway(others, createBinSearch(cells, range)),
     spans: toSpans(newest, slots, times.startedAt),
     itemMs,
@@ -143,12 +153,19 @@ export function createBinnedTimeline(
       bins: {
         from: range.from,
         stepMs: range.stepMs,
+        ...(wide && { count: range.count }),
         busy: filled.map((row) => row.map(({ busy }) => busy)),
         pace: filled.map((row) => row.map(({ pace }) => pace)),
       },
     }),
-    use: measureCells(slots, cells, others, (times.endedAt ?? times.now) - times.startedAt),
+    use: measureCells(slots, cells, others, (times.endedAt ?? times.now) - times.startedAt, widths),
   };
+}
+
+interface BinOptions {
+  readonly max: number;
+  readonly isComplete?: boolean;
+  readonly wide?: readonly UsedSlot[] | undefined;
 }
 
 /**
@@ -207,6 +224,7 @@ function measureCells(
   cells: readonly Cell[],
   others: readonly SlotAttempt[],
   wallMs: number,
+  widths: ReadonlyMap<string, number> | undefined,
 ): SlotUse[] {
   const uses = new Map(slots.map(([node, slot]) => [toSlotKey({ node, slot }), { node, slot, ...createEmptyUse() }]));
   for (const cell of cells) {
@@ -219,7 +237,7 @@ function measureCells(
     const use = uses.get(toSlotKey(attempt));
     if (use !== undefined) addAttempt(use, attempt);
   }
-  return [...uses.values()].map((use) => limitUse(use, wallMs));
+  return [...uses.values()].map((use) => limitUse({ ...use, ...(widths && { slots: widths.get(use.node) }) }, wallMs));
 }
 
 function addAttempt(use: ReturnType<typeof createEmptyUse>, attempt: SlotAttempt): void {
@@ -238,7 +256,7 @@ function addAttempt(use: ReturnType<typeof createEmptyUse>, attempt: SlotAttempt
 
 function limitUse(use: SlotUse, wallMs: number): SlotUse {
   const limited = { ...use };
-  let left = wallMs;
+  let left = wallMs * (use.slots ?? 1);
   for (const kind of ['code', 'nodeLost', 'duplicate', 'start', 'fetch', 'commit'] as const) {
     limited[kind] = Math.max(0, Math.min(left, use[kind]));
     left -= limited[kind];

@@ -1,6 +1,7 @@
 import type { AttemptOutcome, PartKind } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import { type JobEnd, type StoredAttempt, type StoredPart, listAttempts, outrunReason } from '../parts.js';
+import { groupBy } from './group-by.js';
 
 /** An ended attempt that used a slot. Times come from the clock of the store (ms). */
 export interface SlotAttempt {
@@ -37,11 +38,13 @@ const unknownSlot = -1;
 export function placeAttempts(attempts: readonly SlotAttempt[], known: readonly UsedSlot[] = []): SlotAttempt[] {
   const placed = attempts.filter(({ slot }) => slot !== unknownSlot);
   const unplaced = attempts.filter(({ slot }) => slot === unknownSlot).sort((a, b) => a.from - b.from);
-  for (const name of new Set(unplaced.map(({ node }) => node))) {
-    const isOwn = ({ node }: UsedSlot): boolean => node === name;
-    const own = placed.filter(isOwn);
-    const slots = [...new Set([...own, ...known.filter(isOwn)].map(({ slot }) => slot))].sort((a, b) => a - b);
-    for (const attempt of unplaced.filter(isOwn)) {
+  if (unplaced.length === 0) return placed;
+  const toNode = ({ node }: UsedSlot): NodeId => node;
+  const [placedOn, knownOn] = [groupBy(placed, toNode), groupBy(known, toNode)];
+  for (const [name, waiting] of groupBy(unplaced, toNode)) {
+    const own = placedOn.get(name) ?? [];
+    const slots = [...new Set([...own, ...(knownOn.get(name) ?? [])].map(({ slot }) => slot))].sort((a, b) => a - b);
+    for (const attempt of waiting) {
       const candidates = slots.length > 0 ? slots : Array.from({ length: own.length + 1 }, (_, number) => number);
       const further =
         attempt.isOutrun === true ? [findUnusedSlot([...candidates, ...own.map(({ slot }) => slot)])] : [];

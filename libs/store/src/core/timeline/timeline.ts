@@ -1,5 +1,6 @@
 import { type AttemptOutcome, type ReplyOf, type Spans, findAwayPeriods, type readTimeline } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
+import { groupBy } from './group-by.js';
 import { type SlotAttempt, placeAttempts } from './slot-attempts.js';
 import { measureSlot } from './slot-use.js';
 
@@ -13,24 +14,14 @@ export interface JobTimes {
   readonly endedAt?: number | undefined;
 }
 
-export function groupBy<T, K>(values: readonly T[], toKey: (value: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>();
-  for (const value of values) {
-    const key = toKey(value);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [value]);
-    else group.push(value);
-  }
-  return groups;
-}
-
 export const toSlotKey = ({ node, slot }: Pick<SlotAttempt, 'node' | 'slot'>): string => `${node} ${slot}`;
 
 /** Returns the slots of the attempts, in order of node and number. */
 export function listSlots(attempts: Iterable<Pick<SlotAttempt, 'node' | 'slot'>>): Slot[] {
   const slots = new Map<string, Slot>();
   for (const { node, slot } of attempts) slots.set(toSlotKey({ node, slot }), [node, slot]);
-  return [...slots.values()].sort(([one, a], [other, b]) => one.localeCompare(other, 'en', { numeric: true }) || a - b);
+  const names = new Intl.Collator('en', { numeric: true });
+  return [...slots.values()].sort(([one, a], [other, b]) => names.compare(one, other) || a - b);
 }
 
 /**

@@ -132,6 +132,30 @@ export function timingRules(given: NewScenario): void {
       expect(now).toBeGreaterThan(0);
     });
 
+    it('has one lane per node if the job runs on many slots, and the same sums', async () => {
+      const { s, job } = await runJob();
+      const { widths, bins, spans, use, ...timeline } = await s.store.readTimeline({
+        job,
+        attemptsMax: 10,
+        runningNodes: 2,
+      });
+      expect([timeline.slots.join(' '), widths, bins?.busy.length]).toEqual(['node-1,0 node-2,0', [2, 1], 2]);
+      expect(spans.lane).toEqual([0, 0, 0]);
+      expect(timeline.counts).toEqual(counts);
+      expect(use).toMatchObject([
+        { slots: 2, items: 6 },
+        { slots: 1, items: 2 },
+      ]);
+    });
+
+    it('contains only the attempts of the selected nodes', async () => {
+      const { s, job } = await runJob();
+      const read = async (node: typeof node1) =>
+        (await s.store.readTimeline({ job, attemptsMax: 10, nodes: [node] })).spans.out;
+      expect((await read(node1)).sort()).toEqual(['again', 'done', 'failed', 'lost']);
+      expect(await read(node2)).toEqual(['done']);
+    });
+
     it('has bins instead of all attempts if the job is large, and the same counts', async () => {
       const { s, job } = await runJob();
       const { spans, bins, counts: counted, use } = await s.store.readTimeline({ job, attemptsMax: 1 });

@@ -1,0 +1,22 @@
+import { timelineLimits } from '@das/contracts';
+import { groupBy } from './group-by.js';
+import type { UsedSlot } from './slot-attempts.js';
+
+/** Returns the number of different slots of each node. */
+export const countSlots = (used: readonly UsedSlot[]): ReadonlyMap<string, number> =>
+  new Map(
+    [...groupBy(used, ({ node }) => node)].map(([node, own]) => [node, new Set(own.map(({ slot }) => slot)).size]),
+  );
+
+/**
+ * Decides whether a timeline has one lane per slot or per node. Returns the number of lanes, and the maximum number of attempts that are
+ * listed next to bins. `wide` is set for one lane per node, and contains the used slots.
+ * `runningNodes`: number of nodes on which the job runs, if it runs on too many slots.
+ */
+export function planLanes(used: readonly UsedSlot[], runningNodes: number | undefined) {
+  const widths = [...countSlots(used).values()];
+  const slots = widths.reduce((sum, width) => sum + width, 0);
+  return slots <= timelineLimits.lanesMax && runningNodes === undefined
+    ? { lanes: slots, max: timelineLimits.exceptionsMax, wide: undefined }
+    : { lanes: Math.max(widths.length, runningNodes ?? 0), max: timelineLimits.wideExceptionsMax, wide: used };
+}
