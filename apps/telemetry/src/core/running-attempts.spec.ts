@@ -20,12 +20,25 @@ describe('selectAttempts', () => {
     [{}, [1, 2, 3]],
     [{ job }, [1, 2]],
     [{ node: parseNodeId('b') }, [3]],
+    [{ nodes: [parseNodeId('a')] }, [1, 2]],
     [{ item: 2 }, [2]],
     [{ part: formatPartId('map', 1, 2, 0) }, [1]],
     [{ perJob: 1 }, [2, 3]],
   ])('applies the filter %j, and ignores silent nodes', (filter, items) => {
     const { nodes } = selectAttempts([...known, hear('silent', 6_000, [5])], filter);
     expect(nodes.flatMap(({ attempts }) => attempts.map(({ itemMs }) => itemMs))).toEqual(items);
+  });
+
+  it('summarizes the attempts of each node if they are too many for a timeline', () => {
+    const many = [hear('a', 100, [8, 7, 6, 5, 4, 3, 2, 1]), hear('b', 0, [9]), hear('c', 0, [])];
+    expect(selectAttempts(many, { loadsAbove: 9 }).loads).toBeUndefined();
+    expect(selectAttempts(many, { loadsAbove: 8 })).toMatchObject({
+      omitted: 8,
+      loads: [
+        { node: 'a', attempts: 8, runningMs: [102, 104, 106, 108] },
+        { node: 'b', attempts: 1, runningMs: [9] },
+      ],
+    });
   });
 
   it('keeps the oldest of 64,000 attempts, which fit in one message', () => {

@@ -48,7 +48,7 @@ it.each([
     [clusterStatus, { nodes: [status] }],
   ]);
   const bus = { request: async (operation: unknown) => ({ body: replies.get(operation) }) };
-  const { nodes } = await new Cluster(member.node, bus as never, { monotonic: () => 0 }).readNodes();
+  const { nodes } = await new Cluster(member.node, bus as never, { monotonic: () => 0 } as never).readNodes();
   expect(nodes).toMatchObject([{ slots: 4, running }]);
 });
 
@@ -64,7 +64,7 @@ describe('a cluster of 1,000 nodes', () => {
     const { entries, next } = takePage(members, ({ node }) => node, { ...page, limit: 400 });
     return { body: { members: entries, next } };
   };
-  const create = () => new Cluster(parseNodeId('n-1000'), { request } as never, { monotonic: () => now });
+  const create = () => new Cluster(parseNodeId('n-1000'), { request } as never, { monotonic: () => now } as never);
 
   it('is read in pages, at most once per second', async () => {
     const cluster = create();

@@ -16,7 +16,10 @@ export const countSlots = (used: readonly UsedSlot[]): ReadonlyMap<string, numbe
 export function planLanes(used: readonly UsedSlot[], runningNodes: number | undefined) {
   const widths = [...countSlots(used).values()];
   const slots = widths.reduce((sum, width) => sum + width, 0);
-  return slots <= timelineLimits.lanesMax && runningNodes === undefined
-    ? { lanes: slots, max: timelineLimits.exceptionsMax, wide: undefined }
-    : { lanes: Math.max(widths.length, runningNodes ?? 0), max: timelineLimits.wideExceptionsMax, wide: used };
+  if (slots <= timelineLimits.lanesMax && runningNodes === undefined)
+    return { lanes: slots, max: timelineLimits.exceptionsMax, wide: undefined };
+  const nodes = Math.max(widths.length, runningNodes ?? 0);
+  // The sums of thousands of nodes fill half of a message. So further nodes count twice, which leads to fewer bins.
+  const lanes = nodes + Math.max(0, nodes - timelineLimits.lanesMax);
+  return { lanes, max: timelineLimits.wideExceptionsMax, wide: used };
 }
