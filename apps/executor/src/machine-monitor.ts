@@ -1,7 +1,11 @@
+import { readFileSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { cpus, freemem, totalmem } from 'node:os';
 import type { MachineLoad } from '@das/contracts';
 import type { Clock } from '@das/kernel';
+
+/** Pause between two readings of the free disk space (ms). */
+const diskPauseMs = 5_000;
 
 interface CpuTimes {
   readonly busy: number;
@@ -13,7 +17,7 @@ export class MachineMonitor {
   readonly #startedAt: number;
   #last = readCpuTimes();
 
-  #isReadingDisk = false;
+  #readDiskAt = -Infinity;
   #disk: Pick<MachineLoad, 'diskBytes' | 'diskAllBytes'> = {};
 
   constructor(
@@ -42,10 +46,10 @@ export class MachineMonitor {
    * value.
    */
   async #readDisk(): Promise<void> {
-    if (this.#isReadingDisk) return;
-    this.#isReadingDisk = true;
+    if (this.clock.monotonic() < this.#readDiskAt) return;
+    this.#readDiskAt = Infinity;
     const disk = await statfs(this.folder).catch(() => undefined);
-    this.#isReadingDisk = false;
+    this.#readDiskAt = this.clock.monotonic() + diskPauseMs;
     if (disk !== undefined)
       this.#disk = { diskBytes: disk.bavail * disk.bsize, diskAllBytes: disk.blocks * disk.bsize };
   }
@@ -59,7 +63,18 @@ export function computeShare(before: CpuTimes, now: CpuTimes): number {
   return all <= 0 ? 0 : Math.min(1, Math.max(0, (now.busy - before.busy) / all));
 }
 
+/** On Linux, `cpus()` also reads the model and the frequency of each core, which takes much longer. */
 function readCpuTimes(): CpuTimes {
+  try {
+    const [line = ''] = readFileSync('/proc/stat', 'latin1').split('\n', 1);
+    const [user = 0, nice = 0, sys = 0, idle = 0, , irq = 0] = line.split(/ +/).slice(1).map(Number);
+    return { busy: user + nice + sys + irq, all: user + nice + sys + irq + idle };
+  } catch {
+    return readPortableCpuTimes();
+  }
+}
+
+function readPortableCpuTimes(): CpuTimes {
   const times = cpus().map((cpu) => cpu.times);
   const idle = times.reduce((sum, time) => sum + time.idle, 0);
   const all = times.reduce((sum, { user, nice, sys, irq, idle }) => sum + user + nice + sys + irq + idle, 0);

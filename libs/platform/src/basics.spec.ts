@@ -1,4 +1,4 @@
-import { SystemClock } from './clock.js';
+import { SystemClock, findNextDue } from './clock.js';
 import { createId } from './ids.js';
 import { createLogger } from './logging.js';
 import { NestLogger } from './service/nest-logger.js';
@@ -34,6 +34,21 @@ describe('SystemClock', () => {
     });
     expect(at).toHaveLength(3);
     expect(at[2]).toBeGreaterThanOrEqual(15);
+  });
+
+  it.each([250, 500, 1_000, 5_000])('moves a timer of %d ms to common times, and never delays it', (every) => {
+    let due = 1_234;
+    for (let ticks = 0; ticks < 12; ticks += 1) {
+      const now = due + 2;
+      due = findNextDue(now, every);
+      expect(due - now).toBeGreaterThanOrEqual(0.9 * every);
+      expect(due - now).toBeLessThanOrEqual(every);
+    }
+    expect(due % Math.min(every, 1_000)).toBe(0);
+  });
+
+  it.each([100, 750, 1_500])('keeps the interval of %d ms', (every) => {
+    expect(findNextDue(1_234, every)).toBe(1_234 + every);
   });
 
   it('accepts times longer than the maximum of setTimeout', () => {

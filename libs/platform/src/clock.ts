@@ -3,6 +3,17 @@ import { type Cancel, type Clock, type DurationMs, type EpochMs, toDurationMs, t
 /** Longest timeout that setTimeout accepts (ms). Longer timers consist of several timeouts. */
 const timerMaxMs = 2 ** 31 - 1;
 
+/**
+ * Returns when a repeated timer fires next (monotonic ms). Waking an idle process costs more than the work of most timers. So the timers of
+ * round intervals move to common times: a period is up to a tenth shorter, at most 100 ms, and never longer than `every`.
+ * @internal
+ */
+export function findNextDue(now: number, every: number): number {
+  const grid = Math.min(every, 1_000);
+  if (grid % 250 !== 0 || 1_000 % grid !== 0 || every % grid !== 0) return now + every;
+  return Math.max(Math.floor((now + every) / grid) * grid, now + every - grid / 10);
+}
+
 /** The clock of this machine. `now` follows the system clock, so it can jump. `monotonic` never jumps. Timers keep the process alive. */
 export class SystemClock implements Clock {
   now(): EpochMs {
@@ -28,13 +39,14 @@ export class SystemClock implements Clock {
 
   callEvery(every: number, fire: () => void): Cancel {
     let cancel: Cancel;
-    const schedule = (): void => {
-      cancel = this.callAfter(every, () => {
-        schedule();
+    const schedule = (after: number): void => {
+      cancel = this.callAfter(after, () => {
+        const now = performance.now();
+        schedule(findNextDue(now, every) - now);
         fire();
       });
     };
-    schedule();
+    schedule(every);
     return () => cancel();
   }
 }
