@@ -18,7 +18,6 @@ async function startFollower(isOrdered: boolean) {
   const subscribe = async (announced: unknown, handler: (body: object) => void) =>
     void handlers.set(announced, handler);
   const signals = new JobSignals(clock, { subscribe } as unknown as ServiceBus);
-  await signals.onModuleInit();
   const seen = { reads: 0, leases: 0, text: '' };
   const ask = async () => (
     seen.reads++,
