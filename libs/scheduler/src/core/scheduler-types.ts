@@ -27,13 +27,17 @@ export interface SchedulerState {
   readonly term: number;
   readonly leader: NodeId;
   assigner: AssignerState;
-  /** Received events that are not applied yet, at most {@link queuedMax}. */
+  /** Received events that are not applied yet, see {@link queuedMax}. */
   queue: AssignerEvent[];
+  /** The nodes for which `queue` possibly has the event `nodeLost`. */
+  readonly queuedLosses: Set<NodeId>;
   /**
    * The plan `planned` is being saved. Its assignments are sent after the save. The plans in `rest` are saved next. No new plan is made
    * until all of them are saved.
    */
-  saving: { readonly writeSeq: number; readonly planned: Plan; readonly rest: readonly Plan[] } | undefined;
+  saving:
+    | { readonly writeSeq: number; readonly since: number; readonly planned: Plan; readonly rest: readonly Plan[] }
+    | undefined;
   /** Jobs that the current poll must still read. They are read one at a time. */
   polling: Array<LoadedJob | JobId> | undefined;
   /** True while the current poll is paused because too many events are waiting in `queue`. */
@@ -160,5 +164,7 @@ export const saveTimeoutMs = 5_000;
  * Maximum number of events that wait for a save or for renewed leadership. If more events wait, the state is discarded and loaded again.
  */
 export const queuedMax = 10_000;
+/** A large cluster may queue this many events for each node instead, because its heartbeats alone could fill the queue. */
+export const queuedPerNodeMax = 30;
 /** If the queue has this length, a poll reads no more jobs until the queue is shorter. This leaves space for other events. */
 export const polledMax = queuedMax / 2;

@@ -1,9 +1,10 @@
 import type { Failure, LeaderRef } from '@das/contracts';
 import { type JobId, type NodeId, getBackoffMs } from '@das/kernel';
 import { apply, type AssignerEvent } from './assigner/events.js';
+import { recordSave } from './assigner/capacity/budget.js';
 import { keepChosenPauses, keepPauses } from './assigner/conditions/retry-delay.js';
 import { isContradicted, recordLostNode } from './assigner/nodes.js';
-import { mustSave, plan, markSent, type Advance, type Plan } from './assigner/plan.js';
+import { mustSave, needsPlan, plan, markSent, type Advance, type Plan } from './assigner/plan.js';
 import type { AssignerConfig } from './assigner/config.js';
 import { AssignerState } from './assigner/state.js';
 import { dividePlan, listJobsToSave } from './divide-plan.js';
@@ -13,6 +14,7 @@ import {
   type SchedulerEvent,
   type SchedulerState,
   queuedMax,
+  queuedPerNodeMax,
   resetPauseMaxMs,
   resetPauseMs,
 } from './scheduler-types.js';
@@ -29,6 +31,7 @@ export function createScheduler(
   const counters = { writeSeq: 0, epoch: 0, resets: 0 };
   const idle = {
     queue: [],
+    queuedLosses: new Set<NodeId>(),
     saving: undefined,
     polling: undefined,
     isPollPaused: false,
@@ -87,12 +90,15 @@ function applyEvent(scheduler: SchedulerState, event: SchedulerEvent, now: numbe
 
 function enqueue(scheduler: SchedulerState, event: AssignerEvent, now: number): SchedulerEffect[] {
   if (event.kind === 'heartbeat' && now >= scheduler.trustedUntil) removeQueuedLoss(scheduler, event.heartbeat.node);
+  if (event.kind === 'nodeLost') scheduler.queuedLosses.add(event.node);
   scheduler.queue.push(event);
-  return scheduler.queue.length > queuedMax ? reset(scheduler, now) : [];
+  const max = Math.max(queuedMax, queuedPerNodeMax * scheduler.assigner.nodes.size);
+  return scheduler.queue.length > max ? reset(scheduler, now) : [];
 }
 
 /** Removes the queued events that report the loss of this node. The node has sent a heartbeat since then, so its attempts must continue. */
 function removeQueuedLoss(scheduler: SchedulerState, node: NodeId): void {
+  if (!scheduler.queuedLosses.delete(node)) return;
   scheduler.queue = scheduler.queue.filter((event) => event.kind !== 'nodeLost' || event.node !== node);
 }
 
@@ -103,9 +109,11 @@ function makePlans(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   while (hasWork() && scheduler.saving === undefined && !scheduler.closed && now < scheduler.trustedUntil) {
     // The queue is cleared only after all events were applied. If one event throws, `reset` still needs the other events.
     for (const event of moveTicksToEnd(scheduler.queue)) apply(scheduler.assigner, event, now);
+    const hasNews = scheduler.queue.some(({ kind }) => kind !== 'heartbeat');
     scheduler.queue = [];
-    const planned = plan(scheduler.assigner, now);
-    effects.push(...saveNext(scheduler, [planned]));
+    scheduler.queuedLosses.clear();
+    if (hasNews || needsPlan(scheduler.assigner, now))
+      effects.push(...saveNext(scheduler, [plan(scheduler.assigner, now)], now));
   }
   return effects;
 }
@@ -120,12 +128,12 @@ function moveTicksToEnd(queue: readonly AssignerEvent[]): AssignerEvent[] {
 }
 
 /** Saves one plan after the other. A plan with nothing to save takes effect immediately. */
-function saveNext(scheduler: SchedulerState, [planned, ...rest]: readonly Plan[]): SchedulerEffect[] {
+function saveNext(scheduler: SchedulerState, [planned, ...rest]: readonly Plan[], now: number): SchedulerEffect[] {
   if (planned === undefined) return [];
-  if (!mustSave(planned)) return [...perform(scheduler, planned, new Set()), ...saveNext(scheduler, rest)];
+  if (!mustSave(planned)) return [...perform(scheduler, planned, new Set()), ...saveNext(scheduler, rest, now)];
   const { parts, cuts, attempts, ended } = planned;
   const request = { leaderRef: createLeaderRef(scheduler), parts, cuts, attempts, ended };
-  scheduler.saving = { writeSeq: request.leaderRef.writeSeq, planned, rest };
+  scheduler.saving = { writeSeq: request.leaderRef.writeSeq, since: now, planned, rest };
   return [{ kind: 'save', request }];
 }
 
@@ -136,14 +144,15 @@ function onSaved(
 ): SchedulerEffect[] {
   const { saving } = scheduler;
   if (saving?.writeSeq !== writeSeq) return [];
-  if (refusal !== undefined) return onSaveRefused(scheduler, saving, refusal);
+  recordSave(scheduler.assigner, now - saving.since);
+  if (refusal !== undefined) return onSaveRefused(scheduler, saving, refusal, now);
   if (reply === undefined) return reset(scheduler, now);
   scheduler.saving = undefined;
   if (reply.outcome === 'staleTerm') return endTerm(scheduler, reply.term);
   scheduler.resets = 0;
   markSent(scheduler.assigner, saving.planned, now);
   if (reply.stale.length > 0) scheduler.queue.push({ kind: 'jobsStale', jobs: reply.stale });
-  return [...perform(scheduler, saving.planned, new Set(reply.stale)), ...saveNext(scheduler, saving.rest)];
+  return [...perform(scheduler, saving.planned, new Set(reply.stale)), ...saveNext(scheduler, saving.rest, now)];
 }
 
 /** Handles a rejected save. The plan is divided until the job that causes the error is found, so that the other jobs continue. */
@@ -151,12 +160,13 @@ function onSaveRefused(
   scheduler: SchedulerState,
   { planned, rest }: NonNullable<SchedulerState['saving']>,
   failure: Failure,
+  now: number,
 ): SchedulerEffect[] {
   scheduler.saving = undefined;
   const jobs = listJobsToSave(planned);
-  if (jobs.length > 1) return saveNext(scheduler, [...dividePlan(planned), ...rest]);
+  if (jobs.length > 1) return saveNext(scheduler, [...dividePlan(planned), ...rest], now);
   for (const job of jobs) scheduler.queue.push({ kind: 'storeRefused', job, failure });
-  return [...perform(scheduler, planned, new Set(jobs)), ...saveNext(scheduler, rest)];
+  return [...perform(scheduler, planned, new Set(jobs)), ...saveNext(scheduler, rest, now)];
 }
 
 /** Returns the effects that follow a save. Skips the jobs in `stale`, because the store did not save their changes. */
@@ -229,6 +239,7 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.isPollPaused = false;
   scheduler.assigner = new AssignerState(before.config, now);
   scheduler.assigner.connected = before.connected;
+  scheduler.assigner.overload = before.overload;
   for (const [node, { reason, at }] of before.lost) recordLostNode(scheduler.assigner, node, reason, at);
   keepPauses(before, scheduler.assigner, now);
   for (const event of queue) {

@@ -1,4 +1,3 @@
-import { type JobSpec, getOpenInput } from '@das/contracts';
 import type { CutConfig } from './part-size.js';
 
 /** All times are in ms and use the monotonic clock of the service. */
@@ -22,6 +21,8 @@ export interface AssignerConfig extends CutConfig {
   readonly returnsMax: number;
   /** Maximum number of new parts in one plan, and also the maximum number of new attempts. */
   readonly batchMax: number;
+  /** The budget of the leader: parts become so long that about this many end per second. */
+  readonly partsPerSecond: number;
 }
 
 export const defaultAssignerConfig: AssignerConfig = {
@@ -39,11 +40,5 @@ export const defaultAssignerConfig: AssignerConfig = {
   queuedParts: 8,
   returnsMax: 20,
   batchMax: 2_000,
+  partsPerSecond: 500,
 };
-
-/** Maximum target duration of a part of an open job (ms). Its client waits for each result, and its items can differ widely. */
-const openTargetMs = 200;
-
-/** Returns the settings for the size of a job's parts. */
-export const getCutConfig = (config: AssignerConfig, spec: JobSpec): CutConfig =>
-  getOpenInput(spec) === undefined ? config : { ...config, targetMs: Math.min(config.targetMs, openTargetMs) };

@@ -1,6 +1,14 @@
 import type { AttemptFinished, ExecutorHeartbeat, Failure, JobRecord, NewPart, OpenPart } from '@das/contracts';
 import { type JobId, assertNever } from '@das/kernel';
-import { type AssignerState, TrackedJob, type LiveAttempt, type StopRequest, addJob, toAttemptKey } from './state.js';
+import {
+  type AssignerState,
+  TrackedJob,
+  type LiveAttempt,
+  type StopRequest,
+  addJob,
+  setCapacity,
+  toAttemptKey,
+} from './state.js';
 import { addPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
 import { type LossReport, applyHeartbeat, applyLossReport, expireSilentNodes } from './nodes.js';
 import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
@@ -236,7 +244,7 @@ function returnPart(
 function onAttemptsRejected(state: AssignerState, event: RefusedAttempts, now: number): void {
   const node = state.nodes.get(event.node);
   if (node === undefined) return;
-  node.draining = true;
+  setCapacity(state, node, { draining: true });
   for (const ref of event.attempts) {
     const live = node.live.get(toAttemptKey(ref));
     if (live !== undefined) endAttempt(state, live, event.reason, now);

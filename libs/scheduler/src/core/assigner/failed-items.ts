@@ -40,8 +40,9 @@ export const isHalted = (job: TrackedJob): boolean =>
 function hasStopped({ record, parts }: TrackedJob): boolean {
   const { halt } = record.spec.options;
   if (halt === 'now') return true;
-  if (halt === 'soon') return ![...parts.values()].some(({ kind, live }) => kind === 'map' && live.size > 0);
-  return record.sealed && record.cut >= record.items && parts.size === 0;
+  if (halt !== 'soon') return record.sealed && record.cut >= record.items && parts.size === 0;
+  for (const { kind, live } of parts.values()) if (kind === 'map' && live.size > 0) return false;
+  return true;
 }
 
 const exceedsTolerance = (job: TrackedJob): boolean => countFailedItems(job) > countAllowed(job);

@@ -1,16 +1,20 @@
 import { type ExecutorHeartbeat, type NodeAttempt, mayOverlap, toLabelledNode, limits } from '@das/contracts';
 import { type NodeId, deleteOldest } from '@das/kernel';
-import { disprovesEstimate } from './progress.js';
-import { type AssignerState, type LiveAttempt, type TrackedNode, toAttemptKey, trackNode } from './state.js';
+import { raiseOverload, recordTick, slowMs } from './capacity/budget.js';
+import { recordItemTime } from './progress.js';
+import {
+  type AssignerState,
+  type LiveAttempt,
+  type TrackedNode,
+  setCapacity,
+  toAttemptKey,
+  trackNode,
+} from './state.js';
 import { endAttempt, mayReturn, resizeAttempt, runsOnce } from './parts.js';
 import { watchAttempt } from './second-attempts/second-attempts.js';
 import { moveLateAttempts } from './conditions/queued-attempts.js';
 import { markCompatible, reviewRestrictedJobs, showsCompatibility } from './conditions/compatibility.js';
 
-/**
- * Maximum time between two ticks (ms). If the time is longer, this process was paused or had no CPU time, so it possibly missed heartbeats.
- */
-const tickDelayMaxMs = 1_000;
 /** If this number of consecutive heartbeats list an unknown attempt, the node must stop the attempt. */
 const unknownHeartbeatsMax = 3;
 /** A heartbeat outweighs a report of gossip for this time (ms). The next heartbeat is due after one second. */
@@ -28,17 +32,13 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   const node = trackNode(state, heartbeat.node, now);
   if (node.epoch !== heartbeat.epoch) reviewRestrictedJobs(state, heartbeat.node);
   const isListKnown = updateReported(node, heartbeat);
-  node.epoch = heartbeat.epoch;
-  node.slots = heartbeat.slots;
-  node.gpus = heartbeat.gpus ?? 0;
-  node.workerMemoryBytes = heartbeat.workerMemoryBytes;
-  node.draining = heartbeat.draining;
-  node.drained = heartbeat.drained === true;
+  const { epoch, slots, gpus = 0, workerMemoryBytes, draining, drained = false } = heartbeat;
+  setCapacity(state, node, { epoch, slots, gpus, workerMemoryBytes, draining, drained });
   node.isConfined = (heartbeat.sandbox ?? 'none') !== 'none' && heartbeat.sharesWritable !== true;
   node.labelled = toLabelledNode(heartbeat.node, heartbeat.id, heartbeat.labels);
   node.lastHeartbeat = now;
   node.reportedLost = undefined;
-  if (isListKnown) compareAttempts(state, node, now);
+  if (isListKnown) compareAttempts(state, node, heartbeat.ended === undefined, now);
 }
 
 /** Updates the list of the attempts that the node reports. Returns false if the list is unknown, because a heartbeat was missed. */
@@ -48,39 +48,57 @@ function updateReported(node: TrackedNode, { epoch, sequence, attempts, ended }:
   node.sequence = isKnown ? sequence : undefined;
   if (!isKnown) return false;
   if (ended === undefined) node.reported.clear();
-  for (const key of ended ?? []) node.reported.delete(key);
-  for (const attempt of attempts) node.reported.set(toAttemptKey(attempt), attempt);
+  const update = (key: string, attempt?: NodeAttempt): void => {
+    const live = node.live.get(key);
+    if (live !== undefined) live.isCompared = false;
+    if (attempt === undefined) node.reported.delete(key);
+    else node.reported.set(key, attempt);
+  };
+  for (const key of ended ?? []) update(key);
+  for (const attempt of attempts) update(toAttemptKey(attempt), attempt);
   return true;
 }
 
-function compareAttempts(state: AssignerState, node: TrackedNode, now: number): void {
+/** `isComplete`: the heartbeat has listed all attempts. Otherwise, the unchanged ones need no comparison. */
+function compareAttempts(state: AssignerState, node: TrackedNode, isComplete: boolean, now: number): void {
   const hasRestarted = node.comparedEpoch !== '' && node.comparedEpoch !== node.epoch;
   node.comparedEpoch = node.epoch;
   for (const [key, live] of node.live) {
+    if (live.isCompared && !isComplete) continue;
     const found = node.reported.get(key);
+    // A second attempt is checked every time, because other work may need its slot.
+    live.isCompared = found !== undefined && !live.isSecond;
     // The node restarted and does not list this command. Its assignment is not sent again. Otherwise, the command could run twice, because
     // the node possibly lost the disk on which it records the commands that it has started.
     if (hasRestarted && found === undefined && runsOnce(state, live)) endAttempt(state, live, 'it was restarted', now);
-    else compareAttempt(state, live, found, now);
+    else compareAttempt(state, node, live, found, now);
   }
   moveLateAttempts(state, node, now);
   findUnknownAttempts(state, node, now);
   confirmStops(state, node);
 }
 
-function compareAttempt(state: AssignerState, live: LiveAttempt, reported: NodeAttempt | undefined, now: number): void {
+function compareAttempt(
+  state: AssignerState,
+  node: TrackedNode,
+  live: LiveAttempt,
+  reported: NodeAttempt | undefined,
+  now: number,
+): void {
   if (reported !== undefined) {
     live.absent = 0;
+    if (live.committing !== (reported.phase === 'committing')) state.rooms.markChanged(node);
     live.committing = reported.phase === 'committing';
     live.slot = reported.slot;
-    live.itemMs = reported.itemMs ?? 0;
     resizeAttempt(state, live, reported.slots ?? 1);
+    if (reported.phase === 'queued') state.queued.add(live);
+    else if (live.queuedSince !== undefined) state.queued.delete(live);
     live.queuedSince = reported.phase === 'queued' ? (live.queuedSince ?? now) : undefined;
     useRunningAttempt(state, live, reported, now);
-    watchAttempt(state, live, reported);
+    watchAttempt(state, live, reported, now);
     return;
   }
-  if (now - live.sentAt < state.config.graceMs) return;
+  if (now - live.sentAt < state.config.graceMs + state.lagMs) return;
   live.absent += 1;
   if (live.absent >= state.config.missedHeartbeats) return endAttempt(state, live, 'its node no longer runs it', now);
   live.sentAt = now;
@@ -95,14 +113,17 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   const job = state.jobs.get(reported.job);
   if (job === undefined) return;
   if (showsCompatibility(job, live.node, reported)) markCompatible(job, live.node, live.ref, now);
-  if (job.etaMs !== undefined && disprovesEstimate(live, job.etaMs)) job.progressed = true;
-  if (reported.items === 0 || !reported.part.startsWith('map:')) return;
-  job.msPerItem ??= reported.runningMs / reported.items;
+  recordItemTime(job, live, reported.itemMs ?? 0);
+  if (job.msPerItem !== undefined || reported.items === 0 || !reported.part.startsWith('map:')) return;
+  job.msPerItem = reported.runningMs / reported.items;
+  state.changed.add(reported.job);
 }
 
 function findUnknownAttempts(state: AssignerState, node: TrackedNode, now: number): void {
   const unknownAttempts: TrackedNode['unknownAttempts'] = new Map();
-  if (now < state.graceUntil) {
+  let known = 0;
+  for (const { isCompared } of node.live.values()) if (isCompared) known += 1;
+  if (now < state.graceUntil || known === node.reported.size) {
     node.unknownAttempts = unknownAttempts;
     return;
   }
@@ -152,16 +173,40 @@ function confirmStop(state: AssignerState, job: NodeAttempt['job'], nodes: Set<N
  * missed heartbeats. `now` is the time at which the timer fired. The call can be later, because ticks wait while a plan is being saved.
  */
 export function expireSilentNodes(state: AssignerState, now: number): void {
-  const isLate = now - state.lastTick > tickDelayMaxMs;
+  recordTick(state, now - state.lastTick);
+  // After a late tick, this process was paused or had no CPU time, so it possibly missed heartbeats.
+  const isLate = now - state.lastTick > slowMs;
   if (isLate) state.graceUntil = Math.max(state.graceUntil, now + state.config.lostMs);
   state.lastTick = now;
-  if (!state.connected || isLate) return;
+  if (!state.connected || isLate || now < state.silenceCheckAt) return;
+  state.silenceCheckAt = now + checkMsPerNode * state.nodes.size;
+  if (hasBacklog(state, now)) {
+    state.graceUntil = Math.max(state.graceUntil, now + state.config.lostMs);
+    state.lagMs = Math.max(state.lagMs, state.config.lostMs);
+    raiseOverload(state);
+  }
   for (const node of [...state.nodes.values()]) {
     const silentMs = now - node.lastHeartbeat;
     if (node.reportedLost !== undefined && silentMs > heardMs) removeNode(state, node.node, node.reportedLost, now);
     else if (silentMs > state.config.lostMs && now >= state.graceUntil)
       removeNode(state, node.node, `node lost: no heartbeat for ${Math.round(silentMs)} ms`, now);
   }
+}
+
+/** Pause between two searches for silent nodes, for each node (ms). A large cluster has hundreds of ticks per second. */
+const checkMsPerNode = 0.1;
+/**
+ * A heartbeat is late after `lateMs`. Late heartbeats show a backlog only in a cluster of at least `nodesMin` nodes, and only for `timeouts`
+ * times the timeout. After that, most nodes have really failed.
+ */
+const backlog = { lateMs: 1_250, nodesMin: 16, timeouts: 5 };
+
+/** Returns whether the heartbeats of most nodes are late. The likely cause is that the leader has not read them yet. */
+function hasBacklog({ nodes, config }: AssignerState, now: number): boolean {
+  if (nodes.size < backlog.nodesMin) return false;
+  const isLate = ({ lastHeartbeat }: TrackedNode): boolean =>
+    now - lastHeartbeat > backlog.lateMs && now - lastHeartbeat < backlog.timeouts * config.lostMs;
+  return [...nodes.values()].filter(isLate).length > nodes.size / 2;
 }
 
 /** A report of the membership service that a node is lost. */
@@ -227,12 +272,14 @@ function removeNode(state: AssignerState, name: NodeId, reason: string, now: num
   const jobs = new Set(ended.map((live) => live.ref.job));
   for (const live of ended) endAttempt(state, live, reason, now, { nodeLost: true });
   for (const job of jobs) state.notes.push({ job, message: `${name}: ${reason}; its parts go to other nodes` });
-  if (node.live.size === 0) return void state.nodes.delete(name);
   if (node.slots > 0)
     for (const { ref } of node.live.values())
       state.notes.push({
         job: ref.job,
         message: `${name}: ${reason}; waiting for it, because its command possibly runs`,
       });
-  node.slots = 0;
+  setCapacity(state, node, { slots: 0 });
+  if (node.live.size > 0) return;
+  state.nodes.delete(name);
+  state.rooms.delete(node);
 }

@@ -17,7 +17,7 @@ import {
   trackNode,
 } from './state.js';
 import { canEndWith } from '../first-assignment.js';
-import { getCutConfig } from './config.js';
+import { getCutConfig, toBudgetMs } from './capacity/budget.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
 import { forgetReady } from './conditions/ready-jobs.js';
@@ -96,12 +96,21 @@ export function addAttempt(
   const isSecond = part.live.size > 0;
   const isTypical = part.kind === 'map' && !isSecond;
   const endsAt = isTypical ? estimateEnd(tracked, job, items, size.slots, now) : Number.POSITIVE_INFINITY;
-  const unreported = { absent: 0, committing: false, slot: undefined, queuedSince: undefined, itemMs: 0 };
+  const unreported = {
+    absent: 0,
+    isCompared: false,
+    committing: false,
+    slot: undefined,
+    queuedSince: undefined,
+    itemMs: 0,
+  };
   const live: LiveAttempt = { ref, node, isSecond, endsAt, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.hadSecond ||= isSecond;
   part.live.set(attempt, live);
   tracked.live.set(toAttemptKey(ref), live);
+  state.rooms.markChanged(tracked);
+  state.liveAttempts += 1;
   job.liveAttempts += 1;
   job.liveSlots += live.slots;
   return live;
@@ -114,27 +123,34 @@ export function resizeAttempt(state: AssignerState, live: LiveAttempt, slots: nu
   job.liveSlots += slots - live.slots;
   live.slots = slots;
   state.changed.add(live.ref.job);
+  const node = state.nodes.get(live.node);
+  if (node !== undefined) state.rooms.markChanged(node);
+}
+
+/** Removes an attempt from its node, and from the counts of its job. */
+function releaseAttempt(state: AssignerState, job: TrackedJob, live: LiveAttempt): void {
+  const node = state.nodes.get(live.node);
+  if (node?.live.delete(toAttemptKey(live.ref)) === true) state.rooms.markChanged(node);
+  state.queued.delete(live);
+  state.liveAttempts -= 1;
+  job.slowAttempts.delete(live);
+  job.liveAttempts -= 1;
+  job.liveSlots -= live.slots;
 }
 
 /** Removes a live attempt. Its part becomes pending if this was the last live attempt. Unknown attempts are ignored. */
 function removeAttempt(state: AssignerState, live: LiveAttempt, now: number): void {
-  state.nodes.get(live.node)?.live.delete(toAttemptKey(live.ref));
   const job = state.jobs.get(live.ref.job);
   const part = job?.parts.get(live.ref.part);
   if (job === undefined || part === undefined || !part.live.delete(live.ref.attempt)) return;
-  job.liveAttempts -= 1;
-  job.liveSlots -= live.slots;
+  releaseAttempt(state, job, live);
   state.changed.add(live.ref.job);
   if (part.live.size === 0) job.pending.push(part, now);
 }
 
 /** Removes an open part with all its attempts, because it was committed, it failed, or its job was removed. */
 export function removePart(state: AssignerState, job: TrackedJob, part: TrackedPart): void {
-  for (const live of part.live.values()) {
-    state.nodes.get(live.node)?.live.delete(toAttemptKey(live.ref));
-    job.liveAttempts -= 1;
-    job.liveSlots -= live.slots;
-  }
+  for (const live of part.live.values()) releaseAttempt(state, job, live);
   state.changed.add(job.record.spec.job);
   part.live.clear();
   if (job.parts.delete(part.part) && isRetry(part)) job.retrying -= 1;
@@ -246,16 +262,21 @@ export const canStopBetweenItems = ({ command }: JobSpec): boolean => command ==
  * each part has a cost. If the next items are slow too, the time slices of the new parts divide them again.
  */
 const restPartsPerSlot = 2;
+/** The rests of all live attempts of a job become about this many parts at most, because the leader keeps each open part in memory. */
+const restPartsMax = 32_000;
 
 /** Returns the time slice of a map part. A part has no time slice if the user chose the size of the parts. */
 function createTimeSlice(state: AssignerState, job: TrackedJob, part: TrackedPart): Assignment['timeSlice'] {
   if (part.kind !== 'map' || job.record.spec.options.itemsPerPart !== undefined) return undefined;
-  const config = getCutConfig(state.config, job.record.spec);
+  const config = getCutConfig(state, job);
   const { firstMs, leastMs } = config;
   const { itemsPerSlot } = job.record.spec.options;
   const targetMs = calculateTargetMs({ itemsPerSlot, msPerItem: job.msPerItem }, config);
-  const partsMax = restPartsPerSlot * Math.max(1, countSlots(state));
-  const rest = { partMs: targetMs, ...(canStopBetweenItems(job.record.spec) && { partsMax }) };
+  const slots = Math.max(1, countSlots(state));
+  const partsMax = Math.min(restPartsPerSlot * slots, Math.max(2, Math.floor(restPartsMax / job.liveAttempts)));
+  // If a first part has a rest, its job is large enough for all slots.
+  const partMs = job.msPerItem === undefined ? Math.max(targetMs, toBudgetMs(state, slots)) : targetMs;
+  const rest = { partMs, ...(canStopBetweenItems(job.record.spec) && { partsMax }) };
   if (job.msPerItem === undefined) return { runMs: Math.min(firstMs, targetMs), ...rest };
   const expectedMs = Math.min(targetMs, Math.max(leastMs, (part.to - part.from) * job.msPerItem));
   return { runMs: sliceFactor * expectedMs, ...rest };

@@ -6,11 +6,11 @@ import {
   type JobSpec,
   type JobState,
   type NewPart,
-  getOpenInput,
   limits,
 } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import { getCutConfig } from './config.js';
+import { getCutConfig } from './capacity/budget.js';
+import { NodeChooser } from './capacity/choose-node.js';
 import { createPart, decideNextStep } from './next-step.js';
 import {
   type AssignerState,
@@ -22,14 +22,14 @@ import {
   countFailedItems,
 } from './state.js';
 import { addAttempt, addPart, resizeAttempt, toAssignment, canStopBetweenItems } from './parts.js';
-import { failUnrunnableJob, canAssign, recordTrial } from './conditions/compatibility.js';
+import { failUnrunnableJob, recordTrial } from './conditions/compatibility.js';
 import { calculatePartItems } from './part-size.js';
 import { takeDrops, takeEnded } from './plan-limits.js';
 import { forgetReady, listJobsToReview, findNextPending, updateReady } from './conditions/ready-jobs.js';
-import { countPlaces, findRoom } from './conditions/room.js';
-import { countAttemptSlots, countOpen, hasRoom, estimateNextRoom } from './slots.js';
+import { countPlaces } from './conditions/room.js';
+import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
-import { planSecondAttempts } from './second-attempts/second-attempts.js';
+import { type Located, planSecondAttempts } from './second-attempts/second-attempts.js';
 import { isPaused } from './conditions/store-errors.js';
 
 /**
@@ -89,16 +89,28 @@ export function plan(state: AssignerState, now: number): Plan {
   resend(state, planned);
   reviewJobs(state, planned, now);
   assignParts(state, planned, now);
-  if (!isFull(state, planned))
-    planSecondAttempts(state, now, ({ job, part, live }) => addToPlan(state, planned, job, part, live, now));
+  const assign = ({ job, part, live }: Located): void => addToPlan(state, planned, job, part, live, now);
+  planSecondAttempts(state, now, assign, () => isFull(state, planned));
   planned.notes.push(...state.notes.splice(0));
   state.isPlanFull = isFull(state, planned) || state.ending.length > 0;
-  planned.nextAt = estimateNextRoom(state, now);
+  planned.nextAt = state.ready.isEmpty ? undefined : state.rooms.estimateNextRoom(now);
   return planned;
 }
 
-const isFull = ({ config }: AssignerState, { parts, attempts }: Plan): boolean =>
-  Math.max(parts.length, attempts.length) >= config.batchMax;
+/** Returns whether a plan has something to do after heartbeats. Most heartbeats only confirm what the leader knows. */
+export function needsPlan(state: AssignerState, now: number): boolean {
+  const { changed, watched, loads, ending, resend: lost, stops, notes } = state;
+  const tasks = changed.size + watched.size + loads.size + ending.length + lost.length + stops.length + notes.length;
+  return (
+    tasks > 0 || state.isPlanFull || state.reviews.leastRank <= now || (state.rooms.hasChanges && !state.ready.isEmpty)
+  );
+}
+
+/** A plan with this many assignment requests is full, because the service sends all of them without a pause. */
+const sendsMax = 500;
+
+const isFull = ({ config, overload }: AssignerState, { parts, attempts, sends }: Plan): boolean =>
+  overload * Math.max(parts.length, attempts.length) >= config.batchMax || overload * sends.length >= sendsMax;
 
 /** Decides the next step of every job that may need one. Jobs beyond the limit of a plan stay in `changed`. */
 function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
@@ -121,21 +133,14 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
  */
 function assignParts(state: AssignerState, planned: Plan, now: number): void {
   const cutJobs = new Set<TrackedJob>();
-  const open = new Set([...state.nodes.values()].filter((node) => hasRoom(state, node, now)));
-  const withoutGpus = new Set<TrackedNode>();
-  while (open.size > 0 && !isFull(state, planned)) {
+  const nodes = new NodeChooser(state, now);
+  while (!state.ready.isEmpty && nodes.hasRoom && !isFull(state, planned)) {
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
     if (job === undefined) break;
     const pending = findNextPending(job);
-    const usesGpus = (job.record.spec.options.gpus ?? 0) > 0;
-    const nodes = [...open].filter((node) => canAssign(job, node, now) && !(usesGpus && withoutGpus.has(node)));
-    const node = findBestNode(nodes, job, pending);
+    const node = nodes.choose(job, pending);
     if (node === undefined) {
-      for (const other of nodes) {
-        if (findRoom(other, job, pending) === 'full') open.delete(other);
-        else if (usesGpus) withoutGpus.add(other);
-      }
       state.ready.skip(job.record.spec.job);
       continue;
     }
@@ -148,7 +153,6 @@ function assignParts(state: AssignerState, planned: Plan, now: number): void {
       node,
       now,
     );
-    if (!hasRoom(state, node, now)) open.delete(node);
   }
   state.ready.endSkips(now);
   for (const { record } of cutJobs)
@@ -238,34 +242,6 @@ function addToPlan(
   updateReady(state, job, now);
 }
 
-/**
- * Returns the best node for a part. A step runs on the contact node if possible. A retry avoids the node of the last failure if possible.
- * In all other cases, the node with the largest share of free slots is best. A wide attempt waits on a node only if it can start nowhere.
- */
-function findBestNode(
-  nodes: readonly TrackedNode[],
-  job: TrackedJob,
-  part: TrackedPart | undefined,
-): TrackedNode | undefined {
-  let best: TrackedNode | undefined;
-  let bestScore = Number.NEGATIVE_INFINITY;
-  const isStep = part !== undefined && part.kind !== 'map' && part.kind !== 'reduce';
-  for (const node of nodes) {
-    const room = findRoom(node, job, part);
-    if (room === 'full' || room === 'blocked') continue;
-    let score = (node.slots - countOpen(node)) / node.slots;
-    // A node that rejected the job receives a part only if no other node has a free slot.
-    if (job.incompatible.has(node.node)) score -= 1;
-    else if (isStep && node.node === job.record.spec.contact) score += 1_000;
-    // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
-    else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;
-    if (part?.avoid === node.node) score -= 1_000;
-    if (room === 'gathers') score -= 10_000;
-    if (score > bestScore) [best, bestScore] = [node, score];
-  }
-  return best;
-}
-
 function countNextItems(state: AssignerState, job: TrackedJob): number {
   const { record } = job;
   const input = {
@@ -278,7 +254,7 @@ function countNextItems(state: AssignerState, job: TrackedJob): number {
     fixed: record.spec.options.itemsPerPart,
     itemsPerSlot: record.spec.options.itemsPerSlot,
   };
-  return calculatePartItems(input, getCutConfig(state.config, record.spec));
+  return calculatePartItems(input, getCutConfig(state, job));
 }
 
 function cutPart(state: AssignerState, job: TrackedJob, items: number, planned: Plan, now: number): TrackedPart {

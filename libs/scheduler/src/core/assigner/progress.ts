@@ -10,8 +10,15 @@ type ProgressEvent = Extract<JobEvent, { event: 'progress' }>;
 const slowItemMs = 5_000;
 
 /** Returns whether the item of an attempt has run for longer than the estimate. The speed of the other items does not predict its end. */
-export const disprovesEstimate = ({ itemMs }: LiveAttempt, etaMs: number): boolean =>
-  itemMs > Math.max(etaMs, slowItemMs);
+const disprovesEstimate = ({ itemMs }: LiveAttempt, etaMs: number): boolean => itemMs > Math.max(etaMs, slowItemMs);
+
+/** Records for how long the current item of an attempt has run. */
+export function recordItemTime(job: TrackedJob, live: LiveAttempt, itemMs: number): void {
+  if (itemMs > slowItemMs) job.slowAttempts.set(live, -itemMs, 0);
+  else if (live.itemMs > slowItemMs) job.slowAttempts.delete(live);
+  live.itemMs = itemMs;
+  if (job.etaMs !== undefined && disprovesEstimate(live, job.etaMs)) job.progressed = true;
+}
 
 /** Returns a progress event for each job that changed since the last call. */
 export function collectProgress(state: AssignerState, at: EpochMs, now: number): ProgressEvent[] {
@@ -28,13 +35,12 @@ export function collectProgress(state: AssignerState, at: EpochMs, now: number):
 }
 
 function estimateLeftMs(job: TrackedJob, slots: number): number | undefined {
-  const { record, counts, msPerItem, parts } = job;
+  const { record, counts, msPerItem } = job;
   if (msPerItem === undefined || !record.sealed || slots === 0) return undefined;
   const remaining = Math.max(0, record.items - counts.committed - countFailedItems(job));
   const etaMs = Math.round((remaining * msPerItem) / slots);
-  for (const part of parts.values())
-    for (const live of part.live.values()) if (disprovesEstimate(live, etaMs)) return undefined;
-  return etaMs;
+  const slowest = job.slowAttempts.peek();
+  return slowest !== undefined && disprovesEstimate(slowest, etaMs) ? undefined : etaMs;
 }
 
 function toProgressEvent(job: TrackedJob, at: EpochMs, waiting?: Waiting): ProgressEvent {

@@ -1,5 +1,6 @@
 import { countNeededSlots } from '@das/contracts';
-import type { AssignerState, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from './state.js';
+import type { AssignerConfig } from './config.js';
+import type { LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from './state.js';
 
 /*
  * Estimates when the slots of a node are free. The next part is assigned shortly before that, so that the slot does not wait for the
@@ -15,7 +16,9 @@ const overdueMs = 50;
 const committingMax = 100;
 
 /** Returns the number of slots that the attempts of the node use or wait for. */
-export function countOpen({ live, slots }: TrackedNode): number {
+export const countOpen = (node: TrackedNode): number => (node.open ??= sumOpen(node));
+
+function sumOpen({ live, slots }: TrackedNode): number {
   let [open, committing] = [0, 0];
   for (const attempt of live.values()) {
     if (attempt.committing) committing += 1;
@@ -47,10 +50,16 @@ const expectEnd = ({ endsAt }: LiveAttempt, now: number): number =>
 function estimateFreeSlots(node: TrackedNode, wanted: number, now: number): number {
   if (countOpen(node) + wanted <= node.slots) return now;
   const open = [...node.live.values()].filter(({ committing }) => !committing);
-  let left = node.slots - wanted;
-  for (const attempt of open.sort((a, b) => expectEnd(b, now) - expectEnd(a, now)))
-    if ((left -= attempt.slots) < 0) return Math.max(now, expectEnd(attempt, now));
-  return now;
+  let missing = open.reduce((sum, { slots }) => sum + slots, wanted - node.slots);
+  // Usually the first end is enough, so sorting all attempts would take longer.
+  let at = now;
+  while (missing > 0 && open.length > 0) {
+    const first = open.reduce((one, other) => (expectEnd(other, now) < expectEnd(one, now) ? other : one));
+    open.splice(open.indexOf(first), 1);
+    missing -= first.slots;
+    at = Math.max(now, expectEnd(first, now));
+  }
+  return at;
 }
 
 /**
@@ -61,7 +70,7 @@ export const estimateEnd = (node: TrackedNode, job: TrackedJob, items: number, s
   job.msPerItem === undefined ? Number.POSITIVE_INFINITY : estimateFreeSlots(node, slots, now) + items * job.msPerItem;
 
 /** Returns whether the node can receive a part: a slot is free, or will be free soon. */
-export function hasRoom({ config }: AssignerState, node: TrackedNode, now: number): boolean {
+export function hasRoom(config: AssignerConfig, node: TrackedNode, now: number): boolean {
   const { live, slots, draining } = node;
   if (draining || slots === 0) return false;
   const open = countOpen(node);
@@ -73,14 +82,6 @@ export function hasRoom({ config }: AssignerState, node: TrackedNode, now: numbe
   return busy < slots;
 }
 
-/**
- * Returns the time at which a full node is expected to have room for a waiting job. Returns undefined if no job waits or no estimate
- * exists.
- */
-export function estimateNextRoom({ config, nodes, ready }: AssignerState, now: number): number | undefined {
-  if (ready.isEmpty) return undefined;
-  let next = Number.POSITIVE_INFINITY;
-  for (const node of nodes.values())
-    if (!node.draining && node.slots > 0) next = Math.min(next, estimateFreeSlots(node, 1, now) - config.queuedMs);
-  return next > now && next < Number.POSITIVE_INFINITY ? next : undefined;
-}
+/** Returns the time at which a full node is expected to have room. Returns Infinity if no estimate exists. */
+export const estimateRoom = ({ queuedMs }: AssignerConfig, node: TrackedNode, now: number): number =>
+  node.draining || node.slots === 0 ? Number.POSITIVE_INFINITY : estimateFreeSlots(node, 1, now) - queuedMs;

@@ -12,6 +12,7 @@ import {
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
+import { NodeQueue } from './capacity/node-queue.js';
 import type { AssignerConfig } from './config.js';
 import { PendingParts } from './queues/pending-parts.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
@@ -41,6 +42,8 @@ export interface LiveAttempt {
   sentAt: number;
   /** Number of consecutive heartbeats that did not list the attempt. */
   absent: number;
+  /** The node lists the attempt, and has reported nothing about it since the last comparison. */
+  isCompared: boolean;
   /** The attempt has finished on its node and waits for its commit. */
   committing: boolean;
   /** Number of slots that the attempt occupies or waits for. */
@@ -81,6 +84,10 @@ export interface TrackedPart {
 
 export interface TrackedNode {
   readonly node: NodeId;
+  /** Position among the nodes of this leader, the oldest first. */
+  readonly order: number;
+  /** The result of `countOpen`. Undefined after a change of the node. */
+  open: number | undefined;
   epoch: string;
   /** The epoch in which the attempts of the node were last compared with its heartbeats. */
   comparedEpoch: string;
@@ -140,6 +147,8 @@ export class TrackedJob {
   liveAttempts = 0;
   /** Sum of the slots of the live attempts. */
   liveSlots = 0;
+  /** Live attempts with a slow item, the slowest first. */
+  readonly slowAttempts = new RankedQueue<LiveAttempt>();
   msPerItem: number | undefined;
   measuredItems = 0;
   itemTimes = new ItemTimes();
@@ -194,6 +203,23 @@ export interface StopRequest {
 
 export class AssignerState {
   readonly nodes = new Map<NodeId, TrackedNode>();
+  /** Number of nodes ever added to `nodes`. */
+  nodesAdded = 0;
+  readonly rooms: NodeQueue;
+  /** Results of {@link countOnce}. They are discarded when the size of a node changes, or whether it takes work. */
+  sums = new WeakMap<object, number>();
+  /** Number of live attempts of all jobs. */
+  liveAttempts = 0;
+  /** The live attempts that wait for a slot of their node. */
+  readonly queued = new Set<LiveAttempt>();
+  /** Factor by which an overloaded leader makes parts longer and plans smaller. It is 1 without overload. */
+  overload = 1;
+  /** Time by which heartbeats are possibly late, because the leader has a backlog (ms). */
+  lagMs = 0;
+  /** Duration of the slowest save since the last tick (ms). It is 0 if none was slow. */
+  slowestSaveMs = 0;
+  /** Time before which no tick looks for silent nodes. */
+  silenceCheckAt = Number.NEGATIVE_INFINITY;
   /**
    * Lost nodes that have not sent a heartbeat since their loss. If an attempt on such a node is loaded from the store, the attempt ends
    * immediately.
@@ -236,6 +262,7 @@ export class AssignerState {
     readonly config: AssignerConfig,
     public lastTick: number,
   ) {
+    this.rooms = new NodeQueue(config);
     this.graceUntil = lastTick + config.lostMs;
   }
 }
@@ -247,6 +274,8 @@ export function trackNode(state: AssignerState, node: NodeId, now: number): Trac
   if (tracked === undefined) {
     tracked = {
       node,
+      order: state.nodesAdded++,
+      open: undefined,
       epoch: '',
       comparedEpoch: '',
       slots: 0,
@@ -285,8 +314,25 @@ export function addJob(state: AssignerState, job: TrackedJob): void {
  */
 export const countFailedItems = ({ counts, failedStored }: TrackedJob): number => Math.max(counts.failed, failedStored);
 
-export function countSlots(state: AssignerState, isCounted: (node: TrackedNode) => boolean = () => true): number {
-  let slots = 0;
-  for (const node of state.nodes.values()) if (!node.draining && !node.drained && isCounted(node)) slots += node.slots;
-  return slots;
+/** Adds up a number over the nodes that take work. The sum is computed once for each `key`, until a node changes. */
+export function countOnce(state: AssignerState, key: object, count: (node: TrackedNode) => number): number {
+  let sum = state.sums.get(key);
+  if (sum !== undefined) return sum;
+  sum = 0;
+  for (const node of state.nodes.values()) if (!node.draining && !node.drained) sum += count(node);
+  state.sums.set(key, sum);
+  return sum;
+}
+
+export const countSlots = (state: AssignerState): number => countOnce(state, state, ({ slots }) => slots);
+
+/** The properties of a node that decide which attempts it can run. */
+type Capacity = Pick<TrackedNode, 'epoch' | 'slots' | 'gpus' | 'workerMemoryBytes' | 'draining' | 'drained'>;
+
+/** Changes the capacity of a node, and discards everything that was computed from it. */
+export function setCapacity(state: AssignerState, node: TrackedNode, capacity: Partial<Capacity>): void {
+  if (Object.entries(capacity).every(([name, value]) => node[name as keyof Capacity] === value)) return;
+  Object.assign(node, capacity);
+  state.sums = new WeakMap();
+  state.rooms.markChanged(node);
 }

@@ -20,23 +20,20 @@ export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNo
   const isLate = ({ queuedSince }: LiveAttempt): boolean =>
     queuedSince !== undefined && now - queuedSince >= queuedMaxMs;
   const late = [...live.values()].filter((attempt) => isLate(attempt) && !runsOnce(state, attempt));
-  if (late.length === 0) return;
-  const free = new Map([...state.nodes.values()].map((other) => [other, countFree(other)]));
+  const taken = new Map<TrackedNode, number>();
+  const countFree = (other: TrackedNode): number => other.slots - countOpen(other) - (taken.get(other) ?? 0);
   for (const attempt of late) {
     const job = state.jobs.get(attempt.ref.job);
     const part = job?.parts.get(attempt.ref.part);
     if (job === undefined || part === undefined) continue;
     const countNeeded = (other: TrackedNode): number => countAttemptSlots(job, other, part);
-    const target = [...free].find(
-      ([other, slots]) =>
-        slots >= countNeeded(other) && canAssign(job, other, now) && findRoom(other, job, part) === 'fits',
-    );
+    const fits = (other: TrackedNode): boolean =>
+      countFree(other) >= countNeeded(other) && canAssign(job, other, now) && findRoom(other, job, part) === 'fits';
+    const target = state.rooms.listBest(now, fits).find(fits);
     if (target === undefined) continue;
-    free.set(target[0], target[1] - countNeeded(target[0]));
+    taken.set(target, (taken.get(target) ?? 0) + countNeeded(target));
     part.avoid = node;
     state.stops.push({ node, attempts: [attempt.ref] });
     endAttempt(state, attempt, spareReasons.moved, now);
   }
 }
-
-const countFree = (node: TrackedNode): number => (node.draining ? 0 : node.slots - countOpen(node));

@@ -1,6 +1,13 @@
 import { countNeededSlots, fitsAnySlot, getOpenInput, isLargeEnough } from '@das/contracts';
 import { countAttemptSlots, countOpen } from '../slots.js';
-import { type AssignerState, type TrackedJob, type TrackedNode, type TrackedPart, countSlots } from '../state.js';
+import {
+  type AssignerState,
+  type TrackedJob,
+  type TrackedNode,
+  type TrackedPart,
+  countOnce,
+  countSlots,
+} from '../state.js';
 
 /*
  * Decides whether an attempt fits on a node, next to the attempts that the node has. A wide attempt, which has several slots, is assigned as
@@ -40,11 +47,9 @@ export function findRoom(node: TrackedNode, job: TrackedJob, part: TrackedPart |
 export function countPlaces(state: AssignerState, { record }: TrackedJob): number {
   const { options } = record.spec;
   if (fitsAnySlot(options)) return countSlots(state);
-  let places = 0;
-  for (const node of state.nodes.values()) {
-    if (node.draining || node.drained || !isLargeEnough(options, node)) continue;
+  return countOnce(state, options, (node) => {
+    if (!isLargeEnough(options, node)) return 0;
     const forGpus = options.gpus ? node.gpus / options.gpus : Number.POSITIVE_INFINITY;
-    places += Math.floor(Math.min(node.slots / countNeededSlots(options, node), forGpus));
-  }
-  return places;
+    return Math.floor(Math.min(node.slots / countNeededSlots(options, node), forGpus));
+  });
 }

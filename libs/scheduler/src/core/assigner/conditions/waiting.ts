@@ -1,10 +1,9 @@
 import { type Waiting, explainPause } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
 import { awayMs, canAssign, explainNoneSuitable, isStorageAway, isSuitable } from './compatibility.js';
-import { hasRoom } from '../slots.js';
-import { findRoom } from './room.js';
+import { type Room, findRoom } from './room.js';
 import { canCut, hasWork, findNextPending, getAttemptsMax } from './ready-jobs.js';
-import { type AssignerState, type TrackedJob, countSlots } from '../state.js';
+import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
 import { isHalted } from '../failed-items.js';
 import { isPaused } from './store-errors.js';
 
@@ -60,28 +59,30 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
       code: 'concurrency',
       text: `It uses the ${count(job.liveSlots, 'slot')} that its concurrency allows.`,
     };
-  const nodes = [...state.nodes.values()];
-  const permitted = nodes.filter((node) => isSuitable(job, node));
-  const drained = permitted.filter((node) => node.drained);
-  if (drained.length > 0 && drained.length === permitted.length)
-    return {
-      code: 'drained',
-      text: `The nodes that fit are drained: ${drained.map(({ node }) => node).join(', ')}.`.slice(0, 300),
-    };
-  if (!nodes.some((node) => canAssign(job, node, now))) return explainPlacement(state, job, now, epochMs);
-  const open = nodes.filter((node) => canAssign(job, node, now) && hasRoom(state, node, now));
-  const rooms = open.map((node) => findRoom(node, job, findNextPending(job)));
+  if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
+  const getRoom = (node: TrackedNode): Room =>
+    canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : 'full';
+  const rooms = state.rooms.listBest(now, (node) => getRoom(node) === 'fits').map(getRoom);
   if (rooms.includes('fits') || rooms.includes('gathers')) return undefined;
-  if (!rooms.includes('blocked'))
-    return explainSlots(
-      job,
-      context,
-      countSlots(state, (node) => isSuitable(job, node)),
-    );
+  const countSuitable = (node: TrackedNode): number => (isSuitable(job, node) ? node.slots : 0);
+  if (!rooms.includes('blocked')) return explainSlots(job, context, countOnce(state, record.spec, countSuitable));
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
   };
+}
+
+function hasNode({ nodes }: AssignerState, job: TrackedJob, now: number): boolean {
+  for (const node of nodes.values()) if (canAssign(job, node, now)) return true;
+  return false;
+}
+
+/** Returns the reason if all nodes that fit the job are drained. */
+function explainDrained({ nodes }: AssignerState, job: TrackedJob): Waiting | undefined {
+  const permitted = [...nodes.values()].filter((node) => isSuitable(job, node));
+  if (permitted.length === 0 || !permitted.every(({ drained }) => drained)) return undefined;
+  const names = permitted.map(({ node }) => node).join(', ');
+  return { code: 'drained', text: `The nodes that fit are drained: ${names}.`.slice(0, 300) };
 }
 
 /**
@@ -122,12 +123,11 @@ function explainRetry({ pending, record }: TrackedJob, now: number, epochMs: num
  * undefined in all other cases.
  */
 function explainNoWork({ record, parts }: TrackedJob): Waiting | undefined {
-  const open = [...parts.values()];
   if (record.state === 'splitting' && record.items === 0)
     return { code: 'input', text: 'split() has not yielded an item yet.' };
-  const steps = open.filter(({ kind }) => kind === 'reduce').length;
-  if (record.state !== 'gathering' || steps === 0 || !record.spec.functions.gather) return undefined;
-  return { code: 'steps', text: `gather starts after ${count(steps, 'more reduce part')}.` };
+  if (record.state !== 'gathering' || !record.spec.functions.gather) return undefined;
+  const steps = [...parts.values()].filter(({ kind }) => kind === 'reduce').length;
+  return steps === 0 ? undefined : { code: 'steps', text: `gather starts after ${count(steps, 'more reduce part')}.` };
 }
 
 function explainPlacement(state: AssignerState, job: TrackedJob, now: number, epochMs: number): Waiting {

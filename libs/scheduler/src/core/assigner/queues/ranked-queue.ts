@@ -26,6 +26,19 @@ export class RankedQueue<T> {
     return this.#heap[0]?.rank ?? Number.POSITIVE_INFINITY;
   }
 
+  /** Returns the values at the top of the heap. Omits only values that come after a returned value for which `isEnough` is true. */
+  listTop(isEnough: (value: T) => boolean): T[] {
+    const values: T[] = [];
+    const positions = [0];
+    for (const at of positions) {
+      const entry = this.#heap[at];
+      if (entry === undefined) continue;
+      values.push(entry.value);
+      if (!isEnough(entry.value)) positions.push(2 * at + 1, 2 * at + 2);
+    }
+    return values;
+  }
+
   /** Adds the value, or updates its position if its rank changed. */
   set(value: T, rank: number, order: number): void {
     const at = this.#at.get(value);

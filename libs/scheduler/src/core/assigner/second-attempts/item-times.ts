@@ -6,6 +6,7 @@ export class ItemTimes {
   /** Number of items in each class. Class `c` contains the durations up to 2 ** (c / {@link classesPerDoubling}) ms. */
   readonly #counts = new Map<number, number>();
   #items = 0;
+  #median: number | undefined;
 
   /** Adds the items of a part. Workers measure only the part, so each item counts with the mean duration. */
   add(items: number, busyMs: number, itemsPerSlot = 1): void {
@@ -14,10 +15,15 @@ export class ItemTimes {
     const key = Math.ceil(Math.log2(Math.max(1, itemMs)) * classesPerDoubling);
     this.#counts.set(key, (this.#counts.get(key) ?? 0) + items);
     this.#items += items;
+    this.#median = undefined;
   }
 
   /** Returns the median duration of an item (ms), or undefined if no item was added. */
   findMedian(): number | undefined {
+    return (this.#median ??= this.#calculateMedian());
+  }
+
+  #calculateMedian(): number | undefined {
     let left = this.#items / 2;
     for (const [key, items] of [...this.#counts].sort(([one], [other]) => one - other))
       if ((left -= items) < 0) return 2 ** (key / classesPerDoubling);

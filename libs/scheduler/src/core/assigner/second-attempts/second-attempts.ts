@@ -1,4 +1,5 @@
 import { type NodeAttempt, spareReasons } from '@das/contracts';
+import { getBudgetMs } from '../capacity/budget.js';
 import { canAssign, notify } from '../conditions/compatibility.js';
 import { findNextPending, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { findRoom } from '../conditions/room.js';
@@ -16,7 +17,7 @@ const slowMs = 10_000;
 const slowFactor = 3;
 
 /** A live attempt with its job, its part and its node. */
-interface Located {
+export interface Located {
   readonly job: TrackedJob;
   readonly part: TrackedPart;
   readonly node: TrackedNode;
@@ -24,37 +25,47 @@ interface Located {
 }
 
 /** Notes an attempt of a heartbeat for the next plan, if it is a second attempt or possibly needs one. */
-export function watchAttempt({ watched }: AssignerState, live: LiveAttempt, reported: NodeAttempt): void {
+export function watchAttempt(state: AssignerState, live: LiveAttempt, reported: NodeAttempt, now: number): void {
   const { phase, items, itemMs = 0, importing, usesLocks } = reported;
-  const isSlow = phase === 'running' && itemMs >= slowMs && importing !== true && usesLocks !== true;
-  if (isSlow || (live.isSecond && phase === 'running')) watched.set(live, { items, itemMs });
+  const isSlow = itemMs >= slowMs && importing !== true && usesLocks !== true;
+  const found = phase === 'running' && (isSlow || live.isSecond) ? locate(state, live) : undefined;
+  if (found !== undefined && (live.isSecond || needsSecond(state, found, itemMs, now)))
+    state.watched.set(live, { items, itemMs });
+}
+
+function locate({ jobs, nodes }: AssignerState, live: LiveAttempt): Located | undefined {
+  const [job, node] = [jobs.get(live.ref.job), nodes.get(live.node)];
+  const part = job?.parts.get(live.ref.part);
+  return job && node && part?.live.get(live.ref.attempt) === live ? { job, part, node, live } : undefined;
 }
 
 /**
  * Starts and ends second attempts, after the plan has assigned all other work. `assign` adds a new attempt to the plan. An attempt that
  * gets no second one is checked again after the next heartbeat of its node.
  */
-export function planSecondAttempts(state: AssignerState, now: number, assign: (second: Located) => void): void {
+export function planSecondAttempts(
+  state: AssignerState,
+  now: number,
+  assign: (second: Located) => void,
+  isFull: () => boolean,
+): void {
   if (state.watched.size === 0) return;
   const oldestFirst = [...state.watched].sort(([, one], [, other]) => other.itemMs - one.itemMs);
   state.watched.clear();
   for (const [live, reported] of oldestFirst) {
-    const job = state.jobs.get(live.ref.job);
-    const part = job?.parts.get(live.ref.part);
-    const node = state.nodes.get(live.node);
-    if (job === undefined || node === undefined || part?.live.get(live.ref.attempt) !== live) continue;
-    const found = { job, part, node, live };
+    const found = isFull() ? undefined : locate(state, live);
+    if (found === undefined) continue;
     if (live.isSecond) yieldSlot(state, found, now);
-    else if (needsSecond(found, reported, now)) startSecond(state, found, reported, now, assign);
+    else if (needsSecond(state, found, reported.itemMs, now)) startSecond(state, found, reported, now, assign);
   }
 }
 
-function needsSecond({ job, part, node }: Located, { itemMs }: ItemProgress, now: number): boolean {
+function needsSecond(state: AssignerState, { job, part, node }: Located, itemMs: number, now: number): boolean {
   if (part.kind !== 'map' || part.hadSecond || !mayRunTwice(job, node) || !mayStartAttempt(job, now)) return false;
   const medianMs = job.itemTimes.findMedian();
   // A command that reads many items at a time does not report which of them it is working on.
   const items = job.record.spec.command?.perItem === false ? part.to - part.from : 1;
-  return medianMs !== undefined && itemMs >= slowFactor * medianMs * items;
+  return medianMs !== undefined && itemMs >= Math.max(slowFactor * medianMs * items, getBudgetMs(state, job));
 }
 
 /** Returns whether the user permits second attempts, or the sandbox of the node proves that the job has no effects outside of it. */
@@ -78,7 +89,7 @@ function startSecond(
   notify(state, job, `${age}, so it also starts on ${node.node}; the first result counts`);
 }
 
-/** Returns the node with the most free slots that no other work needs. The node of the first attempt comes last, because it may be slow. */
+/** Returns a node with many free slots that no other work needs. The node of the first attempt comes last, because it may be slow. */
 function findSpareNode(
   state: AssignerState,
   { job, part, node: first }: Located,
@@ -88,7 +99,6 @@ function findSpareNode(
   if ((job.record.spec.options.gpus ?? 0) > 0 && !state.ready.isEmpty) return undefined;
   const countFree = (node: TrackedNode): number => node.slots - countOpen(node);
   const isSpare = (node: TrackedNode): boolean =>
-    !node.draining &&
     countFree(node) >= Math.max(1, countAttemptSlots(job, node, part)) &&
     findRoom(node, job, part) === 'fits' &&
     canAssign(job, node, now) &&
@@ -96,16 +106,16 @@ function findSpareNode(
     mayRunTwice(job, node) &&
     !isAwaited(state, node, now);
   const rank = (node: TrackedNode): number => (node === first ? 0 : countFree(node));
-  return [...state.nodes.values()].filter(isSpare).sort((one, other) => rank(other) - rank(one))[0];
+  const best = state.rooms.listBest(now, (node) => node !== first && isSpare(node));
+  return best.filter(isSpare).sort((one, other) => rank(other) - rank(one) || one.order - other.order)[0];
 }
 
 /** Returns whether an attempt waits for a slot on another node, and will soon move to this one. */
-function isAwaited({ nodes, jobs }: AssignerState, target: TrackedNode, now: number): boolean {
-  for (const node of nodes.values())
-    for (const { ref, queuedSince, slots } of node.live.values()) {
-      const job = queuedSince === undefined ? undefined : jobs.get(ref.job);
-      if (job !== undefined && slots + countOpen(target) <= target.slots && canAssign(job, target, now)) return true;
-    }
+function isAwaited({ queued, jobs }: AssignerState, target: TrackedNode, now: number): boolean {
+  for (const { ref, slots } of queued) {
+    const job = jobs.get(ref.job);
+    if (job !== undefined && slots + countOpen(target) <= target.slots && canAssign(job, target, now)) return true;
+  }
   return false;
 }
 

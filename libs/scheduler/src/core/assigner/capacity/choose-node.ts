@@ -1,0 +1,91 @@
+import { getOpenInput } from '@das/contracts';
+import { canAssign } from '../conditions/compatibility.js';
+import { findRoom } from '../conditions/room.js';
+import { countOpen, hasRoom } from '../slots.js';
+import type { AssignerState, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
+
+/**
+ * A plan that has used this many nodes fills each further node before it takes the next. Each node costs a request, so the start of a large
+ * job would otherwise need about one request for each slot.
+ */
+const spreadNodesMax = 32;
+
+/** Chooses the nodes for the parts of one plan. */
+export class NodeChooser {
+  /** Nodes whose next free slot, or whose next free GPUs, belong to a job that waits for them. */
+  readonly #reserved = new Set<TrackedNode>();
+  readonly #withoutGpus = new Set<TrackedNode>();
+  readonly #used = new Set<TrackedNode>();
+  #last: TrackedNode | undefined;
+
+  constructor(
+    private readonly state: AssignerState,
+    private readonly now: number,
+  ) {}
+
+  get hasRoom(): boolean {
+    return this.state.rooms.countWithRoom(this.now) > this.#reserved.size;
+  }
+
+  /** Returns the best node for a part of the job. If there is none, reserves the next free slot or GPUs of the job's nodes. */
+  choose(job: TrackedJob, part: TrackedPart | undefined): TrackedNode | undefined {
+    const nodes = this.#listCandidates(job, part);
+    this.#last = findBestNode(nodes, job, part);
+    if (this.#last !== undefined) this.#used.add(this.#last);
+    else
+      for (const node of nodes) {
+        if (findRoom(node, job, part) === 'full') this.#reserved.add(node);
+        else if (usesGpus(job)) this.#withoutGpus.add(node);
+      }
+    return this.#last;
+  }
+
+  #listCandidates(job: TrackedJob, part: TrackedPart | undefined): TrackedNode[] {
+    const { state, now } = this;
+    const isUsable = (node: TrackedNode): boolean =>
+      !this.#reserved.has(node) && canAssign(job, node, now) && !(usesGpus(job) && this.#withoutGpus.has(node));
+    const isGood = (node: TrackedNode): boolean =>
+      isUsable(node) &&
+      findRoom(node, job, part) === 'fits' &&
+      !job.incompatible.has(node.node) &&
+      part?.avoid !== node.node;
+    const last = this.#used.size >= spreadNodesMax && !isStep(part) ? this.#last : undefined;
+    if (last !== undefined && countOpen(last) < last.slots && isGood(last)) return [last];
+    const nodes = state.rooms.listBest(now, isGood);
+    const contact = state.nodes.get(job.record.spec.contact);
+    if (contact !== undefined && hasRoom(state.config, contact, now)) nodes.push(contact);
+    return nodes.filter(isUsable);
+  }
+}
+
+const usesGpus = ({ record }: TrackedJob): boolean => (record.spec.options.gpus ?? 0) > 0;
+const isStep = (part: TrackedPart | undefined): boolean =>
+  part !== undefined && part.kind !== 'map' && part.kind !== 'reduce';
+
+/**
+ * Returns the best node for a part. A step runs on the contact node if possible. A retry avoids the node of the last failure if possible.
+ * In all other cases, the node with the largest share of free slots is best. A wide attempt waits on a node only if it can start nowhere.
+ */
+function findBestNode(
+  nodes: readonly TrackedNode[],
+  job: TrackedJob,
+  part: TrackedPart | undefined,
+): TrackedNode | undefined {
+  let best: TrackedNode | undefined;
+  let bestScore = Number.NEGATIVE_INFINITY;
+  for (const node of nodes) {
+    const room = findRoom(node, job, part);
+    if (room === 'full' || room === 'blocked') continue;
+    let score = (node.slots - countOpen(node)) / node.slots;
+    // A node that rejected the job receives a part only if no other node has a free slot.
+    if (job.incompatible.has(node.node)) score -= 1;
+    else if (isStep(part) && node.node === job.record.spec.contact) score += 1_000;
+    // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
+    else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;
+    if (part?.avoid === node.node) score -= 1_000;
+    if (room === 'gathers') score -= 10_000;
+    if (score > bestScore || (score === bestScore && node.order < (best?.order ?? 0)))
+      [best, bestScore] = [node, score];
+  }
+  return best;
+}
