@@ -9,7 +9,7 @@ export const runningItemSchema = z.object({
   item: z.int().optional().describe('number of the item, for `map`'),
   part: partIdSchema,
   node: nodeIdSchema,
-  ms: z.number().describe('time for which the item or step has been running (ms), with a tolerance of one second'),
+  ms: z.number().describe('time for which the item or step has been running (ms), with a tolerance of 1 to 5 s'),
 });
 export type RunningItem = z.infer<typeof runningItemSchema>;
 

@@ -1,4 +1,5 @@
-import { createHeartbeat, createJobRecord } from './assigner/assigner.scenario.js';
+import { createHeartbeat, createJobRecord, openPart } from './assigner/assigner.scenario.js';
+import { stepMax } from './assigner/plan-limits.js';
 import { countSlots } from './assigner/state.js';
 import { queuedMax } from './scheduler-types.js';
 import { stepScheduler } from './scheduler.js';
@@ -145,6 +146,23 @@ describe('an overloaded leader', () => {
     for (const node of cluster.nodes.slice(1)) node.isAlive = false;
     cluster.run(19_000);
     expect(assigner.nodes.size).toBe(1);
+  });
+
+  it('loads a job with many parts in several steps, and applies later events after them', () => {
+    const { scheduler } = new VirtualCluster(itemMs);
+    const parts = Array.from({ length: stepMax + 1 }, (_, from) => openPart('map', from, from + 1));
+    const record = createJobRecord('large', parts.length, { cut: parts.length });
+    const counts = { committed: 0, failed: 0, open: parts.length };
+    const countParts = () => scheduler.assigner.jobs.get(record.spec.job)?.parts.size;
+    const pause = [{ kind: 'planAt', at: 0 }];
+    expect(stepScheduler(scheduler, { kind: 'jobLoaded', record, counts, parts, bytesPerItem: 0 }, 0)).toEqual(pause);
+    const heartbeat = createHeartbeat(record.spec.contact, 1, []);
+    expect(stepScheduler(scheduler, { kind: 'heartbeat', heartbeat }, 0)).toEqual([]);
+    for (const loaded of [stepMax, stepMax + 1]) {
+      expect(stepScheduler(scheduler, { kind: 'tick' }, 0)).toEqual(pause);
+      expect(countParts()).toBe(loaded);
+    }
+    expect(stepScheduler(scheduler, { kind: 'tick' }, 0)).toMatchObject([{ kind: 'save' }]);
   });
 
   it('keeps its state if the heartbeats of many nodes wait for a save', () => {

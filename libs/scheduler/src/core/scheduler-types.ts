@@ -55,6 +55,8 @@ export interface SchedulerState {
    * again.
    */
   resets: number;
+  /** The scheduler has interrupted long work, and continues it at the next tick. */
+  isInterrupted: boolean;
   /** True during the pause after the scheduler discarded its state. In this pause, it reads nothing from the store. */
   isResting: boolean;
   /** The scheduler makes no decisions after this time, unless its leadership is extended (monotonic clock of this process, ms). */

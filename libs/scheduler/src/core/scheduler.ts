@@ -5,6 +5,7 @@ import { recordSave } from './assigner/capacity/budget.js';
 import { keepChosenPauses, keepPauses } from './assigner/conditions/retry-delay.js';
 import { isContradicted, recordLostNode } from './assigner/nodes.js';
 import { mustSave, needsPlan, plan, markSent, type Advance, type Plan } from './assigner/plan.js';
+import { stepMax } from './assigner/plan-limits.js';
 import type { AssignerConfig } from './assigner/config.js';
 import { AssignerState } from './assigner/state.js';
 import { dividePlan, listJobsToSave } from './divide-plan.js';
@@ -35,6 +36,7 @@ export function createScheduler(
     saving: undefined,
     polling: undefined,
     isPollPaused: false,
+    isInterrupted: false,
     isResting: false,
     closed: false,
     ...counters,
@@ -90,6 +92,7 @@ function applyEvent(scheduler: SchedulerState, event: SchedulerEvent, now: numbe
 
 function enqueue(scheduler: SchedulerState, event: AssignerEvent, now: number): SchedulerEffect[] {
   if (event.kind === 'heartbeat' && now >= scheduler.trustedUntil) removeQueuedLoss(scheduler, event.heartbeat.node);
+  if (event.kind === 'tick') scheduler.isInterrupted = false;
   if (event.kind === 'nodeLost') scheduler.queuedLosses.add(event.node);
   scheduler.queue.push(event);
   const max = Math.max(queuedMax, queuedPerNodeMax * scheduler.assigner.nodes.size);
@@ -105,17 +108,35 @@ function removeQueuedLoss(scheduler: SchedulerState, node: NodeId): void {
 /** Makes plans until one of them must be saved. */
 function makePlans(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   const effects: SchedulerEffect[] = [];
-  const hasWork = (): boolean => scheduler.queue.length > 0 || scheduler.assigner.isPlanFull;
+  const { assigner } = scheduler;
+  const hasWork = (): boolean => !scheduler.isInterrupted && (scheduler.queue.length > 0 || assigner.isPlanFull);
   while (hasWork() && scheduler.saving === undefined && !scheduler.closed && now < scheduler.trustedUntil) {
-    // The queue is cleared only after all events were applied. If one event throws, `reset` still needs the other events.
-    for (const event of moveTicksToEnd(scheduler.queue)) apply(scheduler.assigner, event, now);
     const hasNews = scheduler.queue.some(({ kind }) => kind !== 'heartbeat');
-    scheduler.queue = [];
-    scheduler.queuedLosses.clear();
-    if (hasNews || needsPlan(scheduler.assigner, now))
-      effects.push(...saveNext(scheduler, [plan(scheduler.assigner, now)], now));
+    scheduler.isInterrupted = !applyQueue(scheduler, now);
+    if (scheduler.isInterrupted) effects.push({ kind: 'planAt', at: now });
+    else if (hasNews || needsPlan(assigner, now)) effects.push(...saveNext(scheduler, [plan(assigner, now)], now));
   }
   return effects;
+}
+
+/** Applies the queued events. Returns false if work remains, because all of it would take too long for one step. */
+function applyQueue(scheduler: SchedulerState, now: number): boolean {
+  const { assigner } = scheduler;
+  if (assigner.deferred.length > 0) {
+    assigner.deferred.shift()?.();
+    return false;
+  }
+  const events = moveTicksToEnd(scheduler.queue);
+  let applied = 0;
+  for (const event of events.slice(0, stepMax)) {
+    apply(assigner, event, now);
+    applied += 1;
+    if (assigner.deferred.length > 0) break;
+  }
+  // The queue is shortened only now. If an event throws, `reset` still needs the other events.
+  scheduler.queue = events.slice(applied);
+  if (scheduler.queue.length === 0) scheduler.queuedLosses.clear();
+  return scheduler.queue.length + assigner.deferred.length === 0;
 }
 
 /**
@@ -237,6 +258,7 @@ function reset(scheduler: SchedulerState, now: number): SchedulerEffect[] {
   scheduler.saving = undefined;
   scheduler.polling = undefined;
   scheduler.isPollPaused = false;
+  scheduler.isInterrupted = false;
   scheduler.assigner = new AssignerState(before.config, now);
   scheduler.assigner.connected = before.connected;
   scheduler.assigner.overload = before.overload;

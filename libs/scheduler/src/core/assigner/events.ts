@@ -13,6 +13,7 @@ import { addPart, endAttempt, removeJob, removePart, updateCounts } from './part
 import { type LossReport, applyHeartbeat, applyLossReport, expireSilentNodes } from './nodes.js';
 import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
 import { setDeadline } from './conditions/deadlines.js';
+import { finishDeferred } from './plan-limits.js';
 import { applyDecision } from './decision.js';
 import { withRetryDelay } from './conditions/retry-delay.js';
 import { markCompatible, markIncompatible } from './conditions/compatibility.js';
@@ -83,6 +84,7 @@ export type AssignerEvent =
 
 /** Updates the state after an event. The function `plan` then decides what to save and what to send. */
 export function apply(state: AssignerState, event: AssignerEvent, now: number): void {
+  finishDeferred(state);
   switch (event.kind) {
     case 'jobChanged':
       state.loads.add(event.job);

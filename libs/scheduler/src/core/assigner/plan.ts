@@ -24,7 +24,7 @@ import {
 import { addAttempt, addPart, resizeAttempt, toAssignment, canStopBetweenItems } from './parts.js';
 import { failUnrunnableJob, recordTrial } from './conditions/compatibility.js';
 import { calculatePartItems } from './part-size.js';
-import { takeDrops, takeEnded } from './plan-limits.js';
+import { finishDeferred, takeDrops, takeEnded } from './plan-limits.js';
 import { forgetReady, listJobsToReview, findNextPending, updateReady } from './conditions/ready-jobs.js';
 import { countPlaces } from './conditions/room.js';
 import { countAttemptSlots } from './slots.js';
@@ -73,6 +73,7 @@ export const mustSave = (plan: Plan): boolean =>
  * Makes a plan and updates the state as if the plan was already saved. If the save fails, the caller discards the state and loads it again.
  */
 export function plan(state: AssignerState, now: number): Plan {
+  finishDeferred(state);
   const planned: Plan = {
     parts: [],
     cuts: [],

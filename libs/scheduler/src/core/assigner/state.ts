@@ -251,6 +251,8 @@ export class AssignerState {
   /** Ended attempts that the next plan saves. */
   readonly ending: EndedAttempt[] = [];
   readonly resend: LiveAttempt[] = [];
+  /** The remaining work of the last event, in pieces. It must be done before the next event or plan. */
+  readonly deferred: Array<() => void> = [];
   /** Slow attempts and second attempts that heartbeats have listed since the last plan. */
   readonly watched = new Map<LiveAttempt, ItemProgress>();
   readonly loads = new Set<JobId>();

@@ -4,6 +4,7 @@ import { copyCompatibility, hasRun } from './conditions/compatibility.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { withKnownPause } from './conditions/retry-delay.js';
 import { addPart, removeJob, removePart } from './parts.js';
+import { forEachInSteps } from './plan-limits.js';
 import { type AssignerState, TrackedJob, addJob } from './state.js';
 import { recordStoreError, refusalsMax } from './conditions/store-errors.js';
 
@@ -85,10 +86,10 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   if (known !== undefined) replaceJob(state, known, job, reloaded !== undefined);
   else if (hasRun(record, event.counts)) job.compatibleAt = now;
   addJob(state, job);
-  for (const part of parts) {
+  forEachInSteps(state, parts, (part) => {
     if (reloaded?.has(part.part) === true) {
       for (const child of listOpenChildren(reloaded, part)) addPart(state, job, child, now);
-      continue;
+      return;
     }
     const previous = before.get(part.part);
     // The store does not count how often nodes returned a part. Keep the count of this leader. Otherwise, a part that every node returns
@@ -97,7 +98,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
     const added = addPart(state, job, loaded, now);
     added.returned = previous?.returned ?? 0;
     added.hadSecond ||= previous?.hadSecond === true;
-  }
+  });
 }
 
 /**
@@ -160,7 +161,7 @@ function refreshJob(
  * store.
  */
 function replaceJob(state: AssignerState, before: TrackedJob, after: TrackedJob, sameGeneration: boolean): void {
-  for (const part of [...before.parts.values()]) removePart(state, before, part);
+  forEachInSteps(state, [...before.parts.values()], (part) => removePart(state, before, part));
   after.msPerItem = before.msPerItem;
   after.storeErrors = before.storeErrors;
   after.itemTimes = before.itemTimes;
