@@ -1,6 +1,6 @@
 import type { CommandSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { type AttemptFinished, formatPartId } from '@das/contracts';
+import { type AttemptFinished, formatPartId, limits } from '@das/contracts';
 import { mustSave } from './plan.js';
 import { Scenario, createJobRecord, createHeartbeat, noFunctions, openPart } from './assigner.scenario.js';
 
@@ -267,10 +267,10 @@ describe('lost nodes and messages', () => {
 
   it('limits the number of lost nodes in memory', () => {
     const cluster = new Scenario();
-    for (let node = 0; node < 3_000; node += 1)
+    for (let node = 0; node <= limits.nodesMax; node += 1)
       cluster.do({ kind: 'nodeLost', node: parseNodeId(`stranger-${node}`), reason: 'left' });
-    expect(cluster.state.lost.size).toBe(1_000);
-    expect(cluster.state.lost.has(parseNodeId('stranger-2999'))).toBe(true);
+    expect(cluster.state.lost.size).toBe(limits.nodesMax);
+    expect(cluster.state.lost.has(parseNodeId(`stranger-${limits.nodesMax}`))).toBe(true);
   });
 
   it('sends a missing attempt again with the same number, and terminates it if it is still missing', () => {
