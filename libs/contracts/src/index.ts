@@ -34,7 +34,7 @@ export * from './retry.js';
 export * from './failures.js';
 export * from './timeline.js';
 export * from './away.js';
-export * from './attempt-lists.js';
+export * from './bus/attempt-lists.js';
 export { type NodeFilter, type NodeQuery, type NodeSummary, nodeFilterSchema } from './nodes/filter.js';
 export { takePage } from './nodes/pages.js';
 export { selectNodes } from './nodes/selection.js';

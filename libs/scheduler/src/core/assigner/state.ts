@@ -4,19 +4,18 @@ import {
   type Failure,
   type JobCounts,
   type JobRecord,
-  type LabelledNode,
-  type NodeAttempt,
   type OpenPart,
   type PartKind,
   toAttemptKey,
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
-import { NodeQueue } from './capacity/node-queue.js';
+import { NodeQueue } from './queues/node-queue.js';
 import type { AssignerConfig } from './config.js';
 import { PendingParts } from './queues/pending-parts.js';
 import { GroupedQueue } from './queues/grouped-queue.js';
 import { RankedQueue } from './queues/ranked-queue.js';
+import type { LiveAttempt, TrackedNode } from './queues/tracked-node.js';
 import { ItemTimes } from './second-attempts/item-times.js';
 
 /** Data about consecutive failed requests for a job. Deleted when the job makes progress. */
@@ -28,33 +27,6 @@ export interface StoreErrors {
   readonly failure: Failure | undefined;
   /** Until this time, no request is sent for the job (monotonic clock of the service). */
   readonly pausedUntil: number;
-}
-
-/** A live attempt as the leader knows it. */
-export interface LiveAttempt {
-  readonly ref: AttemptRef;
-  readonly node: NodeId;
-  /** The attempt started while another attempt of its part was live. */
-  readonly isSecond: boolean;
-  /** Expected end of the attempt. Infinity if it is unknown. */
-  endsAt: number;
-  /** Time when the assignment was last sent, or when a new leader loaded it. */
-  sentAt: number;
-  /** Number of consecutive heartbeats that did not list the attempt. */
-  absent: number;
-  /** The node lists the attempt, and has reported nothing about it since the last comparison. */
-  isCompared: boolean;
-  /** The attempt has finished on its node and waits for its commit. */
-  committing: boolean;
-  /** Number of slots that the attempt occupies or waits for. */
-  slots: number;
-  readonly gpus: number;
-  /** Slot of the attempt in the latest heartbeat. */
-  slot: number | undefined;
-  /** Time of the first heartbeat in which the attempt waited for a slot. Undefined if it does not wait. */
-  queuedSince: number | undefined;
-  /** Time for which its current item had run at the latest heartbeat (ms). */
-  itemMs: number;
 }
 
 /** How many items an attempt has finished, and how long its current item has run (ms). */
@@ -80,40 +52,6 @@ export interface TrackedPart {
   /** Time before which no attempt of the part may start: the end of the cooldown of a hook, or of the pause before a retry. */
   cooldownUntil: number;
   readonly live: Map<number, LiveAttempt>;
-}
-
-export interface TrackedNode {
-  readonly node: NodeId;
-  /** Position among the nodes of this leader, the oldest first. */
-  readonly order: number;
-  /** The result of `countOpen`. Undefined after a change of the node. */
-  open: number | undefined;
-  epoch: string;
-  /** The epoch in which the attempts of the node were last compared with its heartbeats. */
-  comparedEpoch: string;
-  slots: number;
-  gpus: number;
-  workerMemoryBytes: number | undefined;
-  draining: boolean;
-  /** An operator has drained the node, so the node runs no jobs, apart from commands whose placement names this node. */
-  drained: boolean;
-  /** The sandbox of the node lets a job write only to the folders that the job requests. */
-  isConfined: boolean;
-  /** The labels of the node, for the placement of jobs. */
-  labelled: LabelledNode;
-  lastHeartbeat: number;
-  /** The reason of a report that the node is lost, if the report came shortly after the last heartbeat. */
-  reportedLost: string | undefined;
-  /** Level of the group of jobs that received the last slot of the node, see {@link GroupedQueue}. */
-  level: number;
-  /** Live attempts on the node, by {@link toAttemptKey}. */
-  readonly live: Map<string, LiveAttempt>;
-  /** The attempts of the node according to its heartbeats, by {@link toAttemptKey}. */
-  readonly reported: Map<string, NodeAttempt>;
-  /** Number of the heartbeat that `reported` reflects. Undefined after a missed heartbeat, until one lists all attempts. */
-  sequence: number | undefined;
-  /** Attempts that the node reports and the leader does not know, with the number of heartbeats that listed them. */
-  unknownAttempts: Map<string, { readonly ref: AttemptRef; heartbeats: number }>;
 }
 
 /** Why a node gets no parts of a job, or only one at a time: the node cannot run the job, or it returned parts without a result. */
@@ -269,7 +207,7 @@ export class AssignerState {
   }
 }
 
-export { toAttemptKey };
+export { type LiveAttempt, type TrackedNode, toAttemptKey };
 
 export function trackNode(state: AssignerState, node: NodeId, now: number): TrackedNode {
   let tracked = state.nodes.get(node);

@@ -1,7 +1,7 @@
 import { getOpenInput } from '@das/contracts';
 import { canAssign } from '../conditions/compatibility.js';
 import { findRoom } from '../conditions/room.js';
-import { countOpen, hasRoom } from '../slots.js';
+import { countOpen, hasRoom } from '../queues/tracked-node.js';
 import type { AssignerState, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /**

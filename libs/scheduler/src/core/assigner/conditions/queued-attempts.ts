@@ -2,7 +2,8 @@ import { spareReasons } from '@das/contracts';
 import type { AssignerState, LiveAttempt, TrackedNode } from '../state.js';
 import { canAssign } from './compatibility.js';
 import { endAttempt, runsOnce } from '../parts.js';
-import { countAttemptSlots, countOpen } from '../slots.js';
+import { countOpen } from '../queues/tracked-node.js';
+import { countAttemptSlots } from '../slots.js';
 import { findRoom } from './room.js';
 
 /**

@@ -1,5 +1,6 @@
 import { countNeededSlots, fitsAnySlot, getOpenInput, isLargeEnough } from '@das/contracts';
-import { countAttemptSlots, countOpen } from '../slots.js';
+import { countOpen } from '../queues/tracked-node.js';
+import { countAttemptSlots } from '../slots.js';
 import {
   type AssignerState,
   type TrackedJob,

@@ -4,7 +4,8 @@ import { canAssign, notify } from '../conditions/compatibility.js';
 import { findNextPending, mayStartAttempt } from '../conditions/ready-jobs.js';
 import { findRoom } from '../conditions/room.js';
 import { addAttempt, endAttempt } from '../parts.js';
-import { countAttemptSlots, countOpen } from '../slots.js';
+import { countOpen } from '../queues/tracked-node.js';
+import { countAttemptSlots } from '../slots.js';
 import type { AssignerState, ItemProgress, LiveAttempt, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
 
 /*

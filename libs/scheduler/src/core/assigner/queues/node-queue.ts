@@ -1,7 +1,6 @@
 import type { AssignerConfig } from '../config.js';
-import { RankedQueue } from '../queues/ranked-queue.js';
-import { countOpen, estimateRoom, hasRoom } from '../slots.js';
-import type { TrackedNode } from '../state.js';
+import { RankedQueue } from './ranked-queue.js';
+import { type TrackedNode, countOpen, estimateRoom, hasRoom } from './tracked-node.js';
 
 /**
  * Finds the nodes that can receive a part, without looking at the others. Nodes with room wait in a heap by their share of free slots, and

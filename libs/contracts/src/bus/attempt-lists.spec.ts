@@ -1,7 +1,7 @@
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { AttemptLister, completeHeartbeat, toAttemptKey } from './attempt-lists.js';
-import type { ExecutorHeartbeat, NodeAttempt } from './execution.js';
-import { formatPartId } from './part-id.js';
+import type { ExecutorHeartbeat, NodeAttempt } from '../execution.js';
+import { formatPartId } from '../part-id.js';
 
 const createAttempt = (from: number, change: Partial<NodeAttempt> = {}): NodeAttempt => ({
   job: parseJobId('job-1'),

@@ -1,5 +1,5 @@
-import type { ExecutorHeartbeat, NodeAttempt } from './execution.js';
-import type { AttemptRef } from './store/attempt.js';
+import type { ExecutorHeartbeat, NodeAttempt } from '../execution.js';
+import type { AttemptRef } from '../store/attempt.js';
 
 /*
  * Most heartbeats of a large node list only the attempts that changed. A list of 64 attempts costs its receiver ten times as much CPU time as
