@@ -13,10 +13,10 @@ const mean = (values) => values.reduce((sum, value) => sum + value, 0) / Math.ma
 /** Starts a measurement. The returned function ends it, and returns the cores that each process used and the messages that it got. */
 async function startMeter({ processes, nodes, countMessages, das }) {
   const read = async () => {
-    const [messages, { term }] = await Promise.all([countMessages(), das.call(api.getLeader, {})]);
+    const [messages, { leader, term }] = await Promise.all([countMessages(), das.call(api.getLeader, {})]);
     const { user, system } = process.cpuUsage();
     const cpuMs = { ...mapValues(processes, ({ pid }) => readTreeCpuMs(pid)), simulation: (user + system) / 1000 };
-    return { messages, term, cpuMs, at: clock.monotonic() };
+    return { messages, leader, term, cpuMs, at: clock.monotonic() };
   };
   const before = await read();
   return async () => {
@@ -27,6 +27,7 @@ async function startMeter({ processes, nodes, countMessages, das }) {
       seconds: round(ms / 1000, 1),
       cores: mapValues(after.cpuMs, (_, name) => round(toRate('cpuMs', name))),
       messagesPerSecond: mapValues(nodes, (_, name) => round(toRate('messages', name) * 1000, 1)),
+      leader: after.leader,
       leaderChanges: after.term - before.term,
     };
   };

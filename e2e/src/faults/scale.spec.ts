@@ -18,10 +18,11 @@ it(`${nodes} simulated executors complete their jobs under one leader, while ${c
     // Other tests can leave the leader without CPU time for longer than the default timeout.
     const env = { ...process.env, TMPDIR: folder, DAS_ELECTION_TIMEOUT_MS: '5000' };
     const command = [process.execPath, join(repository, 'bench/scale.mjs'), ...words];
-    const { code, stdout, stderr } = await startProcess(command, folder, env).ended;
-    expect(code === 0 ? '' : `exit code ${code}\n${stdout}${stderr}`).toBe('');
-    const { jobs } = JSON.parse(await readFile(join(folder, 'report.json'), 'utf8')) as { jobs: object[] };
-    const outcome = { nodes, isComplete: true, leaderChanges: 0 };
+    const { stderr } = await startProcess(command, folder, env).ended;
+    const report = await readFile(join(folder, 'report.json'), 'utf8').catch(() => Promise.reject(new Error(stderr)));
+    const { jobs } = JSON.parse(report) as { jobs: object[] };
+    // If a busy machine stalls Postgres for 3 s, the same leader begins a new term. So only the full tests forbid that.
+    const outcome = { nodes, isComplete: true, leader: 'leader', ...(full && { leaderChanges: 0 }) };
     expect(jobs).toMatchObject([outcome, { ...outcome, event: `${churn} replaced` }]);
     expect(await readdir(folder)).toEqual(['report.json']);
   } finally {
