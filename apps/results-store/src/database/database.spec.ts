@@ -29,7 +29,7 @@ describe('a transaction with pipelined statements', () => {
     await pool.query(`update leadership_term set leader = 'a'`);
     const ended: string[] = [];
     const writes = [1, 2, 3].map((n) => db.runTransaction((query) => query(insert(n))).then(() => ended.push(`${n}`)));
-    await renewTerm(db, { node: parseNodeId('a'), term: 0 }, new Uint8Array()).then(() => ended.push('renewal'));
+    await renewTerm(db, { node: parseNodeId('a'), term: 0 }).then(() => ended.push('renewal'));
     await Promise.all(writes);
     expect(ended).toEqual(['renewal', '1', '2', '3']);
   });

@@ -42,7 +42,8 @@ export function decideSave(input: SaveInput): SaveDecision {
     filterActs(request.parts),
     Math.max(job.cut, ...filterActs(request.cuts).map(({ cut }) => cut)),
   );
-  const parts = new Map([...input.parts, ...made.parts.map((part) => [part.part, part] as const)]);
+  const parts = new Map(made.parts.map((part) => [part.part, part]));
+  const findPart = (part: PartId): StoredPart | undefined => parts.get(part) ?? input.parts.get(part);
   const touched = new Set<PartId>();
   const otherLife = named.some(({ generation }) => generation !== job.generation);
   let stale = made.stale || otherLife;
@@ -53,8 +54,8 @@ export function decideSave(input: SaveInput): SaveDecision {
     touched.add(part.part);
   };
   for (const act of filterActs(request.attempts))
-    step(startAttempt(parts.get(act.part), act, request.leaderRef.term, input.now));
-  for (const act of filterActs(request.ended)) step(endAttempt(parts.get(act.part), act, input.now));
+    step(startAttempt(findPart(act.part), act, request.leaderRef.term, input.now));
+  for (const act of filterActs(request.ended)) step(endAttempt(findPart(act.part), act, input.now));
   const fresh = new Set(made.parts.map(({ part }) => part));
   const inserted = [...fresh].map((part) => parts.get(part)).filter((part) => part !== undefined);
   const updated = [...touched].filter((part) => !fresh.has(part)).map((part) => parts.get(part));

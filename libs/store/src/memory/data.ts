@@ -182,10 +182,10 @@ export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'cloc
 }
 
 export function toJobCounts(job: MemoryJob): JobCounts {
-  const parts = [...job.parts.values()].sort(comparePosition);
+  const parts = [...job.parts.values()];
   const countItems = (chosen: readonly StoredPart[]) =>
     chosen.filter(({ kind }) => kind === 'map').reduce((sum, { from, to }) => sum + to - from, 0);
-  const failed = parts.filter(({ state }) => state === 'failed');
+  const failed = parts.filter(({ state }) => state === 'failed').sort(comparePosition);
   return {
     committed: job.kept + countItems(parts.filter(({ state }) => state === 'committed')),
     failed: countItems(failed),

@@ -53,8 +53,9 @@ export const listParts: MemoryOperation<'listParts'> = (context, request) => {
 };
 
 function listPartsAfter(job: MemoryJob, wanted: (part: StoredPart) => boolean, after: PartId | undefined, max: number) {
-  const all = [...job.parts.values()].sort(comparePosition);
-  const rest = all.slice(all.findIndex(({ part }) => part === after) + 1).filter(wanted);
+  const last = after && job.parts.get(after);
+  const rest = [...job.parts.values()].filter((part) => wanted(part) && (!last || comparePosition(part, last) > 0));
+  rest.sort(comparePosition);
   return { page: rest.slice(0, max), more: rest.length > max };
 }
 
@@ -70,8 +71,8 @@ export const readOutput: MemoryOperation<'readOutput'> = (context, request) => {
   const kept = earlier.filter(({ failed }) => !failed).map((row) => ({ ...row, commit: 0 }));
   const rows = [...job.outputs.values(), ...kept]
     .filter((row) => row.kind === kind && row.bucket === bucket)
+    .filter(({ commit, from, seq }) => !after || compareRows({ commit: byCommit ? commit : 0, from, seq }, after) > 0)
     .map(({ commit = 0, ...row }) => ({ ...row, ...(byCommit && { commit }) }))
-    .filter((row) => !after || compareRows(row, after) > 0)
     .sort(compareRows);
   const page = takeOutputPage(rows, request, true, limits.pageBytesMax);
   const { state, generation } = job;

@@ -63,7 +63,8 @@ export abstract class Environment {
     const { seed, strategy, mutation, loss } = options;
     this.mutation = mutation;
     this.rng = createRng(seed);
-    this.bus = new Bus(this.time, new Links(createRng(seed + 1e9), { ...faultRate, loss }), this.rng);
+    const duplicates = options.large === undefined ? faultRate.duplicates : 0;
+    this.bus = new Bus(this.time, new Links(createRng(seed + 1e9), { ...faultRate, duplicates, loss }), this.rng);
     this.gossip = new Links(createRng(seed + 2e9), { ...faultRate, loss });
     this.store = new SimStore(this, this.rng, mutation);
     this.checker = new InvariantChecker(

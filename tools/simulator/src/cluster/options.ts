@@ -10,7 +10,7 @@ export interface SimulationOptions {
   readonly slots: number;
   /**
    * Set for a large cluster. Its first `controlNodes` nodes are control nodes, and the others are workers. It runs no gossip, and checks
-   * all parts of a job only now and then, because both would take hours.
+   * all parts of a job only now and then, because both would take hours. Its bus delivers no message twice.
    */
   readonly large?: { readonly controlNodes: number };
   readonly strategy: StrategyName;
