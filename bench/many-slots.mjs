@@ -1,6 +1,6 @@
 // Measures the CPU time of the leader's scheduler for one large job on a large cluster. The nodes and the store are simulated in virtual
 // time, so the figure excludes the messages and their validation.
-// `node bench/many-slots.mjs [--nodes 1000] [--slots 64] [--item-ms 100] [--job-s 1800] [--stop-s 150]`
+// `node bench/many-slots.mjs [--nodes 1000] [--slots 64] [--item-ms 100] [--job-s 1800] [--stop-s 200]`
 // `--job-s` is the ideal duration of the job. `--stop-s` stops the run after that many virtual seconds; with 0, the job runs to its end.
 // Writes the figures to bench/results/many-slots.json. Exits with code 1 if the scheduler needs more than 0.4 cores.
 import process from 'node:process';
@@ -8,7 +8,7 @@ import { createJobRecord } from '../libs/scheduler/dist/core/assigner/assigner.s
 import { VirtualCluster } from '../libs/scheduler/dist/core/virtual-cluster.scenario.js';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 
-const options = readOptions({ nodes: 1_000, slots: 64, 'item-ms': 100, 'job-s': 1_800, 'stop-s': 150 });
+const options = readOptions({ nodes: 1_000, slots: 64, 'item-ms': 100, 'job-s': 1_800, 'stop-s': 200 });
 const { nodes, slots, 'item-ms': itemMs, 'job-s': jobS, 'stop-s': stopS } = options;
 const coresMax = 0.4;
 const cpu = { totalMs: 0, longestMs: 0 };
