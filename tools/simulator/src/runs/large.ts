@@ -30,7 +30,7 @@ const failoverMaxMs: Readonly<Record<StrategyName, number>> = { bully: 3_000, ra
 /** Delay until membership reports a dead node (ms). It is longer than every failover, so that none depends on the report. */
 const deadMs = 5_000;
 const [itemMs, itemsPerSlot] = [8_000, 5];
-const jobMaxMs = 180_000;
+const jobMaxMs = 300_000;
 const stepMs = 10;
 
 /**
