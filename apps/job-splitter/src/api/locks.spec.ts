@@ -176,7 +176,11 @@ describe('a client that waits for a lock', () => {
     const clock = new FakeClock();
     const asked: string[] = [];
     const call = async ({ name }: { name: string }) => ({ body: (asked.push(name), held), raw: new Uint8Array() });
-    const locks = new Locks(clock, { request: call } as unknown as ServiceBus, () => 'token');
+    const locks = new Locks(
+      clock,
+      { request: call, subscribe: async () => undefined } as unknown as ServiceBus,
+      () => 'token',
+    );
     return { clock, asked, locks, controller: new LocksController(locks) };
   }
 
