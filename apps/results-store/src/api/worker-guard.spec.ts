@@ -95,7 +95,8 @@ it('reads the role of a known worker again only before it refuses a request', as
     findNode,
     checkClaim: store.checkClaim.bind(store),
   });
-  expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(true);
+  const together = [0, 1, 2].map((from) => isAccepted(contracts.readItems, { job, from }, owner));
+  expect(await Promise.all(together)).toEqual([true, true, true]);
   clock.advance(10_000);
   expect(await isAccepted(contracts.readItems, { job }, owner)).toBe(true);
   expect(findNode).toHaveBeenCalledTimes(1);

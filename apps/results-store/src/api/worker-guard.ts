@@ -21,6 +21,7 @@ const rememberedMax = 10_000;
 export class WorkerGuard {
   readonly #roles = new Map<string, { readonly isControl: boolean; readonly until: number }>();
   readonly #trueUntil = new Map<string, number>();
+  readonly #running = new Map<string, Promise<unknown>>();
 
   constructor(
     @Inject(BUS) private readonly bus: Pick<ServiceBus, 'node' | 'role'>,
@@ -53,20 +54,34 @@ export class WorkerGuard {
     }
   }
 
-  /** The role of a known worker is read again only before a refusal, because an outdated `worker` grants nothing. */
+  /** A node starts many parts at once. Their requests wait for the first check, whose result is then remembered. */
   async #check<Request>(operation: Operation<Request, unknown>, request: Request, sender: string): Promise<void> {
     const claims = operation.access.listClaims(request);
     const needsControl = claims.some((claim) => claim.needsControl === true);
     const stored = new Map(claims.flatMap(listStoredClaims).map((claim) => [formatClaim(claim), claim]));
     if (!needsControl && stored.size === 0) return;
+    const check = () => this.#checkClaims(operation.name, sender, needsControl, stored);
+    const running = this.#running.get(sender);
+    if (running !== undefined) return running.then(check, check);
+    const first = check().finally(() => this.#running.delete(sender));
+    this.#running.set(sender, first);
+    return first;
+  }
+
+  /** The role of a known worker is read again only before a refusal, because an outdated `worker` grants nothing. */
+  async #checkClaims(
+    name: string,
+    sender: string,
+    needsControl: boolean,
+    stored: ReadonlyMap<string, StoredClaim>,
+  ): Promise<void> {
     if (this.#roles.get(sender)?.isControl !== false && (await this.#isControl(sender))) return;
     const refuse = async (message: string): Promise<void> => {
       if (!(await this.#isControl(sender))) throw createRefusal(message);
     };
-    if (needsControl) return refuse(`${sender} is a worker, and only control nodes may send this ${operation.name}`);
+    if (needsControl) return refuse(`${sender} is a worker, and only control nodes may send this ${name}`);
     for (const [text, claim] of stored)
-      if (!(await this.#isTrue(sender, text, claim)))
-        return refuse(`${operation.name}: ${sender} does not have ${text}`);
+      if (!(await this.#isTrue(sender, text, claim))) return refuse(`${name}: ${sender} does not have ${text}`);
   }
 
   /** An unknown sender is not remembered, because a node that starts may register a moment later. */
