@@ -3,7 +3,8 @@
 // a last job. Exit code 1 if a result is incomplete or the leader changed without a reason. Linux only.
 // `node bench/scale.mjs [--nodes 50,200,1000] [--slots 64] [--seconds 30,60,180] [--churn 100] [--event-seconds 60] [--item-ms 2000]
 // [--idle-seconds 15] [--failover] [--out FILE]`. `--seconds` is the work of a job for each slot, for each size.
-// A run without options writes bench/results/scale.json, and the tables and charts of docs/internals/scale.md.
+// A run without options or with `--record` writes bench/results/scale.json, and the tables and charts of docs/internals/scale.md.
+import { loadavg } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getResultPath, readOptions, writeReport } from './lib/report.mjs';
 import { clock, waitFor, withScaleCluster } from './scale/cluster.mjs';
@@ -11,7 +12,11 @@ import { Fleet } from './scale/fleet.mjs';
 import { measureIdle, measureJob } from './scale/measure.mjs';
 import { formatTables, writeDocs } from './scale/report.mjs';
 
-const { out, ...options } = readOptions({
+const {
+  out,
+  record: mustRecord,
+  ...options
+} = readOptions({
   nodes: '50,200,1000',
   slots: 64,
   seconds: '30,60,180',
@@ -21,11 +26,12 @@ const { out, ...options } = readOptions({
   'idle-seconds': 15,
   failover: false,
   out: '',
+  record: false,
 });
 const [sizes, durations] = [options.nodes, options.seconds].map((list) => list.split(',').map(Number));
 /** Time in which the cluster learns of new executors (ms). */
 const settleMs = 2_000;
-const report = { options, idle: [], jobs: [] };
+const report = { options, loadBefore: loadavg()[0], idle: [], jobs: [] };
 
 function record(list, figures) {
   list.push(figures);
@@ -61,7 +67,7 @@ await withScaleCluster(async (cluster) => {
 });
 
 console.log(formatTables(report));
-const isRecorded = process.argv.length === 2;
+const isRecorded = mustRecord || process.argv.length === 2;
 if (isRecorded || out !== '') await writeReport(out || getResultPath('scale.json'), report);
 if (isRecorded) await writeDocs(report);
 const hasFailed = ({ isComplete, leaderChanges, failoverMs }) =>

@@ -1,5 +1,6 @@
 // Turns the figures of bench/scale.mjs into tables and charts.
 import { readFile, writeFile } from 'node:fs/promises';
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { format, resolveConfig } from 'prettier';
 import { drawLineChart, formatNumber } from '../../tools/gossip-scale/plot.mjs';
@@ -16,6 +17,10 @@ const processes = {
   worker: 'worker',
   simulation: 'simulated executors',
 };
+const images = [
+  '![CPU time of the leader, the store, Postgres, NATS and a collector, by the number of nodes](../images/scale-cpu.svg)',
+  '![Messages per second to the leader, another control node and a worker, by the number of nodes](../images/scale-messages.svg)',
+].join('\n\n');
 const observers = ['observer', 'worker'];
 
 function formatTable(title, columns, rows) {
@@ -47,6 +52,13 @@ export function formatTables({ idle, jobs }) {
   return `${formatTable('idle', idle, usage)}\n\n${formatTable('during a job', jobs, [...outcome, ...usage])}`;
 }
 
+function formatSummary({ options, jobs, loadBefore }) {
+  const nodes = Math.max(0, ...jobs.filter(({ isComplete }) => isComplete).map((job) => job.nodes));
+  const size = `${formatNumber(nodes)} simulated nodes with ${formatNumber(nodes * options.slots)} slots`;
+  const load = `**Other programs overloaded the machine** (load ${Math.round(loadBefore)}), so durations, busy slots and changes of the leader say little.`;
+  return `The largest cluster that completed a job in real time had **${size}**. ${loadBefore > availableParallelism() ? load : ''}`;
+}
+
 function drawChart(title, y, jobs, keys, read) {
   const series = keys.map((key) => ({ name: processes[key], points: jobs.map((job) => [job.nodes, read(job, key)]) }));
   const description = series.map(({ name, points }) => `${name}: ${points.map(([, value]) => value).join(', ')}`);
@@ -70,6 +82,9 @@ export async function writeDocs(report) {
   await writeFile(join(docs, 'images/scale-messages.svg'), messages);
   const filepath = join(docs, 'internals/scale.md');
   const figures = /(<!-- figures -->)[^]*(<!-- end of figures -->)/;
-  const text = (await readFile(filepath, 'utf8')).replace(figures, `$1\n\n${formatTables(report)}\n\n$2`);
+  const text = (await readFile(filepath, 'utf8')).replace(
+    figures,
+    `$1\n\n${formatSummary(report)}\n\n${formatTables(report)}\n\n${images}\n\n$2`,
+  );
   await writeFile(filepath, await format(text, { ...(await resolveConfig(filepath)), filepath }));
 }
