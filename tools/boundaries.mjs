@@ -141,8 +141,9 @@ export const folders = {
     values: [],
     access: ['values'],
     store: ['values', 'access'],
-    api: ['values', 'access', 'store'],
-    bus: ['values', 'access', 'store', 'api'],
+    nodes: ['values'],
+    api: ['values', 'access', 'store', 'nodes'],
+    bus: ['values', 'access', 'store', 'nodes', 'api'],
   },
   'libs/messaging': {
     core: [],

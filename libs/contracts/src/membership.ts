@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { aboutSender } from './access/senders.js';
-import { afterField, nextField } from './nodes/pages.js';
+import { afterField, nextField } from './values/pages.js';
 import { nodeIdSchema } from './values/ids.js';
 import { nodeRoleSchema } from './values/node-credential.js';
 import { labelsSchema } from './values/placement.js';

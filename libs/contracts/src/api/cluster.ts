@@ -5,7 +5,7 @@ import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';
 import { nodeQuerySchema, nodeSummarySchema } from '../nodes/filter.js';
-import { nextField } from '../nodes/pages.js';
+import { nextField } from '../values/pages.js';
 import { alertsViewSchema, recentLogLinesMax, serviceLogLineSchema } from '../telemetry.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { anyQuery, noFields, text } from './fields.js';

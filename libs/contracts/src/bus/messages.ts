@@ -7,6 +7,7 @@ export * from '../events.js';
 export * from '../execution.js';
 export * from '../folders.js';
 export * from '../membership.js';
+export * from '../nodes/running-attempts.js';
 export * from '../running-item.js';
 export * from '../store/index.js';
 export * from '../telemetry.js';

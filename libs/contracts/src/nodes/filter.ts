@@ -3,7 +3,7 @@ import { memberStateSchema } from '../membership.js';
 import { count } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import { nodeRoleSchema } from '../values/node-credential.js';
-import { afterField } from './pages.js';
+import { afterField } from '../values/pages.js';
 
 /** Selects nodes or members. The options of `das nodes` and `das members` come from this schema. */
 export const nodeFilterSchema = z.strictObject({

@@ -1,6 +1,6 @@
 import type { NodeView } from '../api-bodies.js';
 import type { NodeFilter, NodeQuery, NodeSummary } from './filter.js';
-import { type PageRequest, takePage } from './pages.js';
+import { type PageRequest, takePage } from '../values/pages.js';
 
 /** The fields of a node that filters and summaries read. */
 export type ListedNode = Pick<NodeView, 'name' | 'state' | 'role' | 'labels' | 'drained' | 'warning'> & {
