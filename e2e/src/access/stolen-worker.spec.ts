@@ -138,8 +138,8 @@ describe('a stolen worker credential, while another node runs a job', () => {
     'das.v1.execution.node-1.assign.*',
     'das.v1.store.commit-part.*',
     'das.v1.store.job-changed.*',
-    'das.v1.store.job-result.*.*',
-    'das.v1.store.results-stored.*.*',
+    'das.v1.store.job-result.of.*.*',
+    'das.v1.store.results-stored.of.*.*',
     'das.v1.telemetry.log.*',
     'das.v1.membership.far.bootstrap.*',
   ])('cannot listen to %s', async (subject) => {

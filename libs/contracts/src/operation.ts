@@ -97,8 +97,8 @@ export function defineNodeAnnouncement<Body>(
 }
 
 /**
- * Defines an announcement about one job or lock (`das.v1.<area>.<fact>.<key>`). A service subscribes to the keys that concern it, so its
- * traffic does not grow with the work of other nodes.
+ * Defines an announcement about one job or lock (`das.v1.<area>.<fact>.of.<key>`). A service subscribes to the keys that concern it, so
+ * its traffic does not grow with the work of other nodes. Without `of`, the subject would also match the permission to send a request.
  */
 export function defineKeyedAnnouncement<Body>(
   name: `${string}.${string}`,
@@ -106,7 +106,7 @@ export function defineKeyedAnnouncement<Body>(
   getKey: (body: NoInfer<Body>) => string,
   declared: Access<NoInfer<Body>> = {},
 ): Announcement<Body> {
-  return { ...defineAnnouncement(name, body, declared), subject: `${prefix}.${name}.{key}`, getKey };
+  return { ...defineAnnouncement(name, body, declared), subject: `${prefix}.${name}.of.{key}`, getKey };
 }
 
 /** Inserts a key into a subject. The default matches all keys. A dot in the name of a lock would begin a new element. */

@@ -22,6 +22,18 @@ describe('listPermissions', () => {
     expect(listPermissions('authority').publish.filter((subject) => ofClients.includes(subject))).toEqual([]);
   });
 
+  it('lets a worker send on no subject of a message that is reserved for other roles, whatever its name is', () => {
+    const toElements = (subject: string) => subject.replace(/\{\{name\(\)\}\}|\{\w+\}/g, '*').split('.');
+    const overlap = (one: string[], other: string[]) =>
+      one.length === other.length && one.every((element, at) => [element, '*'].includes(other[at]!) || element === '*');
+    const permitted = listPermissions('worker').publish.map(toElements);
+    const forgeable = listMessages()
+      .filter(({ access }) => access.from !== 'worker')
+      .flatMap((message) => [message.subject, ...('near' in message && message.near ? [message.near] : [])])
+      .filter((subject) => permitted.some((pattern) => overlap(pattern, toElements(`${subject}.*`))));
+    expect(forgeable).toEqual([]);
+  });
+
   // A change of this snapshot changes what a stolen credential can do.
   it('gives a worker only the reviewed subjects', () => {
     expect(listPermissions('worker')).toMatchSnapshot();
