@@ -94,6 +94,8 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
   handleMember({ node, state, version, role }: Member): void {
     const kind = state === 'dead' ? 'memberDead' : state === 'left' ? 'memberLeft' : 'memberAlive';
     if (version !== undefined && role !== 'worker') this.handle({ kind, node });
+    // A control node can join again as a worker.
+    else if (this.#state.live.has(node)) this.handle({ kind: 'memberLeft', node });
   }
 
   /**

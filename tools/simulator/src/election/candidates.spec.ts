@@ -1,4 +1,5 @@
 import type { StrategyName } from '@das/election';
+import { parseNodeId } from '@das/kernel';
 import type { ClusterOptions } from './cluster-options.js';
 import { hasAgreed, runFaults } from './run-faults.js';
 import { SimCluster } from './sim-cluster.js';
@@ -44,6 +45,16 @@ describe.each(['bully', 'raft', 'lease'] as const)('%s with fifteen nodes', (str
     for (const name of first) cluster[fault](name);
     run(cluster, crashMs[strategy] + (fault === 'crash' ? 0 : 1_500));
     expect(second).toContain(cluster.listActingLeaders()[0]);
+  });
+
+  it('elects a leader although many false members outrank all nodes', () => {
+    const cluster = startCluster({ strategy });
+    for (const name of nodes)
+      for (let number = 0; number < 200; number += 1)
+        cluster.deliverHint(name, { kind: 'memberAlive', node: parseNodeId(`z-${number}`) });
+    for (const leader of cluster.listActingLeaders()) cluster.crash(leader);
+    run(cluster, crashMs[strategy] + 6_000);
+    expect(cluster.listActingLeaders()).toHaveLength(1);
   });
 
   it('elects a leader soon after a long outage of the store', () => {

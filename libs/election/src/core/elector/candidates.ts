@@ -3,7 +3,10 @@ import { outranks } from '../rank.js';
 import type { StepContext } from './step-context.js';
 
 /** Number of candidates. It limits the messages of an election and the claims at the store, in a cluster of any size. */
-export const candidatesMax = 5;
+const candidatesMax = 5;
+
+/** All further groups take their turn together. Otherwise, members that never campaign could delay an election without a limit. */
+const lastTurn = 3;
 
 /** Returns this node and the other live nodes that can lead. */
 function listContenders({ state, self, candidacy }: StepContext): NodeId[] {
@@ -31,8 +34,8 @@ export function hasTurn(context: StepContext): boolean {
   const { leaderTimeoutMs, leaseMs } = context.t;
   const earliestMs = context.candidacy.waitsForExpiry === true ? leaseMs : leaderTimeoutMs;
   const turn = Math.floor((context.now - context.state.quietSince - earliestMs) / leaderTimeoutMs);
-  const substituteGroups = Math.ceil(contenders.length / candidatesMax) - 1;
-  return turn > 0 && (turn - 1) % substituteGroups === group - 1;
+  const turns = Math.min(lastTurn, Math.ceil(contenders.length / candidatesMax) - 1);
+  return turn > 0 && (turn - 1) % turns === Math.min(lastTurn, group) - 1;
 }
 
 /** Returns the nodes that may campaign at the same time as this node: the candidates, and the group of this node. */
