@@ -31,14 +31,16 @@ describe('the collectors', () => {
   let nodes: Map<string, Node>;
   let isFrozen: (name: string) => boolean;
   const running: RunningService[] = [];
-  let ids = 0;
+  let hub: MemoryHub;
+  let [ids, requests] = [0, 0];
 
-  async function start(hub: MemoryHub, name: string): Promise<void> {
+  async function start(name: string): Promise<void> {
     const [node, connection, heard] = [parseNodeId(name), hub.connect(), new Set<string>()];
     const subscribe = connection.subscribe.bind(connection);
     connection.subscribe = (subject, options, handler) =>
       subscribe(subject, options, (message, wantsReply) => {
         if (message.subject.startsWith(executorHeartbeat.subject)) heard.add(message.subject.slice(-1));
+        if (wantsReply && (requests += 1) > 1_000) throw new Error('the requests go round in a loop');
         return wantsReply && isFrozen(name) ? sleep(10_000) : handler(message, wantsReply);
       });
     const transport = { bus: connection, events: new MemoryEventLog() };
@@ -74,8 +76,8 @@ describe('the collectors', () => {
 
   beforeEach(async () => {
     [clock, nodes, isFrozen] = [new FakeClock(), new Map(), () => false];
-    const hub = new MemoryHub(clock);
-    for (const name of names) await start(hub, name);
+    hub = new MemoryHub(clock);
+    for (const name of names) await start(name);
     await pass(15);
   });
   afterEach(async () => {
@@ -107,6 +109,16 @@ describe('the collectors', () => {
     await pass(15);
     expect(listCollectors()).toEqual(['c', 'd']);
     expect((await listLost()).sort()).toEqual(['a', 'b']);
+  });
+
+  it('pass on no request in a loop after both have given way to nodes with earlier names', async () => {
+    for (const name of ['0', '1']) await start(name);
+    for (let second = 0; second < 4; second += 1) {
+      await pass(1);
+      requests = 0;
+      await last().request(clusterStatus, {});
+      expect(requests).toBeLessThan(4);
+    }
   });
 
   it('delay a reply only briefly if one of them is frozen', async () => {

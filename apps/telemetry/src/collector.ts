@@ -10,7 +10,7 @@ import {
   serviceLog,
 } from '@das/contracts';
 import { type Cancel, type Clock, type NodeId, withTimeout } from '@das/kernel';
-import { type ServiceBus, listen, requestPages } from '@das/messaging';
+import { type CallContext, type ServiceBus, listen, requestPages } from '@das/messaging';
 import { BUS, CLOCK } from '@das/platform';
 import { Inject, Injectable, type OnApplicationShutdown, type OnModuleInit } from '@nestjs/common';
 import { AlertMonitor } from './alerts/alert-monitor.js';
@@ -50,14 +50,17 @@ export class Collector implements OnModuleInit, OnApplicationShutdown {
   }
 
   /**
-   * Returns the reply of the collector that knows the most. `replyHere` creates the reply of this node.
+   * Returns the reply of the collector that knows the most. `replyHere` creates the reply of this node. A collector never
+   * passes on the request of another node, so outdated lists of collectors cause no loop.
    * @throws Fault SERVICE_UNAVAILABLE if no collector replies.
    */
   async ask<Request, Reply>(
     operation: Operation<Request, Reply>,
     body: Request,
+    { from }: Pick<CallContext, 'from'>,
     replyHere: () => Reply,
   ): Promise<Reply> {
+    if (from !== this.bus.node && this.reporter.isCollector) return replyHere();
     const addressed = { ...operation, subject: operation.near ?? operation.subject };
     const [askBest, ...others] = [
       ...this.reporter.listSeniors().map((node) => async () => {

@@ -114,8 +114,10 @@ export class Reporter implements OnApplicationBootstrap, BeforeApplicationShutdo
     const exportsTraces = this.#exportsTraces;
     if (exportsTraces) this.#tracers.record(this.node, now);
     const collectsSince = this.#reporters.mustAnnounce(now) ? (this.#collectsSince ?? this.clock.now()) : undefined;
+    // The other nodes must learn at once that this node has stopped collecting, or they would keep asking it.
+    const wasCollector = this.isCollector;
     this.#collectsSince = collectsSince;
-    if (this.isCollector || this.isTracer)
+    if (wasCollector || this.isCollector || this.isTracer)
       this.bus.publish(reporterPresence, { node: this.node, stops: false, exportsTraces, collectsSince });
     for (const listener of this.#listeners) listener();
   }

@@ -17,7 +17,7 @@ import {
   slotHistory,
   takePage,
 } from '@das/contracts';
-import { HandlesRequest, HandlesAnnouncement } from '@das/messaging';
+import { type CallContext, HandlesRequest, HandlesAnnouncement } from '@das/messaging';
 import type { Clock } from '@das/kernel';
 import { CLOCK } from '@das/platform';
 import { Controller, Inject } from '@nestjs/common';
@@ -66,24 +66,27 @@ export class TelemetryController {
   }
 
   @HandlesRequest(clusterStatus)
-  getStatus(page: RequestOf<typeof clusterStatus>): Promise<ReplyOf<typeof clusterStatus>> {
-    return this.collector.ask(clusterStatus, page, () => {
+  getStatus(page: RequestOf<typeof clusterStatus>, context: CallContext): Promise<ReplyOf<typeof clusterStatus>> {
+    return this.collector.ask(clusterStatus, page, context, () => {
       const { entries, ...position } = takePage(this.view.listStatus(this.clock.monotonic()), ({ node }) => node, page);
       return { nodes: entries, ...position };
     });
   }
 
   @HandlesRequest(listRunningAttempts)
-  listAttempts(filter: RequestOf<typeof listRunningAttempts>): Promise<ReplyOf<typeof listRunningAttempts>> {
-    return this.collector.ask(listRunningAttempts, filter, () =>
+  listAttempts(
+    filter: RequestOf<typeof listRunningAttempts>,
+    context: CallContext,
+  ): Promise<ReplyOf<typeof listRunningAttempts>> {
+    return this.collector.ask(listRunningAttempts, filter, context, () =>
       this.view.listAttempts(filter, this.clock.monotonic()),
     );
   }
 
   @HandlesRequest(clusterActivity)
-  getActivity(): Promise<ReplyOf<typeof clusterActivity>> {
+  getActivity(_: unknown, context: CallContext): Promise<ReplyOf<typeof clusterActivity>> {
     const { activity } = this.view;
-    return this.collector.ask(clusterActivity, {}, () => ({
+    return this.collector.ask(clusterActivity, {}, context, () => ({
       changes: activity.listChanges(),
       alerts: activity.endReturned(this.alerts.read()).slice(0, alertsMax),
     }));
@@ -105,7 +108,9 @@ export class TelemetryController {
   }
 
   @HandlesRequest(slotHistory)
-  getHistory({ minutes }: RequestOf<typeof slotHistory>): Promise<ReplyOf<typeof slotHistory>> {
-    return this.collector.ask(slotHistory, { minutes }, () => this.view.history.read(minutes, this.clock.now()));
+  getHistory({ minutes }: RequestOf<typeof slotHistory>, context: CallContext): Promise<ReplyOf<typeof slotHistory>> {
+    return this.collector.ask(slotHistory, { minutes }, context, () =>
+      this.view.history.read(minutes, this.clock.now()),
+    );
   }
 }
