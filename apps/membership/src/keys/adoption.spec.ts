@@ -136,8 +136,8 @@ describe('newer gossip keys', () => {
 it('an offer of newer keys that arrives during a request is considered after that request', async () => {
   const [clock, asked, ended] = [new FakeClock(), [] as unknown[], [] as unknown[]];
   const ring: KeyRing = { edition: 1, keys: [someKey(1)] };
-  const request = (_: unknown, __: unknown, { node }: { node: NodeId }) => (
-    asked.push(node),
+  const request = ({ queue }: { queue: boolean }, _: unknown, { node }: { node: NodeId }) => (
+    asked.push(queue ? 'any' : node),
     Promise.reject(new Error())
   );
   const adoption = new KeyAdoption(
@@ -150,5 +150,7 @@ it('an offer of newer keys that arrives during a request is considered after tha
     adoption.considerOffer({ node: parseNodeId(name), edition: 2 }, ({ node }, adopted) => ended.push([node, adopted]));
   expect(['a', 'b', 'c'].map(offer)).toEqual([true, true, true]);
   await clock.advanceAsync(membershipLimits.bootstrapTimeoutMs);
-  expect([asked, ended]).toEqual([['a', 'b', 'c'], ['a', 'b', 'c'].map((name) => [name, false])]);
+  // Workers give no keys, so any control node is asked after each failure.
+  expect(asked).toEqual(['a', 'any', 'b', 'any', 'c', 'any']);
+  expect(ended).toEqual(['a', 'b', 'c'].map((name) => [name, false]));
 });

@@ -1,4 +1,4 @@
-import { type BodyOf, type ReplyOf, bootstrapGossipFrom, type memberPresence } from '@das/contracts';
+import { type BodyOf, type ReplyOf, bootstrapGossip, bootstrapGossipFrom, type memberPresence } from '@das/contracts';
 import { type Cancel, type NodeId, type Rng, deleteOldest } from '@das/kernel';
 import type { ServiceContext } from '@das/platform';
 import { BackOff } from '../core/back-off.js';
@@ -80,7 +80,9 @@ export class KeyAdoption {
 
   async #adoptKeys<O extends Offer>(offer: O, done: (offer: O, adopted: boolean) => void): Promise<void> {
     const at = this.context.clock.monotonic();
-    const reply = isNewer(offer.edition, this.dependencies.keys.ring) ? await this.#requestKeys(offer.node) : undefined;
+    // The offer can come from a worker, which gives no keys. Any control node is asked then.
+    const request = async () => (await this.#requestKeys(offer.node)) ?? this.#requestKeys(offer.node, bootstrapGossip);
+    const reply = isNewer(offer.edition, this.dependencies.keys.ring) ? await request() : undefined;
     const outcome = reply === undefined || this.#stopped ? 'refused' : await this.dependencies.keys.adopt(reply);
     this.#isRequesting = false;
     if (this.#stopped) return;
@@ -112,10 +114,13 @@ export class KeyAdoption {
     }
   }
 
-  async #requestKeys(node: NodeId): Promise<ReplyOf<typeof bootstrapGossipFrom> | undefined> {
+  async #requestKeys(
+    node: NodeId,
+    operation = bootstrapGossipFrom,
+  ): Promise<ReplyOf<typeof bootstrapGossipFrom> | undefined> {
     try {
       const options = { node, timeoutMs: membershipLimits.bootstrapTimeoutMs };
-      const { body } = await this.context.bus.request(bootstrapGossipFrom, { node: this.context.node }, options);
+      const { body } = await this.context.bus.request(operation, { node: this.context.node }, options);
       return body.label === this.dependencies.label ? body : undefined;
     } catch {
       return undefined;
