@@ -3,19 +3,20 @@ import { lines, script, sleepy, testCluster, until } from '../harness.js';
 import { expectCompleteResult } from './work.js';
 
 it('only five nodes connect to the database, and a job survives the loss of all of them', async () => {
-  await using running = await testCluster({ nodes: 6, slots: 4, env: { DAS_TLS: 'on' } });
-  const rest = running.node(6);
+  const env = { DAS_TLS: 'on', DAS_ELECTION_PRIORITY: 'node-1=1' };
+  await using running = await testCluster({ nodes: 6, slots: 4, env });
+  const rest = running.node(1);
   const members = await until('all members report their services', async () => {
     const { members: all } = await rest.call(api.listMembers, {});
     return all.filter(({ services }) => services.includes('job-splitter')).length === 6 && all;
   });
   const stores = members.filter(({ services }) => services.includes('results-store'));
-  expect(stores.map(({ node }) => node).sort()).toEqual(['node-1', 'node-2', 'node-3', 'node-4', 'node-5']);
+  expect(stores.map(({ node }) => node).sort()).toEqual(['node-2', 'node-3', 'node-4', 'node-5', 'node-6']);
   const kill = (...numbers: number[]) =>
     Promise.all(numbers.map((number) => running.cluster.getNode(`node-${number}`).kill('SIGKILL')));
 
-  await kill(2, 3, 4, 5);
-  await until('the node without a store leads', async () => (await rest.leader()).leader === 'node-6');
+  await kill(3, 4, 5, 6);
+  await until('the node without a store leads', async () => (await rest.leader()).leader === 'node-1');
   // The leader reads the sizes of stored items, which the store refuses to a node that has not registered.
   const work = {
     items: 200,
@@ -27,8 +28,8 @@ it('only five nodes connect to the database, and a job survives the loss of all 
     lines(work.items, (n) => n),
   );
   await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
-  await kill(1);
-  await running.cluster.getNode('node-2').restart();
-  await running.waitForEnd(id, 6);
+  await kill(2);
+  await running.cluster.getNode('node-3').restart();
+  await running.waitForEnd(id, 1);
   await expectCompleteResult(rest, id, work);
 }, 240_000);

@@ -21,14 +21,16 @@ describe('a node permits the folders of its user only in a cluster on loopback',
 });
 
 it.each([
-  [4, {}, undefined],
-  [5, {}, 'membership,election,job-splitter,executor,telemetry'],
-  [5, { DAS_NODE_SERVICES: 'results-store' }, 'results-store'],
+  ['b', {}, undefined],
+  ['a', {}, 'membership,election,job-splitter,executor,telemetry'],
+  ['a', { DAS_NODE_SERVICES: 'results-store' }, 'results-store'],
 ])(
-  'only the first five nodes run a results-store, unless the user chooses the services: %d, %j',
-  (index, env, services) => {
-    const node = { name: 'a', index, home: '/h', tokenFile: '/h/token', gpus: [] };
+  'only the five candidates of an election run a results-store, unless the user chooses the services: %s, %j',
+  (name, env, services) => {
+    const node = { name, index: 0, home: '/h', tokenFile: '/h/token', gpus: [] };
     const servers = { natsUrl: 'nats://a:1', databaseUrl: 'postgres://a/das' };
-    expect(createNodeEnvironment({ home: '/h', nodes: ['a'], env }, node, servers)['DAS_NODE_SERVICES']).toBe(services);
+    expect(createNodeEnvironment({ home: '/h', nodes: [...'abcdef'], env }, node, servers)['DAS_NODE_SERVICES']).toBe(
+      services,
+    );
   },
 );

@@ -140,7 +140,9 @@ export function createNodeEnvironment(
   },
 ): Record<string, string | undefined> {
   const stored = servers.databaseUrl;
-  const hasStore = stored !== undefined && (node.index < storesMax || Boolean(options.env['DAS_NODE_SERVICES']));
+  // The last names in ASCII order win elections, and a leader is faster with a store in its own process.
+  const rank = options.nodes.filter((name) => name > node.name).length;
+  const hasStore = stored !== undefined && (rank < storesMax || Boolean(options.env['DAS_NODE_SERVICES']));
   const grpcPort = Number(options.env['DAS_GRPC_PORT']);
   return {
     ...options.env,
