@@ -6,7 +6,6 @@ import {
   commitPart,
   executorHeartbeat,
   jobEnded,
-  readItems,
   rollCall,
   stopAttempts,
 } from '../../libs/contracts/dist/index.js';
@@ -134,9 +133,11 @@ export class SimulatedExecutor {
     const run = { stop, keys: [key], startedAt: undefined };
     this.#runs.set(key, run);
     try {
+      const from = this.clock.monotonic();
       const lines = await this.#readLines(assignment, stop.signal);
       run.startedAt = this.clock.monotonic();
-      await this.#runItems(assignment, { lines, slot, signal: stop.signal, run });
+      const fetchMs = Math.round(run.startedAt - from);
+      await this.#runItems(assignment, { lines, slot, fetchMs, signal: stop.signal, run });
     } catch (error) {
       if (stop.signal.aborted) return;
       this.options.onError(error);
@@ -156,7 +157,7 @@ export class SimulatedExecutor {
   async #readLines({ job, generation, from, to, lines }, signal) {
     let text = lines ?? '';
     for (let next = lines === undefined ? from : to; next < to;) {
-      const { body, raw } = await this.#store.askUntilReply(readItems, { job, generation, from: next, to }, signal);
+      const { body, raw } = await this.#store.readItems({ job, generation, from: next, to }, signal);
       text += Buffer.from(raw).toString();
       next = body.to;
     }
@@ -183,7 +184,7 @@ export class SimulatedExecutor {
       work.run.startedAt += (count - 1) * itemMs;
       work.run.keys.push(core.toAttemptKey(kept));
       this.#runs.set(core.toAttemptKey(kept), work.run);
-      return this.#runItems(kept, { ...work, lines: work.lines.slice(count - 1) });
+      return this.#runItems(kept, { ...work, fetchMs: 0, lines: work.lines.slice(count - 1) });
     }
     await sleepUntil(count * itemMs);
     const outcome = core.toPartOutcome(part, from + count);
@@ -193,7 +194,7 @@ export class SimulatedExecutor {
   }
 
   /** @param {Assignment} assignment */
-  async #commit(assignment, outcome, { lines, slot, signal }) {
+  async #commit(assignment, outcome, { lines, slot, fetchMs, signal }) {
     const { job, generation, part, attempt, from, mayEndJob } = assignment;
     const items = core.countDoneItems(outcome);
     const busyMs = items * this.options.itemMs;
@@ -205,7 +206,7 @@ export class SimulatedExecutor {
       rows: items === 0 ? [] : [{ kind: 'map', bucket: 0, from, to: from + items, seq: 0, bytes: raw.length }],
       ...outcome,
       busyMs,
-      timing: { slot, phases: [0, 0, 0, busyMs] },
+      timing: { slot, phases: [0, 0, fetchMs, busyMs] },
       mayEndJob,
     };
     const { body: reply } = await this.#store.askUntilReply(commitPart, request, signal, raw);

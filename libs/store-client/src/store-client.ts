@@ -1,7 +1,19 @@
-import { Fault, type JobCounts, type JobRecord, type Operation, getJob, jobIdSchema, listJobs } from '@das/contracts';
+import {
+  Fault,
+  type JobCounts,
+  type JobRecord,
+  type Operation,
+  getJob,
+  jobIdSchema,
+  listJobs,
+  readItems,
+  type ReplyOf,
+  type RequestOf,
+} from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import type { ServiceBus, TypedReply } from '@das/messaging';
-import { isTransient, retry } from './retry.js';
+import { RequestWindow } from './request-window.js';
+import { StoppedError, isTransient, retry } from './retry.js';
 
 export interface JobWithCounts {
   readonly record: JobRecord;
@@ -10,12 +22,16 @@ export interface JobWithCounts {
 
 /** Sends requests to the results-store, and repeats them while the store is unavailable. */
 export class StoreClient {
+  readonly #reads: RequestWindow;
+
   /** @param timeoutMs the timeout of one request. It must be long enough for the bus to repeat a lost message. */
   constructor(
     private readonly bus: ServiceBus,
     private readonly clock: Clock,
     private readonly timeoutMs = 10_000,
-  ) {}
+  ) {
+    this.#reads = new RequestWindow(clock);
+  }
 
   /**
    * Sends one request.
@@ -56,6 +72,12 @@ export class StoreClient {
     onFailed?: (fault: Fault) => void,
   ): Promise<TypedReply<Reply>> {
     return retry(this.clock, { signal, onFailed }, () => this.ask(operation, body, raw));
+  }
+
+  /** Like {@link askUntilReply} for a page of items. The reads of a client take turns, because all its slots can start at once. */
+  readItems(body: RequestOf<typeof readItems>, signal: AbortSignal): Promise<TypedReply<ReplyOf<typeof readItems>>> {
+    const read = () => (signal.aborted ? Promise.reject(new StoppedError()) : this.ask(readItems, body));
+    return retry(this.clock, { signal }, () => this.#reads.run(read));
   }
 
   /**

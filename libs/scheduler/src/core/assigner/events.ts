@@ -11,6 +11,7 @@ import {
 } from './state.js';
 import { addPart, endAttempt, removeJob, removePart, updateCounts } from './parts.js';
 import { type LossReport, applyHeartbeat, applyLossReport, expireSilentNodes } from './nodes.js';
+import { recordFetch } from './capacity/budget.js';
 import { type AddedItems, addItems, keepLines } from './conditions/added-items.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { finishDeferred } from './plan-limits.js';
@@ -169,6 +170,7 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
     startReload(state, finished.attempt.job);
     return;
   }
+  recordFetch(state, finished.fetchMs);
   markCompatible(job, finished.node, finished.attempt, now);
   job.storeErrors = undefined;
   state.changed.add(finished.attempt.job);
