@@ -129,6 +129,17 @@ describe('an overloaded leader', () => {
     expect(cluster.totals.ended).toBe(0);
   });
 
+  it('does not delay the end of a job with long last parts', () => {
+    const { cluster, assigner } = start(20, 8, 20, 20);
+    const seconds = [];
+    while (!cluster.isDone && seconds.length < 100) {
+      assigner.overload = 4;
+      seconds.push(...runSeconds(cluster, 1));
+    }
+    // The work takes 20 s, and the budget permits last parts of 8 s.
+    expect(seconds.length).toBeLessThanOrEqual(30);
+  });
+
   it('loses no node while the heartbeats of most nodes wait in its backlog', () => {
     const { cluster, assigner } = start(20, 1, 1_000, 0.01);
     cluster.run(5_000);

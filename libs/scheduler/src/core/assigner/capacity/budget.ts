@@ -25,7 +25,7 @@ export const toBudgetMs = (state: AssignerState, attempts: number): number =>
 export const getBudgetMs = (state: AssignerState, job: TrackedJob): number =>
   toBudgetMs(state, Math.min(state.liveAttempts, job.liveAttempts * state.jobs.size));
 
-/** Returns the settings for the size of the job's next part. No duration is shorter than the budget permits. */
+/** Returns the settings for the size of the job's next part. No duration is shorter than the budget without overload permits. */
 export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
   const { targetMs, leastMs, firstMs } = state.config;
   const budgetMs = getBudgetMs(state, job);
@@ -33,7 +33,8 @@ export function getCutConfig(state: AssignerState, job: TrackedJob): CutConfig {
   return {
     ...state.config,
     targetMs: Math.max(wantedMs, budgetMs),
-    leastMs: Math.max(leastMs, budgetMs),
+    // An overload passes within seconds, but the other slots would wait for a long last part until the job ends.
+    leastMs: Math.max(leastMs, budgetMs / state.overload),
     firstMs: Math.max(firstMs, budgetMs),
   };
 }
