@@ -33,7 +33,13 @@ chmodSync(temp, 0o1777);
  * Variables with the prefix DAS_ that are passed to the tests. All other variables with this prefix are removed, so that the settings of a
  * local cluster do not affect the tests.
  */
-const passed = new Set(['DAS_PG_BIN', 'DAS_REQUIRE_INTEROP', 'DAS_TEST_PYTHON_OLDEST', 'DAS_TEST_PYTHON_NEWEST']);
+const passed = new Set([
+  'DAS_PG_BIN',
+  'DAS_SERVER_BIN',
+  'DAS_REQUIRE_INTEROP',
+  'DAS_TEST_PYTHON_OLDEST',
+  'DAS_TEST_PYTHON_NEWEST',
+]);
 const outside = Object.entries(process.env).filter(([name]) => !name.startsWith('DAS_') || passed.has(name));
 const env = {
   ...Object.fromEntries(outside),

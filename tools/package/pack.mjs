@@ -34,6 +34,7 @@ const files = [
   'apps/job-splitter/proto/*.proto',
   'libs/{sandbox,workers}/python/**/*.py',
   'libs/workers/nodejs/*.{mjs,cjs}',
+  'tools/unpack-servers.sh',
 ];
 /** Libraries that cannot be bundled, because they are read as files. The package contains them, so its installation needs no registry. */
 const libraries = ['acorn', '@swc/wasm-typescript'];

@@ -78,6 +78,10 @@ Nodes that \`das\` connects to: base URLs, separated by commas. \`--url\` has pr
 
 Folder with \`initdb\` and \`postgres\` for \`das up\`. Default: the newest version in \`/usr/lib/postgresql\`, then \`PATH\`, then the folders of conda and Homebrew.
 
+### \`DAS_SERVER_BIN\`
+
+Folder with \`patroni\`, \`etcd\`, \`etcdctl\` and \`nats-server\` for a cluster with three server machines. Default: the folders of \`tools/unpack-servers.sh\` (\`~/.local/share/das-servers/bin\` and \`/opt/das-servers/bin\`), then \`PATH\`.
+
 ### Home and token
 
 The command line also reads these variables:

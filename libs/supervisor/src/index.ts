@@ -24,6 +24,7 @@ export { getJoinHome, identifyMachine } from './home/machine.js';
 export { waitUntil } from './wait-until.js';
 export { ServerReaper, type ReapedServer } from './server-reaper.js';
 export { readLastLine, openLog } from './log-file.js';
+export { findServerPrograms } from './replication/programs.js';
 export { findPostgres } from './postgres/binaries.js';
 export { type NodeHandle, type NodeState } from './node-process.js';
 export { type ProcessIdentity, identify, isAlive, signalProcess } from './process-identity.js';

@@ -102,6 +102,7 @@ export const settingNames: readonly string[] = [
   'DAS_SCRIPT_READ_PATHS',
   'DAS_SCRIPT_UID_BASE',
   'DAS_SCRIPT_WRITE_PATHS',
+  'DAS_SERVER_BIN',
   'DAS_SLOTS',
   'DAS_SPOOL',
   'DAS_SPOOL_BYTES_MAX',
