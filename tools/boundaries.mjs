@@ -220,6 +220,7 @@ export const folders = {
     nats: [],
     postgres: ['nats'],
     relay: ['core'],
+    replication: ['core', 'home', 'nats', 'postgres'],
     setup: ['home', 'nats', 'postgres'],
   },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },

@@ -72,6 +72,12 @@ function addMaintenanceCommands(program: Command, bound: Bind): void {
     .option('--no-secrets', 'omit the token, the authority and the gossip keys')
     .action(bound(async () => (await import('./commands/maintenance/backup.js')).backUp));
   program
+    .command('server')
+    .description('manage the three server machines of `das up --replicas 3`')
+    .command('replace <name>')
+    .description('remove a server machine that is lost for good, and print the command with which its successor joins')
+    .action(bound(async () => (await import('./commands/join/node-access.js')).replaceServer));
+  program
     .command('restore [file]')
     .description('fill an empty home and an empty database from a backup')
     .option('--database-only', 'without a file: prepare the database in DAS_DATABASE_URL after pg_restore')
@@ -91,7 +97,13 @@ function addStartCommands(program: Command, bound: Bind): void {
       '--port <port>',
       'REST port of the first node; the other nodes use the next ports (default: DAS_REST_PORT, the previous ports, or free ports)',
     )
-    .option('--nats-port <port>', 'port of NATS (default: the previous port, or a free port)');
+    .option('--nats-port <port>', 'port of NATS (default: the previous port, or a free port)')
+    .addOption(
+      new Option(
+        '--replicas <n>',
+        'make this the first of three server machines, of which any one may fail; needs --bind, and stays in force for this home',
+      ).choices(['3']),
+    );
   addNodeOptions(up)
     .addOption(new Option('--stop-when-idle').hideHelp())
     .action(bound(async () => (await import('./commands/up/up.js')).runCluster));
@@ -110,6 +122,7 @@ function addStartCommands(program: Command, bound: Bind): void {
       'reach the cluster only through these machines: host:port of their --relay-port, separated by commas',
     )
     .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
+    .option('--server', 'become one of the three server machines of `das up --replicas 3`')
     .option('--outbound-only', 'for a machine behind NAT or a firewall: other nodes never connect to it')
     .option('--bind <addr>', 'address for gossip and, on a control node, for REST (default for REST: 127.0.0.1)')
     .option('--port <port>', 'REST port of a control node (default: DAS_REST_PORT, the previous port, or a free port)');
@@ -155,8 +168,8 @@ function addNodeCommands(program: Command, bound: Bind): void {
     .addOption(
       new Option(
         '--role <role>',
-        'a worker only runs parts; control also accepts jobs and can lead; store also connects to the database (default: worker; control with MQTT)',
-      ).choices(['worker', 'control', 'store']),
+        'a worker only runs parts; control also accepts jobs and can lead; store also connects to the database; server is for `das join --server` (default: worker; control with MQTT)',
+      ).choices(['worker', 'control', 'store', 'server']),
     )
     .option('--uses <n>', 'number of machines that can join, or any (default: 1)')
     .option('--expires <duration>', 'duration of its validity, such as 10m or 30d (default: 1h)')

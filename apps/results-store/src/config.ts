@@ -20,7 +20,12 @@ export const storeConfig = z.object({
     .describe(
       'URL of the Postgres database, the same for every results-store. With several host:port, separated by commas, the service probes each server on one more connection and uses the primary, so it follows a failover to a standby. URL of a Unix socket: postgres://user:password@/database?host=/folder.',
     ),
-  DAS_DATABASE_URL_FILE: z.string().optional().describe('File that contains DAS_DATABASE_URL.'),
+  DAS_DATABASE_URL_FILE: z
+    .string()
+    .optional()
+    .describe(
+      'File that contains DAS_DATABASE_URL. If the URL has several servers, the service follows later changes of the file.',
+    ),
   DAS_DATABASE_POOL: integerSetting(
     { min: 2, max: 100, default: 8 },
     'Maximum number of Postgres connections of one results-store. The sum for all results-stores must be below max_connections. `das up` starts at most five results-stores.',

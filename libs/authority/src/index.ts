@@ -3,6 +3,7 @@ export { createClientKeys, createNatsKeys, issueClientCertificate, issueNatsCred
 export { toNatsKey } from './nats-keys.js';
 export { type NodeKeys, createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 export { issueBusIdentity, issueRouteIdentity, readStoredAccounts, renderNatsAccess } from './nats-server.js';
+export { createServerCa, issueServerIdentity, listRevokedKeys } from './nats-server.js';
 export { issueOwnCredential, listOwnHosts } from './own-credential.js';
 export { revokeNatsKeys } from './revoke.js';
 export { createRenewalRequest, renewNodeCredential } from './renewal.js';

@@ -1,4 +1,5 @@
 // The only file that uses the library for the claims (JWTs) of NATS.
+import { isDeepStrictEqual } from 'node:util';
 import { listPermissions } from '@das/contracts';
 import {
   type Account,
@@ -65,6 +66,10 @@ export function readRevocations({ nats }: Authority, jwt: string): Revocations {
   if (claims.iss !== toNatsKey(nats.operator)) throw new Error('the NATS account belongs to another authority');
   return claims.nats.revocations ?? {};
 }
+
+/** Returns whether two signed accounts have the same permissions and revocations. */
+export const isSameAccount = (one: string, other: string): boolean =>
+  isDeepStrictEqual(decode<Account>(one).nats, decode<Account>(other).nats);
 
 /** Signs the operator, and the account in which the server accepts changes. */
 export async function signSystem({ nats }: Authority): Promise<{ operator: string; system: string }> {

@@ -1,9 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { busTlsName } from '@das/contracts';
+import { type ServerMember, busTlsName } from '@das/contracts';
 import type { Authority } from './authority.js';
-import { readRevocations, signAccount, signSystem } from './nats-claims.js';
+import { isSameAccount, readRevocations, signAccount, signSystem } from './nats-claims.js';
 import { toNatsKey } from './nats-keys.js';
+import { listOwnHosts } from './own-credential.js';
 import { type Identity, createCa, createPrivateKeyPem, signCertificate, toPublicKey } from './x509.js';
 
 /** Creates the key and certificate of the NATS server. By default it lasts as long as the CA, because the server reads it only once. */
@@ -19,6 +20,31 @@ export async function issueRouteIdentity(hosts: readonly string[], now: number):
   const content = { commonName: 'routes', hosts, publicKey: toPublicKey(key), now, expiresAt: Infinity };
   return { key, certificate: await signCertificate(ca, { usage: 'peer', ...content }), ca: ca.certificate };
 }
+
+/** Creates the CA of the server machines. It is not the CA of the cluster, because etcd accepts every certificate of its CA. */
+export const createServerCa = (now: number): Promise<Identity> => createCa('DAS servers', now);
+
+/** Creates the identity of a server machine for etcd, Patroni, Postgres and the routes of NATS. It lasts as long as the CA. */
+export async function issueServerIdentity(
+  ca: Identity,
+  { name, address }: ServerMember,
+  now: number,
+): Promise<Identity> {
+  const key = createPrivateKeyPem();
+  // etcd also checks the address from which a peer connects, which can be any address of its machine. The driver of Postgres for Node.js
+  // checks the name `localhost` instead of an IP address.
+  const content = {
+    commonName: name,
+    hosts: [...new Set(listOwnHosts('0.0.0.0', [address]))],
+    publicKey: toPublicKey(key),
+    now,
+  };
+  return { key, certificate: await signCertificate(ca, { usage: 'peer', expiresAt: Infinity, ...content }) };
+}
+
+/** Returns the revoked keys in the account that a NATS server has stored in this folder. @throws Error if it is unreadable. */
+export const listRevokedKeys = async (authority: Authority, folder: string): Promise<string[]> =>
+  (await readStoredAccounts(authority, [folder])).flatMap((jwt) => Object.keys(readRevocations(authority, jwt)));
 
 /** Returns the accounts of this authority that NATS servers have stored in these folders. @throws Error if one is unreadable. */
 export async function readStoredAccounts({ nats }: Authority, folders: readonly string[]): Promise<string[]> {
@@ -49,13 +75,15 @@ export async function renderNatsAccess(authority: Authority, paths: NatsPaths): 
   const [accountKey, systemKey] = [toNatsKey(authority.nats.account), toNatsKey(authority.nats.system)];
   const stored = await readStoredAccounts(authority, [paths.accountsFolder, ...(paths.otherFolders ?? [])]);
   const revocations = stored.flatMap((jwt) => Object.entries(readRevocations(authority, jwt)));
-  const account = await signAccount(authority, Object.fromEntries(revocations));
+  const signed = await signAccount(authority, Object.fromEntries(revocations));
+  // A new signature would also replace the account of the other servers, which may have revoked keys while this one was stopped.
+  const account = stored.find((jwt) => isSameAccount(jwt, signed)) ?? signed;
   const { operator, system } = await signSystem(authority);
   const text = JSON.stringify;
   return [
     `operator: ${text(operator)}`,
     `system_account: ${text(systemKey)}`,
-    `resolver { type: full, dir: ${text(paths.accountsFolder)} }`,
+    `resolver { type: full, dir: ${text(paths.accountsFolder)}, interval: "2s" }`,
     `resolver_preload { ${accountKey}: ${text(account)}, ${systemKey}: ${text(system)} }`,
     `tls { cert_file: ${text(paths.certificateFile)}, key_file: ${text(paths.keyFile)}, timeout: 10 }`,
   ].join('\n');

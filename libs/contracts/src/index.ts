@@ -44,3 +44,5 @@ export { parseValid, createValidationFault } from './validation-fault.js';
 export { formatPartId, parsePartId, type PartName } from './part-id.js';
 export * from './api/index.js';
 export * from './api/join-messages.js';
+export * from './access/servers.js';
+export * from './api/fit.js';

@@ -2,3 +2,4 @@
 export { writeBackup } from './backup/write-backup.js';
 export { checkBackup, raiseFences, restoreBackup } from './backup/restore-backup.js';
 export { useDatabase } from './backup/session.js';
+export { copyObjectsIntoDatabase } from './backup/copy-objects.js';

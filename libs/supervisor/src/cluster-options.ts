@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import type { ServerRecord } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { Gpu } from '@das/platform/basics';
 import type { JoinedCluster } from './home/home-record.js';
@@ -32,6 +33,8 @@ export interface ClusterOptions extends RelayChoices {
   readonly databaseUrl?: string | undefined;
   /** The cluster that the node has joined. Such a node has a credential in the home, and no token. */
   readonly joined?: JoinedCluster | undefined;
+  /** The record in the home, if this is one of three server machines. `bind` must be its address. */
+  readonly servers?: ServerRecord | undefined;
   /** The cluster's token. @default the token of the last start in {@link home}, otherwise a new one */
   readonly token?: string | undefined;
   /** Runs each service in its own process. By default, one process runs all services of a node. @default false */
@@ -100,8 +103,8 @@ export function readMqttUrl({ DAS_MQTT_URL: url }: ClusterOptions['env']): strin
 /** Returns true if jobs can only come from this machine, where only this user has the token. */
 const isPrivate = (options: ClusterOptions): boolean => options.natsUrl === undefined && isLocal(options);
 
-const isLocal = ({ relayPort, bind = '127.0.0.1' }: ClusterOptions): boolean =>
-  relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
+const isLocal = ({ relayPort, servers, bind = '127.0.0.1' }: ClusterOptions): boolean =>
+  servers === undefined && relayPort === undefined && /^(127(\.\d+){3}|::1|localhost)$/.test(bind);
 
 /** Returns whether the nodes have the authority. Nodes that join another cluster get their credentials from it. */
 export function needsAuthority(options: ClusterOptions): boolean {

@@ -20,11 +20,13 @@ const serverSchema = z.object({ url: z.string(), process: identitySchema.optiona
  */
 const clusterStateSchema = z.object({
   version: z.literal(1),
-  state: z.enum(['starting', 'ready', 'stopping']),
+  state: z.enum(['starting', 'waiting', 'ready', 'stopping']).describe('waiting: for other server machines'),
   supervisor: identitySchema,
   tokenFile: z.string(),
   nats: serverSchema.optional(),
   postgres: serverSchema.optional().describe('url without user and password'),
+  etcd: serverSchema.optional(),
+  patroni: serverSchema.optional(),
   nodes: z.array(
     z.object({
       name: nodeIdSchema,
@@ -191,7 +193,9 @@ async function createState(home: string, state: ClusterState): Promise<boolean> 
 
 /** Waits until the remaining processes of a killed supervisor have exited. Kills those that do not exit in time. */
 async function endLeftovers(state: ClusterState, clock: Clock): Promise<void> {
-  const processes = [...state.nodes, state.nats, state.postgres].flatMap((part) => part?.process ?? []);
+  const processes = [...state.nodes, state.nats, state.postgres, state.patroni, state.etcd].flatMap(
+    (part) => part?.process ?? [],
+  );
   const haveExited = async () => !(await Promise.all(processes.map(isAlive))).includes(true);
   if (await waitUntil(haveExited, { clock, withinMs: leftoversMs })) return;
   for (const process of processes) if (await isAlive(process)) signalProcess(process.pid, 'SIGKILL');

@@ -399,7 +399,7 @@ describe('a node that does not reply to its supervisor', () => {
       program: join(folder, 'node.mjs'),
       logFile: join(folder, 'log'),
       revive: true,
-      env: { DAS_REST_PORT: '0' },
+      createEnv: () => ({ DAS_REST_PORT: '0' }),
       clock: stepped,
       onChange: () => undefined,
       note: (message) => notes.push(message),

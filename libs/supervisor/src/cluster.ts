@@ -1,7 +1,8 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import type { ServerRecord } from '@das/contracts';
 import { type Clock, type NodeId, getErrorMessage, parseNodeId, redactUrls } from '@das/kernel';
-import { type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
+import { type CredentialError, type Gpu, SystemClock, findGpus, unlessAborted } from '@das/platform/basics';
 import {
   type ClusterOptions,
   createNodeEnvironment,
@@ -18,8 +19,9 @@ import { HomeWatch } from './home-watch.js';
 import { chooseNatsPort, chooseRestPorts, keepPorts } from './kept-ports.js';
 import { AnnouncedServers } from './nats/announced-servers.js';
 import { ClusterRelay } from './relay/cluster-relay.js';
+import type { ServerMachine } from './replication/server-machine.js';
 import { ServerReaper } from './server-reaper.js';
-import { startNatsServer } from './nats/nats.js';
+import { type NatsServerOptions, startNatsServer } from './nats/nats.js';
 import { type NodeHandle, NodeProcess } from './node-process.js';
 import { startPostgres } from './postgres/postgres.js';
 import { identify } from './process-identity.js';
@@ -43,6 +45,8 @@ export interface Cluster {
   /** The servers that this cluster started. Undefined if the cluster uses an existing server. */
   readonly nats: Server | undefined;
   readonly postgres: Server | undefined;
+  /** Resolves if the cluster has removed a node of this machine, or has replaced this server machine. The caller must then stop. */
+  readonly refusal: Promise<CredentialError>;
   /** @throws RangeError if this cluster has no node of this name. */
   getNode(name: string): NodeHandle;
   /** Stops the nodes, then NATS, then Postgres. Can be called more than once. */
@@ -92,6 +96,7 @@ class LocalCluster implements Cluster {
   #secured: SecuredHome | undefined;
   #watch: HomeWatch | undefined;
   #announced: AnnouncedServers | undefined;
+  #machine: ServerMachine | undefined;
   #relay: ClusterRelay | undefined;
   #stopped: Promise<void> | undefined;
   readonly #stateFile: StateFile;
@@ -112,7 +117,10 @@ class LocalCluster implements Cluster {
     return this.nodes.flatMap((node) => node.rest ?? []);
   }
   get natsUrl(): string {
-    return this.options.natsUrl ?? this.nats?.url ?? '';
+    return this.options.natsUrl ?? this.#machine?.natsUrl ?? this.nats?.url ?? '';
+  }
+  get refusal(): Promise<CredentialError> {
+    return Promise.race([...this.nodes, this.#machine].flatMap((part) => part?.refusal ?? []));
   }
   get databaseUrl(): string | undefined {
     return this.options.databaseUrl === 'none' ? undefined : (this.options.databaseUrl ?? this.#ownDatabaseUrl);
@@ -142,7 +150,9 @@ class LocalCluster implements Cluster {
     if (needsAuthority(this.options)) this.#secured = await secureHome(this.home, this.options.env, this.#clock.now());
     if (this.#stopped) return;
     this.#serverReaper = new ServerReaper();
-    const { database } = await this.#startServers(record);
+    const { database } = await (this.options.servers
+      ? this.#startServerMachine(this.options.servers)
+      : this.#startServers(record));
     if (this.#stopped) return;
     await this.#startRelay();
     if (this.#stopped) return;
@@ -150,13 +160,26 @@ class LocalCluster implements Cluster {
     const ports = await chooseRestPorts(this.options, record);
     if (this.#stopped) return;
     this.nodes = this.options.nodes.map((name, index) => this.#createNode(parseNodeId(name), index, ports[name]));
-    await Promise.all([database, ...this.nodes.map((node) => node.start(database))]);
+    await this.#startNodes(database);
     await keepPorts(this.home, this.nodes, this.nats?.port).catch((thrown: unknown) =>
       this.#note(`the ports cannot be saved, so the next start may use others: ${getErrorMessage(thrown)}`),
     );
     this.#phase = 'ready';
     await this.#save();
   }
+
+  /** The other server machines may need this one for their majority. So its servers keep running while its nodes cannot start. */
+  async #startNodes(database: Promise<void> | undefined): Promise<void> {
+    const machine = this.#machine?.isAlone === false ? this.#machine : undefined;
+    const starts = this.nodes.map((node) => (machine ? node.startUntilReady(this.#onWaiting) : node.start(database)));
+    await Promise.race([Promise.all([database, ...starts]), ...(machine ? [this.refusal.then(raise)] : [])]);
+  }
+
+  readonly #onWaiting = (): void => {
+    if (this.#phase !== 'starting') return;
+    this.#phase = 'waiting';
+    void this.#save();
+  };
 
   async #startRelay(): Promise<void> {
     const { options, home } = this;
@@ -196,6 +219,7 @@ class LocalCluster implements Cluster {
     await Promise.allSettled(this.nodes.map((node) => node.stop()));
     await this.#relay?.stop();
     await this.nats?.stop();
+    await this.#machine?.stop();
     await this.postgres?.stop();
     if (this.options.databaseUrl === undefined) await removeSocketFolder(join(this.home, 'postgres'));
     await this.#serverReaper?.dismiss();
@@ -214,7 +238,8 @@ class LocalCluster implements Cluster {
   /** Resolves when the nodes can start. They load their code while Postgres starts: `database` resolves when it runs. */
   async #startServers(record: HomeRecord): Promise<{ database: Promise<void> | undefined }> {
     const { natsUrl, databaseUrl } = this.options;
-    const bus = natsUrl === undefined ? this.#startNats(record) : this.#findOtherNats(natsUrl);
+    const startNats = async () => this.#startNats({ port: await chooseNatsPort(this.options, record) });
+    const bus = natsUrl === undefined ? startNats() : this.#findOtherNats(natsUrl);
     let onUrl!: (url: string) => void;
     const url = new Promise<string>((resolve) => (onUrl = resolve));
     const database = databaseUrl === undefined ? this.#startPostgres(onUrl) : undefined;
@@ -224,11 +249,26 @@ class LocalCluster implements Cluster {
     return { database };
   }
 
-  async #startNats(record: HomeRecord): Promise<void> {
+  /** Resolves when one of the three machines has the primary database. */
+  async #startServerMachine(servers: ServerRecord): Promise<{ database?: undefined }> {
+    const options = { ...this.#watchOptions, home: this.home, env: this.options.env, onWaiting: this.#onWaiting };
+    const starting = import('./replication/server-machine.js').then(async ({ ServerMachine }) => {
+      const machine = (this.#machine = await ServerMachine.prepare(servers, options));
+      await this.#startNats(machine.natsOptions);
+      machine.start();
+      return machine;
+    });
+    this.#servers = Promise.allSettled([starting]);
+    const machine = await starting;
+    await Promise.race([machine.primary, machine.refusal.then(raise)]);
+    this.#ownDatabaseUrl = machine.databaseUrl;
+    return {};
+  }
+
+  async #startNats(own: Partial<NatsServerOptions>): Promise<void> {
     const dir = await this.#createFolder('nats');
     const host = this.options.bind ?? '127.0.0.1';
-    const port = await chooseNatsPort(this.options, record);
-    const options = { dir, token: this.token, host, port, renderAccess: this.#secured?.prepareNats };
+    const options = { dir, token: this.token, host, renderAccess: this.#secured?.prepareNats, ...own };
     this.nats = new WatchedServer('NATS', await startNatsServer(options), this.#watchOptions);
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
     // supervisor is killed while it starts another one.
@@ -258,14 +298,15 @@ class LocalCluster implements Cluster {
   }
 
   #createNode(name: NodeId, index: number, port: number | undefined): NodeProcess {
-    const env = createNodeEnvironment(
-      this.options,
-      { name, index, home: this.home, tokenFile: this.tokenFile, gpus: this.#gpus, port },
-      { natsUrl: this.natsUrl, natsFallbackUrl: this.#announced?.fallbackUrl, databaseUrl: this.databaseUrl },
-    );
+    const node = { name, index, home: this.home, tokenFile: this.tokenFile, gpus: this.#gpus, port };
+    const createEnv = () => {
+      const bus = { natsUrl: this.natsUrl, natsFallbackUrl: this.#announced?.fallbackUrl };
+      const env = createNodeEnvironment(this.options, node, { ...bus, databaseUrl: this.databaseUrl });
+      return { ...env, ...this.#relay?.nodeEnv, ...this.#machine?.nodeEnv };
+    };
     const logFile = join(this.home, 'log', `${name}.log`);
     const program = this.options.program ?? this.options.env['DAS_NODE_PROGRAM'] ?? nodeProgram;
-    return new NodeProcess({ name, program, env: { ...env, ...this.#relay?.nodeEnv }, logFile, ...this.#watchOptions });
+    return new NodeProcess({ name, program, createEnv, logFile, ...this.#watchOptions });
   }
 
   async #createFolder(name: string, mode = 0o711): Promise<string> {
@@ -276,8 +317,9 @@ class LocalCluster implements Cluster {
 
   /** Saves the current state, and informs the reaper about the servers. */
   #save(): Promise<void> {
+    const { patroni, etcd } = this.#machine?.processes.running ?? {};
     this.#serverReaper?.watch([
-      ...(this.nats ? [{ pid: this.nats.pid ?? 0, signal: 'TERM' as const }] : []),
+      ...[this.nats, patroni, etcd].map((server) => ({ pid: server?.pid ?? 0, signal: 'TERM' as const })),
       // SIGINT requests a fast shutdown of Postgres. After SIGTERM, Postgres would wait until its clients disconnect.
       ...(this.postgres ? [{ pid: this.postgres.pid ?? 0, signal: 'INT' as const }] : []),
     ]);
@@ -293,12 +335,16 @@ class LocalCluster implements Cluster {
       nats: await describeServer(this.options.natsUrl, this.nats),
       postgres:
         this.options.databaseUrl === 'none' ? undefined : await describeServer(this.options.databaseUrl, this.postgres),
+      etcd: await describeServer(undefined, this.#machine?.processes.running.etcd),
+      patroni: await describeServer(undefined, this.#machine?.processes.running.patroni),
       nodes: await Promise.all(
         this.nodes.map(async ({ name, rest, state, pid }) => ({ name, rest, state, process: await identify(pid) })),
       ),
     };
   }
 }
+
+const raise = (error: Error): Promise<never> => Promise.reject(error);
 
 async function describeServer(givenUrl: string | undefined, own: Server | undefined): Promise<ClusterState['nats']> {
   const url = givenUrl ?? own?.url;

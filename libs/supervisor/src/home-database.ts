@@ -2,20 +2,28 @@ import { mkdir, readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock } from '@das/kernel';
 import { claimHome, findSupervisor, identifySelf, getTokenFile, removeState } from './cluster-state.js';
-import { startPostgres } from './postgres/postgres.js';
+import { type PostgresOptions, startPostgres } from './postgres/postgres.js';
 import { nodeRole } from './postgres/role.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
+import { formatDatabaseUrl, readServerRecord } from './replication/record.js';
 import { ServerReaper } from './server-reaper.js';
+
+interface Options extends Pick<PostgresOptions, 'bin' | 'settings'> {
+  readonly home: string;
+  readonly clock: Clock;
+}
 
 /**
  * Runs `work` with the URL of the home's own Postgres. If no cluster runs, takes the home and runs only Postgres for this time. Its data
- * folder is created if it is missing. `bin` is DAS_PG_BIN.
+ * folder is created if it is missing. `bin` is DAS_PG_BIN. On a server machine, the URL names all three databases, and nothing is started.
  * @throws HomeInUseError, HomeAccessError; the errors of {@link startPostgres}.
  */
 export async function useHomeDatabase<T>(
-  { home, bin, clock }: { readonly home: string; readonly bin: string | undefined; readonly clock: Clock },
+  { home, clock, ...options }: Options,
   work: (url: string) => Promise<T>,
 ): Promise<T> {
+  const servers = await readServerRecord(home);
+  if (servers) return work(formatDatabaseUrl(home, servers));
   const dir = join(home, 'postgres');
   if (await findSupervisor(home)) {
     const password = (await readFile(join(dir, 'node-password'), 'utf8')).trim();
@@ -27,7 +35,7 @@ export async function useHomeDatabase<T>(
   const reaper = new ServerReaper();
   try {
     await mkdir(dir, { recursive: true, mode: 0o711 });
-    const server = await startPostgres({ dir, socketFolder: await openSocketFolder(dir), bin });
+    const server = await startPostgres({ dir, socketFolder: await openSocketFolder(dir), ...options });
     reaper.watch([{ pid: server.pid, signal: 'INT' }]);
     return await work(server.url).finally(() => server.stop());
   } finally {

@@ -53,5 +53,8 @@ export { getLoginFile, readLogin, removeLogin, writeLogin } from './home/login.j
 export type { JoinedCluster } from './home/home-record.js';
 export { replaceKeyring } from './home/gossip-keyring.js';
 export { withApiTunnel } from './relay/cluster-relay.js';
+export { readServerRecord } from './replication/record.js';
+/** Loads the functions that create and remove server machines. They need the library for certificates, which loads slowly. */
+export const loadServerAdministration = () => import('./replication/administration.js');
 export { setUpDeployment } from './setup/deployment.js';
 export { setUpOwnNats } from './setup/nats-files.js';

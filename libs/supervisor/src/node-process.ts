@@ -50,7 +50,8 @@ export interface NodeHandle {
 export interface NodeOptions extends WatchOptions {
   readonly name: NodeId;
   readonly program: string;
-  readonly env: Readonly<Record<string, string | undefined>>;
+  /** Returns the environment for each start, because the addresses of the servers can change. */
+  readonly createEnv: () => Readonly<Record<string, string | undefined>>;
   readonly logFile: string;
 }
 
@@ -105,6 +106,18 @@ export class NodeProcess implements NodeHandle {
     }
   }
 
+  /** Starts the node, and repeats a start that fails. Resolves when the node is ready or was stopped. `onFailure` is called at most once. */
+  async startUntilReady(onFailure: () => void): Promise<void> {
+    this.#mustRun = true;
+    await this.#startOnce().catch((thrown: unknown) => {
+      if (!this.#mustRun) return;
+      this.options.note(`${this.name} did not start, and tries again: ${getErrorMessage(thrown)}`);
+      this.#child?.kill('SIGKILL');
+      onFailure();
+      return this.#restartUntilReady(0);
+    });
+  }
+
   /** Stops the node. Kills it if it still runs after {@link stopWithinMs}. Can be called more than once. */
   async stop(): Promise<void> {
     await this.#end('SIGTERM');
@@ -157,7 +170,7 @@ export class NodeProcess implements NodeHandle {
   }
 
   #spawn(args: readonly string[]): ChildProcess {
-    const { program, env } = this.options;
+    const { program, createEnv } = this.options;
     const log = openLog(this.logFile);
     try {
       // The node gets its own process group, so Ctrl-C in the terminal reaches only the supervisor. The supervisor then stops all processes
@@ -165,7 +178,7 @@ export class NodeProcess implements NodeHandle {
       const child = spawn(process.execPath, [program, ...args], {
         detached: true,
         stdio: ['ignore', log, log, 'ipc'],
-        env: { ...env, ...(this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port }) },
+        env: { ...createEnv(), ...(this.rest === undefined ? {} : { DAS_REST_PORT: new URL(this.rest).port }) },
       });
       child.once('exit', () => {
         if (this.#child === child) this.#child = undefined;

@@ -6,7 +6,7 @@ import type { Context } from '../context.js';
  * Maximum time for stopping the cluster (ms). Nodes, NATS and Postgres stop one after the other, so this time is longer than the sum of
  * their timeouts.
  */
-const downWithinMs = 60_000;
+const downWithinMs = 85_000;
 
 /**
  * `das down`: stops what `das up` and `das join` started in this home on this machine. Succeeds if nothing is running.

@@ -26,6 +26,10 @@ export function formatJoinCommand({ bind, relayPort, settings }: Reach, rest: st
   return `${variables.join('')}das join ${url} ${invitation}${via}`;
 }
 
+/** Returns the command with which a machine becomes a server. `rest` is the URL of a node on a server machine. */
+export const formatServerCommand = (rest: string, invitation: string): string =>
+  `das join ${rest} ${invitation} --server`;
+
 const toOutsideHost = (bind: string): string =>
   toLocalHost(bind) !== bind ? (findOutsideAddress() ?? hostname()) : bind;
 

@@ -1,9 +1,10 @@
 import { join } from 'node:path';
-import { api } from '@das/contracts';
+import { api, serversWanted } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
+import { readServerRecord } from '@das/supervisor';
 import { CliClient } from '../client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from '../client/endpoint.js';
-import { type Reach, formatJoinCommand, isReachable } from './join-command.js';
+import { type Reach, formatJoinCommand, formatServerCommand, isReachable } from './join-command.js';
 import type { Context } from '../context.js';
 import { repeatSandboxWarning, warnOfWeakSandboxes } from './sandbox-warnings.js';
 
@@ -28,6 +29,7 @@ export async function printCluster(
   if (isJoined) for (const { name } of nodes) await repeatSandboxWarning(context, home, name);
   else await warnOfWeakSandboxes(context, home, nodes);
   const { command, text } = isJoined ? {} : await inviteMachines(context, home);
+  const servers = isJoined ? [] : await inviteServers(context, home);
   const lines = [
     ...nodes.map(({ name, rest }) => `${name}  ${rest ?? 'worker'}`),
     ...(isJoined ? [] : [`token   ${tokenFile}`]),
@@ -35,23 +37,48 @@ export async function printCluster(
     isJoined
       ? 'jobs    to submit jobs on this machine, run `das login`; `das token create USER` on the first machine prints the command'
       : `page    open the address of any node, or run \`das open\` to sign in without the token\njoin    ${text}`,
+    ...servers.map((line) => `server  ${line}`),
+    ...(servers.length > 0
+      ? ['        (run each line on one further machine within an hour; it gives away all secrets)']
+      : []),
     last,
   ];
-  const value = { ...running, join: command, nodes: nodes.map(({ name, rest }) => ({ name, rest })) };
+  const value = {
+    ...running,
+    join: command,
+    ...(servers.length > 0 && { servers }),
+    nodes: nodes.map(({ name, rest }) => ({ name, rest })),
+  };
   await context.print(value, lines.join('\n'));
+}
+
+const openHome = async ({ io, clock }: Context, home: string): Promise<CliClient> =>
+  new CliClient(await resolveEndpoint({ home }, { cwd: io.cwd, env: {} }), clock);
+
+/** On the first server machine, returns a command for each of the others, until one of them has joined. */
+async function inviteServers(context: Context<StartOptions>, home: string): Promise<string[]> {
+  if (context.options.supervised === true || (await readServerRecord(home))?.members.length !== 1) return [];
+  const client = await openHome(context, home);
+  const invite = async () =>
+    formatServerCommand(client.current, (await client.call(api.inviteNode, { role: 'server' })).invitation);
+  return Promise.all(Array.from({ length: serversWanted - 1 }, invite)).catch((thrown: unknown) => {
+    context.note(`run \`das node invite --role server\` to add servers; it has failed now: ${getErrorMessage(thrown)}`);
+    return [];
+  });
 }
 
 /** Creates an invitation if other machines can reach the cluster. `text` tells the user how to add machines. */
 async function inviteMachines(
-  { options, io, clock }: Context<StartOptions>,
+  context: Context<StartOptions>,
   home: string,
 ): Promise<{ command?: string; text?: string }> {
+  const { options, io } = context;
   // The output of a supervised process is discarded.
   if (options.supervised === true) return {};
   if (!isReachable(options))
     return { text: 'to add machines, start the cluster with --bind and an address that they reach' };
   try {
-    const client = new CliClient(await resolveEndpoint({ home }, { cwd: io.cwd, env: {} }), clock);
+    const client = await openHome(context, home);
     const { invitation, role } = await client.call(api.inviteNode, { uses: 'any' });
     const command = formatJoinCommand({ ...options, settings: io.env }, client.current, invitation);
     return {

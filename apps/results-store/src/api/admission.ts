@@ -1,24 +1,21 @@
 import {
-  Fault,
   type JoinRequest,
   type ReplyOf,
   type RequestOf,
-  areVersionsCompatible,
+  checkFit,
   expelNode,
+  invitedRoleSchema,
   issueCredential,
   renewCredential,
   revokeTokenKey,
   sessionKeyChanged,
-  softwareVersion,
 } from '@das/contracts';
-import { type Clock, toIsoString } from '@das/kernel';
+import type { Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, CommonSettings, CredentialFile, createRandomKey, hashToken, readNatsOptions } from '@das/platform';
 import type { ResultStore } from '@das/store';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
-
-const clockDifferenceMsMax = 300_000;
 
 /** Registers this node, and admits, renews and removes others. Only a node that reads the authority handles these requests. */
 @Injectable()
@@ -49,7 +46,8 @@ export class Admission implements OnApplicationBootstrap {
 
   async #admit(path: string, request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
     const { name, natsKey, certificateRequest } = request;
-    const { role } = await this.store.admitNode({ name, natsKey, hash: hashToken(request.invitation), isTrial: true });
+    const admission = { name, natsKey, hash: hashToken(request.invitation) };
+    const role = invitedRoleSchema.parse((await this.store.admitNode({ ...admission, isTrial: true })).role);
     checkFit(request, this.clock.now());
     const { issueNodeCredential, loadAuthority } = await import('@das/authority');
     const issued = await issueNodeCredential(
@@ -58,7 +56,7 @@ export class Admission implements OnApplicationBootstrap {
       this.#createTerms(),
     );
     // Only a request that gets its credential uses up the invitation.
-    await this.store.admitNode({ name, natsKey, hash: hashToken(request.invitation) });
+    await this.store.admitNode(admission);
     return { ...issued, role };
   }
 
@@ -93,24 +91,4 @@ export class Admission implements OnApplicationBootstrap {
     await revokeNatsKeys(await loadAuthority(path), keys, server, this.clock.now());
     return true;
   }
-}
-
-/** Checks the clock and the version of a machine that joins. @throws Fault NODE_MISMATCH with both values. */
-export function checkFit({ clock, version }: Pick<JoinRequest, 'clock' | 'version'>, now: number): void {
-  if (Math.abs(clock - now) > clockDifferenceMsMax)
-    throw new Fault(
-      'NODE_MISMATCH',
-      `the machine has the time ${toIsoString(clock)}, and the cluster ${toIsoString(now)}`,
-      {
-        hint: 'set the wrong clock, for example with timedatectl set-ntp true, and repeat the command',
-      },
-    );
-  if (!areVersionsCompatible(version, softwareVersion))
-    throw new Fault(
-      'NODE_MISMATCH',
-      `the machine has the version ${JSON.stringify(version)}, and the cluster ${softwareVersion}`,
-      {
-        hint: 'install the version of the cluster, and repeat the command',
-      },
-    );
 }

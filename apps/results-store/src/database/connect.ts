@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, StartError, sleep } from '@das/platform';
 import { migrations, migrationsTable, parseDatabaseName, parseHosts } from '@das/store/database';
@@ -90,6 +91,7 @@ export async function connectDatabase(
       if (pool instanceof PrimaryPool) await pool.findPrimary();
       await dataSource.initialize();
       await migrate(dataSource);
+      if (pool instanceof PrimaryPool) await followFile(pool, config);
       return { dataSource, pool };
     } catch (thrown) {
       await (dataSource.isInitialized ? dataSource.destroy() : endPool(pool)).catch(() => undefined);
@@ -97,6 +99,14 @@ export async function connectDatabase(
       await sleep(clock, againMs);
     }
   }
+}
+
+/** Follows DAS_DATABASE_URL_FILE, unless DAS_DATABASE_URL has overridden it. */
+async function followFile(pool: PrimaryPool, { DAS_DATABASE_URL: url, DAS_DATABASE_URL_FILE: file }: StoreConfig) {
+  const read = async (): Promise<string> => (await readFile(file!, 'utf8')).trim();
+  const getLogin = (text: string): string | undefined => text.split('@')[0];
+  if (file && getLogin(await read().catch(() => '')) === getLogin(url))
+    pool.follow(async () => parseHosts(await read()));
 }
 
 function createPoolSettings(config: StoreConfig): PoolConfig {

@@ -6,6 +6,8 @@ import { type DatabaseHost, type Primary, choosePrimary } from '@das/store/datab
 
 /** Pause between two probes of a server (ms). */
 const probePauseMs = 500;
+/** Interval at which the list of servers is read again (ms). */
+const followMs = 1_000;
 
 /** Returns the timeline of a primary, and null on a standby. The name of a WAL file begins with its timeline, and any user may read it. */
 const timelineSql = `select case when not pg_is_in_recovery() then left(pg_walfile_name(pg_current_wal_lsn()), 8) end as timeline`;
@@ -50,7 +52,9 @@ export class PrimaryPool extends pg.Pool {
   #primary: Primary | undefined;
   readonly #sockets = new Sockets();
   readonly #probeSockets = new Sockets();
-  readonly #probes: ReadonlyMap<DatabaseHost, Pool>;
+  readonly #probes = new Map<DatabaseHost, Pool>();
+  readonly #probeSettings: PoolConfig;
+  #stopFollowing: Cancel | undefined;
   readonly #timers = new Map<DatabaseHost, Cancel>();
 
   constructor(
@@ -64,16 +68,41 @@ export class PrimaryPool extends pg.Pool {
     const checkPrimary = readTimeline as (client: ClientBase) => void;
     super({ ...settings, onConnect: checkPrimary });
     this.options.stream = this.#sockets.create;
-    const probe = {
+    this.#probeSettings = {
       ...settings,
       max: 1,
       query_timeout: settings.connectionTimeoutMillis,
       stream: this.#probeSockets.create,
     };
-    const createProbe = ({ url }: DatabaseHost): Pool =>
-      // If an idle connection is lost, the next probe opens a new one.
-      new pg.Pool({ ...probe, connectionString: url }).on('error', () => undefined);
-    this.#probes = new Map(hosts.map((host) => [host, createProbe(host)]));
+    for (const host of hosts) this.#addProbe(host);
+  }
+
+  /** Reads the list of servers again and again, so that a server can be added or replaced without a restart. */
+  follow(listHosts: () => Promise<readonly DatabaseHost[]>): void {
+    const update = (hosts: readonly DatabaseHost[]): void => {
+      if (this.ending) return;
+      for (const [host, probe] of this.#probes) {
+        if (hosts.some(({ url }) => url === host.url)) continue;
+        this.#probes.delete(host);
+        this.#timers.get(host)?.();
+        void probe.end();
+      }
+      for (const host of hosts) {
+        const probe = this.#addProbe(host);
+        if (probe) void this.#probe(host, probe);
+      }
+    };
+    // A list that cannot be read leaves the servers as they are.
+    this.#stopFollowing = this.clock.callEvery(followMs, () => void listHosts().then(update, () => undefined));
+  }
+
+  /** Returns undefined if the server has a probe already. */
+  #addProbe(host: DatabaseHost): Pool | undefined {
+    if ([...this.#probes.keys()].some(({ url }) => url === host.url)) return undefined;
+    // If an idle connection is lost, the next probe opens a new one.
+    const probe = new pg.Pool({ ...this.#probeSettings, connectionString: host.url }).on('error', () => undefined);
+    this.#probes.set(host, probe);
+    return probe;
   }
 
   /**
@@ -88,6 +117,7 @@ export class PrimaryPool extends pg.Pool {
   override end(): Promise<void>;
   override end(callback: () => void): void;
   override end(callback?: () => void): Promise<void> | void {
+    this.#stopFollowing?.();
     for (const cancel of this.#timers.values()) cancel();
     for (const probe of this.#probes.values()) if (!probe.ending) void probe.end();
     this.#probeSockets.destroy();
@@ -99,6 +129,7 @@ export class PrimaryPool extends pg.Pool {
     const result = await readTimeline(probe).catch((thrown: unknown) => `${host.where}: ${getErrorMessage(thrown)}`);
     if (this.ending) return undefined;
     this.#use(choosePrimary(this.#primary, host, typeof result === 'number' ? result : undefined));
+    if (probe.ending) return undefined;
     const repeat = (): void => void this.#probe(host, probe);
     this.#timers.set(host, this.clock.callAfter(probePauseMs, repeat));
     return typeof result === 'string' ? result : undefined;

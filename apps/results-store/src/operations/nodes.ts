@@ -28,7 +28,7 @@ export const findNode: StoreOperation<'findNode'> = async (db, { name }) => ({
   node: await db.useEntities((entities) => readNode(entities, name)),
 });
 
-export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash, isTrial }) =>
+export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash, isTrial, isServer }) =>
   db.changeEntities(async (entities, query) => {
     if (!isTrial) await lockNodes(entities);
     const { token, now } = await readToken(query, hash);
@@ -42,10 +42,11 @@ export const admitNode: StoreOperation<'admitNode'> = (db, { name, natsKey, hash
         }
       : undefined;
     const facts = { invitation: toInvitation(token), holder: await readNode(entities, name), earlier };
-    const { invitation, isRepeated } = decideAdmission({ name, natsKey }, facts, now);
+    const { invitation, isRepeated } = decideAdmission({ name, natsKey, isServer }, facts, now);
     const { id, role } = invitation;
     if (isRepeated || isTrial) return { role };
     await query(sql`update tokens set uses_left = uses_left - 1, used_at = ${now} where id = ${id}`);
+    if (isServer) await entities.delete(NodeEntity, { name, removed_at: IsNull() });
     await entities.upsert(NodeEntity, { nats_key: natsKey, name, role, invitation: id, joined_at: now }, ['nats_key']);
     return { role };
   });

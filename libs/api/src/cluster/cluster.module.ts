@@ -5,6 +5,7 @@ import { ClusterController } from './cluster.controller.js';
 import { Cluster } from './cluster.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
 import { JoiningController } from './joining.controller.js';
+import { ServersController } from './servers.controller.js';
 import { ProcessController } from './process.controller.js';
 import { Nodes } from './nodes.js';
 import { RestAddress } from './rest-address.js';
@@ -12,7 +13,7 @@ import { RestAddress } from './rest-address.js';
 /** Nodes, members, gossip keys, and the health of this process. */
 @Module({
   imports: [SharedModule],
-  controllers: [ClusterController, JoiningController, ProcessController],
+  controllers: [ClusterController, JoiningController, ProcessController, ServersController],
   providers: [
     Cluster,
     Nodes,

@@ -33,8 +33,10 @@ import { getCaller, requireProof } from '../shared/caller.js';
 import { Logins } from '../shared/logins.js';
 import { Serves } from '../operations/serves.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
+import { checkFreePlace, readServers } from './servers.controller.js';
 
 const gossipKeyBytes = 32;
+const serverInvitationMsMax = 3_600_000;
 
 /** Passes requests to join and to remove nodes to a node with the authority. */
 @Controller()
@@ -62,9 +64,11 @@ export class JoiningController {
           hint: 'use --role control, or the NATS server that das up starts',
         },
       );
+    if (role === 'server') await this.#checkServerInvitation(uses, expiresMs);
     const caller = getCaller(http);
     const { id, text, hash } = generateToken();
-    const limits = { validMs: expiresMs, usesLeft: uses === 'any' ? undefined : uses, nodeRole: role };
+    const nodeRole = role === 'server' ? ('authority' as const) : role;
+    const limits = { validMs: expiresMs, usesLeft: uses === 'any' ? undefined : uses, nodeRole };
     const stored = {
       proof: requireProof(caller),
       id,
@@ -109,6 +113,14 @@ export class JoiningController {
     const { path, current, reload } = this.credential;
     if (path !== undefined && current !== undefined)
       await writeCredential(path, { ...current, sessionKey }).then(reload);
+  }
+
+  async #checkServerInvitation(uses: number | 'any', expiresMs: number): Promise<void> {
+    checkFreePlace(await readServers(this.common));
+    if (uses !== 1 || expiresMs > serverInvitationMsMax)
+      throw new Fault('REQUEST_INVALID', 'an invitation for a server has one use, and lasts at most an hour', {
+        hint: 'omit --uses and --expires',
+      });
   }
 
   #requireCredential() {

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { serverSetSchema } from '../access/servers.js';
 import { tokenIdSchema } from '../access/tokens.js';
 import { defineAnnouncement, defineOperation } from '../operation.js';
 import { invitedRoleSchema, removeNode } from '../store/nodes.js';
@@ -23,6 +24,18 @@ export const joinReplySchema = z.object({
   gossip: z.object({ label: z.string(), edition: z.int(), keys: z.array(z.string()) }),
 });
 export type JoinReply = z.infer<typeof joinReplySchema>;
+
+export const serverSecretsSchema = z.object({
+  servers: serverSetSchema,
+  authority: z.string().describe('content of authority.json'),
+  token: z.string().describe('token of the cluster'),
+  accounts: z
+    .record(z.string().regex(/^\w+\.jwt$/), z.string())
+    .describe('accounts of NATS, by the name of their file'),
+  gossip: joinReplySchema.shape.gossip.omit({ label: true }),
+});
+/** Everything that a server machine needs. It permits everything in the cluster. */
+export type ServerSecrets = z.infer<typeof serverSecretsSchema>;
 
 /** Checks the invitation, the clock and the version, records the node, and issues its credential. */
 export const issueCredential = defineOperation('authority.issue', joinRequestSchema, invitedCredentialSchema);

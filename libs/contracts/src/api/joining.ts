@@ -1,11 +1,13 @@
 import { z } from 'zod';
+import { serverAddressSchema } from '../access/servers.js';
 import { invitedRoleSchema } from '../store/nodes.js';
-import { joinReplySchema, joinRequestSchema } from './join-messages.js';
+import { joinReplySchema, joinRequestSchema, serverSecretsSchema } from './join-messages.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { defineRoute } from './define.js';
 import { text } from './fields.js';
 
 const hourMs = 3_600_000;
+const roleSchema = z.enum([...invitedRoleSchema.options, 'server']);
 
 export const inviteNode = defineRoute({
   summary:
@@ -13,7 +15,11 @@ export const inviteNode = defineRoute({
   http: 'POST /v1/nodes/invitations',
   scope: 'admin',
   request: z.strictObject({
-    role: invitedRoleSchema.optional().describe('default: worker, or control if the broker cannot restrict a node'),
+    role: roleSchema
+      .optional()
+      .describe(
+        'default: worker, or control if the broker cannot restrict a node; an invitation for a server has one use and lasts at most an hour',
+      ),
     uses: z.int().min(1).max(1_000_000).or(z.literal('any')).default(1).describe('number of machines'),
     expiresMs: z
       .int()
@@ -25,7 +31,7 @@ export const inviteNode = defineRoute({
   reply: z.object({
     id: text,
     invitation: text.describe('the second argument of `das join`'),
-    role: invitedRoleSchema,
+    role: roleSchema,
     expiresAt: z.int().describe('ms since 1970'),
   }),
   statuses: { 201: 'created' },
@@ -40,6 +46,18 @@ export const joinNode = defineRoute({
   bodyBytesMax: 16 * 1_024,
   request: joinRequestSchema,
   reply: joinReplySchema,
+  statuses: { 201: 'joined' },
+});
+
+export const joinServer = defineRoute({
+  summary:
+    'Exchange an invitation with the role server for all secrets of the cluster. `das join --server` sends this request to a server ' +
+    'machine. With the same invitation and key, it can be repeated for 10 minutes.',
+  http: 'POST /v1/servers/join',
+  scope: 'open',
+  bodyBytesMax: 16 * 1_024,
+  request: joinRequestSchema.omit({ certificateRequest: true }).extend({ address: serverAddressSchema }),
+  reply: serverSecretsSchema,
   statuses: { 201: 'joined' },
 });
 

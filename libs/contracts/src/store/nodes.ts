@@ -36,8 +36,9 @@ export const admitNode = defineOperation(
     natsKey: natsKeySchema,
     hash: digestSchema.describe('SHA-256 of the invitation'),
     isTrial: z.boolean().optional().describe('only checks, and changes nothing'),
+    isServer: z.boolean().optional().describe('the machine will hold the authority'),
   }),
-  z.object({ role: invitedRoleSchema }),
+  z.object({ role: nodeRoleSchema }),
   { from: 'authority' },
 );
 

@@ -20,15 +20,16 @@ export const registerNode: MemoryOperation<'registerNode'> = ({ data }, node) =>
 
 export const findNode: MemoryOperation<'findNode'> = ({ data }, { name }) => ({ node: findHolder(data, name) });
 
-export const admitNode: MemoryOperation<'admitNode'> = (context, { name, natsKey, hash, isTrial }) => {
+export const admitNode: MemoryOperation<'admitNode'> = (context, { name, natsKey, hash, isTrial, isServer }) => {
   const { data, clock } = context;
   const found = toInvitation(readToken(context, { hash }));
   const facts = { invitation: found, holder: findHolder(data, name), earlier: data.nodes.get(natsKey) };
-  const { invitation, isRepeated } = decideAdmission({ name, natsKey }, facts, clock.now());
+  const { invitation, isRepeated } = decideAdmission({ name, natsKey, isServer }, facts, clock.now());
   const { id, role, usesLeft } = invitation;
   if (isRepeated || isTrial) return { role };
   const row = data.tokens.get(id)!;
   data.tokens.set(id, { ...row, token: { ...row.token, usesLeft: usesLeft && usesLeft - 1, usedAt: clock.now() } });
+  if (isServer && facts.holder) data.nodes.delete(facts.holder.natsKey);
   data.nodes.set(natsKey, { name, natsKey, role, invitation: id, joinedAt: clock.now(), isRemoved: false });
   return { role };
 };

@@ -20,6 +20,8 @@ export interface NatsServerOptions {
   readonly token?: string;
   /** Returns the configuration of accounts and TLS, which replaces the token. It is called for each start. */
   readonly renderAccess?: ((dir: string) => Promise<string>) | undefined;
+  /** Returns the configuration that joins the server to others. It overrides other settings, and is called for each start. */
+  readonly renderRoutes?: (() => string) | undefined;
   /** Path of the program. @default `nats-server` on PATH */
   readonly binary?: string;
 }
@@ -56,7 +58,7 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
   }
 }
 
-type Settings = Required<Omit<NatsServerOptions, 'renderAccess'>> & Pick<NatsServerOptions, 'renderAccess'>;
+type Settings = NatsServerOptions & Required<Omit<NatsServerOptions, 'renderAccess' | 'renderRoutes'>>;
 
 class NatsProcess implements NatsServer {
   readonly url: string;
@@ -157,7 +159,11 @@ export const requiredNatsSettings = [
 ];
 
 /** Returns the text of the configuration file. Strings are written as JSON, which the NATS format accepts. */
-function formatConfig({ dir, host, port, token }: Settings, name: string, access: string | undefined): string {
+function formatConfig(
+  { dir, host, port, token, renderRoutes }: Settings,
+  name: string,
+  access: string | undefined,
+): string {
   const text = JSON.stringify;
   return [
     `server_name: ${text(name)}`,
@@ -166,6 +172,6 @@ function formatConfig({ dir, host, port, token }: Settings, name: string, access
     ...requiredNatsSettings,
     access ?? `authorization { token: ${text(token)} }`,
     `log_file: ${text(join(dir, 'nats.log'))}`,
-    '',
+    renderRoutes?.() ?? '',
   ].join('\n');
 }

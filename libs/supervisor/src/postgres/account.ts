@@ -24,14 +24,14 @@ const accountNames = ['postgres', 'nobody'];
  * (CAP_DAC_OVERRIDE).
  * @throws Error with the reason if Postgres cannot run in any of these ways. After an error, nothing has changed.
  */
-export async function findPostgresAccount(program: string, folder: string): Promise<PostgresAccount> {
+export async function findPostgresAccount(program: string, ...folders: string[]): Promise<PostgresAccount> {
   if (process.getuid?.() !== 0) return { owner: undefined, createCommand: (file, args) => ({ file, args: [...args] }) };
   const owner = await findUnprivilegedUser();
   const plain: PostgresAccount = {
     owner,
     createCommand: (file, args) => ({ file, args: [...args], uid: owner.uid, gid: owner.gid }),
   };
-  if (await canRun(plain, program, folder)) return plain;
+  if (await canRun(plain, program, folders)) return plain;
   const withCapability: PostgresAccount = {
     owner,
     createCommand: (file, args) => ({
@@ -39,9 +39,9 @@ export async function findPostgresAccount(program: string, folder: string): Prom
       args: [...createSetprivArgs(owner.uid, owner.gid), file, ...args],
     }),
   };
-  if (await canRun(withCapability, program, folder)) return withCapability;
+  if (await canRun(withCapability, program, folders)) return withCapability;
   throw new Error(
-    `Postgres cannot run as uid ${owner.uid}: it cannot reach ${program} or ${folder}. ` +
+    `Postgres cannot run as uid ${owner.uid}: it cannot reach ${program} or ${folders.join(' or ')}. ` +
       'Move the clone to a folder that other users can read (not below /root), or install util-linux (setpriv).',
   );
 }
@@ -76,9 +76,9 @@ function createSetprivArgs(uid: number, gid: number): string[] {
   ];
 }
 
-async function canRun(account: PostgresAccount, program: string, folder: string): Promise<boolean> {
-  const script = '"$1" --version && test -x "$2"';
-  const { file, args, uid, gid } = account.createCommand('/bin/sh', ['-c', script, 'sh', program, folder]);
+async function canRun(account: PostgresAccount, program: string, folders: readonly string[]): Promise<boolean> {
+  const script = '"$1" --version && shift && for folder; do test -x "$folder" || exit; done';
+  const { file, args, uid, gid } = account.createCommand('/bin/sh', ['-c', script, 'sh', program, ...folders]);
   const as = uid === undefined ? {} : { uid, gid: gid ?? uid };
   return run(file, args, { ...as, cwd: '/', timeout: 10_000 }).then(
     () => true,

@@ -1,5 +1,7 @@
+import { execFile } from 'node:child_process';
 import { readFile, readdir, realpath } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { StartError, listProgramFolders, suggestInstall } from '@das/platform/basics';
 
 /** Folder in which Debian and Ubuntu install the programs: `15/bin`, `16/bin` and so on. They are not on the PATH. */
@@ -51,6 +53,12 @@ const findRealFolder = (folder: string): Promise<string | undefined> =>
 async function hasPrograms(folder: string): Promise<boolean> {
   const names = await readdir(folder).catch((): string[] => []);
   return ['initdb', 'postgres'].every((program) => names.includes(program));
+}
+
+/** Returns the major version of the programs in a folder. */
+export async function readProgramVersion(bin: string): Promise<number> {
+  const { stdout } = await promisify(execFile)(join(bin, 'postgres'), ['--version']);
+  return Number(/\d+/.exec(stdout)?.[0] ?? 0);
 }
 
 /** Returns the major version that created a data folder, or undefined if the folder has no data. */

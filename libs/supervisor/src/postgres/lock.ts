@@ -17,6 +17,12 @@ export async function hasStaleLock(data: string): Promise<boolean> {
   return text !== undefined && !(await isPostgresOn(Number(text.split('\n')[0]), data));
 }
 
+/** Returns the process ID of the Postgres that uses a data folder, if there is one. */
+export async function findRunningPostgres(data: string): Promise<number | undefined> {
+  const pid = Number.parseInt(await readFile(join(data, 'postmaster.pid'), 'utf8').catch(() => ''));
+  return (await isPostgresOn(pid, data)) ? pid : undefined;
+}
+
 /** Returns true if the process with this ID is a Postgres server that uses the data folder. */
 async function isPostgresOn(pid: number, data: string): Promise<boolean> {
   if (!Number.isInteger(pid) || pid <= 0) return false;

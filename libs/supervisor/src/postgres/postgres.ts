@@ -11,16 +11,13 @@ import { freePort } from '../nats/probe.js';
 import { endProcess, hasExited } from '../process-identity.js';
 import type { Server } from '../server-watch.js';
 import { type PostgresAccount, checkUserName, findPostgresAccount } from './account.js';
-import { findPostgres, readDataVersion } from './binaries.js';
+import { findPostgres, readDataVersion, readProgramVersion } from './binaries.js';
 import { removeStaleLock } from './lock.js';
-import { nodeRole, createNodeRoleStatements } from './role.js';
+import { nodeRole, createNodeRoleStatements, superuser } from './role.js';
 import { createListenSettings, createPostgresEnvironment, createServerSettings } from './settings.js';
 import { socketPort } from './socket-folder.js';
 
 const run = promisify(execFile);
-
-/** Name of the superuser, which is created together with the data folder. */
-const superuser = 'das';
 
 const startTimeoutMs = 60_000;
 const stopTimeoutMs = 30_000;
@@ -122,7 +119,7 @@ class LocalPostgres implements PostgresServer {
     const stored = await readDataVersion(this.#data);
     this.#bin = await findPostgres({ bin: this.options.bin, path: readEnvironment()['PATH'], version: stored });
     this.#account = await findPostgresAccount(join(this.#bin, 'postgres'), this.options.dir);
-    this.#version = Number(/\d+/.exec(await this.#run('postgres', ['--version']))?.[0] ?? 0);
+    this.#version = await readProgramVersion(this.#bin);
     const { owner } = this.#account;
     if (owner && this.options.socketFolder !== undefined) await chown(this.options.socketFolder, owner.uid, owner.gid);
     if (stored !== undefined && Number(stored) !== this.#version)

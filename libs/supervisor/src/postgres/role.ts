@@ -1,3 +1,6 @@
+/** Name of the superuser, which is created together with the data folder. */
+export const superuser = 'das';
+
 /** Database user with which the nodes log in. It owns the database and is not a superuser. */
 export const nodeRole = 'das_node';
 
@@ -20,6 +23,8 @@ export function createNodeRoleStatements(password: string): string {
     `alter role ${nodeRole} login nosuperuser nocreatedb nocreaterole noreplication password '${password}'`,
     `alter database postgres owner to ${nodeRole}`,
     `grant all on schema public to ${nodeRole}`,
+    // The results-store reads the state of the standbys.
+    `grant pg_read_all_stats to ${nodeRole}`,
     handOverTables,
   ];
   return statements.map((statement) => `${joinLines(statement)}\n`).join('');

@@ -6,7 +6,7 @@ type Settings = Record<string, string | number>;
  * Maximum time for a client to log in (s). After that, Postgres closes the connection. So clients that never log in cannot use all
  * connections for long. A starting node tries to connect for a longer time, so it succeeds in the end.
  */
-const loginSeconds = 5;
+export const loginSeconds = 5;
 
 /** Returns the listen settings: 127.0.0.1, or a Unix socket that only the server's account and root can open. */
 export const createListenSettings = (port: number, socketFolder: string | undefined): Settings => ({

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { findSupervisor, getAuthorityFile, replaceAuthority } from '@das/supervisor';
+import { findSupervisor, getAuthorityFile, readServerRecord, replaceAuthority } from '@das/supervisor';
 import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
@@ -12,6 +12,10 @@ export async function rotateAuthority(context: Context): Promise<void> {
   if (!existsSync(file))
     throw new UsageError(`there is no authority in ${file}`, {
       hint: '`das up --bind ADDRESS` creates one; --home or DAS_AUTHORITY names another place',
+    });
+  if (await readServerRecord(home))
+    throw new UsageError('three server machines share this authority, and further secrets that would stay valid', {
+      hint: 'follow "Replace all secrets" in docs/guides/cluster/replication.md',
     });
   if (await findSupervisor(home))
     throw new UsageError(`the cluster in ${home} runs with this authority`, {

@@ -100,6 +100,18 @@ async function enrol(context: Context<JoinOptions>, home: string, invitation: In
   return joined;
 }
 
+/** Runs `work` with a name and a key that stay the same until it has succeeded. */
+export async function withCandidate(
+  context: Context<JoinOptions>,
+  home: string,
+  work: (candidate: Candidate) => Promise<void>,
+): Promise<void> {
+  const saved = await readJson(getFile(home, candidateName), candidateSchema);
+  const name = context.options.name ?? saved?.name ?? createDefaultName();
+  await work(saved?.name === name ? saved : await createCandidate(context, home, name));
+  await rm(getFile(home, candidateName));
+}
+
 async function createCandidate(
   { options, io }: Context<JoinOptions>,
   home: string,

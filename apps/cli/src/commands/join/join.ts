@@ -1,5 +1,5 @@
 import { readSecretSetting } from '@das/platform/basics';
-import { type JoinedCluster, startCluster } from '@das/supervisor';
+import { type JoinedCluster, readServerRecord, startCluster } from '@das/supervisor';
 import { resolveHomes } from '../../client/endpoint.js';
 import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
@@ -14,12 +14,15 @@ import type { JoinOptions } from '../up/up-options.js';
 import { listWantedPorts, parseRestPort, serve } from '../up/up.js';
 import { enrolOrRecall, recallCluster } from './enrol.js';
 import { readInvitation } from './invitation.js';
+import { joinAsServer } from './join-server.js';
 
 /** `das join [URL INVITATION]`: runs a node of an existing cluster on this machine. */
 export async function joinCluster(given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> {
   const homes = resolveHomes(given.options, given.io);
   const home = homes.join;
   const invitation = url ? await readInvitation(given, url, all[1]) : undefined;
+  if (given.options.server || (!invitation && (await readServerRecord(homes.up))))
+    return joinAsServer(given, homes, invitation);
   const context = await recallStart(withNodeSettings(given), 'join', home);
   const { options, io } = context;
   // An invalid value is refused before anything is installed or started, and before the invitation is used up.

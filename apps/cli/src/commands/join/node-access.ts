@@ -1,10 +1,10 @@
 import { type InputOf, api } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
-import { readHomeRecord } from '@das/supervisor';
-import { type GlobalOptions, resolveEndpoint } from '../../client/endpoint.js';
+import { loadServerAdministration, readHomeRecord } from '@das/supervisor';
+import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
-import { formatJoinCommand, isLoopback } from '../../output/join-command.js';
+import { formatJoinCommand, formatServerCommand, isLoopback } from '../../output/join-command.js';
 
 type Wanted = InputOf<typeof api.inviteNode>;
 
@@ -26,12 +26,23 @@ export async function inviteNode(context: Context<InviteOptions>): Promise<void>
   const invited = await client.call(api.inviteNode, wanted);
   const { home } = await resolveEndpoint(context.options, context.io);
   const start = home?.startedBy === 'up' ? (await readHomeRecord(home.path)).up : undefined;
-  const command = formatJoinCommand({ settings: {}, ...start, ...start?.options }, client.current, invited.invitation);
+  const command =
+    role === 'server'
+      ? formatServerCommand(client.current, invited.invitation)
+      : formatJoinCommand({ settings: {}, ...start, ...start?.options }, client.current, invited.invitation);
   const url = /https:\S+/.exec(command)?.[0] ?? '';
   if (isLoopback(new URL(url).hostname) && start?.options.relayPort === undefined)
     context.note('only this machine can reach that address; for other machines, start the cluster with --bind ADDR');
   context.note(`role: ${invited.role}; machines: ${uses}; valid until ${toIsoString(invited.expiresAt)}`);
   await context.print({ ...invited, url, command }, command);
+}
+
+/** `das server replace NAME`: frees the place of a lost server machine, and invites its successor. */
+export async function replaceServer(context: Context, name: string): Promise<void> {
+  const { removeServer } = await loadServerAdministration();
+  await removeServer(resolveHomes(context.options, context.io).up, name, context.clock);
+  context.note(`removed the server ${name}; its disk holds all secrets of the cluster, so erase it`);
+  await inviteNode({ ...context, options: { ...context.options, role: 'server' } });
 }
 
 /** `das node remove NAME`. */

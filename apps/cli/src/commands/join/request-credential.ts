@@ -1,6 +1,6 @@
 import { ProblemError } from '@das/client';
 import { type JoinReply, api, softwareVersion } from '@das/contracts';
-import { getErrorMessage } from '@das/kernel';
+import { type Clock, getErrorMessage } from '@das/kernel';
 import { PinMismatchError, StartError, fetchPinnedCa } from '@das/platform/basics';
 import { withApiTunnel } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
@@ -23,12 +23,27 @@ export function requestCredential(
   { name, natsKey, certificateRequest }: Record<'name' | 'natsKey' | 'certificateRequest', string>,
 ): Promise<JoinReply> {
   const send = async (url: string): Promise<JoinReply> => {
-    const client = new CliClient({ urls: [url], token: undefined, ca: await fetchCa(url, invitation) }, clock);
-    const node = { name, natsKey, certificateRequest, version: softwareVersion, clock: clock.now() };
-    return client.call(api.joinNode, { invitation: invitation.token, ...node });
+    const client = await openCluster(url, invitation, clock);
+    return client.call(api.joinNode, {
+      ...describeApplicant(invitation, { name, natsKey }, clock),
+      certificateRequest,
+    });
   };
   const { via } = parseRelayOptions(options);
   return via ? withApiTunnel({ name, via, clock, env: io.env }, send) : send(invitation.url);
+}
+
+/** Returns a client for a cluster that has the CA of the invitation. @throws PinMismatchError, StartError. */
+export const openCluster = async (url: string, invitation: Invitation, clock: Clock): Promise<CliClient> =>
+  new CliClient({ urls: [url], token: undefined, ca: await fetchCa(url, invitation) }, clock);
+
+/** Returns the fields that every request to join has. */
+export function describeApplicant(
+  { token }: Invitation,
+  { name, natsKey }: Record<'name' | 'natsKey', string>,
+  clock: Clock,
+) {
+  return { invitation: token, name, natsKey, version: softwareVersion, clock: clock.now() };
 }
 
 async function fetchCa(url: string, invitation: Invitation): Promise<string> {

@@ -9,6 +9,7 @@ import {
   checkHomeIsFree,
   createHome,
   readHomeRecord,
+  readServerRecord,
   updateHomeRecord,
   useHomeDatabase,
 } from '@das/supervisor';
@@ -25,8 +26,10 @@ export async function backUp(
 ): Promise<void> {
   const { objects: allObjects = false, secrets: hasSecrets = true } = given.options;
   const context = await withSavedSettings(given);
-  const { home, storage, url } = locateData(context);
-  if (url === undefined && !existsSync(join(home, 'postgres', 'data')))
+  const { home, storage: ofOneMachine, url } = locateData(context);
+  const servers = await readServerRecord(home);
+  const storage = servers?.settings.DAS_OBJECTS ?? ofOneMachine;
+  if (url === undefined && !servers && !existsSync(join(home, 'postgres', 'data')))
     throw new UsageError(`${home} has no database`, {
       hint: 'run the command on the machine of `das up`, or set --home or DAS_DATABASE_URL',
     });

@@ -114,7 +114,7 @@ async function checkNoJobRuns({ io, clock }: Context, home: string): Promise<voi
 async function waitForService({ clock }: Context, service: SystemdService, home: string): Promise<void> {
   const look = async (): Promise<'ready' | 'failed' | undefined> => {
     if (!(await service.isRunning())) return 'failed';
-    return (await readState(home))?.state === 'ready' ? 'ready' : undefined;
+    return ['ready', 'waiting'].includes((await readState(home))?.state ?? '') ? 'ready' : undefined;
   };
   if ((await waitUntil(look, { clock, withinMs: detachedReadyMs, everyMs: 250 })) === 'ready') return;
   throw new Error(

@@ -23,7 +23,7 @@ interface Context {
 }
 
 /**
- * Waits until a supervisor reports that its cluster is ready. After an interrupt or a timeout, stops the supervisor.
+ * Waits until a supervisor reports that its cluster is ready, or that it waits for other server machines. After an interrupt or a timeout, stops the supervisor.
  * @throws Error if the supervisor does not stop.
  */
 export async function waitForStart(child: ChildProcess, home: string, context: Context): Promise<StartOutcome> {
@@ -45,5 +45,5 @@ export async function waitForStart(child: ChildProcess, home: string, context: C
 
 async function isReady({ pid }: ChildProcess, home: string): Promise<boolean> {
   const state = await readState(home);
-  return state?.supervisor.pid === pid && state?.state === 'ready';
+  return state?.supervisor.pid === pid && ['ready', 'waiting'].includes(state?.state ?? '');
 }

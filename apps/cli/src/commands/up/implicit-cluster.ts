@@ -1,6 +1,14 @@
 import { existsSync } from 'node:fs';
 import type { Cancel } from '@das/kernel';
-import { findSupervisor, findUsedLogin, getTokenFile, readHomeRecord, readState, waitUntil } from '@das/supervisor';
+import {
+  findSupervisor,
+  findUsedLogin,
+  getTokenFile,
+  readHomeRecord,
+  readServerRecord,
+  readState,
+  waitUntil,
+} from '@das/supervisor';
 import { type GlobalOptions, type Homes, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError } from '../../errors.js';
@@ -58,7 +66,8 @@ async function mayStart({ io }: Context, homes: Homes, command: string): Promise
   if (reading.includes(command) && !existsSync(getTokenFile(homes.up))) return false;
   const [{ up }, { join }] = await Promise.all([readHomeRecord(homes.up), readHomeRecord(homes.join)]);
   const usesOtherBroker = ['DAS_NATS_URL', 'DAS_MQTT_URL'].some((name) => io.env[name] ?? up?.settings[name]);
-  return join === undefined && up?.options.bind === undefined && !usesOtherBroker;
+  const isServer = (await readServerRecord(homes.up)) !== undefined;
+  return join === undefined && up?.options.bind === undefined && !usesOtherBroker && !isServer;
 }
 
 /** Starts a cluster unless one runs. If another command claims the home at the same time, this one uses its cluster. */

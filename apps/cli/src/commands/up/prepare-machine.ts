@@ -12,7 +12,8 @@ import { findPostgres } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
 import type { ProcessIo } from '../../process-io.js';
 
-type Command = keyof Homes;
+/** A server machine finds its own NATS, because it needs a newer one. */
+type Command = keyof Homes | 'server';
 
 /** Why this system cannot run a node, and what the user can do. Undefined on Linux, which includes WSL 2. */
 export function describeUnsupportedSystem(): { says: string; hint: string } | undefined {
@@ -50,7 +51,7 @@ export async function listMissingPrograms(env: Env, command: Command): Promise<P
   const isSet = (...names: string[]): boolean => names.some((name) => env[name]);
   const isFound = (name: string): boolean => findProgram(name, path, further) !== undefined;
   const isReady: Record<Program, boolean> = {
-    'nats-server': command === 'join' || isSet('DAS_NATS_URL', 'DAS_MQTT_URL') || isFound('nats-server'),
+    'nats-server': command !== 'up' || isSet('DAS_NATS_URL', 'DAS_MQTT_URL') || isFound('nats-server'),
     Postgres:
       command === 'join' ||
       isSet('DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE', 'DAS_PG_BIN') ||

@@ -71,6 +71,13 @@ export async function printDetachedCluster(
   home: string,
   state: ClusterState,
 ): Promise<void> {
+  if (state.state === 'waiting') {
+    const log = join(home, 'log', 'supervisor.log');
+    return context.print(
+      { home, waiting: true },
+      `started, but not ready: it waits for the other server machines; see ${log}`,
+    );
+  }
   await printCluster(
     context,
     { home, tokenFile: state.tokenFile, nodes: state.nodes },

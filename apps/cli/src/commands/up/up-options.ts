@@ -23,11 +23,13 @@ export interface StartOptions extends GlobalOptions {
 export interface UpOptions extends StartOptions {
   readonly nodes?: string | undefined;
   readonly natsPort?: string;
+  readonly replicas?: string;
   /** True if another command has started the cluster because none was running. */
   readonly stopWhenIdle?: boolean;
 }
 export interface JoinOptions extends StartOptions {
   readonly invitationFile?: string;
+  readonly server?: boolean;
   readonly via?: string | undefined;
   readonly name?: string | undefined;
 }

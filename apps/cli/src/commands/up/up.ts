@@ -1,6 +1,14 @@
 import { once } from 'node:events';
+import type { ServerRecord } from '@das/contracts';
 import { readSecretSetting } from '@das/platform/basics';
-import { type Cluster, StartAbortedError, checkHomeIsFree, removeState, startCluster } from '@das/supervisor';
+import {
+  type Cluster,
+  StartAbortedError,
+  checkHomeIsFree,
+  readServerRecord,
+  removeState,
+  startCluster,
+} from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { readHomeCa, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
@@ -12,6 +20,7 @@ import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
 import { prepareMachine } from './prepare-machine.js';
 import { parseRelayOptions } from './relay-options.js';
+import { convertHome, withServerOptions } from './replicas.js';
 import { recallStart, saveStart } from './saved-start.js';
 import { takeOverCluster } from './take-over.js';
 import { type WantedPort, checkStart, checkValues, parsePort, selectRestPorts } from './up-checks.js';
@@ -27,7 +36,8 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
   // The takeover stops an idle cluster, so invalid values are refused before it.
   await checkValues(given.options.bind, listWantedPorts(given));
   if (given.options.supervised !== true && (await takeOverCluster(given, home))) return;
-  const context = await recallStart(given, 'up', home);
+  const [recalled, known] = [await recallStart(given, 'up', home), await readServerRecord(home)];
+  const context = known ? withServerOptions(recalled, home, known) : recalled;
   const { options } = context;
   checkMqttChoice(context);
   const count = parseNodeCount(options);
@@ -37,10 +47,12 @@ export async function runCluster(typed: Context<UpOptions>): Promise<void> {
     await checkHomeIsFree(joinHome);
     await removeState(joinHome);
   }
-  if (options.supervised !== true) await prepareMachine(context.io, 'up');
+  if (options.supervised !== true) await prepareMachine(context.io, known || options.replicas ? 'server' : 'up');
+  const servers = known ?? (options.replicas ? await convertHome(context, home) : undefined);
   if (options.detach === true) return startDetached(context, home);
-  if (options.supervised === true) return runSupervised(context, (stamped) => serveNodes(stamped, home, count));
-  await serveNodes(context, home, count);
+  if (options.supervised === true)
+    return runSupervised(context, (stamped) => serveNodes(stamped, home, count, servers));
+  await serveNodes(context, home, count, servers);
 }
 
 function parseNodeCount({ nodes = '1' }: UpOptions): number {
@@ -65,13 +77,18 @@ export function parseRestPort({ options, io }: Context<StartOptions>): number | 
   return parsePort(text, option);
 }
 
-function serveNodes(context: Context<UpOptions>, home: string, count: number): Promise<void> {
+/** The nodes of a machine that has joined as a server are named after it. */
+const createNodeName = (first: string, index: number): string =>
+  index === 0 ? first : `${first === 'node-1' ? 'node' : first}-${index + 1}`;
+
+function serveNodes(context: Context<UpOptions>, home: string, count: number, servers?: ServerRecord): Promise<void> {
   const { options, io } = context;
   const { env } = io;
   return serve(context, 'up', async (signal) =>
     startCluster({
       home,
-      nodes: Array.from({ length: count }, (_, index) => `node-${index + 1}`),
+      nodes: Array.from({ length: count }, (_, index) => createNodeName(servers?.name ?? 'node-1', index)),
+      servers,
       bind: options.bind,
       port: parseRestPort(context),
       gossipBind: await findGossipBind(context),
@@ -107,7 +124,7 @@ export async function serve(
     else await saveStart(context, command, home);
     const running = { home, nodes, tokenFile: command === 'up' ? tokenFile : undefined };
     await printCluster(context, running, 'ready; press Ctrl-C to stop');
-    const refusal = await Promise.race([interrupted.then(() => undefined), ...nodes.map((node) => node.refusal)]);
+    const refusal = await Promise.race([interrupted.then(() => undefined), cluster.refusal]);
     io.err('stopping …');
     await cluster.stop();
     if (refusal) throw refusal;

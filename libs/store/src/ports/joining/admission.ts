@@ -1,4 +1,11 @@
-import { Fault, type InvitedRole, type RegisteredNode, type TokenRecord } from '@das/contracts';
+import {
+  Fault,
+  type InvitedRole,
+  type RegisteredNode,
+  type RequestOf,
+  type TokenRecord,
+  type admitNode,
+} from '@das/contracts';
 import { createNameTakenFault } from './nodes.js';
 
 /** Time for which a node can repeat its request without another use of the invitation (ms). */
@@ -7,7 +14,8 @@ const repeatMs = 600_000;
 /** A token with the scope `join`. Times are in ms since 1970. */
 export interface StoredInvitation {
   readonly id: string;
-  readonly role: InvitedRole;
+  /** `authority` admits a server machine. */
+  readonly role: RegisteredNode['role'];
   /** Undefined if any number of machines can join. */
   readonly usesLeft?: number | undefined;
   readonly expiresAt?: number | undefined;
@@ -33,7 +41,7 @@ export interface AdmissionFacts {
 /** Returns undefined unless the token is an invitation. */
 export function toInvitation(token: TokenRecord | undefined): StoredInvitation | undefined {
   const role = token?.nodeRole;
-  if (!token?.scopes.includes('join') || role === undefined || role === 'authority') return undefined;
+  if (!token?.scopes.includes('join') || role === undefined) return undefined;
   return {
     id: token.id,
     role,
@@ -59,13 +67,17 @@ const createInvalidFault = (reason: string): Fault =>
  * @throws Fault INVITATION_INVALID, NODE_REMOVED or NODE_NAME_TAKEN.
  */
 export function decideAdmission(
-  { name, natsKey }: Pick<RegisteredNode, 'name' | 'natsKey'>,
+  { name, natsKey, isServer = false }: Pick<RequestOf<typeof admitNode>, 'name' | 'natsKey' | 'isServer'>,
   { invitation, holder, earlier }: AdmissionFacts,
   now: number,
 ): { readonly invitation: StoredInvitation; readonly isRepeated: boolean } {
   if (invitation === undefined) throw createInvalidFault('the cluster does not know this invitation');
   const { id, role, usesLeft, expiresAt = Infinity, isRevoked } = invitation;
   if (isRevoked) throw createInvalidFault(`the invitation ${id} was revoked`);
+  if (isServer !== (role === 'authority'))
+    throw new Fault('INVITATION_INVALID', `the invitation ${id} is ${isServer ? 'not' : 'only'} for a server`, {
+      hint: isServer ? 'omit --server, or run das node invite --role server' : 'add --server',
+    });
   const isSameNode = holder?.natsKey === natsKey && holder.role === role;
   if (isSameNode && earlier?.invitation === id && now - (earlier.joinedAt ?? 0) <= repeatMs)
     return { invitation, isRepeated: true };
@@ -75,7 +87,9 @@ export function decideAdmission(
     throw new Fault('NODE_REMOVED', `this key belongs to the removed node ${earlier.name}`, {
       hint: 'create a new key',
     });
+  // A server can take the name of the one that it replaces.
+  const rival = isServer && holder?.role === 'authority' ? undefined : holder;
   // A public key is no secret. So it must not suffice to change the name or the role of a node.
-  if ((holder ?? earlier) !== undefined && !isSameNode) throw createNameTakenFault(earlier?.name ?? name);
+  if ((rival ?? earlier) !== undefined && !isSameNode) throw createNameTakenFault(earlier?.name ?? name);
   return { invitation, isRepeated: false };
 }

@@ -1,5 +1,5 @@
-import { softwareVersion } from '@das/contracts';
-import { checkFit } from './admission.js';
+import { softwareVersion } from '../index.js';
+import { checkFit } from './fit.js';
 
 const now = 600_000;
 const [major, minor = 0] = softwareVersion.split('.').map(Number);

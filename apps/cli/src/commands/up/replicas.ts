@@ -1,0 +1,56 @@
+import { type ServerRecord, serverAddressSchema, serversWanted } from '@das/contracts';
+import { toLocalHost } from '@das/kernel';
+import { loadServerAdministration, resolveToken } from '@das/supervisor';
+import type { Context } from '../../context.js';
+import { formatCount } from '../../core/format.js';
+import { UsageError } from '../../core/parse.js';
+import { parsePort } from './up-checks.js';
+import type { UpOptions } from './up-options.js';
+
+const otherServers = ['DAS_NATS_URL', 'DAS_MQTT_URL', 'DAS_DATABASE_URL', 'DAS_DATABASE_URL_FILE'];
+
+/** Returns the address of a new server machine. @throws UsageError if it is not one IP address, or a setting names other servers. */
+export function checkServerOptions({ io }: Context, bind: string | undefined): string {
+  const other = otherServers.find((name) => io.env[name]);
+  if (other)
+    throw new UsageError('a server machine runs its own NATS and Postgres', {
+      field: other,
+      hint: `unset ${other}, and add --reset if the last start has saved it`,
+    });
+  if (bind !== undefined && serverAddressSchema.safeParse(bind).success && toLocalHost(bind) === bind) return bind;
+  throw new UsageError('a server machine needs one fixed address', {
+    field: '--bind',
+    expected: 'the IP address at which the other machines reach this one, such as 10.0.0.1',
+  });
+}
+
+/** Adds the address of a server machine to its options. @throws UsageError if they contradict what the other machines know. */
+export function withServerOptions(context: Context<UpOptions>, home: string, record: ServerRecord): Context<UpOptions> {
+  const { options, io } = context;
+  const fixed = [
+    ['--bind', options.bind, record.address],
+    ['--nats-port', options.natsPort, String(record.natsPort)],
+    ['DAS_TOKEN', io.env['DAS_TOKEN'], resolveToken(home, {})],
+  ] as const;
+  for (const [field, given, value] of fixed)
+    if (given && given !== value)
+      throw new UsageError(`${field} of a server machine cannot change, because the other servers rely on it`, {
+        hint: `omit ${field}, and add --reset if the last start has saved it`,
+      });
+  return { ...context, options: { ...options, bind: checkServerOptions(context, record.address) } };
+}
+
+/** `das up --replicas 3` in a home that is not a server machine yet. Its jobs and files stay. */
+export async function convertHome(context: Context<UpOptions>, home: string): Promise<ServerRecord> {
+  const { options, io, clock } = context;
+  const address = checkServerOptions(context, options.bind);
+  const copyObjects = async (url: string, folder: string): Promise<void> => {
+    const { copyObjectsIntoDatabase, useDatabase } = await import('@das/store/backup');
+    const copied = await useDatabase(url, (db) => copyObjectsIntoDatabase(db, folder));
+    context.note(`copied ${formatCount(copied, 'object')} from ${folder} into Postgres, which stores them from now on`);
+  };
+  const { foundServers } = await loadServerAdministration();
+  context.note(`preparing this machine as the first of ${serversWanted} servers …`);
+  const natsPort = parsePort(options.natsPort, '--nats-port');
+  return foundServers({ home, env: io.env, clock, name: 'node-1', address, natsPort, copyObjects });
+}

@@ -1,0 +1,2 @@
+export { checkHomeHasNoData, checkServerMachine, foundServers, saveServerSecrets } from './found.js';
+export { removeServer } from './remove-server.js';

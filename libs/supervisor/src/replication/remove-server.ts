@@ -1,0 +1,35 @@
+import { type Clock, UsageError } from '@das/kernel';
+import { waitUntil } from '../wait-until.js';
+import { listAddresses, listServerFiles, readServerRecord } from './record.js';
+import { ServerClient } from './server-client.js';
+
+/** Time for which a refused removal is repeated (ms). etcd refuses it for 5 s after a machine has connected. */
+const removeMs = 20_000;
+
+/**
+ * Removes a lost machine from the servers, and resolves when the supervisor of `home` knows that its place is free.
+ * @throws UsageError if the machine is unknown or still runs; Error if no majority replies.
+ */
+export async function removeServer(home: string, name: string, clock: Clock): Promise<void> {
+  const record = await readServerRecord(home);
+  if (record === undefined)
+    throw new UsageError(`${home} is not the home of a server machine`, {
+      hint: 'run the command on a machine that was started with --replicas 3 or --server',
+    });
+  const client = await ServerClient.open(listServerFiles(home));
+  const view = await client.readEtcd(listAddresses(record));
+  const lost = view.members.find((member) => [member.name, member.address].includes(name));
+  if (lost === undefined)
+    throw new UsageError(`there is no server ${name}`, {
+      expected: view.members.map((member) => member.name || member.address).join(', '),
+      hint: 'if it is removed already, `das node invite --role server` prints the command for its successor',
+    });
+  if (lost.address === record.address || (await client.check(lost.address, 'liveness')))
+    throw new UsageError(`the server ${name} still runs`, {
+      hint: 'run `das down` on it, and repeat this command on another server machine',
+    });
+  const remove = () => client.changeMember(view, 'remove', lost.id).then(() => true);
+  const waiting = { clock, withinMs: removeMs, everyMs: 500 };
+  if (!(await waitUntil(() => remove().catch(() => false), waiting))) await remove();
+  await waitUntil(async () => !listAddresses((await readServerRecord(home))!).includes(lost.address), waiting);
+}

@@ -1,0 +1,126 @@
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { getErrorMessage } from '@das/kernel';
+import { startHttpRequest } from '@das/platform/basics';
+import { z } from 'zod';
+import type { EtcdMember } from '../core/server-plan.js';
+import { formatUrl } from './configuration.js';
+import { type ServerFiles, serverPorts } from './record.js';
+
+const replyMs = 3_000;
+const switchoverMs = 15_000;
+
+const membersSchema = z.object({
+  members: z.array(
+    z.object({
+      ID: z.string(),
+      name: z.string().default(''),
+      peerURLs: z.tuple([z.url()]),
+      isLearner: z.boolean().default(false),
+    }),
+  ),
+});
+const rangeSchema = z.object({ kvs: z.array(z.object({ value: z.string() })).default([]) });
+const rolesSchema = z.object({ members: z.array(z.object({ name: z.string(), role: z.string() })) });
+
+const toBase64 = (value: string): string => Buffer.from(value).toString('base64');
+const sessionKeyName = toBase64('/das/session-key');
+
+/** Two of the three server machines are away. */
+export class NoMajorityError extends Error {}
+
+/** The content of etcd, as a majority of the machines has confirmed it. */
+export interface EtcdView {
+  /** The machine that has replied. It has a vote. */
+  readonly source: string;
+  readonly members: readonly EtcdMember[];
+  readonly sessionKey: string | undefined;
+}
+
+/** Sends requests to etcd and Patroni, with the certificate of this machine. Each method throws an Error with the reason if it fails. */
+export class ServerClient {
+  private constructor(private readonly tls: Readonly<Record<'ca' | 'cert' | 'key', string>>) {}
+
+  static async open({ ca, certificate, key }: ServerFiles): Promise<ServerClient> {
+    const read = (file: string) => readFile(file, 'utf8');
+    return new ServerClient({ ca: await read(ca), cert: await read(certificate), key: await read(key) });
+  }
+
+  /** Asks the machines in order, until one of them is part of a majority. */
+  async readEtcd(addresses: readonly string[]): Promise<EtcdView> {
+    const reasons = [];
+    for (const source of addresses) {
+      try {
+        // Only a majority confirms this read. After it, the list of members is current too.
+        const [stored] = rangeSchema.parse(await this.#askEtcd(source, 'kv/range', { key: sessionKeyName })).kvs;
+        const { members } = membersSchema.parse(await this.#askEtcd(source, 'cluster/member/list', {}));
+        const sessionKey = stored && Buffer.from(stored.value, 'base64').toString();
+        return { source, members: members.map(toMember), sessionKey };
+      } catch (thrown) {
+        reasons.push(`${source}: ${getErrorMessage(thrown)}`);
+      }
+    }
+    throw new NoMajorityError(`no majority of the server machines replies (${reasons.join('; ')})`);
+  }
+
+  async addLearner({ source }: EtcdView, address: string): Promise<void> {
+    const peerURLs = [formatUrl(address, serverPorts.etcdPeers)];
+    await this.#askEtcd(source, 'cluster/member/add', { peerURLs, isLearner: true });
+  }
+
+  async changeMember({ source }: EtcdView, change: 'promote' | 'remove', id: string): Promise<void> {
+    await this.#askEtcd(source, `cluster/member/${change}`, { ID: id });
+  }
+
+  async storeSessionKey({ source }: EtcdView, key: string): Promise<void> {
+    await this.#askEtcd(source, 'kv/put', { key: sessionKeyName, value: toBase64(key) });
+  }
+
+  /** Returns whether the database of a machine is the primary, or whether its Patroni runs at all. Never throws. */
+  check(address: string, state: 'primary' | 'liveness'): Promise<boolean> {
+    return this.#askPatroni(address, 'GET', state).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /** Returns whether Patroni has a standby that confirms commits. */
+  async hasStandby(address: string): Promise<boolean> {
+    const { members } = rolesSchema.parse(JSON.parse(await this.#askPatroni(address, 'GET', 'cluster')));
+    return members.some(({ role }) => role === 'quorum_standby');
+  }
+
+  /** From now on, no commit succeeds without a standby. */
+  async requireStandby(address: string): Promise<void> {
+    await this.#askPatroni(address, 'PATCH', 'config', { synchronous_mode_strict: true });
+  }
+
+  /** Lets Patroni choose and promote another primary. Returns its report. */
+  switchOver(address: string, leader: string): Promise<string> {
+    return this.#send(`${formatUrl(address, serverPorts.patroni)}/switchover`, 'POST', { leader }, switchoverMs);
+  }
+
+  async #askEtcd(address: string, path: string, body: object): Promise<unknown> {
+    return JSON.parse(await this.#send(`${formatUrl(address, serverPorts.etcd)}/v3/${path}`, 'POST', body));
+  }
+
+  #askPatroni(address: string, method: string, path: string, body?: object): Promise<string> {
+    return this.#send(`${formatUrl(address, serverPorts.patroni)}/${path}`, method, body);
+  }
+
+  async #send(url: string, method: string, body: object | undefined, withinMs = replyMs): Promise<string> {
+    const request = startHttpRequest(url, { ...this.tls, method, signal: AbortSignal.timeout(withinMs) });
+    // An error after the headers also ends the reading of the body.
+    request.on('error', () => undefined).end(body && JSON.stringify(body));
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    const reply = await text(response);
+    if (response.statusCode === 200) return reply;
+    throw new Error(/"message":"([^"]+)"/.exec(reply)?.[1] ?? reply.trim().slice(0, 200));
+  }
+}
+
+function toMember({ ID, name, peerURLs, isLearner }: z.infer<typeof membersSchema>['members'][number]): EtcdMember {
+  return { id: ID, name, address: new URL(peerURLs[0]).hostname.replace(/^\[|\]$/g, ''), isLearner };
+}

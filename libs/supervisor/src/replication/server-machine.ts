@@ -1,0 +1,183 @@
+import { isDeepStrictEqual } from 'node:util';
+import { type ServerRecord, serversWanted } from '@das/contracts';
+import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
+import { CredentialError, type Env, replaceFile } from '@das/platform/basics';
+import { planMemberStep } from '../core/server-plan.js';
+import { getAuthorityFile } from '../home/secured-home.js';
+import type { NatsServerOptions } from '../nats/nats.js';
+import type { WatchOptions } from '../server-watch.js';
+import { isAlone, renderNatsRoutes } from './configuration.js';
+import { checkServerPorts, prepareServers } from './prepare.js';
+import { formatDatabaseUrl, listAddresses, listServerFiles, writeServerRecord } from './record.js';
+import { type EtcdView, NoMajorityError, ServerClient } from './server-client.js';
+import { ServerProcesses, stopOrphanedPostgres } from './server-processes.js';
+import { SharedAuthority } from './shared-authority.js';
+
+/** Pause between two looks at etcd (ms). */
+const roundMs = 1_000;
+/** A problem is reported when it has lasted this long (ms). Shorter ones are part of each start. */
+const patienceMs = { noMajority: 15_000, other: 60_000 } as const;
+
+interface Options extends WatchOptions {
+  readonly home: string;
+  readonly env: Env;
+  /** Called when a problem has lasted for some time, and other machines may be its cause. */
+  readonly onWaiting: () => void;
+}
+
+/**
+ * Runs the servers of one of three machines. The members of etcd are the list of these machines. In each round, the machine reads that list,
+ * and takes one step towards being a full member. It never promotes a database: Patroni decides every failover.
+ */
+export class ServerMachine {
+  #onPrimary!: () => void;
+  #onRefused!: (error: CredentialError) => void;
+  /** Resolves when a database accepts writes, or when the machine is stopped. */
+  readonly primary = new Promise<void>((resolve) => (this.#onPrimary = resolve));
+  /** Resolves if the other machines have no place for this one. */
+  readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
+  #hasPrimary = false;
+  #isStrict = false;
+  #isStopped = false;
+  #problem: { readonly since: number; isReported: boolean } | undefined;
+  #round: Promise<void> = Promise.resolve();
+  #cancelRound: Cancel = () => undefined;
+  readonly #authority: SharedAuthority;
+
+  private constructor(
+    private record: ServerRecord,
+    private readonly options: Options,
+    private readonly client: ServerClient,
+    readonly processes: ServerProcesses,
+    private readonly natsProgram: string,
+  ) {
+    const authorityFile = getAuthorityFile(options.home, options.env);
+    this.#authority = new SharedAuthority({ ...options, authorityFile, natsUrl: this.natsUrl });
+  }
+
+  /** Checks the machine and writes its configuration. Starts no process. @throws StartError. */
+  static async prepare(record: ServerRecord, options: Options): Promise<ServerMachine> {
+    const { home, env, clock } = options;
+    await stopOrphanedPostgres(home, options);
+    await checkServerPorts(record.address);
+    const tools = await prepareServers(home, record, { env, now: clock.now() });
+    const client = await ServerClient.open(listServerFiles(home));
+    const processes = new ServerProcesses(home, tools, options);
+    return new ServerMachine(record, options, client, processes, tools.programs['nats-server']);
+  }
+
+  /** The NATS servers of all machines, the own one first. */
+  get natsUrl(): string {
+    const { record } = this;
+    return listAddresses(record)
+      .map((address) => `tls://${formatAddress(address, record.natsPort)}`)
+      .join(',');
+  }
+  get natsOptions(): Pick<NatsServerOptions, 'binary' | 'port' | 'renderRoutes'> {
+    const renderRoutes = () => renderNatsRoutes(this.record, listServerFiles(this.options.home));
+    return { binary: this.natsProgram, port: this.record.natsPort, renderRoutes };
+  }
+  get databaseUrl(): string {
+    return formatDatabaseUrl(this.options.home, this.record);
+  }
+  /** The results-stores follow the file, so they need no restart when a machine joins. */
+  get nodeEnv(): Env {
+    const file = listServerFiles(this.options.home).databaseUrl;
+    return { ...this.record.settings, DAS_DATABASE_URL: undefined, DAS_DATABASE_URL_FILE: file };
+  }
+  get isAlone(): boolean {
+    return isAlone(this.record, this.record.members);
+  }
+
+  /** Starts the rounds. They continue until {@link stop}, however long the other machines are away. */
+  start(): void {
+    if (this.#isStopped) return;
+    this.#round = this.#advance()
+      .then(
+        () => this.#endProblem(),
+        (thrown: unknown) => this.#noteProblem(thrown),
+      )
+      .then(() => void (this.#cancelRound = this.options.clock.callAfter(roundMs, () => this.start())));
+  }
+
+  /** Stops the servers. A primary first hands its role to a standby, so that commits pause only for a moment. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#onPrimary();
+    await this.#round;
+    this.#cancelRound();
+    await this.#handOver().catch((thrown: unknown) =>
+      this.options.note(`no standby has taken over the database: ${getErrorMessage(thrown)}`),
+    );
+    await this.processes.stop();
+  }
+
+  async #handOver(): Promise<void> {
+    const { name, address } = this.record;
+    if (!this.processes.running.patroni || !(await this.client.check(address, 'primary'))) return;
+    if (await this.client.hasStandby(address)) this.options.note(await this.client.switchOver(address, name));
+  }
+
+  async #advance(): Promise<void> {
+    const { processes, client } = this;
+    if (processes.hasEtcdData || this.isAlone) await processes.startEtcd(this.record);
+    const view = await client.readEtcd(listAddresses(this.record));
+    const step = planMemberStep(view.members, this.record, processes.hasEtcdData);
+    if (step.kind === 'removed' || step.kind === 'full') return this.#refuse(step.kind);
+    await this.#saveMembers(view);
+    await this.#authority.shareSessionKey(client, view);
+    if (step.kind === 'add') return client.addLearner(view, this.record.address);
+    if (step.kind === 'promote') return client.changeMember(view, 'promote', step.id);
+    if (step.kind === 'start') await processes.startEtcd(this.record);
+    // Patroni uses only the etcd of its machine, and exits unless that one has a vote and a majority.
+    if (view.source === this.record.address) await processes.startPatroni(this.record);
+    await this.#authority.restoreRevocations();
+    await this.#watchDatabase(view);
+  }
+
+  async #watchDatabase({ members }: EtcdView): Promise<void> {
+    const { client, record } = this;
+    if (!this.#hasPrimary) {
+      const replies = await Promise.all(members.map(({ address }) => client.check(address, 'primary')));
+      if (!replies.includes(true)) throw new Error('no machine has the primary database yet; see log/patroni.log');
+      this.#hasPrimary = true;
+      this.#onPrimary();
+    }
+    if (this.#isStrict || members.length < serversWanted || !(await client.check(record.address, 'liveness'))) return;
+    if (!(await client.hasStandby(record.address))) return;
+    await client.requireStandby(record.address);
+    this.#isStrict = true;
+  }
+
+  async #saveMembers(view: EtcdView): Promise<void> {
+    const members = view.members.map(({ name, address }) => ({ name: name || address, address }));
+    if (isDeepStrictEqual(members, this.record.members)) return;
+    const [{ home }, record] = [this.options, { ...this.record, members }];
+    await replaceFile(listServerFiles(home).databaseUrl, formatDatabaseUrl(home, record));
+    await writeServerRecord(home, record);
+    this.record = record;
+  }
+
+  #refuse(reason: 'removed' | 'full'): void {
+    const { name } = this.record;
+    const says =
+      reason === 'full' ? `the cluster has three servers without ${name}` : `the server ${name} was replaced`;
+    const hint = `delete ${this.options.home}; then \`das node invite\` on a server machine prints how to join again`;
+    this.#onRefused(new CredentialError(says, { hint }));
+  }
+
+  #noteProblem(thrown: unknown): void {
+    const { clock, note, onWaiting } = this.options;
+    const problem = (this.#problem ??= { since: clock.monotonic(), isReported: false });
+    const limitMs = thrown instanceof NoMajorityError ? patienceMs.noMajority : patienceMs.other;
+    if (problem.isReported || clock.monotonic() - problem.since < limitMs) return;
+    problem.isReported = true;
+    note(`this machine waits for the servers: ${getErrorMessage(thrown)}`);
+    if (!this.isAlone) onWaiting();
+  }
+
+  #endProblem(): void {
+    if (this.#problem?.isReported) this.options.note('the servers work again');
+    this.#problem = undefined;
+  }
+}

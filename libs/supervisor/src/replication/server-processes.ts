@@ -1,0 +1,75 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ServerRecord } from '@das/contracts';
+import type { PostgresAccount } from '../postgres/account.js';
+import { findRunningPostgres, removeStaleLock } from '../postgres/lock.js';
+import { signalProcess } from '../process-identity.js';
+import { type WatchOptions, WatchedServer } from '../server-watch.js';
+import { waitUntil } from '../wait-until.js';
+import { formatUrl, listEtcdArguments } from './configuration.js';
+import type { ServerPrograms } from './programs.js';
+import { listServerFiles, serverPorts } from './record.js';
+import { ServerProcess } from './server-process.js';
+
+/** Times after which a program that does not stop is killed (ms). */
+const stopMs = { patroni: 15_000, etcd: 5_000, postgres: 5_000 } as const;
+
+/** Stops a Postgres whose Patroni was killed. Without Patroni, nothing would demote it. */
+export async function stopOrphanedPostgres(home: string, { clock }: Pick<WatchOptions, 'clock'>): Promise<void> {
+  const find = () => findRunningPostgres(listServerFiles(home).data);
+  // SIGINT waits for the standbys, and SIGQUIT for nothing.
+  for (const signal of ['SIGINT', 'SIGQUIT'] as const) {
+    const pid = await find();
+    if (pid === undefined) return;
+    signalProcess(pid, signal);
+    await waitUntil(async () => (await find()) === undefined, { clock, withinMs: stopMs.postgres });
+  }
+}
+
+/** The etcd and the Patroni of this machine. Once they are started, they are restarted whenever they exit. */
+export class ServerProcesses {
+  readonly running: Partial<Record<'etcd' | 'patroni', WatchedServer>> = {};
+
+  constructor(
+    private readonly home: string,
+    private readonly tools: { readonly programs: ServerPrograms; readonly account: PostgresAccount },
+    private readonly watch: WatchOptions,
+  ) {}
+
+  /** Whether etcd has run on this machine before. */
+  get hasEtcdData(): boolean {
+    return existsSync(join(listServerFiles(this.home).etcd, 'member', 'wal'));
+  }
+
+  startEtcd(record: ServerRecord): Promise<void> {
+    const args = listEtcdArguments(record, record.members, listServerFiles(this.home));
+    return this.#start('etcd', record.address, async () => args);
+  }
+
+  startPatroni({ address }: ServerRecord): Promise<void> {
+    const { data, patroni } = listServerFiles(this.home);
+    return this.#start('patroni', address, () => removeStaleLock(data).then(() => [patroni]));
+  }
+
+  /** Patroni stops first, because it needs etcd to give up its lease. */
+  async stop(): Promise<void> {
+    await this.running.patroni?.stop();
+    await stopOrphanedPostgres(this.home, this.watch);
+    await this.running.etcd?.stop();
+  }
+
+  async #start(name: 'etcd' | 'patroni', address: string, listArguments: () => Promise<string[]>): Promise<void> {
+    if (this.running[name]) return;
+    const { programs, account } = this.tools;
+    const process = new ServerProcess({
+      url: formatUrl(address, serverPorts[name]),
+      logFile: join(this.home, 'log', `${name}.log`),
+      clock: this.watch.clock,
+      stopMs: stopMs[name],
+      prepare: async () => account.createCommand(programs[name], await listArguments()),
+    });
+    await process.restart();
+    this.running[name] = new WatchedServer(name, process, this.watch);
+    this.watch.onChange();
+  }
+}
