@@ -4,6 +4,7 @@ import {
   type MemberReport,
   type ReplyOf,
   type RequestOf,
+  checkSurvival,
   clusterActivity,
   clusterStatus,
   examineNode,
@@ -25,6 +26,7 @@ import { AlertMonitor } from './alerts/alert-monitor.js';
 import { Examiner } from './alerts/examiner.js';
 import { Collector } from './collector.js';
 import { listFindings } from './core/alerts/cluster-checks.js';
+import { withoutPrimary } from './core/alerts/survival.js';
 import { TelemetryView } from './core/view.js';
 import { Reporter } from './reporter.js';
 import { TelemetryService } from './telemetry.service.js';
@@ -100,6 +102,14 @@ export class TelemetryController {
   @HandlesRequest(runChecks)
   async runChecks(): Promise<ReplyOf<typeof runChecks>> {
     return { findings: listFindings(await this.examiner.examineCluster()) };
+  }
+
+  @HandlesRequest(checkSurvival)
+  checkSurvival(): Promise<ReplyOf<typeof checkSurvival>> {
+    return this.examiner.examineSurvival().then(
+      ({ survival }) => survival,
+      () => withoutPrimary,
+    );
   }
 
   @HandlesRequest(examineNode)

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { survivalSchema } from './api/survival.js';
 import { nodeSummarySchema } from './nodes/filter.js';
 import { tokenIdSchema, tokenScopesSchema, userNameSchema } from './access/tokens.js';
 import { count, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';
@@ -235,6 +236,7 @@ export const liveEventSchemas = {
     gone: z.array(nodeIdSchema).optional().describe('nodes that are no longer listed'),
     summary: nodeSummarySchema.optional().describe('totals of all nodes; omitted in a small cluster'),
     alerts: z.array(alertSchema),
+    survival: survivalSchema.optional(),
   }),
   change: changeSchema,
   here: z.object({}).describe('sent every 5 s, so that a page notices a lost connection'),

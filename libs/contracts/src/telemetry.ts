@@ -81,6 +81,7 @@ export type Change = z.infer<typeof changeSchema>;
 export const alertCodes = [
   'BUS_UNAVAILABLE',
   'DATABASE_UNAVAILABLE',
+  'REDUNDANCY_LOST',
   'LEADER_MISSING',
   'NODE_UNAVAILABLE',
   'WORKERS_FAIL',

@@ -53,6 +53,10 @@ export class InProcessBus implements MessageBus {
     return this.bus.connected;
   }
 
+  get servers(): readonly string[] | undefined {
+    return this.bus.servers;
+  }
+
   onConnection(listener: (connected: boolean) => void): Cancel {
     return this.bus.onConnection(listener);
   }

@@ -18,6 +18,9 @@ export function createPriorityBus(
     get connected() {
       return main.connected;
     },
+    get servers() {
+      return main.servers;
+    },
     onConnection: (listener) => main.onConnection(listener),
     publish: (message) => main.publish(message),
     request: (message, options) => main.request(message, options),

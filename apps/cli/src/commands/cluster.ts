@@ -1,5 +1,6 @@
 import type { ClusterClient } from '@das/client';
-import { type ReplyOf, type getLeader, api, limits } from '@das/contracts';
+import { type ReplyOf, type Survival, type getLeader, api, limits } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
 import { checkDiskSpace, readState } from '@das/supervisor';
 import { resolveOwnHome } from '../client/endpoint.js';
 import type { Context } from '../context.js';
@@ -31,22 +32,42 @@ export async function printStatus(context: Context): Promise<void> {
   const full = home !== undefined && local ? await checkDiskSpace(home) : undefined;
   if (full !== undefined) io.err(`warning: ${full}`);
   const client = await context.createClient();
-  const [{ nodes: members, summary }, lead, runningJobs] = await Promise.all([
+  const [{ nodes: members, summary }, lead, survival] = await Promise.all([
     client.call(api.listNodes, {}),
     client.call(api.getLeader, {}),
-    countRunningJobs(client),
+    readSurvival(client),
   ]);
-  const value = { home, local, nodes: members, leader: lead, runningJobs };
+  // The list of jobs does not reply while commits wait, and the other lines then matter most.
+  const runningJobs = survival.commitsWait ? undefined : await countRunningJobs(client);
+  const value = { home, local, nodes: members, leader: lead, runningJobs, survival };
   const lines = [
     ...(members.length > limits.listedNodesMax
       ? [...formatSummary(summary), `        \`das nodes${summary.problems > 0 ? ' --problems' : ''}\` lists the nodes`]
       : [formatNodes(members), ...listWarnings(members)]),
     `leader  ${lead.leader ?? 'none'}, term ${lead.term}`,
     ...listLeaderProblems(lead).map((problem) => `        ${problem}`),
-    `jobs    ${runningJobs} running`,
+    `jobs    ${runningJobs === undefined ? 'unknown' : `${runningJobs} running`}`,
+    ...describeSurvival(survival).map((line, index) => `${index === 0 ? 'servers' : '       '} ${line}`),
     ...(local ? [`home    ${home} (supervisor ${local.supervisor.pid}, ${local.state})`] : []),
   ];
   await context.print(value, lines.join('\n'));
+}
+
+/** Asks whether the cluster survives the loss of one machine. If the request fails, its error is the reason. */
+export const readSurvival = (client: ClusterClient): Promise<Survival> =>
+  client.call(api.getSurvival, {}).catch((thrown: unknown) => {
+    const reasons = [`the servers were not checked: ${getErrorMessage(thrown)}`];
+    return { survives: false, commitsWait: false, reasons, standbys: [] };
+  });
+
+/** Returns the primary with its standbys, the verdict, and its reasons. */
+export function describeSurvival({ survives, reasons, primary, standbys }: Survival): string[] {
+  const hasServers = primary !== undefined || standbys.length > 0;
+  return [
+    ...(hasServers ? [`primary ${primary ?? 'local'}, standbys ${standbys.join(', ') || 'none'}`] : []),
+    `survives the loss of one machine: ${survives ? 'yes' : 'no'}`,
+    ...reasons,
+  ];
 }
 
 async function countRunningJobs(client: ClusterClient): Promise<number> {

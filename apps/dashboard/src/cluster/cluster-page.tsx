@@ -9,6 +9,7 @@ import { describeJobs, describeReturn, describeCluster } from './headline.js';
 import { JobsPanel } from './jobs-panel.js';
 import { NodesPanel } from './nodes-panel.js';
 import { SlotsPanel } from './slots-panel.js';
+import { SurvivalPanel } from './survival-panel.js';
 
 /** The first page. It shows whether the cluster has problems, which jobs use the slots, and what has changed. */
 export function ClusterPage() {
@@ -40,6 +41,7 @@ export function ClusterPage() {
         <div>
           <ChangesPanel />
           <AlertsPanel />
+          <SurvivalPanel />
         </div>
       </div>
     </>

@@ -1,11 +1,14 @@
-import { type ReplyOf, examineDatabase } from '@das/contracts';
-import { HandlesRequest } from '@das/messaging';
+import { type ReplyOf, examineDatabase, examineReplication } from '@das/contracts';
+import { HandlesRequest, type ServiceBus } from '@das/messaging';
+import { BUS } from '@das/platform';
+import { parseHosts } from '@das/store/database';
 import { Controller, Inject } from '@nestjs/common';
 import { StoreSettings } from '../config.js';
 import { RESULT_STORE } from './tokens.js';
 
 interface Examined {
   examine(): Promise<Omit<ReplyOf<typeof examineDatabase>, 'poolSize' | 'retentionMs'>>;
+  examineReplication(): Promise<Pick<ReplyOf<typeof examineReplication>, 'primary' | 'synchronousNames' | 'standbys'>>;
 }
 
 /** Reports the database and the settings of this store to the checks of the cluster. */
@@ -13,6 +16,7 @@ interface Examined {
 export class ExamineController {
   constructor(
     @Inject(RESULT_STORE) private readonly store: Examined,
+    @Inject(BUS) private readonly bus: ServiceBus,
     private readonly settings: StoreSettings,
   ) {}
 
@@ -20,5 +24,16 @@ export class ExamineController {
   async examine(): Promise<ReplyOf<typeof examineDatabase>> {
     const { DAS_DATABASE_POOL: poolSize, DAS_JOB_RETENTION_HOURS: hours } = this.settings;
     return { ...(await this.store.examine()), poolSize, retentionMs: hours * 3_600_000 };
+  }
+
+  @HandlesRequest(examineReplication)
+  async examineReplication(): Promise<ReplyOf<typeof examineReplication>> {
+    const { DAS_DATABASE_URL: url, DAS_OBJECTS: objects } = this.settings;
+    return {
+      ...(await this.store.examineReplication()),
+      databaseHosts: parseHosts(url).length,
+      hasObjectFolder: objects === 'remote' || objects.startsWith('/'),
+      busServers: this.bus.servers?.slice(),
+    };
   }
 }

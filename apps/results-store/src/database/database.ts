@@ -4,7 +4,7 @@ import { type Clock, Semaphore, getErrorMessage } from '@das/kernel';
 import process from 'node:process';
 import type { Writable } from 'node:stream';
 import { sleep } from '@das/platform';
-import type { Pool, PoolClient, QueryResultRow } from 'pg';
+import pg, { type Pool, type PoolClient, type QueryResultRow } from 'pg';
 import {
   type DataSource,
   type EntityManager,
@@ -72,6 +72,20 @@ export class Database {
     const { _pendingQueue: waiting } = this.pool as unknown as { _pendingQueue: unknown[] };
     waiting.unshift(...waiting.splice(-1));
     return rows;
+  };
+
+  /** Like {@link query} for a read, but opens a connection if none is free. Without a standby, waiting commits occupy all of them. */
+  readonly queryApart: Query = async (statement) => {
+    if (this.pool.idleCount > this.pool.waitingCount) return this.query<never>(statement);
+    const client = new pg.Client(this.pool.options).on('error', () => undefined);
+    try {
+      await client.connect();
+      return await queryRows<never>(client, statement);
+    } catch (thrown) {
+      throw toDatabaseFault(thrown);
+    } finally {
+      void client.end();
+    }
   };
 
   /**
@@ -220,7 +234,7 @@ function batchWrites(client: PoolClient): void {
   process.nextTick(() => stream.uncork());
 }
 
-async function queryRows<Row extends QueryResultRow>(client: PoolClient, statement: Sql): Promise<Row[]> {
+async function queryRows<Row extends QueryResultRow>(client: pg.ClientBase, statement: Sql): Promise<Row[]> {
   return (await client.query<Row>(toPrepared(statement))).rows;
 }
 

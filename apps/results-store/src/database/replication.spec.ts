@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
 import { type JobId, type PartId, parseNodeId } from '@das/kernel';
 import { Scenario, createJobSpec, encodeText, none } from '@das/store/contract';
-import { ReplicatedPostgres, queryOnce } from '@das/testing';
+import { ReplicatedPostgres, queryOnce, until } from '@das/testing';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';
 import { testStore } from '../testing/test-store.js';
 
@@ -23,6 +23,10 @@ beforeAll(async () => {
 afterAll(async () => {
   await store?.close();
   await postgres?.stop();
+});
+
+it('the store reports the standby', async () => {
+  expect((await store.examineReplication()).standbys).toMatchObject([{ name: 'standby' }]);
 });
 
 describe('while the synchronous standby is unavailable', () => {
@@ -60,6 +64,8 @@ describe('while the synchronous standby is unavailable', () => {
     ['an abandoned upload', () => store.abandonJob({ job: abandoned.job, reason: 'test' })],
     ['a plan', () => s.assign(plain.job, [0, 10])],
     ['a commit', () => s.commit(job, part)],
+    ['the results of a commit', () => s.readOutput(job)],
+    ['a cursor after a commit', () => s.readOutput(job, { after: { commit: 1, from: -1, seq: 0 } })],
     ['the end of a job', () => s.advance(job, 'succeeded')],
     ['a cancellation', () => store.cancelJob({ job: plain.job, reason: 'test' })],
     ['a lock', () => store.acquireLock(lock)],
@@ -76,6 +82,15 @@ describe('while the synchronous standby is unavailable', () => {
     ['a transaction', () => store.acquireLock({ ...lock, name: 'other' })],
   ])('the store does not confirm %s whose wait for the standby was cancelled', async (_, send) => {
     expect(await interrupt(send(), 'cancel')).toMatchObject(unavailable);
+  });
+
+  it('the store reports that no standby is connected, although waiting commits occupy all its connections', async () => {
+    const waiting = Promise.allSettled(Array.from({ length: 8 }, () => s.create()));
+    const countWaiting = async () =>
+      (await queryOnce(postgres.primary.adminUrl, `select from pg_stat_activity where wait_event = 'SyncRep'`)).length;
+    await until(async () => (await countWaiting()) >= 4);
+    expect(await store.examineReplication()).toEqual({ primary: '127.0.0.1', synchronousNames: '*', standbys: [] });
+    await interrupt(waiting, 'terminate');
   });
 
   it('the store still replies to reads', async () => {

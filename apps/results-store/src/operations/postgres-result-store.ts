@@ -29,6 +29,7 @@ import { changeJob } from './pace/change-job.js';
 import { reserveStarts } from './pace/reserve-starts.js';
 import { checkClaim } from './reads/claims.js';
 import { readOutput } from './reads/read-output.js';
+import { type ReplicationFacts, readReplicationFacts } from './reads/replication.js';
 import { readTimeline } from './reads/timeline.js';
 import { abandonJob, deleteExpired, deleteJob } from './retention.js';
 import { stageOutput } from './staged.js';
@@ -138,6 +139,10 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
   /** Returns the facts about the database for the checks of the cluster. */
   examine(): Promise<DatabaseFacts> {
     return readDatabaseFacts(this.db);
+  }
+
+  examineReplication(): Promise<ReplicationFacts> {
+    return readReplicationFacts(this.db);
   }
 
   /** @throws Fault STORE_UNAVAILABLE if the database is unavailable. */

@@ -17,12 +17,15 @@ import { Webhook } from './webhook.js';
 const checkMs = 1_000;
 /** Interval between two requests to the results store (ms). */
 const storeMs = 5_000;
+/** Interval between two checks of the standbys and the servers of NATS (ms). */
+const survivalMs = 10_000;
 /** Interval between two runs of the checks that `das doctor` also prints (ms). */
 const examineMs = 600_000;
 
 /** Alerts that each node publishes about itself, because only the affected node notices the problem. */
 const ownCodes: readonly AlertCode[] = ['BUS_UNAVAILABLE'];
-const clusterCodes = alertCodes.filter((code) => !ownCodes.includes(code) && !checkCodes.includes(code));
+const survivalCodes: readonly AlertCode[] = ['REDUNDANCY_LOST'];
+const clusterCodes = alertCodes.filter((code) => ![...ownCodes, ...checkCodes, ...survivalCodes].includes(code));
 
 /**
  * Finds problems and reports them as alerts. {@link Reporter} selects one node that reports the problems of the whole cluster. This node
@@ -64,6 +67,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     this.#stops.push(
       ...(this.reporter.isWorker ? [] : await this.#exchange.start()),
       this.clock.callEvery(checkMs, () => this.#check()),
+      this.clock.callEvery(survivalMs, () => void this.#examineSurvival()),
       this.clock.callEvery(examineMs, () => void this.#examine()),
     );
   }
@@ -107,7 +111,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
 
   /** Called when this node starts to report for the cluster. Continues the alerts of the node that reported before. */
   #takeOver(): void {
-    this.#book.takeOver(clusterCodes, this.clock.now());
+    this.#book.takeOver([...clusterCodes, ...survivalCodes], this.clock.now());
     this.#store.restart(this.read().filter(({ code, until }) => code === 'JOB_WAITS' && until === undefined));
     this.#storeAskedAt = -Infinity;
     // The previous reporter may have stopped while the database was unavailable.
@@ -131,6 +135,13 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
   async #examine(): Promise<void> {
     const facts = this.#isReporter ? await this.examiner.examineCluster().catch(() => undefined) : undefined;
     if (facts) this.#update(checkCodes, findCheckProblems(facts));
+  }
+
+  async #examineSurvival(): Promise<void> {
+    const judged = this.#isReporter ? await this.examiner.examineSurvival().catch(() => undefined) : undefined;
+    if (judged === undefined) return;
+    const text = `the cluster does not survive the loss of another machine: ${judged.losses.join('; ')}`.slice(0, 900);
+    this.#update(survivalCodes, judged.losses.length === 0 ? [] : [{ code: 'REDUNDANCY_LOST', text }]);
   }
 
   #update(codes: readonly AlertCode[], problems: readonly Problem[]): void {

@@ -5,8 +5,10 @@ import {
   clusterEvents,
   coordinator,
   currentTerm,
+  examineReplication,
   executorHeartbeat,
   listJobRows,
+  listMembers,
 } from '@das/contracts';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
 import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
@@ -112,6 +114,18 @@ describe('alerts', () => {
   afterEach(async () => {
     await Promise.all(running.splice(0).map((service) => service.close()));
     await bus.close();
+  });
+
+  it('reports a missing standby until the database no longer needs one', async () => {
+    const servers = { primary: null, synchronousNames: '*', standbys: [], databaseHosts: 1, hasObjectFolder: true };
+    await bus.handle(examineReplication, async () => servers);
+    await bus.handle(listMembers, async () => ({ members: [] }));
+    await start(a);
+    await pass(45, [a]);
+    expect(await codes()).toEqual(['REDUNDANCY_LOST']);
+    servers.synchronousNames = '';
+    await pass(30, [a]);
+    expect(await codes()).toEqual(['REDUNDANCY_LOST ended']);
   });
 
   it('shows the alert of a node as ended as soon as the node is back, and as the same alert if it is lost again', async () => {

@@ -6,6 +6,7 @@ import {
   examineDatabase,
   examineGossip,
   examineNode,
+  examineReplication,
   listMembers,
 } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
@@ -13,6 +14,7 @@ import { type ServiceBus, requestPages } from '@das/messaging';
 import { BUS, CLOCK, CredentialFile, NODE_ID, readCertificateExpiry } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { type CheckedFacts, isLoopback } from '../core/alerts/cluster-checks.js';
+import { type JudgedSurvival, judgeSurvival } from '../core/alerts/survival.js';
 import { TelemetryView } from '../core/view.js';
 
 const connectMs = 1_500;
@@ -32,10 +34,7 @@ export class Examiner {
   /** Asks the database and all alive nodes. @throws Fault if the store or the membership service does not reply. */
   async examineCluster(): Promise<CheckedFacts> {
     const { bus, clock } = this;
-    const members = (await requestPages(bus, listMembers, { node: this.node, timeoutMs })).flatMap(
-      (page) => page.members,
-    );
-    const alive = members.filter(({ state, version }) => state === 'alive' && version !== undefined);
+    const alive = await this.#listAlive();
     const askedAt = clock.monotonic();
     const { body: database } = await bus.request(examineDatabase, {}, { timeoutMs });
     const repliedAt = clock.monotonic();
@@ -57,6 +56,20 @@ export class Examiner {
       };
     };
     return { database, nodes: await Promise.all(alive.map(examine)) };
+  }
+
+  /** Asks the servers whether the cluster survives the loss of one machine. @throws Fault like {@link examineCluster}. */
+  async examineSurvival(): Promise<JudgedSurvival> {
+    const { body } = await this.bus.request(examineReplication, {}, { timeoutMs });
+    // The list of a large cluster is costly, and it does not change the verdict about a single database.
+    return judgeSurvival(body, body.synchronousNames === '' ? [] : await this.#listAlive());
+  }
+
+  async #listAlive(): Promise<Member[]> {
+    const pages = await requestPages(this.bus, listMembers, { node: this.node, timeoutMs });
+    return pages
+      .flatMap(({ members }) => members)
+      .filter(({ state, version }) => state === 'alive' && version !== undefined);
   }
 
   /** Returns the facts of this node. */

@@ -52,6 +52,11 @@ export class ClusterController {
     return this.cluster.runChecks();
   }
 
+  @Serves(api.getSurvival)
+  getSurvival() {
+    return this.cluster.readSurvival();
+  }
+
   @Serves(api.listMembers)
   listMembers(query: NodeQuery, { isStream }: Call) {
     return this.cluster.readMembersView({ ...query, isStream });

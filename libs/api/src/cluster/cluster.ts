@@ -6,7 +6,9 @@ import {
   type NodeStatus,
   type NodeView,
   type ReplyOf,
+  type Survival,
   type api,
+  checkSurvival,
   clusterActivity,
   clusterStatus,
   currentTerm,
@@ -106,6 +108,11 @@ export class Cluster {
   /** Runs the checks of the cluster. @throws Fault if no telemetry service replies. */
   async runChecks(): Promise<ReplyOf<typeof runChecks>> {
     return (await this.bus.request(runChecks, {}, { timeoutMs: checksMs })).body;
+  }
+
+  /** Returns whether the cluster survives the loss of one machine. @throws Fault if no telemetry service replies. */
+  async readSurvival(): Promise<Survival> {
+    return (await this.bus.request(checkSurvival, {}, { timeoutMs: checksMs })).body;
   }
 
   /** Returns the metrics of the other services of this node. They are empty if its telemetry service does not reply. */

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { drainedNodeSchema, nodeViewSchema } from '../api-bodies.js';
 import { runChecks } from './checks.js';
+import { survivalSchema } from './survival.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';
@@ -68,6 +69,15 @@ export const checkCluster = defineApiOperation('cluster.checks', {
   scope: 'admin',
   request: noFields,
   reply: runChecks.reply,
+});
+
+export const getSurvival = defineApiOperation('cluster.survival', {
+  summary:
+    'Get the primary and the standbys of the database, and whether the cluster survives the loss of one machine.',
+  http: 'GET /v1/survival',
+  scope: 'read',
+  request: noFields,
+  reply: survivalSchema,
 });
 
 export const getHistory = defineApiOperation('cluster.history', {

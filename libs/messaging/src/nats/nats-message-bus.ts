@@ -51,6 +51,11 @@ export class NatsMessageBus implements MessageBus {
     return this.#status.connected;
   }
 
+  get servers(): readonly string[] | undefined {
+    const { info } = this.connection;
+    return info?.cluster === undefined ? undefined : (info.connect_urls ?? []);
+  }
+
   onConnection(listener: (connected: boolean) => void): Cancel {
     return this.#status.add(listener);
   }

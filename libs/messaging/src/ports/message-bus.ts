@@ -72,6 +72,8 @@ export interface MessageBus {
   /** Whether the connection is up. `onConnection` reports each change. */
   readonly connected: boolean;
   onConnection(listener: (connected: boolean) => void): Cancel;
+  /** The servers that a cluster of brokers announces now, as `host:port`. Undefined if the broker is not part of a cluster. */
+  readonly servers?: readonly string[] | undefined;
   /** Stops new deliveries, waits for running handlers and closes the connection. May be called more than once. */
   close(): Promise<void>;
 }

@@ -50,6 +50,8 @@ export interface ServiceBus {
   readonly role?: NodeRole | undefined;
   readonly connected: boolean;
   onConnection(listener: (connected: boolean) => void): Cancel;
+  /** The servers that a cluster of brokers announces now, as `host:port`. Undefined if the broker is not part of a cluster. */
+  readonly servers?: readonly string[] | undefined;
   /**
    * Sends a request. If a try brings no reply, sends the request again with the same ID, until `timeoutMs` have passed. Each try waits for
    * at most `tryMs`.

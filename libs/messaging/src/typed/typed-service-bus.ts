@@ -70,6 +70,10 @@ export class TypedServiceBus implements ServiceBus {
     return this.bus.connected;
   }
 
+  get servers(): readonly string[] | undefined {
+    return this.bus.servers;
+  }
+
   onConnection(listener: (connected: boolean) => void): Cancel {
     return this.bus.onConnection(listener);
   }

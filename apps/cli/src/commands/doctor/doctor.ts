@@ -4,11 +4,12 @@ import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
 import { suggestInstall } from '@das/platform/basics';
 import { findNatsServer, findPostgres, findSupervisor, isMqttUrl, readHomeRecord, readState } from '@das/supervisor';
+import type { ClusterClient } from '@das/client';
 import { api } from '@das/contracts';
 import { resolveEndpoint, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { listLeaderProblems } from '../cluster.js';
+import { describeSurvival, listLeaderProblems, readSurvival } from '../cluster.js';
 import { describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
@@ -134,6 +135,7 @@ async function checkCluster(context: Context, local: LocalState): Promise<Findin
     const client = await context.createClient();
     if (client.urls.length === 0)
       return [{ level: 'warning', what: 'cluster', says: 'none found; start one with `das up`, or set DAS_URL' }];
+    findings.push(await checkSurvival(client));
     await client.open(api.isReady, {});
     const [{ nodes }, lead] = await Promise.all([client.call(api.listNodes, {}), client.call(api.getLeader, {})]);
     const alive = nodes.filter(({ state }) => state === 'alive').length;
@@ -148,7 +150,6 @@ async function checkCluster(context: Context, local: LocalState): Promise<Findin
   } catch (thrown) {
     findings.push({ level: 'fault', what: 'cluster', says: getErrorMessage(thrown) });
   }
-  if (local) findings.push(...checkRedundancy(local.nats?.url, local.postgres?.url));
   return findings;
 }
 
@@ -156,17 +157,10 @@ const describeSkippedChecks = (thrown: unknown): { findings: Finding[] } => ({
   findings: [{ level: 'warning', what: 'checks', says: `the cluster was not checked: ${getErrorMessage(thrown)}` }],
 });
 
-/** Warns if the database or NATS runs on a single machine, because the cluster is unavailable while that machine is down. */
-function checkRedundancy(nats: string | undefined, postgres: string | undefined): Finding[] {
-  const says = 'runs on one machine: if this machine fails, the cluster is unavailable until it is back';
-  const warn = (what: string, url: string | undefined, advice: string): Finding[] =>
-    url === undefined || url.includes(',') || isMqttUrl(url)
-      ? []
-      : [{ level: 'warning', what, says: `${says} (to avoid this, ${advice})` }];
-  return [
-    ...warn('nats', nats, 'set several servers in DAS_NATS_URL'),
-    ...warn('postgres', postgres, 'add a standby server in DAS_DATABASE_URL'),
-  ];
+async function checkSurvival(client: ClusterClient): Promise<Finding> {
+  const survival = await readSurvival(client);
+  const level = survival.survives ? 'ok' : survival.commitsWait ? 'fault' : 'warning';
+  return { level, what: 'servers', says: describeSurvival(survival).join('; ') };
 }
 
 async function checkTokenFile(file: string): Promise<Finding[]> {

@@ -1,8 +1,9 @@
 import { isOutputOfItems, limits } from '@das/contracts';
 import { type RowPosition, type StoredOutputRow, takeOutputPage } from '@das/store';
 import { encodeOutputKind, outputKinds, decodeCode } from '../../tables/codes.js';
+import { waitForStandbySql } from '../../database/database.js';
 import type { JobEntity } from '../../database/entities.js';
-import { type Sql, empty, inline, sql } from '../../database/sql.js';
+import { type Sql, empty, inline, nowMs, sql } from '../../database/sql.js';
 import { unpack } from '../../tables/pack.js';
 import { type FactsRow, requireRow } from '../../tables/job-rows.js';
 import type { StoreOperation } from '../operation.js';
@@ -30,6 +31,12 @@ type FoundOutput = Pick<FactsRow, 'state' | 'generation'> &
   Pick<JobEntity, 'results_of'> &
   (OutputRecord | { readonly from: null });
 
+/**
+ * A commit can be visible although no standby has it. If a failover loses it, another commit gets its number, and a cursor would skip that
+ * one. So a read that returns rows or the end of the job waits for the standby. Jobs that ended an hour ago stay readable without one.
+ */
+const confirmedSql = sql`case when coalesce(j.finished_at > ${nowMs} - 3600000, page."from" is not null) then (${waitForStandbySql}) end`;
+
 const getOrder = (byCommit: boolean): Sql => (byCommit ? sql`commit_no, from_item, seq` : sql`from_item, seq`);
 
 /**
@@ -39,7 +46,7 @@ const getOrder = (byCommit: boolean): Sql => (byCommit ? sql`commit_no, from_ite
  * the page is complete.
  */
 const createOutputSql = (job: string, skipFailed: boolean, mayFitMore: boolean, rows: Sql, byCommit: boolean) => sql`
-  select j.state, j.generation, j.results_of, page.* from jobs j left join lateral (
+  select j.state, j.generation, j.results_of, ${confirmedSql} as confirmed, page.* from jobs j left join lateral (
     select kind, bucket, from_item as "from", to_item as "to", seq, bytes, filled, failed, packed, commit_no as commit,
       case when filled <= ${inline(limits.pageBytesMax)} or filled = bytes or ${mayFitMore} then data end as data from (
       select *, sum(bytes) over (order by ${getOrder(byCommit)} rows unbounded preceding) as filled from (

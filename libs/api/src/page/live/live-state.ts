@@ -11,6 +11,7 @@ import {
   type NodeView,
   type RequestOf,
   type StoredRow,
+  type Survival,
   clusterActivity,
   getJob,
   listJobRows,
@@ -93,6 +94,8 @@ export class LiveState implements OnApplicationShutdown {
   /** The nodes, alerts and totals of the cluster. */
   readonly getCluster: () => Promise<ClusterState>;
   readonly #summaries = new Map<string | undefined, () => Promise<JobsSummary>>();
+  #survival: Survival | undefined;
+  readonly #refreshSurvival: () => Promise<unknown>;
   readonly #getActivity: () => Promise<{ changes: Change[]; alerts: Alert[] }>;
   /** The newest changes of nodes and jobs, oldest first. */
   readonly getChanges: () => Promise<Change[]>;
@@ -112,6 +115,11 @@ export class LiveState implements OnApplicationShutdown {
     this.#getEndedRows = this.#shareUntilEnd(sharedMs, quietRowsMs, () => this.#readEndedRows());
     this.getCluster = shareResult(clock, toAgeMax, () => this.#readCluster());
     this.#getActivity = shareResult(clock, toAgeMax, () => this.#readActivity());
+    this.#refreshSurvival = shareResult(
+      clock,
+      () => summaryMs,
+      async () => (this.#survival = await clusterView.readSurvival()),
+    );
     this.getChanges = shareResult(clock, toAgeMax, () => this.#readChanges());
   }
 
@@ -137,6 +145,8 @@ export class LiveState implements OnApplicationShutdown {
   }
 
   async #readCluster(): Promise<ClusterState> {
+    // The page does not wait for this, because the reply is slow if the database is unavailable.
+    this.#refreshSurvival().catch(() => (this.#survival = undefined));
     const [{ nodes, leader, all, busy }, { alerts }, jobs] = await Promise.all([
       this.#getSlots(),
       this.#getActivity(),
@@ -149,6 +159,7 @@ export class LiveState implements OnApplicationShutdown {
       ...(jobs === undefined ? { isStoreAway: true } : {}),
       ...selectWatched(nodes),
       alerts,
+      ...(this.#survival && { survival: this.#survival }),
     };
   }
 
