@@ -1,5 +1,6 @@
 import { limits, nodeFilterSchema } from '@das/contracts';
 import { type Command, Option } from 'commander';
+import { drainTimeOption } from './commands/alloc/alloc-commands.js';
 import type { Bind } from './context.js';
 import { collect } from './job-options.js';
 
@@ -123,6 +124,9 @@ function addStartCommands(program: Command, bound: Bind): void {
     )
     .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
     .option('--server', 'become one of the three server machines of `das up --replicas 3`')
+    .option('--idle-exit <duration>', 'stop after this time without work, such as 5m (default: never)')
+    .option('--time-limit <duration>', 'stop before this time has passed (default: the end of the Slurm job, or never)')
+    .option(...drainTimeOption)
     .option('--outbound-only', 'for a machine behind NAT or a firewall: other nodes never connect to it')
     .option('--bind <addr>', 'address for gossip and, on a control node, for REST (default for REST: 127.0.0.1)')
     .option('--port <port>', 'REST port of a control node (default: DAS_REST_PORT, the previous port, or a free port)');

@@ -20,9 +20,23 @@ const folders = (meaning: string) =>
 /** The configuration of the executor. */
 export const executorConfig = z.object({
   DAS_SLOTS: integerSetting(
-    { min: 1, max: limits.slotsMax, default: availableParallelism() },
-    'Number of attempts that run at the same time on this node. Default: the number of CPU cores; the nodes of one `das up` divide them.',
+    { min: 0, max: limits.slotsMax, default: availableParallelism() },
+    'Number of attempts that run at the same time on this node. Default: the number of CPU cores; the nodes of one `das up` divide them. With 0, the node runs no scripts.',
   ),
+  DAS_IDLE_EXIT_MS: optionalIntegerSetting(
+    { min: 1_000, max: Number.MAX_SAFE_INTEGER },
+    'Time without work after which a joined node stops (ms). `das join --idle-exit` sets it. Default: never.',
+  ),
+  DAS_DRAIN_AT_MS: optionalIntegerSetting(
+    { min: 0, max: Number.MAX_SAFE_INTEGER },
+    'Time after which a joined node finishes its parts and stops (ms since 1970). `das join --time-limit` sets it. Default: never.',
+  ),
+  DAS_STOP_SIGNAL: z
+    .enum(['node', 'all'])
+    .default('node')
+    .describe(
+      'Processes that receive SIGTERM at a stop. With all, which `das join` sets under Slurm, the node returns its parts at once, so that no item counts as crashed.',
+    ),
   DAS_GPUS: textSetting(
     'GPUs for jobs: numbers or UUIDs as `nvidia-smi` shows them, separated by commas, or none. The nodes of one `das up` divide them. Default: CUDA_VISIBLE_DEVICES, or all GPUs.',
   ),
@@ -140,6 +154,9 @@ export const getScratchFolder = ({ DAS_SCRATCH, DAS_HOME }: ExecutorConfig, node
 /** Returns the path of the file that stores the ID of the node, and whether the node is drained. */
 export const getNodeRecordFile = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_HOME, 'nodes', `${node}.json`);
+
+/** Returns the folder that exists while the supervisor of this node requests nodes (`das alloc`). */
+export const getAllocatorFolder = ({ DAS_HOME }: ExecutorConfig): string => resolve(DAS_HOME, 'allocators');
 
 /** Returns the directory for commands that run once: the claims that prevent a second run, and output that is not stored yet. */
 export const getCommandFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import process from 'node:process';
 import {
@@ -17,7 +18,7 @@ import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { AttemptResources } from './attempts/attempt-resources.js';
-import { ExecutorSettings, getSpoolFolder } from './config.js';
+import { ExecutorSettings, getAllocatorFolder, getSpoolFolder } from './config.js';
 import { EPOCH } from './epoch.js';
 import { ExecutorShell } from './attempts/attempt-manager.js';
 import { PendingOutputMonitor } from './output/pending-output-monitor.js';
@@ -25,6 +26,7 @@ import { createInspectionFault, throwObjectFault } from './inspection-error.js';
 import { MachineMonitor } from './machine-monitor.js';
 import { NodeRecord } from './node-record.js';
 import { OutputSpool } from './output/output-spool.js';
+import { RetirementWatch } from './retirement-watch.js';
 import { RunningItems } from './running/running-items.js';
 import { describeStartFailures, needsRestart } from './start-watch.js';
 import { TermGuard } from './terms/term-guard.js';
@@ -40,6 +42,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
   #shell: ExecutorShell | undefined;
   #outputMonitor: PendingOutputMonitor | undefined;
   readonly #machine: MachineMonitor;
+  readonly #retirement: RetirementWatch;
   readonly running: RunningItems;
 
   constructor(
@@ -55,6 +58,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     private readonly record: NodeRecord,
   ) {
     this.#machine = new MachineMonitor(clock, settings.DAS_HOME);
+    this.#retirement = new RetirementWatch(clock, settings);
     this.running = new RunningItems(bus.node, () => this.#shell?.listWorking() ?? []);
   }
 
@@ -74,8 +78,24 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     this.#shell = new ExecutorShell({ node, bus, log }, shared, this.terms, spool, settings.DAS_SLOTS, kept);
     this.#sendHeartbeat();
     this.describe({ slots: settings.DAS_SLOTS });
-    const beat = (): void => (this.#sendHeartbeat(), this.#exitIfBroken(), this.shell.forgetIdleJobs());
-    this.#cancels.push(this.clock.callEvery(heartbeatMs, beat));
+    this.#cancels.push(this.clock.callEvery(heartbeatMs, () => this.#beat()));
+    // The workers die of the same signal, before the services are closed.
+    if (settings.DAS_STOP_SIGNAL === 'all') process.once('SIGTERM', () => void this.#returnAll());
+  }
+
+  #beat(): void {
+    const { shell } = this;
+    this.#retirement.check(shell.state);
+    if (this.#retirement.isDraining && !shell.state.draining) shell.drain();
+    this.#sendHeartbeat();
+    this.#exitIfBroken();
+    shell.forgetIdleJobs();
+  }
+
+  #returnAll(): Promise<void> {
+    this.shell.drain();
+    this.#sendHeartbeat();
+    return this.shell.giveAllBack('the node stops');
   }
 
   /** Returns the reasons why this executor is not ready. */
@@ -209,6 +229,8 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       slots,
       draining,
       ...this.record.identity,
+      ...(this.#retirement.isDraining && { drained: true }),
+      ...(existsSync(getAllocatorFolder(this.settings)) && { requestsNodes: true }),
       labels: this.settings.DAS_LABELS,
       limits: context.limits,
       cores: availableParallelism(),

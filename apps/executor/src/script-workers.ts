@@ -52,7 +52,9 @@ export class ScriptWorkers {
    */
   static async open(context: WorkersContext, config: ExecutorConfig, folder: string): Promise<ScriptWorkers> {
     const { clock, env, createId, log } = context;
-    const { DAS_PYTHON: chosen, DAS_SCRIPT_UID_BASE: base, DAS_SLOTS: slots } = config;
+    const { DAS_PYTHON: chosen, DAS_SCRIPT_UID_BASE: base } = config;
+    // A node without slots needs a worker to parse scripts.
+    const slots = Math.max(1, config.DAS_SLOTS);
     const uid = process.getuid?.() === 0 ? getProbeUid(base) : undefined;
     const python = await findPython({ chosen, path: env.PATH, uid, clock });
     checkSharedFolders(config, env, context.node, python.prefixes);

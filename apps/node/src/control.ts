@@ -1,6 +1,8 @@
 /** Message from a node to the supervisor that started it. */
 export type Notice =
   | { readonly kind: 'started'; readonly rest: string | undefined }
+  /** The executor asks the supervisor to stop the node. */
+  | { readonly kind: 'retired'; readonly message: string }
   /** `isFinal`: a restart cannot help. */
   | { readonly kind: 'failed'; readonly message: string; readonly isFinal?: boolean };
 

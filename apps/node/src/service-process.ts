@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 import { type Cancel, type Clock, getBackoffMs } from '@das/kernel';
 import { CredentialError, type ServiceName, frozenAfterMs, watchChild } from '@das/platform';
 import type { Environment } from './running-node.js';
-import type { Notice } from './control.js';
+import { type Notice, notifySupervisor } from './control.js';
 
 /** Pause before a service is restarted after its first crash (ms). The pause doubles with each further crash. */
 const pauseFirstMs = 250;
@@ -60,6 +60,7 @@ export class ServiceProcess {
         if (notice.kind === 'failed' && notice.isFinal)
           return this.options.onRefused?.(new CredentialError(notice.message));
         if (notice.kind === 'failed') return reject(new Error(notice.message));
+        if (notice.kind === 'retired') return void notifySupervisor(notice);
         if (notice.kind !== 'started') return;
         this.rest = notice.rest ?? this.rest;
         resolve();

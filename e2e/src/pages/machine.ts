@@ -13,7 +13,7 @@ const isRoot = process.getuid?.() === 0;
 /** Whether this system can run {@link machineForTests}. */
 export const hasMachine = spawnSync('bwrap', ['--dev-bind', '/', '/', 'true']).status === 0;
 
-interface Terminal {
+export interface Terminal {
   /** A folder that is empty at first. */
   readonly folder: string;
   /** Runs a line in the folder. Later lines keep its variables. `$CLONE` is the repository. */
@@ -57,7 +57,7 @@ function openTerminal(root: string, name: string): Terminal {
 }
 
 /** Starts the machine before the tests of a `describe`, and stops it after them. Returns a function that opens a new terminal. */
-export function machineForTests(): () => Terminal {
+export function machineForTests(firstLine = 'das up --nodes 2 --detach'): () => Terminal {
   const root = createTestFolder();
   let count = 0;
   const open = (): Terminal => openTerminal(root, `work-${count++}`);
@@ -66,7 +66,7 @@ export function machineForTests(): () => Terminal {
     await writeFiles(root, { 'bin/das': `#!/bin/sh\nexec node -- '${program}' "$@"\n` });
     for (const path of [root, join(root, 'bin/das')]) chmodSync(path, 0o755);
     for (const name of ['clone', 'home']) createUserFolder(join(root, name));
-    expect(await open().shell('test $UID != 0 && das up --nodes 2 --detach')).toMatchObject({ code: 0 });
+    expect(await open().shell(`test $UID != 0 && ${firstLine}`)).toMatchObject({ code: 0 });
   });
   afterAll(() => open().shell('das down'));
   return open;

@@ -267,7 +267,7 @@ export const executorHeartbeat = defineAnnouncement(
   z.object({
     node: nodeIdSchema,
     epoch: z.string().max(64).describe('new at every start of the executor'),
-    slots: z.int().min(1).max(limits.slotsMax),
+    slots: z.int().min(0).max(limits.slotsMax),
     draining: z.boolean().describe('the node is stopping and accepts no attempts'),
     ...nodeIdentity,
     sequence: count('number of this heartbeat in the epoch; needed only by a node that sends `ended`').optional(),

@@ -86,7 +86,7 @@ export const nodeAttributes = defineNodeAnnouncement(
   z.object({
     service: z.string().max(40).optional().describe('running service that sends this message'),
     restUrl: restUrl.optional(),
-    slots: z.int().min(1).optional(),
+    slots: count.optional(),
   }),
   { from: 'worker', to: 'worker', unchecked: 'a worker reaches only its own services' },
 );

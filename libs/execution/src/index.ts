@@ -57,3 +57,4 @@ export { type AttemptPhase, PhaseTimer } from './core/phase-timer.js';
 export { countFittingRows, rowsPerMessageMax } from './core/row-messages.js';
 export { type FoundFile, type SpoolFile, type TornFile, toSpoolName } from './spool/spool-files.js';
 export { FolderSpool } from './spool/folder-spool.js';
+export { decideRetirement } from './core/retirement.js';

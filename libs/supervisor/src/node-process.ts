@@ -20,6 +20,7 @@ const stopWithinMs = 15_000;
 /** Messages that a node process sends over its IPC channel. */
 const noticeSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('started'), rest: z.string().optional() }),
+  z.object({ kind: z.literal('retired'), message: z.string() }),
   z.object({ kind: z.literal('failed'), message: z.string(), isFinal: z.boolean().optional() }),
 ]);
 
@@ -36,6 +37,8 @@ export interface NodeHandle {
   readonly logFile: string;
   /** Resolves if the credential of the node has expired or was revoked. The node then exits, and is not restarted. */
   readonly refusal: Promise<CredentialError>;
+  /** Resolves with the reason if the node is idle or its time is over. The caller must then stop it. */
+  readonly retirement: Promise<string>;
   /**
    * Sends the signal and resolves when the process has exited. The supervisor does not restart the node until {@link restart} is called.
    */
@@ -75,6 +78,8 @@ export class NodeProcess implements NodeHandle {
   #mustRun = false;
   #onRefused!: (error: CredentialError) => void;
   readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
+  #onRetired!: (reason: string) => void;
+  readonly retirement = new Promise<string>((resolve) => (this.#onRetired = resolve));
   #backoff: Backoff = noFailures;
   #cancelRestartPause: Cancel = () => undefined;
 
@@ -196,6 +201,7 @@ export class NodeProcess implements NodeHandle {
       child.on('message', (message) => {
         const notice = noticeSchema.safeParse(message);
         if (!notice.success) return;
+        if (notice.data.kind === 'retired') return this.#onRetired(notice.data.message);
         if (notice.data.kind === 'failed')
           return reject(notice.data.isFinal ? this.#giveUp(notice.data.message) : new Error(notice.data.message));
         this.rest = notice.data.rest;

@@ -120,7 +120,7 @@ export class Submitter {
     const { submission, known, defined, code, schema, notes, fieldUses } = inspected;
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
-    const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) ?? 4) : 1);
+    const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) || 4) : 1);
     const plan = planJob(known, defined, buckets, old);
     const keyed =
       options.key === undefined

@@ -21,6 +21,7 @@ import {
   runChecks,
   limits,
   selectNodes,
+  temporaryLabel,
 } from '@das/contracts';
 import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS, CLOCK } from '@das/platform';
@@ -77,7 +78,7 @@ export class Cluster {
   async #readNow(): Promise<ClusterView> {
     const asked = this.readLeader().catch(() => undefined);
     const [members, leader, loads] = await Promise.all([this.readMembers(), asked, this.readLoads()]);
-    const ours = members.filter(({ version }) => version !== undefined);
+    const ours = members.filter((member) => member.version !== undefined && !hasLeftForGood(member));
     const self = members.find(({ node }) => node === this.node);
     const nodes = ours.map((member) =>
       toNodeView(withReachableRest(member, self), loads.get(member.node), leader?.leader),
@@ -192,6 +193,8 @@ export class Cluster {
   }
 }
 
+const hasLeftForGood = ({ state, labels }: Member): boolean => state === 'left' && temporaryLabel in labels;
+
 const loopbackUrl = /^https?:\/\/(127\.|localhost[:/]|\[::1\])/;
 /** The address `bus` names no machine, so such a member counts as a machine of its own. */
 const getGossipHost = ({ address, node }: Member): string =>
@@ -224,6 +227,7 @@ function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId
     ...(load?.gpus === undefined ? {} : { gpus: load.gpus }),
     ...(load?.python === undefined ? {} : { python: load.python }),
     ...(load?.drained === undefined ? {} : { drained: load.drained }),
+    ...(current?.requestsNodes === true && { requestsNodes: true }),
     slots: load?.slots ?? member.slots ?? 0,
     running: current?.running ?? 0,
     queued: current?.queued ?? 0,

@@ -6,6 +6,7 @@ import {
   type NodeView,
   type Placement,
   type ServiceLogLine,
+  canGetNodes,
   checkFolders,
   defineRecentLog,
   drainNode,
@@ -97,7 +98,7 @@ export class Nodes {
   async checkPlacement(placement: Placement | undefined, once: boolean): Promise<string[]> {
     if (placement === undefined) return [];
     const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
-    if (nodes.length === 0) return [];
+    if (nodes.length === 0 || canGetNodes(placement, nodes)) return [];
     const known = nodes.map(({ name, id, labels }) => toLabelledNode(name, id, labels));
     const states = nodes.map((node) => (node.drained === true && !once ? { ...node, state: 'drained' } : node));
     if (known.some((node) => isPermitted(placement, node)))
@@ -112,6 +113,7 @@ export class Nodes {
   async checkFolders({ placement, read, write, sharedOutput }: JobOptions): Promise<void> {
     if ((read ?? write ?? sharedOutput) === undefined) return;
     const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
+    if (canGetNodes(placement, nodes)) return;
     const names = nodes
       .filter((node) => isAvailable(node) && node.slots > 0)
       .filter(({ name, id, labels }) => isPermitted(placement, toLabelledNode(name, id, labels)))

@@ -13,6 +13,9 @@ const labelValue = /^[A-Za-z0-9_.:/-]{0,60}$/;
 /** Every node has these labels. The operator cannot set them. */
 const reserved: ReadonlySet<string> = new Set(['name', 'id']);
 
+/** A node with this label is not listed after it has stopped in order. The value names its provider, such as a job of Slurm. */
+export const temporaryLabel = 'temporary';
+
 /** Parses `k=v,k2=v2`. Returns the labels, or a description of the first problem. */
 export function parseLabels(text: string): { readonly labels: Labels } | { readonly problem: string } {
   const pairs = text
@@ -43,7 +46,7 @@ export const labelsSetting = z
     context.addIssue({ code: 'custom', message: parsed.problem });
     return {};
   })
-  .describe(`Labels of this node, for the placement of jobs: k=v,k2=v2 (at most ${labelsBytesMax} bytes).`);
+  .describe(`Labels of this node, for the placement of jobs: k=v,k2=v2 (at most ${labelsBytesMax} bytes). A node with the label ${temporaryLabel} leaves \`das nodes\` when it stops.`);
 
 export const labelsSchema = z
   .record(z.string().max(40), z.string().max(100))

@@ -12,12 +12,16 @@ import { checkStart } from '../up/up-checks.js';
 import { joinDetached, runSupervised } from '../up/up-detached.js';
 import type { JoinOptions } from '../up/up-options.js';
 import { listWantedPorts, parseRestPort, serve } from '../up/up.js';
+import { type Stay, planStay, withAllocationHome } from './allocation.js';
 import { enrolOrRecall, recallCluster } from './enrol.js';
 import { readInvitation } from './invitation.js';
 import { joinAsServer } from './join-server.js';
 
 /** `das join [URL INVITATION]`: runs a node of an existing cluster on this machine. */
-export async function joinCluster(given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> {
+export const joinCluster = (given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> =>
+  url ? withAllocationHome(given, (context) => joinInHome(context, url, all)) : joinInHome(given, url, all);
+
+async function joinInHome(given: Context<JoinOptions>, url: string, all: readonly string[]): Promise<void> {
   const homes = resolveHomes(given.options, given.io);
   const home = homes.join;
   const invitation = url ? await readInvitation(given, url, all[1]) : undefined;
@@ -27,6 +31,7 @@ export async function joinCluster(given: Context<JoinOptions>, url: string, all:
   const { options, io } = context;
   // An invalid value is refused before anything is installed or started, and before the invitation is used up.
   parseRelayOptions(options);
+  const stay = await planStay(context);
   await checkStart(home, options.bind, listWantedPorts(context));
   const run = <T>(work: (own: Context<JoinOptions>) => Promise<T>): Promise<T> =>
     options.supervised === true ? runSupervised(context, work) : work(context);
@@ -35,7 +40,10 @@ export async function joinCluster(given: Context<JoinOptions>, url: string, all:
   const joined = recalled ?? (await enrolOrRecall(context, home, invitation!));
   checkRole(context, joined);
   if (options.detach === true) return joinDetached(context, homes);
-  await run((own) => serveJoinedNode(own, home, joined));
+  // An allocation can end at any time, so its node must not lead.
+  const mustWork = stay.isAllocated && joined.role !== 'worker';
+  if (mustWork) context.note('in an allocation, the node runs only the services of a worker');
+  await run((own) => serveJoinedNode(own, home, mustWork ? { ...joined, role: 'worker' } : joined, stay));
 }
 
 /** @throws UsageError if a setting that the role needs is missing. */
@@ -52,7 +60,7 @@ function checkRole({ io, options }: Context<JoinOptions>, { role }: JoinedCluste
     io.err('warning: --port has no effect, because a worker has no API');
 }
 
-async function serveJoinedNode(context: Context<JoinOptions>, home: string, joined: JoinedCluster): Promise<void> {
+async function serveJoinedNode(context: Context<JoinOptions>, home: string, joined: JoinedCluster, stay: Stay): Promise<void> {
   const { options, io } = context;
   const relay = parseRelayOptions(options);
   const { hostname, port } = new URL(joined.url);
@@ -61,7 +69,7 @@ async function serveJoinedNode(context: Context<JoinOptions>, home: string, join
   const needsAddress = options.bind === undefined && !relay.via && io.env['DAS_GOSSIP_NETWORK'] !== 'bus';
   const host = hostname.replace(/^\[(.*)\]$/, '$1');
   const gossipBind = needsAddress ? await findLocalAddress(host, Number(port || 443)) : undefined;
-  await serve(context, 'join', (signal) =>
+  const start = (signal: AbortSignal) =>
     startCluster({
       home,
       nodes: [joined.name],
@@ -76,8 +84,9 @@ async function serveJoinedNode(context: Context<JoinOptions>, home: string, join
       // The cluster may store objects in a folder that this machine cannot read. With `remote`, other nodes handle all requests for
       // objects.
       env: { DAS_OBJECTS: 'remote', DAS_GOSSIP_LABEL: joined.gossipLabel, ...io.env, DAS_NATS_TOKEN: undefined },
+      nodeEnv: () => stay.env,
       signal,
       note: io.err,
-    }),
-  );
+    });
+  await serve(context, 'join', start, stay.stopAt);
 }

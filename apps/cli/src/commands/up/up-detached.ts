@@ -89,6 +89,9 @@ function createFlags(options: UpOptions & JoinOptions): string[] {
   const given = Object.entries({
     '--nodes': options.nodes,
     '--name': options.name,
+    '--idle-exit': options.idleExit,
+    '--time-limit': options.timeLimit,
+    '--drain-time': options.drainTime,
     '--via': options.via,
     '--bind': options.bind,
     '--port': options.port,

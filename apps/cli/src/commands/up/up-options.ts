@@ -1,4 +1,5 @@
 import type { GlobalOptions } from '../../client/endpoint.js';
+import type { LifetimeOptions } from '../../core/lifetime.js';
 
 /** Options of both commands that start nodes. */
 export interface StartOptions extends GlobalOptions {
@@ -27,7 +28,7 @@ export interface UpOptions extends StartOptions {
   /** True if another command has started the cluster because none was running. */
   readonly stopWhenIdle?: boolean;
 }
-export interface JoinOptions extends StartOptions {
+export interface JoinOptions extends StartOptions, LifetimeOptions {
   readonly invitationFile?: string;
   readonly server?: boolean;
   readonly via?: string | undefined;

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { ServerRecord } from '@das/contracts';
+import { withTimeout } from '@das/kernel';
 import { readSecretSetting } from '@das/platform/basics';
 import {
   type Cluster,
@@ -15,6 +16,7 @@ import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
 import { printCluster } from '../../output/running-cluster.js';
+import { serveAllocators } from '../alloc/allocator-folders.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';
@@ -28,6 +30,8 @@ import { runSupervised, startDetached } from './up-detached.js';
 import type { JoinOptions, StartOptions, UpOptions } from './up-options.js';
 
 const nodesMax = 64;
+/** Time for which a stop waits for Slurm (ms). */
+const cancelAllocationsMs = 15_000;
 
 /** `das up`: runs a cluster on this machine until Ctrl-C, or with `--detach` until `das down`. */
 export async function runCluster(typed: Context<UpOptions>): Promise<void> {
@@ -105,16 +109,22 @@ function serveNodes(context: Context<UpOptions>, home: string, count: number, se
   );
 }
 
-/** Starts the nodes, prints their addresses, and stops them after an interrupt. */
+/** Starts the nodes, prints their addresses, and stops them after an interrupt or at `stopAt` (ms since 1970). */
 export async function serve(
   context: Context<UpOptions | JoinOptions>,
   command: 'up' | 'join',
   start: (signal: AbortSignal) => Promise<Cluster>,
+  stopAt?: number,
 ): Promise<void> {
-  const { io } = context;
+  const { io, clock } = context;
   const abort = new AbortController();
   const interrupted = once(abort.signal, 'abort');
   const close = io.onInterrupt(() => abort.abort());
+  const retire = (reason: string): void => {
+    if (!abort.signal.aborted) io.err(`the node leaves, because ${reason}`);
+    abort.abort();
+  };
+  const cancelLimit = clock.callEvery(1_000, () => clock.now() >= (stopAt ?? Infinity) && retire('its time is over'));
   try {
     io.err('starting …');
     const cluster = await start(abort.signal);
@@ -124,14 +134,19 @@ export async function serve(
     else await saveStart(context, command, home);
     const running = { home, nodes, tokenFile: command === 'up' ? tokenFile : undefined };
     await printCluster(context, running, 'ready; press Ctrl-C to stop');
+    if (command === 'join') void nodes[0]?.retirement.then(retire);
+    const allocating = command === 'up' ? serveAllocators(context, cluster, abort.signal) : undefined;
     const refusal = await Promise.race([interrupted.then(() => undefined), cluster.refusal]);
     io.err('stopping …');
+    abort.abort();
+    if (allocating) await withTimeout(clock, cancelAllocationsMs, allocating, () => undefined);
     await cluster.stop();
     if (refusal) throw refusal;
   } catch (thrown) {
     if (thrown instanceof StartAbortedError) throw new ExitError(exitCodes.cancelled);
     throw thrown;
   } finally {
+    cancelLimit();
     close();
   }
 }

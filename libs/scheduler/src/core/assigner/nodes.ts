@@ -29,6 +29,9 @@ const heardMs = 1_500;
  */
 export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbeat, now: number): void {
   state.lost.delete(heartbeat.node);
+  if (heartbeat.requestsNodes === true) state.nodesRequestedAt = now;
+  // Such a node only parses scripts.
+  if (heartbeat.slots === 0) return;
   const node = trackNode(state, heartbeat.node, now);
   if (node.epoch !== heartbeat.epoch) reviewRestrictedJobs(state, heartbeat.node);
   const isListKnown = updateReported(node, heartbeat);

@@ -195,6 +195,8 @@ export class AssignerState {
   readonly deferred: Array<() => void> = [];
   /** Slow attempts and second attempts that heartbeats have listed since the last plan. */
   readonly watched = new Map<LiveAttempt, ItemProgress>();
+  /** Time of the last heartbeat of a machine that requests nodes while jobs wait. */
+  nodesRequestedAt = Number.NEGATIVE_INFINITY;
   readonly loads = new Set<JobId>();
   readonly stops: StopRequest[] = [];
   /** Messages for the clients that follow a job, sent with the next plan. */

@@ -43,6 +43,17 @@ export const returnsMax = 3;
 /** A node that cannot start a worker or read the first file returns the attempt within this time (ms). */
 const startMsMax = 60_000;
 
+/** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */
+export const awaitsNewNodes = (state: AssignerState, { record }: TrackedJob, now: number): boolean =>
+  now - state.nodesRequestedAt <= state.config.lostMs && !namesNodes(record.spec.options.placement);
+
+/** Returns the time at which a job without a suitable node fails. The limit does not begin while the cluster requests nodes. */
+export function findUnplacedEnd(state: AssignerState, { record, unplacedSince }: TrackedJob): number | undefined {
+  if (unplacedSince === undefined) return undefined;
+  const isNamed = namesNodes(record.spec.options.placement);
+  return awayMs + (isNamed ? unplacedSince : Math.max(unplacedSince, state.nodesRequestedAt));
+}
+
 /** Returns whether the node rejected the job only because the object storage is unavailable. The job then waits without a time limit. */
 export const isStorageAway = ({ reason }: Incompatibility): boolean => reason.code === 'OBJECTS_UNAVAILABLE';
 
@@ -163,7 +174,7 @@ export function findNextRestriction(state: AssignerState, job: TrackedJob, now: 
   const rechecks = [...job.incompatible.values()].map((refusal) => refusal.askedAt + recheckPauseMs(refusal));
   const lost = job.reportedIncompatible ? [...state.lost.values()].map(({ at }) => at + awayMs) : [];
   const never = Number.NEGATIVE_INFINITY;
-  const waits = [job.unplacedSince ?? never, job.compatibleAt ?? never].map((since) => since + awayMs);
+  const waits = [findUnplacedEnd(state, job) ?? never, (job.compatibleAt ?? never) + awayMs];
   return Math.min(...[state.graceUntil, ...rechecks, ...lost, ...waits].filter((at) => at > now));
 }
 
@@ -234,7 +245,8 @@ function failUnplacedJob(state: AssignerState, job: TrackedJob, now: number): bo
   }
   job.unplacedSince ??= now;
   const reason = explainNoneSuitable(state, job);
-  if (now - job.unplacedSince < awayMs) notifyWaiting(state, job, findLostCandidates(state, job, now), reason);
+  if (awaitsNewNodes(state, job, now)) return true;
+  if (now < findUnplacedEnd(state, job)!) notifyWaiting(state, job, findLostCandidates(state, job, now), reason);
   else
     failJob(job, {
       code: 'NODE_NONE_FITS',

@@ -1,6 +1,7 @@
 import type { ExecutorHeartbeat, JobSpec } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { awayMs } from './compatibility.js';
+import { listWaiting } from './waiting.js';
 import { Scenario, createJobRecord, createHeartbeat } from '../assigner.scenario.js';
 
 const options = { priority: 100, retries: 2, tolerate: 0, buckets: 4, itemsPerPart: 1 };
@@ -45,6 +46,27 @@ describe('the placement of jobs', () => {
     expect(cluster.wait(1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toMatchObject([
       { to: 'failed', failure: { code: 'NODE_NONE_FITS', message: 'no node has gpu=yes: it is missing on node-1' } },
     ]);
+  });
+
+  it('lets a job wait while a machine requests nodes, and for 5 minutes after that', () => {
+    const request = () => heartbeat('login', { slots: 0, requestsNodes: true });
+    request();
+    expect(load('gpu', { options: { ...options, gpus: 1 } })).toMatchObject({ notes: [], advances: [] });
+    load('named', { options: { ...options, placement: { name: ['node-9'] } } });
+    cluster.wait(10 * awayMs);
+    expect(request().advances).toMatchObject([{ job: 'named', to: 'failed' }]);
+    expect(listWaiting(cluster.state, cluster.now, 0)[0]).toEqual({
+      job: 'gpu',
+      waiting: { code: 'placement', text: expect.stringContaining('das alloc list') },
+    });
+    expect(cluster.wait(awayMs - 1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toEqual([]);
+    expect(cluster.wait(1).do({ kind: 'jobChanged', job: 'x' as never }).advances).toMatchObject([{ job: 'gpu' }]);
+  });
+
+  it('does not count a node without slots', () => {
+    heartbeat('login', { slots: 0 });
+    expect(load('map', {}).attempts).toEqual([]);
+    expect(listWaiting(cluster.state, cluster.now, 0)).toMatchObject([{ waiting: { code: 'placement' } }]);
   });
 
   it('runs a waiting job as soon as a node fits', () => {

@@ -1,6 +1,6 @@
 import { type Waiting, explainPause } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
-import { awayMs, canAssign, explainNoneSuitable, isStorageAway, isSuitable } from './compatibility.js';
+import { awaitsNewNodes, canAssign, explainNoneSuitable, findUnplacedEnd, isStorageAway, isSuitable } from './compatibility.js';
 import { type Room, findRoom } from './room.js';
 import { canCut, hasWork, findNextPending, getAttemptsMax } from './ready-jobs.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
@@ -131,10 +131,13 @@ function explainNoWork({ record, parts }: TrackedJob): Waiting | undefined {
 }
 
 function explainPlacement(state: AssignerState, job: TrackedJob, now: number, epochMs: number): Waiting {
-  const until = job.unplacedSince === undefined ? {} : { until: epochMs + job.unplacedSince + awayMs - now };
+  const end = findUnplacedEnd(state, job);
+  const until = end === undefined ? {} : { until: epochMs + end - now };
   const [refusal] = job.incompatible.values();
   if (refusal !== undefined && isStorageAway(refusal))
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
+  if (refusal === undefined && awaitsNewNodes(state, job, now))
+    return { code: 'placement', text: 'It waits for a new node; das alloc list shows the requests.' };
   const none = explainNoneSuitable(state, job);
   return { code: 'placement', text: `No node fits: ${refusal?.reason.message ?? none}.`.slice(0, 300), ...until };
 }
