@@ -25,11 +25,11 @@ export const executorConfig = z.object({
   ),
   DAS_IDLE_EXIT_MS: optionalIntegerSetting(
     { min: 1_000, max: Number.MAX_SAFE_INTEGER },
-    'Time without work after which a joined node stops (ms). `das join --idle-exit` sets it. Default: never.',
+    'Time without work after which the node and its supervisor stop (ms). `das join --idle-exit` sets it. Default: never.',
   ),
   DAS_DRAIN_AT_MS: optionalIntegerSetting(
     { min: 0, max: Number.MAX_SAFE_INTEGER },
-    'Time after which a joined node finishes its parts and stops (ms since 1970). `das join --time-limit` sets it. Default: never.',
+    'Time after which the node finishes its parts, and stops with its supervisor (ms since 1970). `das join --time-limit` sets it. Default: never.',
   ),
   DAS_STOP_SIGNAL: z
     .enum(['node', 'all'])

@@ -47,9 +47,9 @@ export async function startSlurm({ folder, shell }: Terminal): Promise<void> {
   const user = (await shell('mkdir slurm slurm/{state,c1,c2}; id -un')).stdout.trim();
   await writeFiles(folder, { 'slurm/slurm.conf': await formatConfiguration(join(folder, 'slurm'), user) });
   const files = ['key', 'pid', 'log', 'seed'].map((name) => `--${name}-file=$PWD/munge.${name}`).join(' ');
-  const started = await shell(`PATH=$PATH:/usr/sbin SLURM_CONF=$PWD/slurm/slurm.conf; cd slurm
-    (umask 077; head -c 128 /dev/urandom > munge.key)
-    munged --force --socket=$PWD/munge.socket ${files} && slurmctld && slurmd -N c1 && slurmd -N c2`);
+  const started = await shell(`PATH=$PATH:/usr/sbin SLURM_CONF=$PWD/slurm/slurm.conf
+    (cd slurm; umask 077; head -c 128 /dev/urandom > munge.key
+    munged --force --socket=$PWD/munge.socket ${files} && slurmctld && slurmd -N c1 && slurmd -N c2)`);
   expect(started).toMatchObject({ code: 0 });
   await until('both machines are idle', async () => (await shell('sinfo -hp short -o "%D %T"')).stdout === '2 idle\n');
 }

@@ -65,12 +65,13 @@ def map(n):
     const [first, second] = await waitForBusyWorkers(2);
     expect(first).toMatchObject({ name: expect.stringMatching(/^slurm-\d+-0-/), role: 'worker', slots: 1 });
     expect(first!.workerMemoryBytes).toBe(1_200 * 2 ** 20);
+    const slurmJob = first!.name.split('-')[1];
     const visible = 'ps -eo args; squeue -o %all; scontrol show job; cat $HOME/.local/state/das/*/log/slurm-*';
     const environments = 'for pid in $(pgrep -f $CLONE); do cat /proc/$pid/environ; done; true';
-    const secret = /das_\S+/.exec(await run('scontrol write batch_script 1 -'))![0];
+    const secret = /das_\S+/.exec(await run(`scontrol write batch_script ${slurmJob} -`))![0];
     expect(await run(`${visible}; ${environments}`)).not.toContain(secret.slice(15, 50));
 
-    await run(`scancel ${first!.name.split('-')[1]}`);
+    await run(`scancel ${slurmJob}`);
     await until('the node has left', async () => (await listWorkers()).every(({ name }) => name !== first!.name));
     expect((await waitForBusyWorkers(2)).map(({ name }) => name)).toContain(second!.name);
     const results = await finish(job);

@@ -32,7 +32,6 @@ export function toSlurmSettings(job: string, env: Env, cores: number): Record<st
 /** A line of `squeue`. */
 export interface QueuedJob {
   readonly job: string;
-  readonly name: string;
   readonly isPending: boolean;
   /** Undefined if the job has no time limit. */
   readonly leftMs: number | undefined;
@@ -41,13 +40,12 @@ export interface QueuedJob {
 }
 
 /** The arguments of `squeue` for {@link parseQueue}. */
-export const queueArguments = ['--all', '--noheader', '--format=%A|%T|%L|%j|%R'];
+export const queueArguments = ['--all', '--noheader', '--format=%A|%T|%L|%R'];
 
 /** Parses the output of `squeue`, and skips all other lines. */
 export const parseQueue = (text: string): QueuedJob[] =>
-  Array.from(text.matchAll(/^(\d+)\|(\w+)\|([^|]*)\|([^|]*)\|(.*)$/gm), ([, job, state, left, name, detail]) => ({
+  Array.from(text.matchAll(/^(\d+)\|(\w+)\|([^|]*)\|(.*)$/gm), ([, job, state, left, detail]) => ({
     job: job!,
-    name: name!,
     isPending: state === 'PENDING' || state === 'CONFIGURING',
     leftMs: parseTime(left!),
     detail: detail!,

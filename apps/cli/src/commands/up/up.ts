@@ -134,7 +134,7 @@ export async function serve(
     else await saveStart(context, command, home);
     const running = { home, nodes, tokenFile: command === 'up' ? tokenFile : undefined };
     await printCluster(context, running, 'ready; press Ctrl-C to stop');
-    if (command === 'join') void nodes[0]?.retirement.then(retire);
+    for (const node of nodes) void node.retirement.then(retire);
     const allocating = command === 'up' ? serveAllocators(context, cluster, abort.signal) : undefined;
     const refusal = await Promise.race([interrupted.then(() => undefined), cluster.refusal]);
     io.err('stopping …');
