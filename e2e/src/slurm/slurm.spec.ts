@@ -21,7 +21,7 @@ def map(n):
   beforeAll(async () => {
     terminal = openTerminal();
     await writeFiles(terminal.folder, { 'gated.py': gated });
-    await run('unset DAS_SLOTS DAS_MEMORY_MB DAS_GPUS; mkdir shared tmp; TMPDIR=$PWD/tmp');
+    await run('mkdir shared tmp; DAS_SLOTS=0 DAS_GPUS=none');
     await startSlurm(terminal);
   });
 
@@ -129,7 +129,7 @@ def map(n):
     async () => {
       const job = await submit('--range 0:2 --items-per-part 1');
       const invite = (role: string) => `$(das node invite --role ${role}) --idle-exit 10s`;
-      const start = (words: string) => run(`DAS_ALLOW_READ=$PWD/shared sbatch --time=2 --wrap "srun ${words}"`);
+      const start = (words: string) => run(`TMPDIR=$PWD/tmp DAS_ALLOW_READ=$PWD/shared sbatch --time=2 --wrap "srun ${words}"`);
       // The limit comes from Slurm, so the drain begins after 20 s.
       await start(`${invite('control')} --drain-time 100s`);
       const [node] = await waitForBusyWorkers(1);

@@ -10,12 +10,16 @@ import {
 
 describe('the texts of Slurm', () => {
   it('finds the job only on a compute node', () => {
-    const environments = [{ SLURM_JOB_ID: '7', SLURMD_NODENAME: 'c1' }, { SLURM_JOB_ID: '7' }, { SLURMD_NODENAME: 'c' }];
+    const environments = [
+      { SLURM_JOB_ID: '7', SLURMD_NODENAME: 'c1' },
+      { SLURM_JOB_ID: '7' },
+      { SLURMD_NODENAME: 'c' },
+    ];
     expect(environments.map(readSlurmJob)).toEqual(['7', undefined, undefined]);
   });
 
   it.each([
-    [{}, '8', undefined],
+    [{ DAS_SLOTS: '0' }, '8', undefined],
     [{ SLURM_CPUS_ON_NODE: '64', SLURM_MEM_PER_NODE: '4000' }, '8', '3700'],
     [{ SLURM_CPUS_ON_NODE: '6', SLURM_CPUS_PER_TASK: '2', SLURM_MEM_PER_CPU: '200' }, '2', '200'],
     [{ DAS_SLOTS: '3', DAS_MEMORY_MB: '99', SLURM_MEM_PER_NODE: '4000' }, '3', '99'],
@@ -45,7 +49,13 @@ describe('the texts of Slurm', () => {
   });
 
   it('passes the invitation on standard input', () => {
-    const batch = { nodes: 2, setup: '', program: ['/my node', 'das.js'], join: 'das join URL -', invitation: 'secret' };
+    const batch = {
+      nodes: 2,
+      setup: '',
+      program: ['/my node', 'das.js'],
+      join: 'das join URL -',
+      invitation: 'secret',
+    };
     expect(formatBatchScript(batch)).toMatch(/srun --nodes=2 .*'\/my node' das.js.*\n.* - <<'INVITATION'\nsecret\n/);
   });
 

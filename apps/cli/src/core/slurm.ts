@@ -22,7 +22,8 @@ export function toSlurmSettings(job: string, env: Env, cores: number): Record<st
   const mb = Number(env['SLURM_MEM_PER_NODE']) || cpus * Number(env['SLURM_MEM_PER_CPU']);
   const memory = env['DAS_MEMORY_MB'] || (mb > 0 && String(Math.ceil(Math.max(mb - nodeMemoryMb, mb / 2, 64))));
   return {
-    DAS_SLOTS: env['DAS_SLOTS'] || String(cpus),
+    // `sbatch` copies the 0 of a login machine.
+    DAS_SLOTS: env['DAS_SLOTS']?.replace(/^0$/, '') || String(cpus),
     ...(memory && { DAS_MEMORY_MB: memory }),
     DAS_LABELS: `${env['DAS_LABELS'] ?? ''},${temporaryLabel}=${toSlurmLabel(job)}`,
     DAS_STOP_SIGNAL: 'all',
@@ -53,7 +54,9 @@ export const parseQueue = (text: string): QueuedJob[] =>
 
 function parseTime(text: string): number | undefined {
   const match = /^(?:(\d+)-)?(?:(\d+):)?(\d+):(\d+)$/.exec(text);
-  return match ? [86_400, 3_600, 60, 1].reduce((ms, unit, at) => ms + 1_000 * unit * +(match[at + 1] ?? 0), 0) : undefined;
+  return match
+    ? [86_400, 3_600, 60, 1].reduce((ms, unit, at) => ms + 1_000 * unit * +(match[at + 1] ?? 0), 0)
+    : undefined;
 }
 
 /** Options of `sbatch` with which the supervisor could not follow its allocations. */

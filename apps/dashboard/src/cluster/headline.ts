@@ -20,6 +20,7 @@ const isDead = ({ state }: ClusterEvent['nodes'][number]): boolean => state === 
 const isPresent = ({ state }: ClusterEvent['nodes'][number]): boolean => state === 'alive' || state === 'suspect';
 
 function describeSlots({ all, busy }: ClusterEvent['slots']): string {
+  if (all === 0) return 'no slots';
   if (busy === 0) return all === 1 ? 'its slot is free' : `all ${formatNumber(all)} slots free`;
   return busy >= all
     ? `all ${formatNumber(all)} slots busy`

@@ -24,7 +24,9 @@ export function checkPermittedLimits(
   if (canGetNodes(placement, nodes)) return;
   const placed = nodes.filter(({ name, id, labels }) => isPermitted(placement, toLabelledNode(name, id, labels)));
   if (placed.some((node) => node.limits === undefined && isAvailable(node))) return;
-  const known = placed.flatMap((node) => (node.limits === undefined || node.slots === 0 ? [] : [{ ...node, limits: node.limits }]));
+  const known = placed.flatMap((node) =>
+    node.limits === undefined || node.slots === 0 ? [] : [{ ...node, limits: node.limits }],
+  );
   const excess = findLimitExcess(wanted, known);
   if (excess === undefined) return;
   const { field, message, hint } = excess;

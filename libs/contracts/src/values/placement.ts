@@ -46,7 +46,9 @@ export const labelsSetting = z
     context.addIssue({ code: 'custom', message: parsed.problem });
     return {};
   })
-  .describe(`Labels of this node, for the placement of jobs: k=v,k2=v2 (at most ${labelsBytesMax} bytes). A node with the label ${temporaryLabel} leaves \`das nodes\` when it stops.`);
+  .describe(
+    `Labels of this node, for the placement of jobs: k=v,k2=v2 (at most ${labelsBytesMax} bytes). A node with the label ${temporaryLabel} leaves \`das nodes\` when it stops.`,
+  );
 
 export const labelsSchema = z
   .record(z.string().max(40), z.string().max(100))

@@ -87,7 +87,11 @@ async function connectToHome({ io, clock, note }: Context, home: string): Promis
 /** `das alloc list`: prints the allocators, their allocations and their problems. */
 export async function printAllocators(context: Context): Promise<void> {
   const home = getHome(context);
-  const [saved, ledgers, supervisor] = await Promise.all([readAllocators(home), readLedgers(home), findSupervisor(home)]);
+  const [saved, ledgers, supervisor] = await Promise.all([
+    readAllocators(home),
+    readLedgers(home),
+    findSupervisor(home),
+  ]);
   if (supervisor === undefined && saved.length > 0) context.note('the cluster does not run, so nothing is requested');
   const allocators = saved.map((one) => toView(one, ledgers.find(({ id }) => id === one.id) ?? emptyLedger));
   const allocations = ledgers.flatMap(({ id, allocations: own }) => own.map((one) => ({ ...one, allocator: id })));

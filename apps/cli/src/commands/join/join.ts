@@ -60,7 +60,12 @@ function checkRole({ io, options }: Context<JoinOptions>, { role }: JoinedCluste
     io.err('warning: --port has no effect, because a worker has no API');
 }
 
-async function serveJoinedNode(context: Context<JoinOptions>, home: string, joined: JoinedCluster, stay: Stay): Promise<void> {
+async function serveJoinedNode(
+  context: Context<JoinOptions>,
+  home: string,
+  joined: JoinedCluster,
+  stay: Stay,
+): Promise<void> {
   const { options, io } = context;
   const relay = parseRelayOptions(options);
   const { hostname, port } = new URL(joined.url);

@@ -1,6 +1,13 @@
 import { type Waiting, explainPause } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
-import { awaitsNewNodes, canAssign, explainNoneSuitable, findUnplacedEnd, isStorageAway, isSuitable } from './compatibility.js';
+import {
+  awaitsNewNodes,
+  canAssign,
+  explainNoneSuitable,
+  findUnplacedEnd,
+  isStorageAway,
+  isSuitable,
+} from './compatibility.js';
 import { type Room, findRoom } from './room.js';
 import { canCut, hasWork, findNextPending, getAttemptsMax } from './ready-jobs.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
