@@ -123,7 +123,13 @@ function addStartCommands(program: Command, bound: Bind): void {
       'reach the cluster only through these machines: host:port of their --relay-port, separated by commas',
     )
     .option('--name <name>', 'name of the node (default: the previous name, or the host name with a random suffix)')
-    .option('--server', 'become one of the three server machines of `das up --replicas 3`')
+    .addOption(
+      new Option('--server', 'become one of the three server machines of `das up --replicas 3`').conflicts([
+        'idleExit',
+        'timeLimit',
+        'drainTime',
+      ]),
+    )
     .option('--idle-exit <duration>', 'stop after this time without work, such as 5m (default: never)')
     .option('--time-limit <duration>', 'stop before this time has passed (default: the end of the Slurm job, or never)')
     .option(...drainTimeOption)

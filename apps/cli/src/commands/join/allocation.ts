@@ -5,6 +5,7 @@ import { getErrorMessage } from '@das/kernel';
 import { createUuid } from '@das/platform/basics';
 import type { Context } from '../../context.js';
 import { planLifetime } from '../../core/lifetime.js';
+import { UsageError } from '../../core/parse.js';
 import { readSlurmJob, toSlurmSettings } from '../../core/slurm.js';
 import { readQueue } from '../alloc/slurm-programs.js';
 import type { JoinOptions } from '../up/up-options.js';
@@ -19,6 +20,8 @@ export async function withAllocationHome(
 ): Promise<void> {
   const { options, io } = context;
   const job = readSlurmJob(io.env);
+  if (job !== undefined && options.server)
+    throw new UsageError('an allocation of Slurm ends, so it cannot be a server machine', { hint: 'omit --server' });
   if (job === undefined || options.home !== undefined || options.detach === true) return work(context);
   const name = `slurm-${job}-${Number(io.env['SLURM_PROCID']) || 0}-${createUuid().slice(0, 4)}`;
   const home = await mkdtemp(join(io.env['SLURM_TMPDIR'] || tmpdir(), `das-${name}-`));
