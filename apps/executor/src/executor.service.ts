@@ -26,7 +26,7 @@ import { createInspectionFault, throwObjectFault } from './inspection-error.js';
 import { MachineMonitor } from './machine-monitor.js';
 import { NodeRecord } from './node-record.js';
 import { OutputSpool } from './output/output-spool.js';
-import { RetirementWatch } from './retirement-watch.js';
+import { RetirementWatch } from './attempts/retirement-watch.js';
 import { RunningItems } from './running/running-items.js';
 import { describeStartFailures, needsRestart } from './start-watch.js';
 import { TermGuard } from './terms/term-guard.js';

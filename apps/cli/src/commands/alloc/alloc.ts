@@ -72,7 +72,8 @@ function parseAllocator({ options, io, clock }: Context<AddOptions>, sbatchArgum
 }
 
 /** @throws UsageError unless `das up` runs in the home, and machines can join it. */
-async function connectToHome({ io, clock, note }: Context, home: string): Promise<CliClient> {
+async function connectToHome(context: Context, home: string): Promise<CliClient> {
+  const { io, clock } = context;
   const hint = 'run `das down` and `das up --bind ADDR --detach`, with an address that the compute nodes reach';
   const { up } = await readHomeRecord(home);
   if (up === undefined || (await findSupervisor(home)) === undefined)
@@ -80,7 +81,7 @@ async function connectToHome({ io, clock, note }: Context, home: string): Promis
   const client = new CliClient(await resolveEndpoint({ home }, { cwd: io.cwd, env: {} }), clock);
   if (!client.current.startsWith('https:'))
     throw new UsageError('this cluster is private, so machines cannot join it', { hint });
-  if (!isReachable(up.options)) note(`only this machine can reach the cluster; ${hint}`);
+  if (!isReachable(up.options)) context.note(`only this machine can reach the cluster; ${hint}`);
   return client;
 }
 

@@ -1,7 +1,7 @@
 import process from 'node:process';
 import { type ExecutorState, decideRetirement } from '@das/execution';
 import type { Clock } from '@das/kernel';
-import type { ExecutorConfig } from './config.js';
+import type { ExecutorConfig } from '../config.js';
 
 /** Asks the supervisor to stop a node that is idle, or whose time is over. */
 export class RetirementWatch {
