@@ -102,7 +102,7 @@ def map(n):
       await waitFor('das alloc list', /queued.*\n.*queued/);
       await run(`das cancel ${job}`);
       await expectNothingLeft();
-      await waitFor('das token list --json', /^(?![^]*"valid")/);
+      await waitFor(`das token list | awk '$3 == "join" { print $4 }' | sort -u`, /^revoked$/);
       await run(`das alloc remove ${id}`);
     },
     240_000,

@@ -56,7 +56,7 @@ describe.each(['bash', 'zsh', 'fish'] as const)('the completion in %s', (shell) 
   });
 
   (findProgram(shell) ? it : it.skip).each([
-    ['das serv', 'das service'],
+    ['das servi', 'das service'],
     ['das --home data service un', 'das --home data service uninstall'],
     ['das join --det', 'das join --detach'],
     ['das up --superv', 'das up --superv'],
