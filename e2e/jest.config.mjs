@@ -31,7 +31,7 @@ const once = [
   'pages/',
   'python/',
   'slurm/',
-  'faults/(scale|stores|services|standby|nats-cluster|network|object-storage)',
+  'faults/(scale|stores|services|standby|nats-cluster|network|machines|object-storage)',
 ];
 /** The tests that run with `DAS_TEST_BUS=mqtt`. Many others use the client or the server of NATS directly. */
 const onMqtt = ['main-path', 'exec', 'files', 'strategies', 'reliability'];

@@ -1,3 +1,5 @@
+export { checkParts, checkResult } from './checks.js';
+export { createExpectedJob, drawShape } from './expected-job.js';
 export { type FaultKind, type Processes, listFaultKinds } from './faults.js';
 export { type Pace, describeFault, planFaults, shortPace, usualPace } from './fault-plan.js';
 export { bounds, findMissedBounds, formatPercent, summarizeRuns, formatTable, type Summary } from './report.js';

@@ -54,6 +54,11 @@ export class Network {
     return addressAt(this.hosts.indexOf(host));
   }
 
+  /** Returns the path of the network namespace of a host. */
+  getNamespace(host: string): string {
+    return this.#spaces.get(host) ?? '';
+  }
+
   /**
    * Returns the command line that runs a program on a host. `nsenter` replaces itself by the program, so the program receives the signals
    * that are sent to the started process.

@@ -39,6 +39,10 @@ export class Site {
     return site;
   }
 
+  getHome(host: string): string {
+    return join(this.folder, host);
+  }
+
   start(host: string, command: readonly string[]): Command {
     const [file = '', ...args] = this.network.on(host, command);
     const home = join(this.folder, host);

@@ -1,0 +1,223 @@
+import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { type Survival, api } from '@das/contracts';
+import { findServerPrograms, getTokenFile } from '@das/supervisor';
+import { dasProgram, until } from '../../harness.js';
+import { listDescendants, readLines } from '../../processes.js';
+import type { Rest } from '../../rest.js';
+import type { Command } from '../../two-machines.js';
+import { canHaveNetwork } from '../network/network.js';
+import { User, firstWord, onHost } from '../network/programs.js';
+import { Site } from '../network/site.js';
+
+/** `.ci/run` sets DAS_SERVER_BIN. On other machines, `sh tools/unpack-servers.sh` prints its value. */
+export const canHaveServers = canHaveNetwork && Boolean(process.env['DAS_SERVER_BIN']);
+if (!canHaveServers)
+  process.stdout.write('the tests with three servers are skipped: they require root and DAS_SERVER_BIN\n');
+/** Timeout of a test, including the start of its cluster (ms). */
+export const testMs = 900_000;
+
+/** The server machines. Each runs the node with its name. */
+export const machines = ['node-1', 'node-2', 'node-3'];
+/** The host of the users. It runs no node. */
+export const client = 'client';
+export const listOthers = (machine: string): string[] => machines.filter((other) => other !== machine);
+
+/** Timeout for a cluster to become complete (ms). */
+const completeMs = 240_000;
+/** Each boot gets its own shared memory, so that a killed Postgres leaves none behind. */
+const freshMemory = ['unshare', '--ipc', '--mount', 'sh', '-c', 'mount -t tmpfs shm /dev/shm && exec "$@"', 'sh'];
+
+/** Three server machines in network namespaces, started with the commands that a user types. */
+export class Servers {
+  readonly #supervisors = new Map<string, Command>();
+  readonly #urls = new Map<string, string>();
+  #user!: User;
+  #token = '';
+
+  private constructor(readonly site: Site) {}
+
+  /** Resolves when the cluster survives the loss of a machine. After an error, nothing is left. */
+  static async start(): Promise<Servers> {
+    const servers = new Servers(await Site.of([...machines, client], { DAS_SLOTS: '2' }));
+    await servers.#form().catch(async (error: unknown) => {
+      const logs = servers.describe();
+      await servers.remove();
+      throw new Error(`${String(error)}\n${logs}`);
+    });
+    return servers;
+  }
+
+  async #form(): Promise<void> {
+    const [first = '', ...others] = machines;
+    const up = this.boot(first, ['up', '--bind', this.site.network.address(first), '--replicas', '3']);
+    const [, url = '', ...invitations] = await up.printed(
+      /das join (\S+) (\S+) --server[^]*das join \S+ (\S+) --server/,
+    );
+    this.#token = readFileSync(getTokenFile(this.site.getHome(first)), 'utf8').trim();
+    const forwarder = [process.execPath, join(__dirname, '../network/on-host.mjs'), 'user'];
+    const user = onHost(this.site.network, client, forwarder, { ...process.env, NODE_EXTRA_CA_CERTS: this.#caFile });
+    this.#user = new User(user);
+    await firstWord(user, 'the user');
+    this.#urls.set(first, url);
+    for (const [index, machine] of others.entries()) await this.join(machine, url, invitations[index]!);
+    await this.waitUntilComplete();
+  }
+
+  get #caFile(): string {
+    return join(this.site.getHome(machines[0]!), 'ca.crt');
+  }
+
+  async join(machine: string, url: string, invitation: string): Promise<void> {
+    await this.boot(machine, ['join', url, invitation, '--server', '--name', machine]).printed(/ready; press/);
+  }
+
+  /** Starts the supervisor of a machine, and does not wait for it. */
+  boot(machine: string, args: readonly string[] = ['up']): Command {
+    const supervisor = this.site.start(machine, [...freshMemory, process.execPath, dasProgram, ...args]);
+    this.#supervisors.set(machine, supervisor);
+    return supervisor;
+  }
+
+  /** Returns a client of the node of a machine. Its requests come from the host of the users. */
+  rest(machine: string): Rest {
+    return this.#user.rest(this.#urls.get(machine) ?? '', this.#token);
+  }
+
+  /** Starts `das` on the host of the users. It connects to `contact` first. */
+  das(contact: string, ...args: string[]): Command {
+    const urls = [contact, ...listOthers(contact)].map((machine) => this.#urls.get(machine));
+    const env = [`DAS_URL=${urls.join(',')}`, `DAS_TOKEN=${this.#token}`, `DAS_CA_FILE=${this.#caFile}`];
+    return this.site.start(client, ['env', ...env, process.execPath, dasProgram, ...args]);
+  }
+
+  /** Waits until a node reports a state for which `holds` is true. */
+  waitForSurvival(machine: string, what: string, holds: (survival: Survival) => boolean): Promise<Survival> {
+    const look = async () => {
+      const survival = await this.rest(machine)
+        .call(api.getSurvival, {})
+        .catch(() => undefined);
+      return survival && holds(survival) ? survival : pause(500).then(() => undefined);
+    };
+    return until(`${machine} reports that ${what}`, look, completeMs);
+  }
+
+  /** Waits until each node reports that the cluster survives the loss of a machine. Resolves with the machine of the primary. */
+  async waitUntilComplete(): Promise<string> {
+    let primary = '';
+    for (const machine of machines) {
+      primary =
+        (await this.waitForSurvival(machine, 'the cluster is complete', ({ survives }) => survives)).primary ?? '';
+      for (const { name, restUrl } of await this.rest(machine).nodes()) if (restUrl) this.#urls.set(name, restUrl);
+    }
+    return primary;
+  }
+
+  /** Lets Patroni move the primary to a machine. */
+  async movePrimary(machine: string): Promise<void> {
+    if ((await this.waitUntilComplete()) === machine) return;
+    const patronictl = `${(await findServerPrograms(process.env)).patroni}ctl`;
+    const settings = join(this.site.getHome(machine), 'servers/patroni.yml');
+    await this.site.run(machine, [patronictl, '-c', settings, 'switchover', '--candidate', machine, '--force']);
+    await this.waitForSurvival(
+      machine,
+      'it has the primary',
+      ({ primary, survives }) => primary === machine && survives,
+    );
+    await this.waitUntilComplete();
+  }
+
+  /** Drops all packets of a machine. */
+  isolate(machine: string): Promise<void> {
+    return this.site.network.between([machine], this.site.network.hosts, 'cut');
+  }
+
+  /** The packets are dropped first, because closed sockets would tell the other machines at once. */
+  async cutPower(machine: string): Promise<void> {
+    await this.isolate(machine);
+    await this.kill(machine);
+  }
+
+  /** Kills all processes of a machine. They are stopped first, so that none reacts to the end of another one. */
+  async kill(machine: string): Promise<void> {
+    this.signal(machine, 'SIGSTOP');
+    await until(`${machine} has no process`, async () => this.signal(machine, 'SIGKILL') === 0);
+  }
+
+  /** Sends a signal to the processes in the network namespace of a machine, and to their descendants. Returns their number. */
+  signal(machine: string, signal: NodeJS.Signals): number {
+    const space = readlinkSync(this.site.network.getNamespace(machine));
+    const inside = readdirSync('/proc').filter(
+      (pid) => /^\d+$/.test(pid) && attempt(() => readlinkSync(`/proc/${pid}/ns/net`)) === space,
+    );
+    const { child } = this.#supervisors.get(machine) ?? {};
+    const below = child?.pid && child.exitCode === null && child.signalCode === null ? listDescendants(child.pid) : [];
+    for (const pid of [...inside.map(Number), ...below]) attempt(() => process.kill(pid, signal));
+    return inside.length;
+  }
+
+  eraseDisk(machine: string): Promise<void> {
+    return rm(this.site.getHome(machine), { recursive: true });
+  }
+
+  /** Returns the output of the supervisors and the ends of their logs. */
+  describe(): string {
+    const describeLog = (machine: string, name: string): string[] => [
+      `--- ${machine}: ${name}.log`,
+      ...readLines(join(this.site.getHome(machine), 'log', `${name}.log`))
+        .slice(-25)
+        .map((line) => line.slice(0, 300)),
+    ];
+    return [...this.#supervisors]
+      .flatMap(([machine, { out }]) => [
+        `--- ${machine}`,
+        out(),
+        ...describeLog(machine, 'patroni'),
+        ...describeLog(machine, machine),
+      ])
+      .join('\n');
+  }
+
+  /** The nodes stop in order, so that they remove their control groups. The servers need not. */
+  async remove(): Promise<void> {
+    await this.site.network.heal();
+    const supervisors = [...this.#supervisors.values()];
+    for (const machine of machines) this.signal(machine, 'SIGCONT');
+    for (const { child } of supervisors) child.kill('SIGTERM');
+    const giveUp = new AbortController();
+    await Promise.race([
+      Promise.all(supervisors.map(({ ended }) => ended)),
+      pause(20_000, null, { signal: giveUp.signal }),
+    ]);
+    giveUp.abort();
+    await this.#user?.close();
+    for (const host of this.site.network.hosts) await this.kill(host);
+    await this.site.remove();
+  }
+}
+
+/** Returns undefined if the process has exited in the meantime. */
+function attempt<T>(act: () => T): T | undefined {
+  try {
+    return act();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns a function that runs a test on a shared cluster. After a failure, it prints the logs, and the next test gets a new cluster. */
+export function serversForTests(): (test: (servers: Servers) => Promise<void>) => Promise<void> {
+  let servers: Servers | undefined;
+  afterAll(() => servers?.remove(), completeMs);
+  return async (test) => {
+    const used = (servers ??= await Servers.start());
+    await test(used).catch(async (error: unknown) => {
+      process.stdout.write(`${String(error)}\n${used.describe()}\n`);
+      servers = undefined;
+      await used.remove();
+      throw error;
+    });
+  };
+}
