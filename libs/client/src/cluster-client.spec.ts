@@ -104,6 +104,13 @@ describe('a client of several nodes', () => {
     await closed;
   });
 
+  it('waits for a failover of the database, which takes longer than the restart of a node', async () => {
+    const clock = new FastClock();
+    const began = clock.monotonic();
+    const url = await serve((_, response) => response.writeHead(clock.monotonic() - began < 45_000 ? 503 : 200).end('{}'));
+    expect(await new ClusterClient({ urls: [url, unreachable], token: 't' }, clock).call(api.listNodes, {})).toEqual({});
+  });
+
   it('reports once that no node responds, and finally gives up', async () => {
     const nodes = [serve, serve, serve].map((one) => one((_, response) => response.end('{"state":"running"}')));
     const [one = '', ...others] = await Promise.all(nodes);

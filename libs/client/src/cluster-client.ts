@@ -8,6 +8,8 @@ import { responseTimeoutMs, watchNode } from './node-watch.js';
 
 /** Maximum time for retries while no node responds (ms). It is long enough for a node to restart. */
 const failoverMs = 30_000;
+/** The same time if a node has replied with 503 (ms). It is long enough for a standby of the database to replace a lost primary. */
+const unavailableMs = 60_000;
 const roundPauseMs = 500;
 /** Maximum number of nodes that a client remembers. */
 const urlsMax = 64;
@@ -56,18 +58,22 @@ export class ClusterClient extends Client<Reply> {
     const began = this.clock.monotonic();
     const first = this.current;
     let refused: NoClusterError | undefined;
+    let limitMs = failoverMs;
     for (let tries = 1; ; tries++) {
       const url = this.current;
       const allTried = tries % this.#urls.length === 0;
       try {
-        const response = await this.#sendOnce(joinUrl(url, target), init, allTried ? undefined : url);
+        // The last node of a round is the only hope, unless another one has replied with 503.
+        const isLastHope = allTried && (limitMs === failoverMs || this.#urls.length === 1);
+        const response = await this.#sendOnce(joinUrl(url, target), init, isLastHope ? undefined : url);
         this.#reportNode(first);
         return response;
       } catch (thrown) {
         init.signal?.throwIfAborted();
         if (thrown instanceof ProblemError && thrown.problem.status !== 503) throw thrown;
+        if (thrown instanceof ProblemError) limitMs = unavailableMs;
         refused ??= explainCertificateError(url, thrown);
-        if (allTried) this.#checkRetry(thrown, began, refused);
+        if (allTried) this.#checkRetry(thrown, began, limitMs, refused);
         this.leaveNode(url);
         if (allTried) await this.pause(roundPauseMs);
       }
@@ -123,18 +129,18 @@ export class ClusterClient extends Client<Reply> {
    * Called after a request has failed on every known node. Prints a note before the first retry.
    * @throws an error if the request must not be retried, because no node has ever responded or the time for retries has expired.
    */
-  #checkRetry(thrown: unknown, began: number, refused: NoClusterError | undefined): void {
+  #checkRetry(thrown: unknown, began: number, limitMs: number, refused: NoClusterError | undefined): void {
     const reason = thrown instanceof ProblemError ? thrown.message : describeError(thrown);
     // If no node has ever responded, there is probably no cluster. Retries would only delay the error.
     if (!this.#hasResponded)
       throw thrown instanceof ProblemError ? thrown : (refused ?? this.createNoClusterError(reason));
-    if (this.clock.monotonic() - began >= failoverMs) {
-      const tried = `no node responded for ${failoverMs / 1000} s (${this.#urls.join(', ')}: ${reason})`;
+    if (this.clock.monotonic() - began >= limitMs) {
+      const tried = `no node responded for ${limitMs / 1000} s (${this.#urls.join(', ')}: ${reason})`;
       throw thrown instanceof ProblemError
         ? thrown
         : (refused ?? new NoClusterError(`lost the connection to the cluster: ${tried}`));
     }
-    if (!this.#searching) this.note(`no node responds (${reason}); retrying for up to ${failoverMs / 1000} s`);
+    if (!this.#searching) this.note(`no node responds (${reason}); retrying for up to ${limitMs / 1000} s`);
     this.#searching = true;
   }
 

@@ -259,7 +259,7 @@ const away =
   /^(08|25006|25P03|25P04|28|53|57|40)|^E(CONN|PIPE|TIMEDOUT|HOST|NETUNREACH|NOTFOUND|AI_AGAIN|NOENT|ACCES|AGAIN)/;
 const silent = /Query read timeout/;
 const awayText =
-  /Query read timeout|Connection terminated|timeout exceeded when trying to connect|Client has encountered a connection error|not queryable|Cannot use a pool/i;
+  /Query read timeout|Connection terminated|timeout expired|timeout exceeded when trying to connect|Client has encountered a connection error|not queryable|Cannot use a pool/i;
 
 /**
  * Converts an error for the caller. If the database is unavailable, returns the Fault STORE_UNAVAILABLE. Returns other database errors

@@ -50,9 +50,9 @@ export async function expectSurvival(
 ): Promise<void> {
   const primary = await servers.waitUntilComplete();
   await servers.movePrimary(isPrimary ? machine : primary === machine ? listOthers(machine)[0]! : primary);
-  const expectJob = await startFileJob(servers, machine);
   using small = new SmallJobs(servers);
   await small.waitForNext();
+  const expectJob = await startFileJob(servers, machine);
   small.contacts = listOthers(machine);
   await faults[fault].begin(servers, machine);
   await Promise.all([expectJob(), small.waitForNext(), pause(forMs)]);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type JobView, api } from '@das/contracts';
 import { ProblemError } from '@das/client';
 import { lines, script, sleepy, until, writeFiles } from '../../harness.js';
-import { type Servers, machines } from './servers.js';
+import { type Servers, listOthers, machines } from './servers.js';
 
 /** Timeout for a job to end after the last fault (ms). */
 const endMs = 240_000;
@@ -94,7 +94,7 @@ def map(file):
 const getSize = (index: number): number => index + (index % 10 === 0 ? 300_000 : 1);
 const getName = (index: number): string => `${100 + index}.txt`;
 
-/** Starts `das run` with input and output files, and resolves at its first result. The returned function checks its end. */
+/** Starts `das run` with input and output files, and resolves when the job runs. The returned function checks its end. */
 export async function startFileJob(servers: Servers, contact: string): Promise<() => Promise<void>> {
   const folder = await mkdtemp(servers.site.getHome('job-'));
   const indexes = Array.from({ length: files }, (_, index) => index);
@@ -102,15 +102,13 @@ export async function startFileJob(servers: Servers, contact: string): Promise<(
   await writeFiles(folder, { 'count.py': countScript, ...Object.fromEntries(inputs) });
   const [code, input, output] = [join(folder, 'count.py'), join(folder, 'in'), join(folder, 'out')];
   const das = servers.das(contact, 'run', code, '--files', input, '--output-dir', output, '--items-per-part', '2');
-  let results = '';
-  das.child.stdout?.on('data', (chunk) => (results += String(chunk)));
-  await das.printed(/^300000$/m);
-  const early = results;
+  const [, job = ''] = await das.printed(/^job (j-\w+)$/m);
+  await das.printed(/^[1-9]\d*\/\d+ items/m);
   return async () => {
-    expect([await das.ended, das.out()]).toEqual([0, das.out()]);
-    expect(results).toBe(lines(files, getSize));
-    // Otherwise the job was over before the fault.
-    expect(early).not.toBe(results);
+    if (das.child.exitCode !== null) throw new Error(`the job was over before the fault: ${das.out()}`);
+    if ((await das.ended) !== 0) throw new Error(`das run failed: ${das.out()}`);
+    const readResults = () => servers.rest(listOthers(contact)[0]!).results(job);
+    expect(await until('the results are read', () => readResults().catch(() => undefined))).toBe(lines(files, getSize));
     const written = await Promise.all(indexes.map((index) => readFile(join(output, `${getName(index)}.size`), 'utf8')));
     expect(written.map(Number)).toEqual(indexes.map(getSize));
   };

@@ -27,6 +27,7 @@ export const listOthers = (machine: string): string[] => machines.filter((other)
 
 /** Timeout for a cluster to become complete (ms). */
 const completeMs = 240_000;
+const routineLine = /no action|Lock owner|checkpoint|"audit"|"service":"membership"|^\s/;
 /** Each boot gets its own shared memory, so that a killed Postgres leaves none behind. */
 const freshMemory = ['unshare', '--ipc', '--mount', 'sh', '-c', 'mount -t tmpfs shm /dev/shm && exec "$@"', 'sh'];
 
@@ -167,6 +168,7 @@ export class Servers {
     const describeLog = (machine: string, name: string): string[] => [
       `--- ${machine}: ${name}.log`,
       ...readLines(join(this.site.getHome(machine), 'log', `${name}.log`))
+        .filter((line) => !routineLine.test(line))
         .slice(-25)
         .map((line) => line.slice(0, 300)),
     ];

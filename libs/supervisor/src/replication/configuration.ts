@@ -76,8 +76,9 @@ const createSharedSettings = (postgresVersion: number) => ({
       authentication_timeout: loginSeconds,
       wal_keep_size: '256MB',
       max_slot_wal_keep_size: '4GB',
-      wal_sender_timeout: '3s',
-      wal_receiver_timeout: '3s',
+      // A copy of the database fills the network. With 3 s, its stream of WAL timed out, and the copy started again forever.
+      wal_sender_timeout: '10s',
+      wal_receiver_timeout: '10s',
       wal_receiver_status_interval: '1s',
       wal_retrieve_retry_interval: '500ms',
     },
