@@ -107,8 +107,12 @@ describe('a client of several nodes', () => {
   it('waits for a failover of the database, which takes longer than the restart of a node', async () => {
     const clock = new FastClock();
     const began = clock.monotonic();
-    const url = await serve((_, response) => response.writeHead(clock.monotonic() - began < 45_000 ? 503 : 200).end('{}'));
-    expect(await new ClusterClient({ urls: [url, unreachable], token: 't' }, clock).call(api.listNodes, {})).toEqual({});
+    const url = await serve((_, response) =>
+      response.writeHead(clock.monotonic() - began < 45_000 ? 503 : 200).end('{}'),
+    );
+    expect(await new ClusterClient({ urls: [url, unreachable], token: 't' }, clock).call(api.listNodes, {})).toEqual(
+      {},
+    );
   });
 
   it('reports once that no node responds, and finally gives up', async () => {

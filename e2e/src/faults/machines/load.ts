@@ -73,7 +73,7 @@ export class SmallJobs {
     for (const [job, item] of this.#acknowledged) {
       const { state, failure } = await waitForJob(this.servers, machine, job);
       expect({ job, state, failure }).toEqual({ job, state: 'succeeded' });
-      expect(await this.servers.rest(machine).results(job)).toBe(`${item * 2}\n`);
+      expect(await this.servers.ask(machine, (rest) => rest.results(job))).toBe(`${item * 2}\n`);
     }
   }
 
@@ -107,8 +107,7 @@ export async function startFileJob(servers: Servers, contact: string): Promise<(
   return async () => {
     if (das.child.exitCode !== null) throw new Error(`the job was over before the fault: ${das.out()}`);
     if ((await das.ended) !== 0) throw new Error(`das run failed: ${das.out()}`);
-    const readResults = () => servers.rest(listOthers(contact)[0]!).results(job);
-    expect(await until('the results are read', () => readResults().catch(() => undefined))).toBe(lines(files, getSize));
+    expect(await servers.ask(listOthers(contact)[0]!, (rest) => rest.results(job))).toBe(lines(files, getSize));
     const written = await Promise.all(indexes.map((index) => readFile(join(output, `${getName(index)}.size`), 'utf8')));
     expect(written.map(Number)).toEqual(indexes.map(getSize));
   };

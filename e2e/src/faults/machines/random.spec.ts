@@ -7,8 +7,8 @@ import { type FaultName, faults } from './faults.js';
 import { SmallJobs, waitForJob } from './load.js';
 import { type Servers, canHaveServers, listOthers, machines, serversForTests, testMs } from './servers.js';
 
-const { DAS_RELIABILITY_SEED: givenSeed = randomInt(2 ** 30), DAS_RELIABILITY_RUNS: runs = 10 } = process.env;
-const seeds = Array.from({ length: Number(runs) }, (_, index) => Number(givenSeed) + index);
+const { DAS_RELIABILITY_SEED: givenSeed = randomInt(2 ** 30) } = process.env;
+const seeds = Array.from({ length: 10 }, (_, index) => Number(givenSeed) + index);
 /** The job needs this time on all slots without faults (s). The faults make it longer. */
 const jobSeconds = 45;
 const slots = 6;
@@ -35,7 +35,7 @@ async function performRun(servers: Servers, seed: number): Promise<void> {
   const { submission, expected, items } = createExpectedJob(drawShape(rng), jobSeconds, slots);
   const contact = choose(machines, rng);
   using small = new SmallJobs(servers);
-  const { id } = await servers.rest(contact).submit(submission);
+  const { id } = await servers.ask(contact, (rest) => rest.submit(submission));
   const follower = servers.das(contact, 'results', id, '--follow');
   let followed = '';
   follower.child.stdout?.on('data', (chunk) => (followed += String(chunk)));
@@ -52,9 +52,9 @@ async function performRun(servers: Servers, seed: number): Promise<void> {
   expect({ state, failure, caused: caused.length > 0 }).toEqual({ state: 'succeeded', caused: true });
   if ((await follower.ended) !== 0) throw new Error(`das results failed: ${follower.out().slice(-1_000)}`);
   expect([
-    ...checkResult('the stored result', expected, await servers.rest(contact).results(id)),
+    ...checkResult('the stored result', expected, await servers.ask(contact, (rest) => rest.results(id))),
     ...checkResult('the followed result', expected, followed),
-    ...checkParts(await servers.rest(contact).parts(id), items),
+    ...checkParts(await servers.ask(contact, (rest) => rest.parts(id)), items),
   ]).toEqual([]);
 }
 

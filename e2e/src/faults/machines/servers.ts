@@ -44,9 +44,7 @@ export class Servers {
   static async start(): Promise<Servers> {
     const servers = new Servers(await Site.of([...machines, client], { DAS_SLOTS: '2' }));
     await servers.#form().catch(async (error: unknown) => {
-      const logs = servers.describe();
-      await servers.remove();
-      throw new Error(`${String(error)}\n${logs}`);
+      await servers.abandon(error);
     });
     return servers;
   }
@@ -87,6 +85,11 @@ export class Servers {
     return this.#user.rest(this.#urls.get(machine) ?? '', this.#token);
   }
 
+  /** Repeats a read until it succeeds. On a busy machine, a single request can exceed its timeout. */
+  ask<T>(machine: string, read: (rest: Rest) => Promise<T>): Promise<T> {
+    return until(`${machine} replies`, () => read(this.rest(machine)));
+  }
+
   /** Starts `das` on the host of the users. It connects to `contact` first. */
   das(contact: string, ...args: string[]): Command {
     const urls = [contact, ...listOthers(contact)].map((machine) => this.#urls.get(machine));
@@ -111,7 +114,8 @@ export class Servers {
     for (const machine of machines) {
       primary =
         (await this.waitForSurvival(machine, 'the cluster is complete', ({ survives }) => survives)).primary ?? '';
-      for (const { name, restUrl } of await this.rest(machine).nodes()) if (restUrl) this.#urls.set(name, restUrl);
+      for (const { name, restUrl } of await this.ask(machine, (rest) => rest.nodes()))
+        if (restUrl) this.#urls.set(name, restUrl);
     }
     return primary;
   }
@@ -164,7 +168,7 @@ export class Servers {
   }
 
   /** Returns the output of the supervisors and the ends of their logs. */
-  describe(): string {
+  #describe(): string {
     const describeLog = (machine: string, name: string): string[] => [
       `--- ${machine}: ${name}.log`,
       ...readLines(join(this.site.getHome(machine), 'log', `${name}.log`))
@@ -180,6 +184,13 @@ export class Servers {
         ...describeLog(machine, machine),
       ])
       .join('\n');
+  }
+
+  /** Prints the logs that explain an error, removes the cluster, and throws the error. */
+  async abandon(error: unknown): Promise<never> {
+    process.stdout.write(`${String(error)}\n${this.#describe()}\n`);
+    await this.remove();
+    throw error;
   }
 
   /** The nodes stop in order, so that they remove their control groups. The servers need not. */
@@ -216,10 +227,8 @@ export function serversForTests(): (test: (servers: Servers) => Promise<void>) =
   return async (test) => {
     const used = (servers ??= await Servers.start());
     await test(used).catch(async (error: unknown) => {
-      process.stdout.write(`${String(error)}\n${used.describe()}\n`);
       servers = undefined;
-      await used.remove();
-      throw error;
+      await used.abandon(error);
     });
   };
 }
