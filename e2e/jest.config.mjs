@@ -17,10 +17,11 @@ const fast = [
 /**
  * Tests that are omitted if each service has its own process (`split`), because their result would be the same. The gossip tests start no
  * services. The fault tests always use separate processes, or affect only the servers and the network. The tests of a small machine,
- * of the package, of Slurm and of the pages start their clusters with `das up`, and the test of the scale with a benchmark. The gRPC server is a part of one service. The Python and TypeScript clients
+ * of the package, of Slurm, of server machines and of the pages start their clusters with `das up`, and the test of the scale with a benchmark. The gRPC server is a part of one service. The Python and TypeScript clients
  * use only the REST API. The loaded libraries and the messages on the bus are hardest to get right in a shared process.
  */
 const once = [
+  'access/servers',
   'client/',
   'grpc/',
   'interop-',

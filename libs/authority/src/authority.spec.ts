@@ -7,7 +7,7 @@ import { parseNodeId } from '@das/kernel';
 import { connectNats } from '@das/messaging';
 import { type NatsServer, startNatsServer } from '@das/supervisor';
 import { type Authority, createAuthority } from './authority.js';
-import { issueBusIdentity, renderNatsAccess } from './nats-server.js';
+import { issueBusIdentity, readStoredAccounts, renderNatsAccess } from './nats-server.js';
 import { createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
 import { createRenewalRequest, renewNodeCredential } from './renewal.js';
 import { revokeNatsKeys } from './revoke.js';
@@ -79,6 +79,14 @@ it('keeps a revocation when the server restarts', async () => {
   await server.restart();
   await expect(removed.connect()).rejects.toThrow(/authorization|authentication/i);
   await (await other.connect()).close();
+});
+
+it('does not sign an unchanged account again, because it would replace the newer one of another server', async () => {
+  const accountsFolder = join(dir, 'accounts');
+  const [stored] = await readStoredAccounts(authority, [accountsFolder]);
+  const later = jest.useFakeTimers({ now: now + 600_000, advanceTimers: true });
+  const rendered = renderNatsAccess(authority, { accountsFolder, keyFile: '', certificateFile: '' });
+  expect(await rendered.finally(() => later.useRealTimers())).toContain(stored);
 });
 
 it('gives a new server the revocations of the other servers', async () => {

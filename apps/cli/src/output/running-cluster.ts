@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { api, serversWanted } from '@das/contracts';
+import { api, limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { readServerRecord } from '@das/supervisor';
 import { CliClient } from '../client/cli-client.js';
@@ -61,7 +61,7 @@ async function inviteServers(context: Context<StartOptions>, home: string): Prom
   const client = await openHome(context, home);
   const invite = async () =>
     formatServerCommand(client.current, (await client.call(api.inviteNode, { role: 'server' })).invitation);
-  return Promise.all(Array.from({ length: serversWanted - 1 }, invite)).catch((thrown: unknown) => {
+  return Promise.all(Array.from({ length: limits.serverMachines - 1 }, invite)).catch((thrown: unknown) => {
     context.note(`run \`das node invite --role server\` to add servers; it has failed now: ${getErrorMessage(thrown)}`);
     return [];
   });

@@ -10,7 +10,7 @@ import {
   checkFit,
   serverRecordName,
   serverSetSchema,
-  serversWanted,
+  limits,
 } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
@@ -33,7 +33,7 @@ export async function readServers({ DAS_HOME, DAS_AUTHORITY }: CommonSettings): 
 
 /** @throws Fault REQUEST_INVALID if no server is missing. */
 export function checkFreePlace({ members }: Servers): void {
-  if (members.length >= serversWanted)
+  if (members.length >= limits.serverMachines)
     throw new Fault('REQUEST_INVALID', `the cluster has its servers: ${members.map(({ name }) => name).join(', ')}`, {
       hint: 'if one of them is lost, run `das server replace NAME`',
     });

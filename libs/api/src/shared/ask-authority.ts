@@ -10,7 +10,7 @@ export async function askAuthority<Q, R>(bus: ServiceBus, operation: Operation<Q
   } catch (thrown) {
     if (!(thrown instanceof Fault) || !['SERVICE_UNAVAILABLE', 'REQUEST_TIMEOUT'].includes(thrown.code)) throw thrown;
     throw new Fault('AUTHORITY_UNAVAILABLE', 'no node with the authority of the cluster replies', {
-      hint: 'run das up on the first machine, and repeat the command',
+      hint: 'run das up on the first machine or on another server machine, and repeat the command',
     });
   }
 }

@@ -1,8 +1,5 @@
 import { z } from 'zod';
 
-/** Number of machines that run the servers of a replicated cluster. Any two of them are a majority. */
-export const serversWanted = 3;
-
 /** The file in the home that makes a machine one of the servers. */
 export const serverRecordName = 'servers.json';
 

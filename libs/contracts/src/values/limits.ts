@@ -80,6 +80,8 @@ export const limits = {
   nodeAttemptsMax: 20_000,
   /** A view for people lists at most this number of nodes. It summarizes a larger cluster. */
   listedNodesMax: 50,
+  /** Number of machines that run the servers of a replicated cluster. Any two of them are a majority. */
+  serverMachines: 3,
   /** Maximum number of voters of an election. With more voters, an election takes longer and is not safer. */
   votersMax: 15,
   /** Time after its last renewal at which a term expires (ms). */

@@ -1,4 +1,4 @@
-import { type ServerMember, serversWanted } from '@das/contracts';
+import { type ServerMember, limits } from '@das/contracts';
 
 /** A member of etcd. Its name is empty until it has started once. A learner has no vote. */
 export interface EtcdMember extends ServerMember {
@@ -17,7 +17,7 @@ export type MemberStep =
  */
 export function planMemberStep(members: readonly EtcdMember[], self: ServerMember, hasData: boolean): MemberStep {
   const own = members.find(({ address, name }) => address === self.address && [self.name, ''].includes(name));
-  const isComplete = members.length >= serversWanted;
+  const isComplete = members.length >= limits.serverMachines;
   if (own === undefined) {
     if (hasData) return { kind: 'removed' };
     if (isComplete) return { kind: 'full' };

@@ -48,10 +48,11 @@ export function renderNatsRoutes(record: ServerRecord, files: ServerFiles): stri
   const tls = `cert_file: ${text(files.certificate)}, key_file: ${text(files.key)}, ca_file: ${text(files.ca)}`;
   const routes = text(others.map((other) => `tls://${other}`));
   return [
-    `cluster { name: das, listen: ${text(own)}, routes: ${routes}, tls { ${tls}, verify: true, timeout: 10 } }`,
+    `cluster { name: das, listen: ${text(own)}, routes: ${routes}, tls { ${tls}, verify: true, timeout: 10 },`,
     // Until the route to a lost machine is closed, a third of all requests get no reply.
-    'ping_interval: "1s"',
-    'ping_max: 2',
+    '  ping_interval: "1s", ping_max: 2 }',
+    // Clients get more time, because a busy node replies late.
+    'ping_interval: "2s"',
   ].join('\n');
 }
 

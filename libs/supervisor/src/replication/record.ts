@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ServerRecord, serverRecordName, serverRecordSchema, serversWanted } from '@das/contracts';
+import { type ServerRecord, serverRecordName, serverRecordSchema, limits } from '@das/contracts';
 import { formatAddress } from '@das/kernel';
 import { StartError, replaceFile } from '@das/platform/basics';
 import { nodeRole } from '../postgres/role.js';
@@ -56,7 +56,7 @@ export const listAddresses = ({ address, members }: ServerRecord): string[] => [
  */
 export function formatDatabaseUrl(home: string, record: ServerRecord): string {
   const known = listAddresses(record);
-  const hosts = Array.from({ length: Math.max(serversWanted, known.length) }, (_, index) =>
+  const hosts = Array.from({ length: Math.max(limits.serverMachines, known.length) }, (_, index) =>
     formatAddress(known[index] ?? record.address, serverPorts.postgres),
   );
   const tls = `sslmode=verify-full&sslrootcert=${encodeURIComponent(listServerFiles(home).ca)}`;

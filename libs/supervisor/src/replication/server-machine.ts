@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ServerRecord, serversWanted } from '@das/contracts';
+import { type ServerRecord, limits } from '@das/contracts';
 import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
 import { CredentialError, type Env, replaceFile } from '@das/platform/basics';
 import { planMemberStep } from '../core/server-plan.js';
@@ -143,7 +143,8 @@ export class ServerMachine {
       this.#hasPrimary = true;
       this.#onPrimary();
     }
-    if (this.#isStrict || members.length < serversWanted || !(await client.check(record.address, 'liveness'))) return;
+    if (this.#isStrict || members.length < limits.serverMachines || !(await client.check(record.address, 'liveness')))
+      return;
     if (!(await client.hasStandby(record.address))) return;
     await client.requireStandby(record.address);
     this.#isStrict = true;

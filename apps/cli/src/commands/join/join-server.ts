@@ -21,13 +21,18 @@ export async function joinAsServer(
   homes: Homes,
   invitation?: Invitation,
 ): Promise<void> {
-  const { name: _name, ...options } = context.options;
-  const given = Object.keys(options).find((name) => ['via', 'outboundOnly', 'idleExit', 'timeLimit'].includes(name));
+  const { name, ...options } = context.options;
+  const given = Object.keys(options).find((option) =>
+    ['via', 'outboundOnly', 'idleExit', 'timeLimit'].includes(option),
+  );
   if (given)
     throw new UsageError('a server machine must stay, and reach the other servers directly', {
       hint: `omit --${given.replace(/[A-Z]/, '-$&').toLowerCase()}`,
     });
-  if (await readServerRecord(homes.up)) await checkSameCluster(homes.up, invitation);
+  const known = await readServerRecord(homes.up);
+  if (known && name !== undefined && name !== known.name)
+    throw new UsageError(`this machine is the server ${known.name}`, { hint: 'omit --name' });
+  if (known) await checkSameCluster(homes.up, invitation);
   else if (invitation) await enrolServer(withNodeSettings(context), homes, invitation);
   else throw new UsageError('this machine is not a server yet', { hint: 'run `das node invite --role server` on one' });
   await runCluster({ ...context, options });

@@ -117,7 +117,9 @@ async function readSecrets(home: string, { io }: Context): Promise<Map<string, B
     const named = name === 'authority.json' && io.env['DAS_AUTHORITY'];
     if (named || existsSync(join(home, name))) secrets.set(name, await readFile(named || join(home, name)));
   }
-  return secrets;
+  // A restored cluster begins with node-1, but a machine that has joined as a server has another name.
+  const ring = secrets.get(`gossip/${(await readServerRecord(home))?.name}.keyring`);
+  return ring ? secrets.set('gossip/node-1.keyring', ring) : secrets;
 }
 
 /** The user may have copied the folder of the objects already. A failed restore leaves the file `lock`. */

@@ -1,4 +1,4 @@
-import { type ServerRecord, serverAddressSchema, serversWanted } from '@das/contracts';
+import { type ServerRecord, serverAddressSchema, limits } from '@das/contracts';
 import { toLocalHost } from '@das/kernel';
 import { loadServerAdministration, resolveToken } from '@das/supervisor';
 import type { Context } from '../../context.js';
@@ -37,6 +37,9 @@ export function withServerOptions(context: Context<UpOptions>, home: string, rec
       throw new UsageError(`${field} of a server machine cannot change, because the other servers rely on it`, {
         hint: `omit ${field}, and add --reset if the last start has saved it`,
       });
+  const objects = io.env['DAS_OBJECTS'];
+  if (objects && objects !== record.settings.DAS_OBJECTS)
+    io.err(`warning: DAS_OBJECTS has no effect; all server machines use ${record.settings.DAS_OBJECTS}`);
   return { ...context, options: { ...options, bind: checkServerOptions(context, record.address) } };
 }
 
@@ -50,7 +53,7 @@ export async function convertHome(context: Context<UpOptions>, home: string): Pr
     context.note(`copied ${formatCount(copied, 'object')} from ${folder} into Postgres, which stores them from now on`);
   };
   const { foundServers } = await loadServerAdministration();
-  context.note(`preparing this machine as the first of ${serversWanted} servers …`);
+  context.note(`preparing this machine as the first of ${limits.serverMachines} servers …`);
   const natsPort = parsePort(options.natsPort, '--nats-port');
   return foundServers({ home, env: io.env, clock, name: 'node-1', address, natsPort, copyObjects });
 }

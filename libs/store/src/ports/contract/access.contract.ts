@@ -51,6 +51,20 @@ export function accessRules(given: NewScenario): void {
       expect(replies.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
     });
 
+    it('become a server only with an invitation for a server, and can take the name of an earlier one', async () => {
+      await invite();
+      const server = { name: node2, natsKey: createKey('A'), hash: sha256('for a server'), isServer: true };
+      await create({ id: 'bbbbbbbbbb', hash: server.hash, scopes: ['join'], nodeRole: 'authority', usesLeft: 1 });
+      await failsWith(s.other.admitNode({ ...server, hash }), 'INVITATION_INVALID');
+      await failsWith(s.other.admitNode({ ...server, isServer: false }), 'INVITATION_INVALID');
+      await admit('C', node1);
+      await failsWith(s.other.admitNode({ ...server, name: node1 }), 'NODE_NAME_TAKEN');
+      await s.store.registerNode({ name: node2, role: 'authority', natsKey: createKey('B') });
+      for (const _ of [1, 2]) expect(await s.other.admitNode(server)).toEqual({ role: 'authority' });
+      expect(await s.store.findNode({ name: node2 })).toMatchObject({ node: { natsKey: server.natsKey } });
+      await failsWith(s.other.admitNode({ ...server, natsKey: createKey('D') }), 'INVITATION_INVALID');
+    });
+
     it('keep their name until they are removed, and their key and invitation stay revoked', async () => {
       await invite();
       for (const _ of [1, 2]) expect(await admit('A')).toEqual({ role: 'worker' });
