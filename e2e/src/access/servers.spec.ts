@@ -74,7 +74,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     const [control = []] = findJoins(await das('m1', 'node', 'invite', '--role', 'control'));
     await serve('other', ...control, '--name', 'other');
     const files = ['--files', join(folder, 'in'), '--output-dir', join(folder, 'before')];
-    await das('m1', 'run', '--command', 'cp {} copy.bin', '--shared', ...files);
+    await das('m1', 'run', '--command', 'cp {} copy.bin', ...files);
     job = /"id": ?"([^"]+)"/.exec(await das('m1', 'job', 'last', '--json'))![1]!;
   });
   afterAll(async () => {

@@ -1,9 +1,15 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, type Socket, connect, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type JobId, type PartId, parseNodeId } from '@das/kernel';
+import { SystemClock, loadConfig } from '@das/platform';
 import { Scenario, createJobSpec, encodeText, none } from '@das/store/contract';
 import { ReplicatedPostgres, queryOnce, until } from '@das/testing';
+import { storeConfig } from '../config.js';
+import { openStore } from '../operations/open-store.js';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';
 import { testStore } from '../testing/test-store.js';
 
@@ -131,6 +137,28 @@ describe('after the standby was promoted', () => {
       expect(await cutOff.cancelJob({ job, reason: 'test' })).toMatchObject({ outcome: 'cancelled' });
     } finally {
       await cutOff.close();
+    }
+  });
+
+  it('a store finds a primary that its file has not named at the start', async () => {
+    const fresh = await testStore(postgres.url);
+    const known = await new Scenario(fresh, fresh).create().finally(() => fresh.close());
+    const folder = await mkdtemp(join(tmpdir(), 'das-url-'));
+    const file = join(folder, 'url');
+    await writeFile(file, postgres.url.replace(`:${postgres.standby.port}/`, `:${postgres.primary.port}/`));
+    const config = loadConfig(storeConfig, { DAS_DATABASE_URL_FILE: file });
+    const following = await openStore(config, new SystemClock(), { warn: () => undefined });
+    const isOnNewPrimary = async (): Promise<boolean> => {
+      const { job } = await following.getJob({ job: known }).catch(() => ({ job: undefined }));
+      return job !== undefined;
+    };
+    try {
+      expect(await isOnNewPrimary()).toBe(false);
+      await writeFile(file, postgres.url);
+      await until(isOnNewPrimary);
+    } finally {
+      await following.close();
+      await rm(folder, { recursive: true });
     }
   });
 

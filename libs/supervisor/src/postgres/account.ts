@@ -14,6 +14,9 @@ export interface PostgresAccount {
   createCommand(program: string, args: readonly string[]): { file: string; args: string[]; uid?: number; gid?: number };
 }
 
+/** Maximum time for a program to print its version (ms). Patroni needs many seconds on a busy machine. */
+const probeMs = 60_000;
+
 /** Users that can run Postgres if the supervisor runs as root, in order of preference. Postgres does not run as root. */
 const accountNames = ['postgres', 'nobody'];
 
@@ -80,7 +83,7 @@ async function canRun(account: PostgresAccount, program: string, folders: readon
   const script = '"$1" --version && shift && for folder; do test -x "$folder" || exit; done';
   const { file, args, uid, gid } = account.createCommand('/bin/sh', ['-c', script, 'sh', program, ...folders]);
   const as = uid === undefined ? {} : { uid, gid: gid ?? uid };
-  return run(file, args, { ...as, cwd: '/', timeout: 10_000 }).then(
+  return run(file, args, { ...as, cwd: '/', timeout: probeMs }).then(
     () => true,
     () => false,
   );

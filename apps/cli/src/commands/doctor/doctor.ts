@@ -1,11 +1,21 @@
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { access, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { getErrorMessage } from '@das/kernel';
 import { suggestInstall } from '@das/platform/basics';
-import { findNatsServer, findPostgres, findSupervisor, isMqttUrl, readHomeRecord, readState } from '@das/supervisor';
+import {
+  findNatsServer,
+  findPostgres,
+  findServerPrograms,
+  findSupervisor,
+  isMqttUrl,
+  readHomeRecord,
+  readState,
+} from '@das/supervisor';
 import type { ClusterClient } from '@das/client';
-import { api } from '@das/contracts';
+import { api, serverRecordName } from '@das/contracts';
 import { resolveEndpoint, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
@@ -54,15 +64,21 @@ async function checkMachine(context: Context, usesNats: boolean): Promise<Findin
   if (unsupported) return [{ level: 'ok', what: 'system', says: unsupported.says }];
   const home = resolveOwnHome(options, io);
   const record = home === undefined ? undefined : await readHomeRecord(home);
-  const command = record?.join && !record.up ? 'join' : 'up';
+  const isServer = home !== undefined && existsSync(join(home, serverRecordName));
+  const command = isServer ? 'server' : record?.join && !record.up ? 'join' : 'up';
   const checks = [
     runCheck('python', () => checkScriptTools(context)),
     ...(command === 'up' ? checkServers(context, usesNats) : []),
+    ...(isServer ? [...checkServers(context, false), runCheck('servers', () => checkServerPrograms(context))] : []),
   ];
   const findings = (await Promise.all(checks)).flat();
   const missing = (await listMissingPrograms(io.env, command)).filter((name) => usesNats || name !== 'nats-server');
   if (missing.length > 0) findings.push({ level: 'warning', what: 'install', says: suggestInstall(missing, io.env) });
   return findings;
+}
+
+async function checkServerPrograms({ io }: Context): Promise<Finding[]> {
+  return [{ level: 'ok', what: 'servers', says: Object.values(await findServerPrograms(io.env)).join(', ') }];
 }
 
 /** Checks the servers that `das up` starts. */

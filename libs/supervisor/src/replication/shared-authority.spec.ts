@@ -1,0 +1,29 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createNatsKeys, listRevokedKeys, loadAuthority, revokeNatsKeys } from '@das/authority';
+import { SystemClock } from '@das/platform/basics';
+import { getAuthorityFile, secureHome } from '../home/secured-home.js';
+import { startNatsServer } from '../nats/nats.js';
+import { SharedAuthority } from './shared-authority.js';
+
+it('revokes a key again if an account without it has replaced the stored one', async () => {
+  const [home, clock] = [await mkdtemp(join(tmpdir(), 'das-shared-')), new SystemClock()];
+  const [authorityFile, accounts] = [getAuthorityFile(home, {}), join(home, 'nats', 'accounts')];
+  const { prepareNats } = await secureHome(home, {}, clock.now());
+  const server = await startNatsServer({ dir: join(home, 'nats'), renderAccess: prepareNats });
+  try {
+    const [authority, { natsKey }] = [await loadAuthority(authorityFile), createNatsKeys()];
+    const shared = new SharedAuthority({ home, authorityFile, natsUrl: server.url, clock });
+    await revokeNatsKeys(authority, [natsKey], { url: server.url }, clock.now());
+    await shared.restoreRevocations();
+    await rm(accounts, { recursive: true });
+    await server.restart();
+    expect(await listRevokedKeys(authority, accounts)).toEqual([]);
+    await shared.restoreRevocations();
+    expect(await listRevokedKeys(authority, accounts)).toEqual([natsKey]);
+  } finally {
+    await server.stop();
+    await rm(home, { recursive: true });
+  }
+}, 120_000);
