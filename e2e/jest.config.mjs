@@ -25,6 +25,7 @@ const once = [
   'client/',
   'grpc/',
   'interop-',
+  'kubernetes/',
   'loaded-libraries',
   'original-design',
   'package',

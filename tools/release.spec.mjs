@@ -15,6 +15,7 @@ const versioned = [
   'package-lock.json',
   'libs/contracts/src/values/node-identity.ts',
   'sdk/python/pyproject.toml',
+  'infra/helm/das-node/Chart.yaml',
 ];
 const changelog = '# Changelog\n\n## Unreleased\n\n### Added\n\n- New.\n\n## 0.0.1 - 2020-01-01\n\n- Old.\n';
 

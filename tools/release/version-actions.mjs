@@ -23,6 +23,7 @@ function listChanges(root, version) {
       (text) => text.replace(/(?<=softwareVersion = ')[^']+/, version),
     ],
     [locate('sdk/python/pyproject.toml'), (text) => text.replace(/(?<=^version = ")[^"]+/m, version)],
+    [locate('infra/helm/das-node/Chart.yaml'), (text) => text.replace(/(?<=^version: ')[^']+/m, version)],
     [locate('CHANGELOG.md'), (text) => addRelease(text, version, new Date().toISOString().slice(0, 10))],
     ['package-lock.json', changeJson(setInLock)],
   ];

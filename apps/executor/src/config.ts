@@ -60,6 +60,12 @@ export const executorConfig = z.object({
   DAS_ALLOW_WRITE: folders(
     'Directories below which jobs may request --read and --write: absolute paths, separated by commas. The option --allow-write sets it. Default: none.',
   ),
+  DAS_AUTOSCALED: z
+    .enum(['true', 'false'])
+    .default('false')
+    .describe(
+      'Whether an autoscaler adds nodes while jobs wait. A job that fits no present node is then accepted, and waits without a limit. Set it on the control nodes.',
+    ),
   DAS_ALLOW_OWN: z
     .enum(['true', 'false'])
     .default('false')

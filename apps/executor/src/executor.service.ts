@@ -230,7 +230,9 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       draining,
       ...this.record.identity,
       ...(this.#retirement.isDraining && { drained: true }),
-      ...(existsSync(getAllocatorFolder(this.settings)) && { requestsNodes: true }),
+      ...((this.settings.DAS_AUTOSCALED === 'true' || existsSync(getAllocatorFolder(this.settings))) && {
+        requestsNodes: true,
+      }),
       labels: this.settings.DAS_LABELS,
       limits: context.limits,
       cores: availableParallelism(),

@@ -6,6 +6,7 @@ import {
   coordinator,
   executorHeartbeat,
   jobEnded,
+  jobsWaiting,
   listMembers,
   serviceLog,
 } from '@das/contracts';
@@ -42,6 +43,12 @@ export class Collector implements OnModuleInit, OnApplicationShutdown {
 
   onModuleInit(): void {
     this.#own = this.#listenToNodes(this.bus.node);
+    if (!this.reporter.isWorker)
+      this.#own.push(
+        listen(this.bus, jobsWaiting, ({ wantedSlots }) =>
+          this.view.recordWantedSlots(wantedSlots, this.clock.monotonic()),
+        ),
+      );
     if (this.reporter.isCollector) this.#others = this.#listenToCluster();
     this.reporter.onDecision(() => this.#update());
   }

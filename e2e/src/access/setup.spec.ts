@@ -53,6 +53,13 @@ describe('das setup', () => {
     expect((await setUp('--nats')).stdout).toBe(stdout);
   });
 
+  it.each([
+    [['--kubernetes', '../das', '--out', 'other'], 'the name of a Helm release'],
+    [['--kubernetes', 'das'], 'das setup --kubernetes das --out das-secrets'],
+  ])('refuses %j', async (given, reason) => {
+    expect(await setUp(...given)).toMatchObject({ stdout: '', stderr: expect.stringContaining(reason) });
+  });
+
   it('refuses a host that is a path', async () => {
     expect((await setUp('--out', 'other', '--nodes', '../one')).stderr).toContain('host names in lower case');
   });

@@ -65,7 +65,10 @@ export const clusterEvents = 'cluster' as JobId;
  */
 export const jobsWaiting = defineAnnouncement(
   'jobs.waiting',
-  z.object({ jobs: z.array(z.object({ job: jobIdSchema, waiting: waitingSchema })).max(1_000) }),
+  z.object({
+    jobs: z.array(z.object({ job: jobIdSchema, waiting: waitingSchema })).max(1_000),
+    wantedSlots: z.number().optional().describe('number of slots that all jobs use or wait for'),
+  }),
 );
 
 export const eventKindSchema = z.enum(['state', 'progress', 'note', 'log', 'alert']);

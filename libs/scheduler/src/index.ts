@@ -31,4 +31,5 @@ export {
   type SchedulerState,
 } from './core/scheduler-types.js';
 export { collectProgress } from './core/assigner/progress.js';
+export { countWantedSlots } from './core/assigner/capacity/wanted-slots.js';
 export { listWaiting } from './core/assigner/conditions/waiting.js';

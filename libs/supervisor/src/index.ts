@@ -57,4 +57,5 @@ export { readServerRecord } from './replication/record.js';
 /** Loads the functions that create and remove server machines. They need the library for certificates, which loads slowly. */
 export const loadServerAdministration = () => import('./replication/administration.js');
 export { setUpDeployment } from './setup/deployment.js';
+export { setUpKubernetes } from './setup/kubernetes.js';
 export { setUpOwnNats } from './setup/nats-files.js';

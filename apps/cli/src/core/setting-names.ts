@@ -9,6 +9,7 @@ export const settingNames: readonly string[] = [
   'DAS_ALLOW_READ',
   'DAS_ALLOW_WRITE',
   'DAS_AUTHORITY',
+  'DAS_AUTOSCALED',
   'DAS_BIND',
   'DAS_BUS_AUTH',
   'DAS_CA_FILE',

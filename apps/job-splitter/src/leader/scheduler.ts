@@ -19,6 +19,7 @@ import {
   toRefusal,
   saveTimeoutMs,
   collectProgress,
+  countWantedSlots,
   listWaiting,
   assignTimeoutMs,
 } from '@das/scheduler';
@@ -65,7 +66,7 @@ export class Scheduler {
     const text = jobs.map(({ job, waiting }) => `${job} ${waiting.text}`).join('\n');
     if (text === this.#waiting.text && now - this.#waiting.at < waitingMs) return;
     this.#waiting = { text, at: now };
-    bus.publish(jobsWaiting, { jobs });
+    bus.publish(jobsWaiting, { jobs, wantedSlots: countWantedSlots(this.#state.assigner, jobs) });
   }
 
   /** Processes one event and performs its effects. */

@@ -83,7 +83,7 @@ export async function connectDatabase(
   const settings = createPoolSettings(config);
   for (;;) {
     const pool =
-      hosts.length > 1
+      hosts.length > 1 || /[?&]target_session_attrs=(?:primary|read-write)(?:&|$)/.test(config.DAS_DATABASE_URL)
         ? new PrimaryPool(settings, hosts, clock, log)
         : new pg.Pool({ ...settings, connectionString: config.DAS_DATABASE_URL });
     const dataSource = createDataSource(pool, log);

@@ -46,6 +46,7 @@ class Sockets {
 /**
  * A connection pool that follows the primary among several servers. It probes each server on a connection of its own. If another server
  * has become the primary, all running statements fail, and new connections go to that server.
+ * One address can also lead to the new primary: a probe without a reply closes its connection, and the next one finds a new timeline.
  * A slow reply alone ends no statement, so a busy machine causes no failover.
  */
 export class PrimaryPool extends pg.Pool {
@@ -136,12 +137,12 @@ export class PrimaryPool extends pg.Pool {
   }
 
   #use(primary: Primary | undefined): void {
-    const old = this.#primary?.host;
+    const old = this.#primary;
     this.#primary = primary;
-    if (primary === undefined || primary.host === old) return;
+    if (primary === undefined || (primary.host === old?.host && primary.timeline === old.timeline)) return;
     this.options.connectionString = primary.host.url;
     this.#sockets.destroy();
     if (old)
-      this.logger.warn({ from: old.where, to: primary.host.where }, 'another database server is now the primary');
+      this.logger.warn({ from: old.host.where, to: primary.host.where }, 'another database server is now the primary');
   }
 }

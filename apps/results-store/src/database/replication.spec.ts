@@ -108,16 +108,22 @@ describe('after the standby was promoted', () => {
   /** Forwards connections to the primary. After `cut`, it drops all data and closes nothing, like a machine without power. */
   async function startLink() {
     const sockets: Socket[] = [];
-    let isCut = false;
+    let target = postgres.primary.port;
+    let cutPort: number | undefined;
     const server = createServer((near) => {
-      const far = connect(postgres.primary.port, '127.0.0.1');
+      const port = target;
+      const far = connect(port, '127.0.0.1');
       for (const [from, to] of [[near, far] as const, [far, near] as const])
-        sockets.push(from.on('data', (data) => isCut || to.write(data)).on('error', () => undefined));
+        sockets.push(from.on('data', (data) => port === cutPort || to.write(data)).on('error', () => undefined));
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = server.address() as AddressInfo;
     return {
-      url: postgres.url.replace(`:${postgres.primary.port},`, `:${(server.address() as AddressInfo).port},`),
-      cut: () => void (isCut = true),
+      url: postgres.url.replace(`:${postgres.primary.port},`, `:${port},`),
+      /** Has only the address of the link, like a service of Kubernetes. After `redirect`, new connections go to the standby. */
+      serviceUrl: `${postgres.primary.url.replace(`:${postgres.primary.port}/`, `:${port}/`)}?target_session_attrs=primary`,
+      cut: () => void (cutPort = postgres.primary.port),
+      redirect: () => void (target = postgres.standby.port),
       [Symbol.dispose]: () => {
         for (const socket of sockets) socket.destroy();
         server.close();
@@ -125,20 +131,25 @@ describe('after the standby was promoted', () => {
     };
   }
 
-  it('the store aborts its statements to a silent primary, and continues with the new one', async () => {
+  it('stores with both addresses or with one abort their statements to a silent primary, and continue with the new one', async () => {
     using link = await startLink();
-    const cutOff = await testStore(link.url);
+    using service = await startLink();
+    const stores = [await testStore(link.url), await testStore(service.serviceUrl)];
     try {
-      const job = await s.create();
+      const jobs = [await s.create(), await s.create()];
       link.cut();
-      const hanging = cutOff.getJob({ job }).catch((error: unknown) => error);
+      service.cut();
+      const hanging = stores.map((each, index) => each.getJob({ job: jobs[index]! }).catch((error: unknown) => error));
       await postgres.promote();
-      expect(await hanging).toMatchObject({ ...unavailable, message: expect.not.stringContaining('timeout') });
-      expect(await cutOff.cancelJob({ job, reason: 'test' })).toMatchObject({ outcome: 'cancelled' });
+      service.redirect();
+      for (const [index, cutOff] of stores.entries()) {
+        expect(await hanging[index]).toMatchObject({ ...unavailable, message: expect.not.stringContaining('timeout') });
+        expect(await cutOff.cancelJob({ job: jobs[index]!, reason: 'test' })).toMatchObject({ outcome: 'cancelled' });
+      }
     } finally {
-      await cutOff.close();
+      for (const each of stores) await each.close();
     }
-  });
+  }, 60_000);
 
   it('a store finds a primary that its file has not named at the start', async () => {
     const fresh = await testStore(postgres.url);

@@ -29,6 +29,16 @@ const createFinished = (node: string, change: Partial<AttemptFinished> = {}): At
   ...change,
 });
 
+describe('the metric of wanted slots', () => {
+  it('is omitted until a leader reports it, and when the report is old', () => {
+    const view = new TelemetryView(parseNodeId('a'));
+    const read = (now: number) => toPrometheusText(view.listSamples(now)).match(/^das_jobs_slots_wanted.*/m)?.[0];
+    expect(read(0)).toBeUndefined();
+    view.recordWantedSlots(7, 0);
+    expect([read(15_000), read(15_001)]).toEqual(['das_jobs_slots_wanted{node="a"} 7', undefined]);
+  });
+});
+
 describe('LatestHeartbeats', () => {
   it('returns one status per node from its latest heartbeat, sorted by name', () => {
     const heartbeats = new LatestHeartbeats();

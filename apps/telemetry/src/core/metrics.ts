@@ -13,7 +13,7 @@ const createMetric =
 const gauge = createMetric('gauge');
 const counter = createMetric('counter');
 
-/** All metrics of this service. Each instance counts only events of its own node, so that sums over nodes are correct. */
+/** All metrics of this service. Except for `wanted`, each instance counts only its own node, so that sums over nodes are correct. */
 export const metrics = {
   slots: gauge('das.executor.slots', '{slot}', 'Attempts that the node can run at the same time.'),
   running: gauge('das.executor.running', '{attempt}', 'Running attempts.'),
@@ -28,6 +28,7 @@ export const metrics = {
   members: gauge('das.membership.members', '{member}', 'Members that the node knows, by state.'),
   health: gauge('das.membership.health', '1', "Health score of the node's gossip; 0 is healthy."),
   notes: counter('das.membership.notes', '{note}', 'Problems of the gossip protocol, by code.'),
+  wanted: gauge('das.jobs.slots.wanted', '{slot}', 'Slots that the jobs of the whole cluster use or wait for.'),
   finished: counter('das.jobs.attempts.finished', '{attempt}', 'Ended attempts, by outcome and kind of part.'),
   items: counter('das.jobs.items.done', '{item}', 'Items processed by committed attempts.'),
   busy: counter('das.jobs.attempts.busy', 's', 'Time for which attempts used a slot.'),

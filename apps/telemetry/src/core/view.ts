@@ -23,6 +23,8 @@ import { SlotHistory } from './slot-history.js';
 const lateMs = 2_000;
 /** Time over which the finished attempts per second are averaged (ms). */
 const finishedMs = 10_000;
+/** The leader reports the wanted slots every 5 s. After this time (ms) the metric is omitted, so that no autoscaler follows an old value. */
+const wantedAgeMsMax = 15_000;
 
 /** The state of one telemetry service: the metrics of its own node and, on a collector, the load of all nodes. */
 export class TelemetryView {
@@ -36,6 +38,7 @@ export class TelemetryView {
   readonly activity = new Activity();
   readonly history = new SlotHistory();
   #term = 0;
+  #wanted: { readonly slots: number; readonly at: number } | undefined;
   /** When the last message of a leader arrived. */
   #leaderAt: number | undefined;
 
@@ -102,6 +105,10 @@ export class TelemetryView {
     if (!hasResigned) this.#leaderAt = now;
   }
 
+  recordWantedSlots(slots: number | undefined, now: number): void {
+    this.#wanted = slots === undefined ? undefined : { slots, at: now };
+  }
+
   listStatus(now: number): NodeStatus[] {
     const getRate = (node: NodeId): number => this.#finished.count(node, now).all / (finishedMs / 1_000);
     return this.#heartbeats.listStatus(now).map((status) => ({ ...status, partsPerSecond: getRate(status.node) }));
@@ -123,9 +130,13 @@ export class TelemetryView {
     const node = this.self;
     const own = this.findOwnStatus(now);
     const term = { metric: metrics.term, attributes: { node }, value: this.#term };
+    const wanted = this.#wanted;
     return [
       ...(own === undefined ? [] : toSamples(own)),
       term,
+      ...(wanted && now - wanted.at <= wantedAgeMsMax
+        ? [{ metric: metrics.wanted, attributes: { node }, value: wanted.slots }]
+        : []),
       ...this.#membership.listSamples(node),
       ...this.#counters.listSamples(),
     ];

@@ -16,7 +16,10 @@ export const nodeIdentity = {
   gpus: count('number of GPUs that the node gives to workers').optional(),
   python: z.string().max(40).optional().describe('version of the Python for scripts without a virtual environment'),
   drained: z.boolean().optional().describe('an operator has drained the node, so it only runs commands that name it'),
-  requestsNodes: z.boolean().optional().describe('its machine requests nodes while jobs wait (das alloc)'),
+  requestsNodes: z
+    .boolean()
+    .optional()
+    .describe('its machine (das alloc) or an autoscaler requests nodes while jobs wait'),
 };
 
 /**

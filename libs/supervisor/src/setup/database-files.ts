@@ -25,7 +25,8 @@ export async function writeDatabaseFiles(folder: string, hosts: readonly string[
   return `postgres://${nodeRole}:${password}@${hosts.map((host) => `${host}:5432`).join(',')}/das`;
 }
 
-async function ensurePassword(folder: string, role: string): Promise<string> {
+/** Returns the password of a role from the folder, and creates it if it is missing. */
+export async function ensurePassword(folder: string, role: string): Promise<string> {
   const file = join(folder, `${role}.password`);
   const password = (await readIfPresent(file))?.trim() || `${createId()}${createId()}`;
   await updateFile(file, [password]);

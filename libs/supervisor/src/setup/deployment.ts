@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Authority } from '@das/authority';
 import { getTokenFile } from '../cluster-state.js';
 import { checkHome } from '../home/home-access.js';
 import { ensureAuthority, getAuthorityFile } from '../home/secured-home.js';
@@ -16,13 +17,8 @@ type Hosts = Readonly<Record<'nodes' | 'bus' | 'database', readonly string[]>>;
  * `bus` and `db`. `now`: ms since 1970. @throws StartError.
  */
 export async function setUpDeployment(folder: string, hosts: Hosts, now: number): Promise<void> {
-  checkHome(folder);
   const [admin, nodes] = [join(folder, 'admin'), join(folder, 'nodes')];
-  await mkdir(folder, { recursive: true, mode: 0o755 });
-  for (const path of [admin, nodes]) await mkdir(path, { recursive: true, mode: 0o700 });
-  const authority = await ensureAuthority(nodes, {}, now);
-  await ensureToken(admin, undefined);
-  await updateFile(join(admin, 'ca.crt'), [authority.ca.certificate.trimEnd()]);
+  const authority = await writeAccessFiles(folder, now);
   await writeNatsFiles({ authority, folder: join(folder, 'bus'), now }, hosts.bus);
   const databaseFile = join(nodes, 'database-url');
   await updateFile(databaseFile, [await writeDatabaseFiles(join(folder, 'db'), hosts.database)]);
@@ -37,4 +33,16 @@ export async function setUpDeployment(folder: string, hosts: Hosts, now: number)
       `DAS_TOKEN_FILE="${getTokenFile(admin)}"`,
       `DAS_DATABASE_URL_FILE="${databaseFile}"`,
     ]);
+}
+
+/** Writes the authority to `nodes`, and the token and `ca.crt` to `admin`. Keeps the secrets that exist. @throws StartError. */
+export async function writeAccessFiles(folder: string, now: number): Promise<Authority> {
+  checkHome(folder);
+  const [admin, nodes] = [join(folder, 'admin'), join(folder, 'nodes')];
+  await mkdir(folder, { recursive: true, mode: 0o755 });
+  for (const path of [admin, nodes]) await mkdir(path, { recursive: true, mode: 0o700 });
+  const authority = await ensureAuthority(nodes, {}, now);
+  await ensureToken(admin, undefined);
+  await updateFile(join(admin, 'ca.crt'), [authority.ca.certificate.trimEnd()]);
+  return authority;
 }

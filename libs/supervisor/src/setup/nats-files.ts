@@ -1,7 +1,7 @@
 import { X509Certificate, createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Authority } from '@das/authority';
 import { listPermissions } from '@das/contracts';
 import { type Env, StartError, computePin, replaceFile } from '@das/platform/basics';
@@ -12,13 +12,18 @@ import { readIfPresent, toName, updateFile } from './files.js';
 const text = JSON.stringify;
 const routePort = 6222;
 
-/** The place and time of a setup. The server must see `folder` at the same path. */
+/** The place and time of a setup. */
 interface NatsSetup {
   readonly authority: Authority;
   readonly folder: string;
+  /** The paths at which the server sees the files of `folder` and its subfolder `accounts`. Default: the same paths. */
+  readonly mounts?: Readonly<Record<'files' | 'accounts', string>>;
   /** ms since 1970. */
   readonly now: number;
 }
+
+const toServerPath = ({ folder, mounts }: NatsSetup, file: string): string =>
+  join(mounts?.files ?? folder, basename(file));
 
 /** Returns the configuration for a NATS server of the user, and writes its files to `folder`. Creates the authority if the home has none. @throws StartError. */
 export async function setUpOwnNats(home: string, env: Env, folder: string, now: number): Promise<string> {
@@ -29,7 +34,9 @@ export async function setUpOwnNats(home: string, env: Env, folder: string, now: 
 /** Writes `<name>.conf` for each host. Several servers form a cluster. @throws StartError. */
 export async function writeNatsFiles(setup: NatsSetup, hosts: readonly string[]): Promise<void> {
   for (const host of hosts) {
-    const routes = hosts.length > 1 ? [await renderRoutes(setup, host, hosts)] : [];
+    // Clients count the servers that NATS announces. The address of a container can change, so each server announces its name.
+    const announcement = `client_advertise: ${text(`${host}:4222`)}`;
+    const routes = hosts.length > 1 ? [announcement, await renderRoutes(setup, host, hosts)] : [];
     // The monitoring port needs no credential, so scripts must not reach it.
     await writeConfiguration(setup, toName(host), [`server_name: ${text(host)}`, 'http: "127.0.0.1:8222"', ...routes]);
   }
@@ -40,16 +47,16 @@ export async function writeNatsFiles(setup: NatsSetup, hosts: readonly string[])
  * its content changes, and only if the revocations can be taken over. Its first line identifies the authority and the content.
  */
 async function writeConfiguration(setup: NatsSetup, name: string, own: readonly string[]): Promise<string> {
-  const { authority, folder } = setup;
+  const { authority, folder, mounts } = setup;
   const { readStoredAccounts, renderNatsAccess } = await import('@das/authority');
   const [file, accounts] = [join(folder, `${name}.conf`), join(folder, 'accounts')];
   await mkdir(accounts, { recursive: true, mode: 0o700 });
-  const identityFile = await ensureIdentity(setup);
+  const identityFile = toServerPath(setup, await ensureIdentity(setup));
   const settings = [...own, ...requiredNatsSettings];
   const permissions = Object.keys(authority.nats.roles).map((role) => listPermissions(role as 'client'));
   const origin = `# Written by das setup for ${computePin(authority.ca.certificate)}`;
   const stamp = `${origin}, ${createHash('sha256')
-    .update(text([folder, settings, permissions]))
+    .update(text([mounts ?? folder, settings, permissions]))
     .digest('base64url')}`;
   const earlier = await readIfPresent(file);
   if (earlier?.startsWith(stamp)) return earlier;
@@ -59,7 +66,7 @@ async function writeConfiguration(setup: NatsSetup, name: string, own: readonly 
       hint: `copy this folder from the NATS server; if the server has never run, delete ${file}`,
     });
   const paths = {
-    accountsFolder: join(accounts, name),
+    accountsFolder: join(mounts?.accounts ?? accounts, name),
     otherFolders,
     keyFile: identityFile,
     certificateFile: identityFile,
@@ -80,7 +87,8 @@ async function ensureIdentity({ authority, folder, now }: NatsSetup): Promise<st
   return file;
 }
 
-async function renderRoutes({ folder, now }: NatsSetup, host: string, hosts: readonly string[]): Promise<string> {
+async function renderRoutes(setup: NatsSetup, host: string, hosts: readonly string[]): Promise<string> {
+  const { folder, now } = setup;
   const [file, caFile] = [join(folder, 'routes.pem'), join(folder, 'routes-ca.crt')];
   const earlier = await readIfPresent(file);
   if (!earlier || !existsSync(caFile) || !hosts.every((name) => new X509Certificate(earlier).checkHost(name))) {
@@ -90,6 +98,7 @@ async function renderRoutes({ folder, now }: NatsSetup, host: string, hosts: rea
     await replaceFile(file, certificate + key);
   }
   const routes = hosts.filter((other) => other !== host).map((other) => `tls://${other}:${routePort}`);
-  const tls = `tls { cert_file: ${text(file)}, key_file: ${text(file)}, ca_file: ${text(caFile)}, timeout: 10 }`;
-  return `cluster { name: das, port: ${routePort}, no_advertise: true, routes: ${text(routes)}, ${tls} }`;
+  const [identity, trusted] = [file, caFile].map((path) => text(toServerPath(setup, path)));
+  const tls = `tls { cert_file: ${identity}, key_file: ${identity}, ca_file: ${trusted}, timeout: 10 }`;
+  return `cluster { name: das, port: ${routePort}, routes: ${text(routes)}, ${tls} }`;
 }

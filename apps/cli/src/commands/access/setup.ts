@@ -1,5 +1,5 @@
 import { join, resolve } from 'node:path';
-import { createHome, getAuthorityFile, setUpDeployment, setUpOwnNats } from '@das/supervisor';
+import { createHome, getAuthorityFile, setUpDeployment, setUpKubernetes, setUpOwnNats } from '@das/supervisor';
 import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, createValueError } from '../../core/parse.js';
@@ -10,14 +10,16 @@ interface SetupOptions extends GlobalOptions {
   readonly bus?: string;
   readonly database?: string;
   readonly nats?: boolean;
+  readonly kubernetes?: string;
 }
 
 /** `das setup`: writes the files for a cluster that `das up` does not start. @throws UsageError; StartError. */
 export async function setUp(context: Context<SetupOptions>): Promise<void> {
-  const { out, nodes, bus = 'bus', database = 'db', nats } = context.options;
+  const { out, nodes, bus = 'bus', database = 'db', nats, kubernetes } = context.options;
+  if (kubernetes !== undefined) return printSecrets(context, kubernetes);
   if (nats === true) return printNatsConfiguration(context);
   if (out === undefined || nodes === undefined)
-    throw new UsageError('expected either --out and --nodes, or --nats', {
+    throw new UsageError('expected --out with --nodes or --kubernetes, or --nats', {
       hint: 'for example: das setup --out cluster --nodes node-1,node-2,node-3',
     });
   const folder = resolve(context.io.cwd, out);
@@ -28,6 +30,23 @@ export async function setUp(context: Context<SetupOptions>): Promise<void> {
   };
   await setUpDeployment(folder, hosts, context.clock.now());
   await context.print({ folder, ...hosts }, `${folder} has the files for ${hosts.nodes.join(', ')}`);
+}
+
+async function printSecrets(context: Context<SetupOptions>, release: string): Promise<void> {
+  // The chart appends to this name, and Kubernetes limits the names of pods and services.
+  if (!/^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?$/.test(release))
+    throw createValueError(
+      release,
+      'the name of a Helm release',
+      '--kubernetes',
+      'at most 40 lower-case letters, digits and hyphens, such as das',
+    );
+  if (context.options.out === undefined)
+    throw new UsageError('--kubernetes needs a folder that keeps the secrets for upgrades', {
+      hint: `for example: das setup --kubernetes ${release} --out ${release}-secrets`,
+    });
+  const secrets = await setUpKubernetes(resolve(context.io.cwd, context.options.out), release, context.clock.now());
+  await context.print(secrets, JSON.stringify(secrets, undefined, 2));
 }
 
 async function printNatsConfiguration(context: Context<SetupOptions>): Promise<void> {

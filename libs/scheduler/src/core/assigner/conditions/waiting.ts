@@ -144,7 +144,10 @@ function explainPlacement(state: AssignerState, job: TrackedJob, now: number, ep
   if (refusal !== undefined && isStorageAway(refusal))
     return { code: 'files', text: `Its files cannot be read: ${refusal.reason.message}`.slice(0, 300) };
   if (refusal === undefined && awaitsNewNodes(state, job, now))
-    return { code: 'placement', text: 'It waits for a new node; das alloc list shows the requests.' };
+    return {
+      code: 'placement',
+      text: 'It waits for a new node; das alloc list or your autoscaler shows the requests.',
+    };
   const none = explainNoneSuitable(state, job);
   return { code: 'placement', text: `No node fits: ${refusal?.reason.message ?? none}.`.slice(0, 300), ...until };
 }

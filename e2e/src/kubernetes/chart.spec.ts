@@ -1,0 +1,165 @@
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { Network, canHaveNetwork } from '../faults/network/network.js';
+import { dasProgram, parseLines, repository, until } from '../harness.js';
+import { ControlPlane, namespace, readOutput } from './control-plane.js';
+import { provideDatabase } from './database.js';
+import { listKind } from './objects.js';
+import { Pods, podHosts } from './pods.js';
+
+const isInstalled =
+  spawnSync('sh', ['-c', 'for each in kube-apiserver etcd kubectl helm; do command -v $each || exit; done']).status ===
+  0;
+const canRun = canHaveNetwork && (isInstalled || process.env['DAS_REQUIRE_INTEROP'] === '1');
+if (!canRun)
+  process.stdout.write('the tests of the Helm chart are skipped: they require root and the programs of .ci/run\n');
+const describeChart = canRun ? describe : describe.skip;
+
+const chart = `das ${join(repository, 'infra/helm/das-node')} --set image=das-node`;
+const longMs = 400_000;
+const folder = createTestFolder();
+let network: Network;
+let plane: ControlPlane;
+
+beforeAll(async () => {
+  if (!canRun) return;
+  network = await Network.of(['api', 'db', 'keda', ...podHosts]);
+  plane = new ControlPlane(network, folder);
+  await plane.start();
+}, longMs);
+afterAll(async () => {
+  await plane?.stop();
+  await network?.close();
+});
+
+describeChart('the API server', () => {
+  const check = (values: string) =>
+    plane.run(`helm template ${chart} ${values} | kubectl apply --dry-run=server --warnings-as-errors -f -`);
+
+  it.each([
+    ['the defaults', '', 'cluster.postgresql.cnpg.io/das-db'],
+    [
+      'an autoscaler',
+      '--set autoscaling.enabled=true,autoscaling.behavior.scaleDown.selectPolicy=Disabled',
+      'scaledobject',
+    ],
+    ['a seccomp profile', '--set seccompProfile.type=Localhost,seccompProfile.localhostProfile=das.json', 'das-worker'],
+  ])('accepts the chart with %s', async (_, values, created) => {
+    expect(await check(values)).toEqual({ code: 0, stdout: expect.stringContaining(created), stderr: '' });
+  });
+
+  it('accepts the chart with a database of the user, which needs no operator', async () => {
+    expect(await readOutput(check('--set database.existingSecret=mine'))).not.toContain('das-db');
+  });
+
+  it.each([
+    ['a misspelt field', '--set worker.resources.limitz.memory=1Gi', /unknown field.*limitz/],
+    ['a misspelt value', '--set worker.replica=3', /additional propert.*replica/i],
+    [
+      'a violation of Pod Security',
+      '--set worker.volumes[0].name=a,worker.volumes[0].hostPath.path=/',
+      /PodSecurity "restricted/,
+    ],
+  ])('refuses %s', async (_, values, reason) => {
+    expect(await check(values)).toMatchObject({ code: 1, stderr: expect.stringMatching(reason) });
+  });
+});
+
+describeChart('the pods of the chart, as plain processes', () => {
+  const setUp = `${process.execPath} ${dasProgram} setup --kubernetes das --out secrets | kubectl apply --server-side -f -`;
+  let pods: Pods;
+  let [admin, worker] = ['', ''];
+  const das = (...words: string[]) => readOutput(pods.exec(admin, ['das', ...words]));
+  const listNodes = async () =>
+    (JSON.parse(await das('nodes', '--json')) as { nodes: { name: string }[] }).nodes.map(({ name }) => name);
+
+  /** Reads the metric as KEDA would: from its namespace, and with the address and the name in the ScaledObject. */
+  async function waitForMetric(expected: number): Promise<void> {
+    const trigger = await plane.ask(`kubectl get scaledobject das-worker -o jsonpath='{.spec.triggers[0].metadata}'`);
+    const { url, valueLocation } = JSON.parse(trigger) as Record<'url' | 'valueLocation', string>;
+    const { hostname } = new URL(url);
+    const line = pods
+      .formatHosts()
+      .split('\n')
+      .find((each) => each.endsWith(` ${hostname}`))!;
+    const read = () =>
+      readOutput(plane.startOn('keda', ['wget', '-qO-', url.replace(hostname, line.split(' ')[0]!)]).ended);
+    const pattern = new RegExp(`^${valueLocation}{.*} ${expected}$`, 'm');
+    await until(`${valueLocation} is ${expected}`, async () => pattern.test(await read()));
+  }
+
+  beforeAll(async () => {
+    await plane.ask(`${setUp} && helm install ${chart} --set autoscaling.enabled=true,worker.labels.pool=a`);
+    await plane.ask('kubectl scale deployment das-worker --replicas 0');
+    pods = new Pods(plane, [
+      { name: 'db', namespace, labels: { 'cnpg.io/cluster': 'das-db', app: 'das-db-rw' } },
+      { name: 'keda', namespace: 'keda', labels: {} },
+    ]);
+    await provideDatabase(plane, await pods.refresh());
+    // A process keeps the names that exist at its start.
+    await until('the pods exist', async () => listKind(await pods.refresh(), 'Pod').length === 7);
+    const servers = [...(await pods.start('control', 3)), ...(await pods.start('bus', 3))];
+    [admin = ''] = await pods.start('admin', 1);
+    for (const name of servers) await pods.waitUntilReady(name);
+    await pods.waitFor(admin, 'writes the invitation', async () =>
+      listKind(await pods.refresh(), 'Secret').some(({ data }) => data?.['invitation'] !== undefined),
+    );
+  }, longMs);
+
+  it(
+    'want slots for a job without workers, and run it on a worker that joins',
+    async () => {
+      await waitForMetric(0);
+      const command = 'cat /setup/worker/invitation 2>/dev/null || echo {}';
+      const job = das('run', '--range', '0:6', '--label', 'pool=a', '--command', command);
+      await Promise.race([job, waitForMetric(6)]);
+      await plane.ask('kubectl scale deployment das-worker --replicas 1');
+      [worker = ''] = await pods.start('worker', 1);
+      await pods.waitUntilReady(worker);
+      expect(parseLines(await job)).toEqual([0, 1, 2, 3, 4, 5]);
+      expect(await listNodes()).toEqual([
+        'das-control-0',
+        'das-control-1',
+        'das-control-2',
+        expect.stringContaining(worker),
+      ]);
+      await waitForMetric(0);
+    },
+    longMs,
+  );
+
+  it('reach only the servers that they need', async () => {
+    const canConnect = async (pod: string, address: string) =>
+      (await pods.exec(pod, ['bash', '-c', `: </dev/tcp/${address}`])).code === 0;
+    const [bus, database] = ['das-bus-0.das-bus/4222', 'das-db-rw/5432'];
+    expect([await canConnect(worker, bus), await canConnect('das-control-0', database)]).toEqual([true, true]);
+    expect([await canConnect(admin, bus), await canConnect(worker, database)]).toEqual([false, false]);
+    const rights = `--as system:serviceaccount:${namespace}:das-admin`;
+    expect((await plane.run(`kubectl auth can-i get secret/das-authority ${rights}`)).stdout).toBe('no\n');
+  });
+
+  it('form one cluster of NATS servers, which announce their names', async () => {
+    const info = await readOutput(pods.exec(worker, ['bash', '-c', 'head -1 </dev/tcp/das-bus-0.das-bus/4222']));
+    const { connect_urls: urls } = JSON.parse(info.slice('INFO'.length)) as { connect_urls: string[] };
+    expect(urls.sort()).toEqual([0, 1, 2].map((index) => `das-bus-${index}.das-bus:4222`));
+  });
+
+  it('keep their Secrets and the invitation in an upgrade', async () => {
+    const read = () => plane.ask(`kubectl get secrets -l '!owner' -o jsonpath='{.items[*].data}'`);
+    const before = await read();
+    await plane.ask(`${setUp} && helm upgrade ${chart} --reuse-values --set autoscaling.maxReplicas=5`);
+    expect(await read()).toBe(before);
+  });
+
+  it(
+    'run a job after a NATS server and a control node were killed, and forget a worker that has stopped',
+    async () => {
+      await Promise.all(['das-bus-0', 'das-control-0'].map((name) => pods.stop(name, 'SIGKILL')));
+      expect(parseLines(await das('run', '--range', '0:3', '--command', 'echo {}'))).toEqual([0, 1, 2]);
+      await pods.stop(worker, 'SIGTERM');
+      await until('the worker has left', async () => !(await listNodes()).join().includes(worker));
+    },
+    longMs,
+  );
+});
