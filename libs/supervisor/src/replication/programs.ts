@@ -53,7 +53,7 @@ async function describeVersionProblem(name: keyof ServerPrograms, file: string):
   const { oldest, flag, danger } = required[name];
   try {
     const { stdout } = await promisify(execFile)(file, [flag], { timeout: versionMaxMs });
-    const version = /\d+\.\d+\.\d+/.exec(stdout)?.[0];
+    const version = /\d{1,4}\.\d{1,4}\.\d{1,4}/.exec(stdout)?.[0];
     if (version === undefined) return `${file} does not print its version`;
     const isOld = version.localeCompare(oldest, 'en', { numeric: true }) < 0;
     return isOld ? `${file} has version ${version}, but ${oldest} or newer is needed (${danger})` : undefined;

@@ -18,7 +18,7 @@ const getHost = (address: string): string => address.replace(/:\d+$/, '').replac
 
 /** Parses `synchronous_standby_names`, such as `ANY 1 (a, "b")`. A commit waits for `needed` standbys with these names. */
 function parseSynchronous(text: string): { needed: number; names: string[] } {
-  const [, count = '1', list = text] = /^\s*(?:any|first)?\s*(\d+)\s*\((.*)\)\s*$/is.exec(text) ?? [];
+  const [, count = '1', list = text] = /^(?:any|first)?\s*(\d+)\s*\((.*)\)$/is.exec(text.trim()) ?? [];
   const names = (list.toLowerCase().match(/"[^"]*"|[^\s,]+/g) ?? []).map((name) => name.replaceAll('"', ''));
   return { needed: Number(count), names };
 }
