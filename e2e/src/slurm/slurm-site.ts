@@ -57,7 +57,8 @@ export async function startSlurm({ folder, shell }: Terminal): Promise<void> {
 /** Cancels all jobs, and waits until the daemons have exited. */
 export async function stopSlurm({ shell }: Terminal): Promise<void> {
   try {
-    await shell('scancel --me');
+    // After a failed test, an allocator would replace the cancelled jobs.
+    await shell('das down; scancel --me');
     await until('the queue is empty', async () => (await shell('squeue -h')).stdout === '');
   } finally {
     await shell(`for name in c1 c2 slurmctld munge; do
