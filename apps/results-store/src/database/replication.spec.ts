@@ -92,9 +92,9 @@ describe('while the synchronous standby is unavailable', () => {
 
   it('the store reports that no standby is connected, although waiting commits occupy all its connections', async () => {
     const waiting = Promise.allSettled(Array.from({ length: 8 }, () => s.create()));
-    const countWaiting = async () =>
-      (await queryOnce(postgres.primary.adminUrl, `select from pg_stat_activity where wait_event = 'SyncRep'`)).length;
-    await until(async () => (await countWaiting()) >= 4);
+    // Some of the commits wait for a lock of another one.
+    const text = `select from pg_stat_activity where wait_event = 'SyncRep' or wait_event_type = 'Lock'`;
+    await until(async () => (await queryOnce(postgres.primary.adminUrl, text)).length >= 4);
     expect(await store.examineReplication()).toEqual({ primary: '127.0.0.1', synchronousNames: '*', standbys: [] });
     await interrupt(waiting, 'terminate');
   });
