@@ -44,6 +44,12 @@ async function stop(host: string): Promise<string> {
   return supervisors.get(host)!.out();
 }
 
+/** Changes the role of an invitation in the database, as every node with a store can. */
+async function forgeServerInvitation(id: string): Promise<void> {
+  const url = (await readHome('m1', 'servers/database-url')).trim();
+  await site.run('m1', ['psql', '-Xc', `update tokens set node_role = 'authority' where id = '${id}'`, url]);
+}
+
 const waitForSurvival = (host: string) =>
   waitFor('the cluster survives a loss', async () =>
     /loss of one machine: yes/.test(await das(host, 'status').catch(String)),
@@ -88,6 +94,11 @@ const readSessionKey = async (host: string): Promise<string> =>
     const [worker = [], second = [], third = []] = findJoins(await serve('m1', 'up', '--replicas', '3'));
     await expect(das('m2', ...worker, '--server')).rejects.toThrow('is not for a server');
     await expect(das('m1', 'node', 'invite', '--role', 'server', '--uses', '2')).rejects.toThrow('has one use');
+    const admin = /das_[\w-]+/.exec(await das('m1', 'token', 'create', 'ann', '--scope', 'admin'))![0];
+    const invite = [process.execPath, dasProgram, 'node', 'invite', '--role', 'server'];
+    await expect(site.run('m1', ['env', `DAS_TOKEN=${admin}`, ...invite])).rejects.toThrow('the token of the cluster');
+    await forgeServerInvitation(worker[2]!.split('_')[1]!);
+    await expect(das('m2', ...worker, '--server')).rejects.toThrow('no server machine has created');
     await serve('m2', ...second, '--name', 'm2');
     await expect(das('m3', ...second)).rejects.toThrow('is used up');
     await serve('m3', ...third, '--name', 'm3');

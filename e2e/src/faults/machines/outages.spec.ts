@@ -11,11 +11,15 @@ import { type Servers, canHaveServers, client, listOthers, machines, serversForT
 const blockDatabase =
   'add table ip block; add chain ip block in { type filter hook input priority 0; }; add rule ip block in iifname das0 tcp dport 5432 drop';
 
+function runStatement(servers: Servers, machine: string, text: string): Promise<string> {
+  const url = readFileSync(join(servers.site.getHome(machine), 'servers/database-url'), 'utf8').trim();
+  return servers.site.run(machine, ['psql', '-XAtc', text, url]);
+}
+
 /** Ends the sessions whose commits wait for a standby, which makes these commits visible. Resolves with their number. */
 async function interruptCommits(servers: Servers, machine: string): Promise<number> {
-  const url = readFileSync(join(servers.site.getHome(machine), 'servers/database-url'), 'utf8').trim();
   const text = `select count(pg_terminate_backend(pid)) from pg_stat_activity where wait_event = 'SyncRep' and usename = user`;
-  return Number(await servers.site.run(machine, ['psql', '-XAtc', text, url]));
+  return Number(await runStatement(servers, machine, text));
 }
 
 /** Runs `act` while small jobs arrive. Checks all of them on `machine` when the cluster is complete again. */
@@ -94,6 +98,38 @@ async function expectNoLoss(
       servers.boot('node-2');
       await small.waitForNext();
       await faults['loses power'].end(servers, 'node-1');
+    }),
+  );
+
+  check('if a standby returns after the primary has deleted the WAL that it needs', (servers, primary) =>
+    expectNoLoss(servers, primary, async (small) => {
+      const [away = ''] = listOthers(primary);
+      small.contacts = listOthers(away);
+      await servers.cutPower(away);
+      await small.waitForNext();
+      const isLost = `select count(*) from pg_replication_slots where wal_status = 'lost'`;
+      const write = `select pg_logical_emit_message(true, 'test', repeat('x', 100000000))`;
+      for (let round = 0; round < 70 && Number(await runStatement(servers, primary, isLost)) === 0; round++)
+        await runStatement(servers, primary, write);
+      await until('the WAL is deleted', async () => Number(await runStatement(servers, primary, isLost)) === 1);
+      await faults['loses power'].end(servers, away);
+    }),
+  );
+
+  check('if the last primary is away, and das server replace refuses to remove it', (servers, primary) =>
+    expectNoLoss(servers, primary, async (small) => {
+      const [first = '', second = ''] = listOthers(primary);
+      small.contacts = [primary];
+      await servers.site.run(primary, ['nft', blockDatabase]);
+      const noStandby = async () =>
+        (await runStatement(servers, primary, 'show synchronous_standby_names')).includes('*');
+      await until('Patroni has given up the standbys', noStandby);
+      await servers.cutPower(primary);
+      await servers.site.run(primary, ['nft', 'delete table ip block']);
+      small.contacts = [first, second];
+      const replacing = servers.site.run(first, [process.execPath, dasProgram, 'server', 'replace', primary]);
+      await expect(replacing).rejects.toThrow('may have the latest commits');
+      await faults['loses power'].end(servers, primary);
     }),
   );
 

@@ -22,6 +22,8 @@ import {
   NODE_ID,
   createRandomKey,
   generateToken,
+  hashToken,
+  loadTokens,
   writeAudit,
   writeCredential,
 } from '@das/platform';
@@ -29,7 +31,7 @@ import { computePin } from '@das/platform/basics';
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { askAuthority } from '../shared/ask-authority.js';
-import { getCaller, requireProof } from '../shared/caller.js';
+import { type Caller, getCaller, requireProof } from '../shared/caller.js';
 import { Logins } from '../shared/logins.js';
 import { Serves } from '../operations/serves.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
@@ -64,9 +66,9 @@ export class JoiningController {
           hint: 'use --role control, or the NATS server that das up starts',
         },
       );
-    if (role === 'server') await this.#checkServerInvitation(uses, expiresMs);
     const caller = getCaller(http);
-    const { id, text, hash } = generateToken();
+    const key = role === 'server' ? await this.#permitServerInvitation(caller, uses, expiresMs) : undefined;
+    const { id, text, hash } = generateToken(key);
     const nodeRole = role === 'server' ? ('authority' as const) : role;
     const limits = { validMs: expiresMs, usesLeft: uses === 'any' ? undefined : uses, nodeRole };
     const stored = {
@@ -115,12 +117,19 @@ export class JoiningController {
       await writeCredential(path, { ...current, sessionKey }).then(reload);
   }
 
-  async #checkServerInvitation(uses: number | 'any', expiresMs: number): Promise<void> {
-    checkFreePlace(await readServers(this.common));
+  /** Returns the key that signs the invitation. A token of a user is not enough, because every node with a store can create one. */
+  async #permitServerInvitation({ proof }: Caller, uses: number | 'any', expiresMs: number): Promise<string> {
+    const servers = await readServers(this.common);
+    if (proof !== hashToken(loadTokens(this.common).rest!))
+      throw new Fault('SCOPE_MISSING', 'an invitation for a server needs the token of the cluster', {
+        hint: 'run the command on a server machine',
+      });
+    checkFreePlace(servers);
     if (uses !== 1 || expiresMs > serverInvitationMsMax)
       throw new Fault('REQUEST_INVALID', 'an invitation for a server has one use, and lasts at most an hour', {
         hint: 'omit --uses and --expires',
       });
+    return servers.ca.key;
   }
 
   #requireCredential() {

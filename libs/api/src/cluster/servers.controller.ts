@@ -15,6 +15,7 @@ import {
 import type { Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, CommonSettings, LOGGER, type Logger, hashToken, loadTokens, writeAudit } from '@das/platform';
+import { isSignedToken } from '@das/platform/basics';
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
 import { Serves } from '../operations/serves.js';
@@ -56,6 +57,11 @@ export class ServersController {
     const servers = await readServers(this.common);
     const admission = { name, natsKey, hash: hashToken(invitation), isServer: true };
     await this.logins.count(http.res!, this.bus.request(admitNode, { ...admission, isTrial: true }));
+    // Every node with a store can write invitations, and reply in place of the others.
+    if (!isSignedToken(invitation, servers.ca.key))
+      throw new Fault('INVITATION_INVALID', 'no server machine has created this invitation', {
+        hint: 'run `das node invite --role server` on one',
+      });
     checkFit(request, this.clock.now());
     const twin = servers.members.find((member) => member.name === name || member.address === address);
     if (twin)

@@ -8,7 +8,8 @@ export interface EtcdMember extends ServerMember {
 
 /** The next thing that a server machine does to become a full member. */
 export type MemberStep =
-  { readonly kind: 'add' | 'start' | 'wait' | 'removed' | 'full' } | { readonly kind: 'promote'; readonly id: string };
+  | { readonly kind: 'add' | 'start' | 'wait' | 'removed' | 'full' }
+  | { readonly kind: 'promote'; readonly member: EtcdMember };
 
 /**
  * Returns the next step of the machine `self`. `hasData`: its etcd has run before. The step depends only on the members of etcd, so it can be
@@ -23,8 +24,30 @@ export function planMemberStep(members: readonly EtcdMember[], self: ServerMembe
     if (isComplete) return { kind: 'full' };
     // etcd accepts only one learner at a time.
     const learner = members.find(({ isLearner }) => isLearner);
-    return learner ? { kind: 'promote', id: learner.id } : { kind: 'add' };
+    return learner ? { kind: 'promote', member: learner } : { kind: 'add' };
   }
   if (!hasData) return { kind: 'start' };
-  return own.isLearner && isComplete ? { kind: 'promote', id: own.id } : { kind: 'wait' };
+  return own.isLearner && isComplete ? { kind: 'promote', member: own } : { kind: 'wait' };
 }
+
+/** A database, as Patroni lists it. `lag` is its distance from the primary (bytes of WAL). */
+export interface DatabaseMember {
+  readonly name: string;
+  readonly role: string;
+  readonly state: string;
+  readonly lag: number;
+}
+
+/** The primary keeps this much WAL for a standby that is away (bytes). */
+export const keptWalBytes = 4 * 2 ** 30;
+
+/** Returns whether a standby confirms commits. */
+export const hasStandby = (databases: readonly DatabaseMember[]): boolean =>
+  databases.some(({ role }) => role === 'quorum_standby');
+
+/** Returns whether a standby receives nothing, and needs WAL that the primary may have deleted. Patroni would let it wait forever. */
+export const isLeftBehind = (databases: readonly DatabaseMember[], standby: string): boolean =>
+  databases.some(
+    ({ name, role, state, lag }) =>
+      name === standby && role === 'replica' && state === 'running' && lag > keptWalBytes / 2,
+  );

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { ServerMember, ServerRecord } from '@das/contracts';
 import { formatAddress } from '@das/kernel';
+import { keptWalBytes } from '../core/server-plan.js';
 import { nodeRole, superuser } from '../postgres/role.js';
 import { createServerSettings, loginSeconds } from '../postgres/settings.js';
 import { type ServerFiles, listAddresses, serverPorts } from './record.js';
@@ -65,6 +66,10 @@ const createSharedSettings = (postgresVersion: number) => ({
   // `synchronous_mode_strict` follows with the first standby. Before that, it would block every commit.
   synchronous_mode: 'quorum',
   check_timeline: true,
+  // The quorum shows which standby has every commit. The default of 1 MB would also count WAL that no client has waited for.
+  maximum_lag_on_failover: Number.MAX_SAFE_INTEGER,
+  // Only its size limits the WAL that is kept for a machine that is away.
+  member_slots_ttl: 365 * 86_400,
   postgresql: {
     use_pg_rewind: true,
     use_slots: true,
@@ -76,7 +81,7 @@ const createSharedSettings = (postgresVersion: number) => ({
       max_connections: 200,
       authentication_timeout: loginSeconds,
       wal_keep_size: '256MB',
-      max_slot_wal_keep_size: '4GB',
+      max_slot_wal_keep_size: `${keptWalBytes / 2 ** 20}MB`,
       // A copy of the database fills the network. With 3 s, its stream of WAL timed out, and the copy started again forever.
       wal_sender_timeout: '10s',
       wal_receiver_timeout: '10s',

@@ -12,6 +12,7 @@ import { getAuthorityFile } from '../home/secured-home.js';
 import { useHomeDatabase } from '../home-database.js';
 import { findStablePort } from '../nats/probe.js';
 import { readDataVersion } from '../postgres/binaries.js';
+import { ensureToken } from '../token.js';
 import { walSettings } from './configuration.js';
 import { checkServerPorts } from './prepare.js';
 import { findServerPrograms } from './programs.js';
@@ -42,11 +43,13 @@ export async function foundServers(founding: Founding): Promise<ServerRecord> {
   await checkServerMachine(address, env);
   const [dir, ownObjects] = [join(home, 'postgres'), join(home, 'objects')];
   const storage = env['DAS_OBJECTS'] || ownObjects;
+  const folders = await listObjectFolders(home, storage);
   const readPassword = async (file: string) => (await readFile(join(dir, file), 'utf8')).trim();
   const label = env['DAS_GOSSIP_LABEL'];
   // Postgres must run once with these settings. Otherwise it refuses to start as a standby, which is how Patroni starts it.
   return useHomeDatabase({ home, bin: env['DAS_PG_BIN'], clock, settings: walSettings }, async (url) => {
-    if (storage.startsWith('/') && existsSync(storage)) await founding.copyObjects(url, storage);
+    for (const folder of folders) await founding.copyObjects(url, folder);
+    await ensureToken(home, env['DAS_TOKEN'] || undefined);
     const record = {
       members: [{ name, address }],
       ca: await createServerCa(clock.now()),
@@ -58,15 +61,32 @@ export async function foundServers(founding: Founding): Promise<ServerRecord> {
       address,
     };
     await writeServerRecord(home, record);
-    if (storage === ownObjects) await rm(ownObjects, { recursive: true, force: true });
+    await rm(ownObjects, { recursive: true, force: true });
     return record;
   });
 }
 
-/** @throws StartError if the home has the database of another cluster. */
-export function checkHomeHasNoData(home: string): void {
-  if (existsSync(join(home, 'postgres', 'data')))
-    throw new StartError(`${home} has the jobs of another cluster, so it cannot become a server of this one`, {
+/**
+ * Returns the folders that may have objects of the home: its own, the one of its last start, and `storage`.
+ * @throws StartError if objects would be out of reach, because the storage of a server machine cannot change.
+ */
+export async function listObjectFolders(home: string, storage: string): Promise<string[]> {
+  const [own, before] = [join(home, 'objects'), (await readHomeRecord(home)).up?.settings['DAS_OBJECTS']];
+  if (before?.startsWith('s3:') && before !== storage)
+    throw new StartError(`the objects of this cluster are in ${before}`, { hint: 'keep this value of DAS_OBJECTS' });
+  const folders = [...new Set([own, before ?? own, storage])].filter((folder) => folder.startsWith('/'));
+  const missing = folders.find((folder) => folder !== own && !existsSync(folder));
+  if (missing)
+    throw new StartError(`the objects in ${missing} cannot be copied, because the folder is missing`, {
+      hint: 'mount it; if its objects are lost, create an empty folder',
+    });
+  return folders.filter((folder) => existsSync(folder));
+}
+
+/** @throws StartError if another cluster has run in the home. Its database can be elsewhere, but its keys are here. */
+export async function checkHomeHasNoData(home: string): Promise<void> {
+  if (existsSync(join(home, 'postgres', 'data')) || (await readHomeRecord(home)).up)
+    throw new StartError(`${home} belongs to another cluster, so it cannot become a server of this one`, {
       hint: 'choose another --home, or delete this one',
     });
 }

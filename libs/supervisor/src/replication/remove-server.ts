@@ -3,12 +3,12 @@ import { waitUntil } from '../wait-until.js';
 import { listAddresses, listServerFiles, readServerRecord } from './record.js';
 import { ServerClient } from './server-client.js';
 
-/** Time for which a refused removal is repeated (ms). etcd refuses it for 5 s after a machine has connected. */
-const removeMs = 20_000;
+/** Time for which a step is repeated (ms). A failover takes 25 s, and etcd refuses a removal for 5 s after a machine has connected. */
+const removeMs = 40_000;
 
 /**
  * Removes a lost machine from the servers, and resolves when the supervisor of `home` knows that its place is free.
- * @throws UsageError if the machine is unknown or still runs; Error if no majority replies.
+ * @throws UsageError if the machine is unknown, still runs, or may have the only copy of a commit; Error if no majority replies.
  */
 export async function removeServer(home: string, name: string, clock: Clock): Promise<void> {
   const record = await readServerRecord(home);
@@ -28,8 +28,12 @@ export async function removeServer(home: string, name: string, clock: Clock): Pr
     throw new UsageError(`the server ${name} still runs`, {
       hint: 'run `das down` on it, and repeat this command on another server machine',
     });
-  const remove = () => client.changeMember(view, 'remove', lost.id).then(() => true);
   const waiting = { clock, withinMs: removeMs, everyMs: 500 };
+  if (!(await waitUntil(() => client.hasPrimary(view.members.filter((member) => member !== lost)), waiting)))
+    throw new UsageError(`no other server has the primary database, so only ${name} may have the latest commits`, {
+      hint: `start ${name} again; if its disk is lost, see "Replace a machine" in docs/guides/cluster/replication.md`,
+    });
+  const remove = () => client.remove(view, lost).then(() => true);
   if (!(await waitUntil(() => remove().catch(() => false), waiting))) await remove();
   await waitUntil(async () => !listAddresses((await readServerRecord(home))!).includes(lost.address), waiting);
 }

@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
+import type { ServerMember } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { startHttpRequest } from '@das/platform/basics';
 import { z } from 'zod';
-import type { EtcdMember } from '../core/server-plan.js';
+import type { DatabaseMember, EtcdMember } from '../core/server-plan.js';
 import { formatUrl } from './configuration.js';
 import { type ServerFiles, serverPorts } from './record.js';
 
@@ -23,7 +24,11 @@ const membersSchema = z.object({
   ),
 });
 const rangeSchema = z.object({ kvs: z.array(z.object({ value: z.string() })).default([]) });
-const rolesSchema = z.object({ members: z.array(z.object({ name: z.string(), role: z.string() })) });
+const databasesSchema = z.object({
+  members: z.array(
+    z.object({ name: z.string(), role: z.string(), state: z.string().catch(''), lag: z.number().catch(0) }),
+  ),
+});
 
 const toBase64 = (value: string): string => Buffer.from(value).toString('base64');
 const sessionKeyName = toBase64('/das/session-key');
@@ -70,8 +75,14 @@ export class ServerClient {
     await this.#askEtcd(source, 'cluster/member/add', { peerURLs, isLearner: true });
   }
 
-  async changeMember({ source }: EtcdView, change: 'promote' | 'remove', id: string): Promise<void> {
-    await this.#askEtcd(source, `cluster/member/${change}`, { ID: id });
+  /** etcd itself promotes a learner that has just stopped. With two votes, the cluster would then have no majority. */
+  async promote({ source }: EtcdView, { id, address }: EtcdMember): Promise<void> {
+    await this.#askEtcd(address, 'maintenance/status', {});
+    await this.#askEtcd(source, 'cluster/member/promote', { ID: id });
+  }
+
+  async remove({ source }: EtcdView, { id }: EtcdMember): Promise<void> {
+    await this.#askEtcd(source, 'cluster/member/remove', { ID: id });
   }
 
   async storeSessionKey({ source }: EtcdView, key: string): Promise<void> {
@@ -86,10 +97,18 @@ export class ServerClient {
     );
   }
 
-  /** Returns whether Patroni has a standby that confirms commits. */
-  async hasStandby(address: string): Promise<boolean> {
-    const { members } = rolesSchema.parse(JSON.parse(await this.#askPatroni(address, 'GET', 'cluster')));
-    return members.some(({ role }) => role === 'quorum_standby');
+  /** Returns whether one of these machines has the primary. Never throws. */
+  async hasPrimary(members: readonly ServerMember[]): Promise<boolean> {
+    return (await Promise.all(members.map(({ address }) => this.check(address, 'primary')))).includes(true);
+  }
+
+  async listDatabases(address: string): Promise<DatabaseMember[]> {
+    return databasesSchema.parse(JSON.parse(await this.#askPatroni(address, 'GET', 'cluster'))).members;
+  }
+
+  /** Lets Patroni delete a standby and copy the primary again. Patroni refuses this without a primary. */
+  async copyAgain(address: string): Promise<void> {
+    await this.#askPatroni(address, 'POST', 'reinitialize', {});
   }
 
   /** From now on, no commit succeeds without a standby. */

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type ServerRecord, limits } from '@das/contracts';
 import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
 import { CredentialError, type Env, replaceFile } from '@das/platform/basics';
-import { planMemberStep } from '../core/server-plan.js';
+import { hasStandby, isLeftBehind, planMemberStep } from '../core/server-plan.js';
 import { getAuthorityFile } from '../home/secured-home.js';
 import type { NatsServerOptions } from '../nats/nats.js';
 import type { WatchOptions } from '../server-watch.js';
@@ -17,6 +17,8 @@ import { SharedAuthority } from './shared-authority.js';
 const roundMs = 1_000;
 /** A problem is reported when it has lasted this long (ms). Shorter ones are part of each start. */
 const patienceMs = { noMajority: 15_000, other: 60_000 } as const;
+/** A standby that is far behind gets this number of rounds to connect, before its database is copied again. */
+const behindRoundsMax = 30;
 
 interface Options extends WatchOptions {
   readonly home: string;
@@ -38,6 +40,7 @@ export class ServerMachine {
   readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
   #hasPrimary = false;
   #isStrict = false;
+  #behindRounds = 0;
   #isStopped = false;
   #problem: { readonly since: number; isReported: boolean } | undefined;
   #round: Promise<void> = Promise.resolve();
@@ -63,7 +66,9 @@ export class ServerMachine {
     const tools = await prepareServers(home, record, { env, now: clock.now() });
     const client = await ServerClient.open(listServerFiles(home));
     const processes = new ServerProcesses(home, tools, options);
-    return new ServerMachine(record, options, client, processes, tools.programs['nats-server']);
+    const machine = new ServerMachine(record, options, client, processes, tools.programs['nats-server']);
+    await machine.#authority.readRevocations();
+    return machine;
   }
 
   /** The NATS servers of all machines, the own one first. */
@@ -115,7 +120,8 @@ export class ServerMachine {
   async #handOver(): Promise<void> {
     const { name, address } = this.record;
     if (!this.processes.running.patroni || !(await this.client.check(address, 'primary'))) return;
-    if (await this.client.hasStandby(address)) this.options.note(await this.client.switchOver(address, name));
+    if (hasStandby(await this.client.listDatabases(address)))
+      this.options.note(await this.client.switchOver(address, name));
   }
 
   async #advance(): Promise<void> {
@@ -127,7 +133,7 @@ export class ServerMachine {
     await this.#saveMembers(view);
     await this.#authority.shareSessionKey(client, view);
     if (step.kind === 'add') return client.addLearner(view, this.record.address);
-    if (step.kind === 'promote') return client.changeMember(view, 'promote', step.id);
+    if (step.kind === 'promote') return client.promote(view, step.member);
     if (step.kind === 'start') await processes.startEtcd(this.record);
     // Patroni uses only the etcd of its machine, and exits unless that one has a vote and a majority.
     if (view.source === this.record.address) await processes.startPatroni(this.record);
@@ -138,16 +144,23 @@ export class ServerMachine {
   async #watchDatabase({ members }: EtcdView): Promise<void> {
     const { client, record } = this;
     if (!this.#hasPrimary) {
-      const replies = await Promise.all(members.map(({ address }) => client.check(address, 'primary')));
-      if (!replies.includes(true)) throw new Error('no machine has the primary database yet; see log/patroni.log');
+      if (!(await client.hasPrimary(members)))
+        throw new Error('no machine has the primary database yet; see log/patroni.log');
       this.#hasPrimary = true;
       this.#onPrimary();
     }
-    if (this.#isStrict || members.length < limits.serverMachines || !(await client.check(record.address, 'liveness')))
-      return;
-    if (!(await client.hasStandby(record.address))) return;
+    const databases = await client.listDatabases(record.address).catch(() => []);
+    this.#behindRounds = isLeftBehind(databases, record.name) ? this.#behindRounds + 1 : 0;
+    if (this.#behindRounds >= behindRoundsMax) await this.#copyDatabase();
+    if (this.#isStrict || members.length < limits.serverMachines || !hasStandby(databases)) return;
     await client.requireStandby(record.address);
     this.#isStrict = true;
+  }
+
+  async #copyDatabase(): Promise<void> {
+    this.#behindRounds = 0;
+    await this.client.copyAgain(this.record.address);
+    this.options.note('this machine was away for too long to catch up, so it copies the database again');
   }
 
   async #saveMembers(view: EtcdView): Promise<void> {

@@ -28,13 +28,18 @@ export class SharedAuthority {
     this.#sessionKey = sessionKey;
   }
 
+  /** Remembers the revoked keys of this machine's NATS server, and returns their number. Call it before that server starts. */
+  async readRevocations(): Promise<number> {
+    const { home, authorityFile } = this.options;
+    const stored = await listRevokedKeys(await loadAuthority(authorityFile), join(home, 'nats', 'accounts'));
+    for (const key of stored) this.#revoked.add(key);
+    return stored.length;
+  }
+
   /** NATS servers keep the newest account, even if a machine has signed it without knowing all revocations. This adds the lost ones again. */
   async restoreRevocations(): Promise<void> {
-    const { home, authorityFile, natsUrl, clock } = this.options;
-    const authority = await loadAuthority(authorityFile);
-    const stored = await listRevokedKeys(authority, join(home, 'nats', 'accounts'));
-    for (const key of stored) this.#revoked.add(key);
-    if (stored.length < this.#revoked.size)
-      await revokeNatsKeys(authority, [...this.#revoked], { url: natsUrl }, clock.now());
+    const { authorityFile, natsUrl, clock } = this.options;
+    if ((await this.readRevocations()) < this.#revoked.size)
+      await revokeNatsKeys(await loadAuthority(authorityFile), [...this.#revoked], { url: natsUrl }, clock.now());
   }
 }

@@ -52,7 +52,7 @@ async function enrolServer(context: Context<JoinOptions>, homes: Homes, invitati
   const address = checkServerOptions(context, found);
   // All that can fail on this machine is checked before the invitation is used up.
   for (const home of [homes.up, homes.join]) await checkStart(home, address, listWantedPorts(context));
-  checkHomeHasNoData(homes.up);
+  await checkHomeHasNoData(homes.up);
   await checkServerMachine(address, io.env);
   await prepareMachine(io, 'server');
   createHome(homes.up);
