@@ -19,7 +19,7 @@ const withStates = (...states: Allocation['state'][]): Ledger => ({
   allocations: states.map((state, job) => ({ job: String(job), state, detail: '', invitation: `i${job}` })),
 });
 const wait = (ledger: Ledger, at = now, code: Code = 'slots', nodes: ClusterFacts['nodes'] = []): Ledger =>
-  applyCluster(ledger, { jobs: [{ id: 'busy' }, { id: 'j', waiting: { code } }], nodes }, at);
+  applyCluster(ledger, { jobs: [{ id: 'busy' }, { id: 'j', waiting: { code } }], nodes }, at, 0);
 const requests = (ledger: Ledger, at = now): boolean => planAllocations(ledger, rules, at).mustRequest;
 
 describe('an allocator', () => {
@@ -28,6 +28,7 @@ describe('an allocator', () => {
     ['placement', true],
     ['drained', true],
     ['concurrency', false],
+    ['rate', false],
     ['paused', false],
     ['leader', false],
   ] as const)('decides for a job that waits for %s', (code, expected) =>
@@ -44,7 +45,7 @@ describe('an allocator', () => {
   );
 
   it('cancels queued allocations 10 s after the last wait, and at its end', () => {
-    const ledger = applyCluster(wait(withStates('running', 'queued', 'starting')), { jobs: [], nodes: [] }, now + 1);
+    const ledger = applyCluster(wait(withStates('running', 'queued', 'starting')), { jobs: [], nodes: [] }, now + 1, 0);
     expect(planAllocations(ledger, rules, now + 9_999)).toEqual({ mustRequest: false, cancel: [] });
     expect(planAllocations(ledger, rules, now + 10_000).cancel).toEqual(['1']);
     expect(planAllocations(ledger, undefined, now).cancel).toEqual(['1']);
@@ -61,13 +62,16 @@ describe('an allocator', () => {
     expect(wait(fail(joined), now, 'slots', [{ job: '0', isIdle: false }]).failures).toHaveLength(1);
   });
 
-  it('requests nothing for a job that leaves its nodes idle, until the reason of the job changes', () => {
+  it('requests nothing for a job that leaves its nodes idle, until it is resumed', () => {
     const idle = [{ job: '0', isIdle: true }];
     const first = wait(withStates('running'), now, 'slots', idle);
     expect([requests(first), requests(wait(wait(first, now + 4_999, 'slots', idle)))]).toEqual([false, true]);
     const later = wait(wait(first, now + 5_000, 'slots', idle), now + 60_000);
     expect([later.wantedAt, requests(later, now + 5_000)]).toEqual([now, false]);
-    expect(requests(wait(later, now + 60_000, 'placement'), now + 60_000)).toBe(true);
+    const end = now + 60_000;
+    expect(requests(wait(wait(later, end, 'retry'), end, 'placement'), end)).toBe(false);
+    const facts = { jobs: [{ id: 'j', waiting: { code: 'slots' as const } }], nodes: [] };
+    expect(requests(applyCluster(later, facts, end, end - 1), end)).toBe(true);
   });
 
   it('follows the queue, adopts unknown jobs, and reports which ended allocations have failed', () => {

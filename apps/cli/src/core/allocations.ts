@@ -1,4 +1,4 @@
-import type { Waiting } from '@das/contracts';
+import { type Waiting, lacksNodes } from '@das/contracts';
 import type { QueuedJob } from './slurm.js';
 
 /* Decides which allocations to request and to cancel. All times are in ms since 1970. */
@@ -33,7 +33,6 @@ export interface Allocation {
 /** A job that could use more nodes. */
 export interface WaitingJob {
   readonly job: string;
-  readonly code: string;
   /** Since when a node of the allocator is idle although the job waits. */
   readonly ignoredSince?: number | undefined;
   readonly isUnfit?: boolean | undefined;
@@ -58,21 +57,19 @@ export interface ClusterFacts {
   readonly nodes: readonly { readonly job: string; readonly isIdle: boolean }[];
 }
 
-const solvedByNodes: readonly string[] = ['slots', 'placement', 'drained'];
-
 /**
  * Records which nodes have joined, and which jobs wait. A job that leaves a node idle does not fit the nodes of this allocator. Until the
- * reason of its wait changes, it causes no requests. Otherwise it would use up the computing time of the user.
+ * allocator is resumed, it causes no requests. Otherwise it would use up the computing time of the user.
  */
-export function applyCluster(ledger: Ledger, { jobs, nodes }: ClusterFacts, now: number): Ledger {
+export function applyCluster(ledger: Ledger, { jobs, nodes }: ClusterFacts, now: number, resumedAt: number): Ledger {
   const isNew = ({ job, state }: Allocation): boolean => state !== 'running' && nodes.some((node) => node.job === job);
   const hasIdleNode = nodes.some(({ isIdle }) => isIdle);
   const waiting = jobs.flatMap(({ id: job, waiting: reason }): WaitingJob[] => {
-    if (reason === undefined || !solvedByNodes.includes(reason.code)) return [];
-    const known = ledger.waiting.find((one) => one.job === job && one.code === reason.code);
+    const known = ledger.waiting.find((one) => one.job === job && (one.ignoredSince ?? now) > resumedAt);
     if (known?.isUnfit) return [known];
+    if (!lacksNodes(reason)) return [];
     const ignoredSince = hasIdleNode ? (known?.ignoredSince ?? now) : undefined;
-    return [{ job, code: reason.code, ignoredSince, isUnfit: now - (ignoredSince ?? now) >= unfitMs }];
+    return [{ job, ignoredSince, isUnfit: now - (ignoredSince ?? now) >= unfitMs }];
   });
   return {
     allocations: ledger.allocations.map((one) => (isNew(one) ? { ...one, state: 'running' } : one)),

@@ -38,9 +38,12 @@ describe('the texts of Slurm', () => {
   });
 
   it('refuses only the options of sbatch that an allocator controls', () => {
-    checkSbatchArguments(['--time-min=5', '-p', 'gpu', '--nodelist=c1', '--account=x', '--exclusive']);
-    for (const word of ['-N2', '--nodes', '--time=5', '-J', '--array=1-9'])
-      expect(() => checkSbatchArguments([word])).toThrow(word);
+    checkSbatchArguments(['--time-min=5', '-p', 'gpu', '--nodelist=c1', '--account=x', '--exclusive'], {
+      SBATCH_ACCOUNT: 'x',
+    });
+    expect(() => checkSbatchArguments([], { SBATCH_CLUSTERS: 'far' })).toThrow('SBATCH_CLUSTERS');
+    for (const word of ['-N2', '--nodes', '--time=5', '-J', '--array=1-9', '--requeue'])
+      expect(() => checkSbatchArguments([word], {})).toThrow(word);
   });
 
   it('keeps the settings and secrets of this machine out of an allocation', () => {

@@ -47,7 +47,7 @@ export const queueArguments = ['--all', '--noheader', '--format=%A|%T|%L|%R'];
 export const parseQueue = (text: string): QueuedJob[] =>
   Array.from(text.matchAll(/^(\d+)\|(\w+)\|([^|]*)\|(.*)$/gm), ([, job, state, left, detail]) => ({
     job: job!,
-    isPending: state === 'PENDING' || state === 'CONFIGURING',
+    isPending: state === 'PENDING',
     leftMs: parseTime(left!),
     detail: detail!,
   }));
@@ -60,11 +60,12 @@ function parseTime(text: string): number | undefined {
 }
 
 /** Options of `sbatch` with which the supervisor could not follow its allocations. */
-const reserved = /^(?:-[NtJoeaMW]|--(?:nodes|time|job-name|output|error|array|clusters?|wrap|wait)(?:=|$))/;
+const reserved = /^(?:-[NtJoeaMW]|--(?:nodes|time|job-name|output|error|array|clusters?|wrap|wait|requeue)(?:=|$))/;
+const reservedVariable = /^SBATCH_(?:ARRAY_INX|CLUSTERS|WAIT)$/;
 
-/** @throws UsageError if the user's arguments for `sbatch` contain an option that `das alloc` must control. */
-export function checkSbatchArguments(words: readonly string[]): void {
-  const word = words.find((one) => reserved.test(one));
+/** @throws UsageError if the user's arguments or variables for `sbatch` contain an option that `das alloc` must control. */
+export function checkSbatchArguments(words: readonly string[], env: Env): void {
+  const word = words.find((one) => reserved.test(one)) ?? Object.keys(env).find((name) => reservedVariable.test(name));
   if (word !== undefined)
     throw new UsageError(`das alloc cannot pass ${word} to sbatch`, {
       hint: 'omit it; put --time-limit and --nodes before the --',
@@ -73,7 +74,11 @@ export function checkSbatchArguments(words: readonly string[]): void {
 
 /** Removes the variables that would change the replies of Slurm, and the settings and secrets of the nodes on this machine. */
 export const toSlurmEnvironment = (env: Env): Env =>
-  Object.fromEntries(Object.entries(env).filter(([name]) => !/^(DAS|SQUEUE|SCANCEL|SLURM(?!_CONF))_/.test(name)));
+  Object.fromEntries(
+    Object.entries(env).filter(
+      ([name]) => !/^(DAS|SQUEUE|SCANCEL|SLURM(?!_CONF))_/.test(name) && !reservedVariable.test(name),
+    ),
+  );
 
 /** The content of a batch script. */
 export interface Batch {
@@ -89,12 +94,14 @@ export interface Batch {
 
 /**
  * Returns the script of an allocation. Slurm shows a script only to its owner and to operators, and `srun` copies its standard input to all
- * tasks. So the invitation is never an argument, a variable or a file of the user. The end of one task does not stop the others.
+ * tasks. So the invitation is never an argument, a variable or a file of the user. The end of one task does not stop the others. Each
+ * task gets all cores of its machine, in however many tasks the user has requested them.
  */
 export function formatBatchScript({ nodes, setup, program, join, invitation }: Batch): string {
   const tasks = `--nodes=${nodes} --ntasks=${nodes} --ntasks-per-node=1`;
   return `#!/bin/bash
 set -e
+unset SLURM_CPUS_PER_TASK SLURM_TRES_PER_TASK
 ${setup}
 das() { exec srun ${tasks} --export=ALL --input=all --kill-on-bad-exit=0 --wait=0 ${formatShellWords(program)} "$@"; }
 ${join} <<'INVITATION'

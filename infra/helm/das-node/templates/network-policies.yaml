@@ -22,6 +22,8 @@ spec:
     - to:
         - namespaceSelector: {}
         - ipBlock: {cidr: 0.0.0.0/0, except: [169.254.169.254/32]}
+    # Some clouds serve DNS at that address.
+    - ports: [{port: 53}, {port: 53, protocol: UDP}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -5,6 +5,7 @@ const waitingCodes = [
   'slots',
   'placement',
   'concurrency',
+  'rate',
   'paused',
   'drained',
   'retry',
@@ -24,6 +25,10 @@ export const waitingSchema = z
   })
   .describe('why the job does not use more slots');
 export type Waiting = z.infer<typeof waitingSchema>;
+
+/** Returns whether a further node can end the wait. */
+export const lacksNodes = (waiting: Pick<Waiting, 'code'> | undefined): boolean =>
+  waiting?.code === 'slots' || waiting?.code === 'placement' || waiting?.code === 'drained';
 
 /** Returns the reason of a paused job. Its command resumes the job with the concurrency that the job had before. */
 export const explainPause = (job: string, concurrency: number | undefined): Waiting => ({

@@ -52,7 +52,7 @@ export async function addAllocator(context: Context<AddOptions>, _: string, all:
 function parseAllocator({ options, io, clock }: Context<AddOptions>, sbatchArguments: string[]): Allocator {
   const { idleExit, drainTime, timeLimit, setup = '' } = options;
   planLifetime(options);
-  checkSbatchArguments(sbatchArguments);
+  checkSbatchArguments(sbatchArguments, io.env);
   const minutes = parseDuration(timeLimit, '--time-limit') / 60_000;
   if (!Number.isInteger(minutes))
     throw new UsageError('Slurm counts whole minutes', { field: '--time-limit', expected: 'e.g. 30m or 4h' });
@@ -65,6 +65,7 @@ function parseAllocator({ options, io, clock }: Context<AddOptions>, sbatchArgum
     resumedAt: clock.now(),
     minutes,
     setup,
+    folder: io.cwd,
     joinArguments: [`--idle-exit=${idleExit}`, ...(drainTime === undefined ? [] : [`--drain-time=${drainTime}`])],
     sbatchArguments,
     env: Object.fromEntries(env) as Allocator['env'],
@@ -118,7 +119,9 @@ function toView(allocator: Allocator, ledger: Omit<SavedLedger, 'id' | 'env'>) {
   const problems = [
     ...new Set(failures),
     ...(isPaused ? [`paused after ${failuresMax} failures in a row; \`das alloc resume ${id}\` tries again`] : []),
-    ...ledger.waiting.flatMap(({ job, isUnfit }) => (isUnfit ? [`its nodes did not take job ${job}`] : [])),
+    ...ledger.waiting.flatMap(({ job, isUnfit }) =>
+      isUnfit ? [`its nodes did not take job ${job}; \`das alloc resume ${id}\` tries again`] : [],
+    ),
     ...(ledger.problem === undefined ? [] : [ledger.problem]),
   ];
   const state = isPaused ? 'paused' : 'active';

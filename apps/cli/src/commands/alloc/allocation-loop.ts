@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { ProblemError } from '@das/client';
-import { api, isAvailable, rowLimits, temporaryLabel } from '@das/contracts';
+import { type JobRows, api, isAvailable, rowLimits, temporaryLabel } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { type Cluster, readHomeCa } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
@@ -72,6 +72,16 @@ export class AllocationLoop {
   }
 }
 
+/** Returns the newest open jobs. The leader explains only the wait of the oldest ones, so the list continues until one of them appears. */
+async function listOpenJobs(client: CliClient, cursor?: string): Promise<JobRows['rows']> {
+  const { rows, next } = await client.call(api.listJobRows, {
+    state: 'running,waiting',
+    limit: rowLimits.rowsMax,
+    cursor,
+  });
+  return next === undefined || rows.some(({ waiting }) => waiting) ? rows : listOpenJobs(client, next);
+}
+
 class AllocatorRun {
   #saved = '';
   #nodes = 0;
@@ -109,24 +119,24 @@ class AllocatorRun {
 
   async #check(allocator: Allocator | undefined): Promise<void> {
     const { clock } = this.context;
-    if (allocator) await this.#readCluster();
+    if (allocator) await this.#readCluster(allocator);
     const pauseMs = clock.monotonic() - this.#changedAt < queueMs.usual ? queueMs.afterChange : queueMs.usual;
     const isNeeded = this.ledger.allocations.length > 0 || this.#queueReadAt < 0 || this.#queueProblem !== undefined;
     if (isNeeded && clock.monotonic() - this.#queueReadAt >= pauseMs) {
       this.#queueReadAt = clock.monotonic();
       this.#queueProblem = await this.#readQueue().then(() => undefined, getErrorMessage);
     }
-    if (this.#queueProblem !== undefined) throw new Error(this.#queueProblem);
+    if (allocator && this.#queueProblem !== undefined) throw new Error(this.#queueProblem);
     const { mustRequest, cancel } = planAllocations(this.ledger, allocator, clock.now());
     if (mustRequest || cancel.length > 0) this.#changedAt = clock.monotonic();
     if (cancel.length > 0) await this.#cancel(cancel);
     if (allocator && mustRequest) await this.#request(allocator);
   }
 
-  async #readCluster(): Promise<void> {
+  async #readCluster({ resumedAt }: Allocator): Promise<void> {
     const { client, ledger } = this;
     const jobsByLabel = new Map(ledger.allocations.map(({ job }) => [toSlurmLabel(job), job]));
-    const { rows } = await client.call(api.listJobRows, { state: 'running,waiting', limit: rowLimits.rowsMax });
+    const jobs = await listOpenJobs(client);
     const listed = jobsByLabel.size === 0 ? [] : (await client.call(api.listNodes, { label: temporaryLabel })).nodes;
     // Only the heartbeat of a working executor contains the ID.
     const nodes = listed.flatMap((node) => {
@@ -135,7 +145,7 @@ class AllocatorRun {
     });
     if (nodes.length < this.#nodes) this.#changedAt = this.context.clock.monotonic();
     this.#nodes = nodes.length;
-    this.#update(applyCluster(ledger, { jobs: rows, nodes }, this.context.clock.now()));
+    this.#update(applyCluster(ledger, { jobs, nodes }, this.context.clock.now(), resumedAt));
   }
 
   async #readQueue(): Promise<void> {
@@ -173,9 +183,18 @@ class AllocatorRun {
       if (job === undefined) throw new Error(`sbatch printed no job ID: ${reply.trim().slice(0, 200)}`);
       this.#update({ allocations: [...this.ledger.allocations, { job, state: 'queued', detail: '', invitation: id }] });
     } catch (thrown) {
-      this.#fail(getErrorMessage(thrown));
       await this.#revoke(id);
+      await this.#handleRefusal(getErrorMessage(thrown));
     }
+  }
+
+  /** A request is only delayed if Slurm is away, or has accepted others: sites limit the number of jobs of a user. */
+  async #handleRefusal(reason: string): Promise<void> {
+    [this.#queueProblem, this.#queueReadAt, this.#changedAt] = [reason, this.context.clock.monotonic(), -Infinity];
+    await this.#readQueue();
+    if (this.ledger.allocations.length > 0) return;
+    this.#queueProblem = undefined;
+    this.#fail(reason);
   }
 
   async #revoke(tokenId: string | undefined): Promise<void> {

@@ -15,6 +15,7 @@ const allocatorSchema = z.object({
   resumedAt: z.number(),
   minutes: z.int(),
   setup: z.string(),
+  folder: z.string().describe('in which `setup` runs'),
   joinArguments: z.array(z.string()),
   sbatchArguments: z.array(z.string()),
   env: z.record(z.string(), z.string()).describe('the variables with which `das alloc add` has found Slurm'),
@@ -62,8 +63,12 @@ export const getAllocationLog = (home: string, job: string): string => join(home
 export const toJobName = (allocator: string): string => `das-${allocator}`;
 
 /** Returns the arguments of `sbatch` for an allocation. Its invitation is used up, so Slurm must not start it again. */
-export const listSbatchArguments = (home: string, { id, nodes, minutes, sbatchArguments }: Allocator): string[] => [
+export const listSbatchArguments = (
+  home: string,
+  { id, nodes, minutes, folder, sbatchArguments }: Allocator,
+): string[] => [
   ...['--parsable', '--no-requeue', `--job-name=${toJobName(id)}`, `--nodes=${nodes}`, `--time=${minutes}`],
   `--output=${getAllocationLog(home.replaceAll('%', '%%'), '%j')}`,
+  `--chdir=${folder}`,
   ...sbatchArguments,
 ];

@@ -51,7 +51,9 @@ export async function planStay(context: Context<JoinOptions>): Promise<Stay> {
   const { options, io, clock } = context;
   const [job, now] = [readSlurmJob(io.env), clock.now()];
   const leftMs = job === undefined || options.timeLimit !== undefined ? undefined : await readTimeLeft(context, job);
-  const { idleMs, drainAfterMs, stopAfterMs } = planLifetime(options, leftMs);
+  // A failed call of `squeue` must not waste an allocation for which the user has waited.
+  const drainTime = job !== undefined && (options.timeLimit ?? leftMs) === undefined ? undefined : options.drainTime;
+  const { idleMs, drainAfterMs, stopAfterMs } = planLifetime({ ...options, drainTime }, leftMs);
   const env = {
     ...(job !== undefined && toSlurmSettings(job, io.env, availableParallelism())),
     ...(idleMs !== undefined && { DAS_IDLE_EXIT_MS: String(idleMs) }),
@@ -67,7 +69,9 @@ async function readTimeLeft({ io, clock }: Context, job: string): Promise<number
   try {
     return (await readQueue([`--jobs=${job}`], io.env)).find((one) => one.job === job)?.leftMs;
   } catch (thrown) {
-    io.err(`warning: the end of the allocation is unknown, so give --time-limit: ${getErrorMessage(thrown)}`);
+    io.err(
+      `warning: the end of the allocation is unknown, so the node cannot drain before it: ${getErrorMessage(thrown)}`,
+    );
     return undefined;
   }
 }

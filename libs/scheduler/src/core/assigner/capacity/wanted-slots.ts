@@ -1,16 +1,14 @@
-import type { WaitingCode } from '@das/contracts';
+import { lacksNodes } from '@das/contracts';
 import { getAttemptsMax } from '../conditions/ready-jobs.js';
 import type { WaitingJob } from '../conditions/waiting.js';
 import type { AssignerState, TrackedJob } from '../state.js';
 
-/** A further node can end these reasons to wait. */
-const lacksNodes: readonly WaitingCode[] = ['slots', 'placement', 'drained'];
 /** A further slot is worthwhile if it has work for this time (ms). A new machine needs about as long to start. */
 const workPerSlotMs = 60_000;
 
 /** Returns the number of slots that all jobs use or wait for. It includes the slots in use, so an autoscaler keeps busy nodes. */
 export function countWantedSlots({ jobs }: AssignerState, waiting: readonly WaitingJob[]): number {
-  const blocked = new Set(waiting.filter(({ waiting: { code } }) => lacksNodes.includes(code)).map(({ job }) => job));
+  const blocked = new Set(waiting.filter((one) => lacksNodes(one.waiting)).map(({ job }) => job));
   let slots = 0;
   for (const [id, job] of jobs) slots += job.liveSlots + (blocked.has(id) ? countFurtherSlots(job) : 0);
   return slots;

@@ -32,6 +32,18 @@ describe('the reason why a job waits', () => {
     expect(find(cluster)?.text).toMatch(/2 of 2\. Its rate is 2\/s, and items wait for their start in a slot\.$/);
   });
 
+  it.each([
+    [1_000, 'rate'],
+    [5_000, 'slots'],
+  ])('is the rate only if more slots would not help, with items of %d ms', (busyMs, code) => {
+    const cluster = Scenario.withNode(2);
+    const [first] = cluster.load(
+      createJobRecord('j', 100, { spec: { options: { ...options, rate: '2/s' } } }),
+    ).attempts;
+    cluster.finish(first!, { items: 1, busyMs });
+    expect(find(cluster)?.code).toBe(code);
+  });
+
   it('is that the store does not accept changes', () => {
     const cluster = new Scenario();
     cluster.load(createJobRecord('j', 10, { spec: { options } }));

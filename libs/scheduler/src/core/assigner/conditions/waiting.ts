@@ -1,4 +1,4 @@
-import { type Waiting, explainPause } from '@das/contracts';
+import { type Waiting, calculateStartGapMs, explainPause } from '@das/contracts';
 import { type JobId, formatDuration } from '@das/kernel';
 import {
   awaitsNewNodes,
@@ -71,12 +71,22 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : 'full';
   const rooms = state.rooms.listBest(now, (node) => getRoom(node) === 'fits').map(getRoom);
   if (rooms.includes('fits') || rooms.includes('gathers')) return undefined;
+  if (isAtRate(job))
+    return { code: 'rate', text: `Its items start as fast as its rate of ${record.spec.options.rate} allows.` };
   const countSuitable = (node: TrackedNode): number => (isSuitable(job, node) ? node.slots : 0);
   if (!rooms.includes('blocked')) return explainSlots(job, context, countOnce(state, record.spec, countSuitable));
   return {
     code: 'slots',
     text: `No node has enough free ${record.spec.options.gpus ? 'GPUs and slots' : 'slots'} for its next part.`,
   };
+}
+
+/** A job that reaches this share of its rate would gain little from more slots. The time of an item includes its wait for the start. */
+const rateShare = 0.8;
+
+function isAtRate({ record, liveAttempts, msPerItem = Infinity }: TrackedJob): boolean {
+  const { rate } = record.spec.options;
+  return rate !== undefined && liveAttempts * calculateStartGapMs(rate) >= rateShare * msPerItem;
 }
 
 function hasNode({ nodes }: AssignerState, job: TrackedJob, now: number): boolean {
