@@ -1,5 +1,6 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { NodeView } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
 import { until } from '../harness.js';
 import { pythonClusterForTests, pythons, runChecked, sdk, withModules } from './pytest.js';
@@ -18,7 +19,13 @@ for (const victim of ['contact node', 'leader'] as const) {
       const doomed = running.cluster.getNode(victim === 'leader' ? leader! : contact.name);
       const watcher = running.node(running.cluster.nodes.findIndex(({ name }) => name !== doomed.name) + 1);
 
-      // The client knows one address. It must learn the others from the cluster.
+      // The client knows one address, and learns the others from it. Gossip spreads them up to a few seconds after the nodes are ready.
+      const asked = running.node(running.cluster.nodes.indexOf(contact) + 1);
+      const isAnnounced = ({ state, restUrl }: NodeView) => state === 'alive' && restUrl !== undefined;
+      await until(
+        'the contact knows all addresses',
+        async () => (await asked.nodes()).filter(isAnnounced).length === 3,
+      );
       const env = { ...getEnv(), DAS_URL: contact.rest, GATE: join(folder, 'open') };
       const printed = runChecked([pythons.debian, join(__dirname, 'many_calls.py')], sdk, env);
       const hasCalls = async () => (await watcher.liveParts('last', doomed.name).catch(() => [])).length > 0;
