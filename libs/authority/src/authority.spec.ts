@@ -62,6 +62,8 @@ it('renews with the same hosts, and only for the known key', async () => {
   expect([renewed.subjectAltName, renewed.keyUsage]).toEqual(['DNS:a, IP Address:10.0.0.5', ['1.3.6.1.5.5.7.3.1']]);
   for (const known of [undefined, { ...a.known, natsKey: b.known.natsKey }])
     await expect(renewNodeCredential(authority, request, known, terms)).rejects.toThrow('was removed');
+  const promoted = { ...a.known, role: 'authority' as const };
+  await expect(renewNodeCredential(authority, request, promoted, terms)).rejects.toThrow('as an authority');
   const borrowed = { ...request, certificate: b.credential.tls?.certificate };
   await expect(renewNodeCredential(authority, borrowed, a.known, terms)).rejects.toThrow('has issued to a');
 });

@@ -36,6 +36,11 @@ export async function renewNodeCredential(
     throw new Fault('UNAUTHORIZED', `${node} was removed from the cluster, or has another key than when it joined`, {
       hint: 'run `das node invite` in the cluster, and then the printed `das join` on this machine',
     });
+  // Every node with a store can write this role into the database. A node that really has it renews its credential itself.
+  if (known.role === 'authority')
+    throw new Fault('UNAUTHORIZED', `${node} is registered as an authority, but cannot renew its own credential`, {
+      hint: `remove ${node} with \`das node remove\`, and invite it again`,
+    });
   if (Math.abs(terms.now - at) > requestMs)
     throw new Fault('UNAUTHORIZED', `the clocks of ${node} and the authority differ by more than 10 minutes`, {
       hint: 'set the wrong clock, for example with timedatectl set-ntp true',

@@ -11,10 +11,11 @@ import {
   issueCredential,
   sessionKeyChanged,
 } from '@das/contracts';
-import type { NodeId } from '@das/kernel';
+import type { Clock, NodeId } from '@das/kernel';
 import { HandlesAnnouncement, type ServiceBus } from '@das/messaging';
 import {
   BUS,
+  CLOCK,
   CommonSettings,
   CredentialFile,
   LOGGER,
@@ -46,6 +47,7 @@ export class JoiningController {
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
     @Inject(BUS) private readonly bus: ServiceBus,
+    @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Logger,
     private readonly credential: CredentialFile,
     private readonly common: CommonSettings,
@@ -68,7 +70,8 @@ export class JoiningController {
       );
     const caller = getCaller(http);
     const key = role === 'server' ? await this.#permitServerInvitation(caller, uses, expiresMs) : undefined;
-    const { id, text, hash } = generateToken(key);
+    const expiresAt = Math.ceil(this.clock.now() + expiresMs);
+    const { id, text, hash } = generateToken(key === undefined ? undefined : { key, expiresAt });
     const nodeRole = role === 'server' ? ('authority' as const) : role;
     const limits = { validMs: expiresMs, usesLeft: uses === 'any' ? undefined : uses, nodeRole };
     const stored = {

@@ -58,8 +58,8 @@ export class ServersController {
     const admission = { name, natsKey, hash: hashToken(invitation), isServer: true };
     await this.logins.count(http.res!, this.bus.request(admitNode, { ...admission, isTrial: true }));
     // Every node with a store can write invitations, and reply in place of the others.
-    if (!isSignedToken(invitation, servers.ca.key))
-      throw new Fault('INVITATION_INVALID', 'no server machine has created this invitation', {
+    if (!isSignedToken(invitation, servers.ca.key, this.clock.now()))
+      throw new Fault('INVITATION_INVALID', 'this invitation has expired, or no server machine has created it', {
         hint: 'run `das node invite --role server` on one',
       });
     checkFit(request, this.clock.now());
