@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { dasProgram, until } from '../../harness.js';
@@ -107,11 +107,12 @@ async function expectNoLoss(
       small.contacts = listOthers(away);
       await servers.cutPower(away);
       await small.waitForNext();
-      const isLost = `select count(*) from pg_replication_slots where wal_status = 'lost'`;
+      const segment = await runStatement(servers, primary, 'select pg_walfile_name(pg_current_wal_lsn())');
+      const needed = join(servers.site.getHome(primary), 'servers/postgres/data/pg_wal', segment.trim());
+      expect(existsSync(needed)).toBe(true);
       const write = `select pg_logical_emit_message(true, 'test', repeat('x', 100000000))`;
-      for (let round = 0; round < 70 && Number(await runStatement(servers, primary, isLost)) === 0; round++)
-        await runStatement(servers, primary, write);
-      await until('the WAL is deleted', async () => Number(await runStatement(servers, primary, isLost)) === 1);
+      for (let round = 0; round < 70 && existsSync(needed); round++) await runStatement(servers, primary, write);
+      await until('the WAL is deleted', async () => !existsSync(needed));
       await faults['loses power'].end(servers, away);
     }),
   );

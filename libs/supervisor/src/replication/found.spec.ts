@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { updateHomeRecord } from '../home/home-record.js';
-import { checkHomeHasNoData, listObjectFolders } from './found.js';
+import { checkHomeHasDatabase, checkHomeHasNoData, listObjectFolders } from './found.js';
 
 let home: string;
 const saveStart = (settings: Record<string, string>) => updateHomeRecord(home, { up: { options: {}, settings } });
@@ -23,6 +23,12 @@ it('does not leave objects behind in S3', async () => {
   await saveStart({ DAS_OBJECTS: 's3://old' });
   await expect(listObjectFolders(home, 'postgres')).rejects.toThrow('are in s3://old');
   expect(await listObjectFolders(home, 's3://old')).toEqual([]);
+});
+
+it('does not leave jobs behind in an external database', async () => {
+  await checkHomeHasDatabase(home);
+  await saveStart({ DAS_DATABASE_URL: 'postgres://db/das' });
+  await expect(checkHomeHasDatabase(home)).rejects.toThrow('in an external database');
 });
 
 it('does not overwrite the keys of a cluster whose database is elsewhere', async () => {

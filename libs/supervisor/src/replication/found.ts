@@ -40,6 +40,7 @@ export async function checkServerMachine(address: string, env: Env): Promise<voi
  */
 export async function foundServers(founding: Founding): Promise<ServerRecord> {
   const { home, env, clock, name, address } = founding;
+  await checkHomeHasDatabase(home);
   await checkServerMachine(address, env);
   const [dir, ownObjects] = [join(home, 'postgres'), join(home, 'objects')];
   const storage = env['DAS_OBJECTS'] || ownObjects;
@@ -81,6 +82,15 @@ export async function listObjectFolders(home: string, storage: string): Promise<
       hint: 'mount it; if its objects are lost, create an empty folder',
     });
   return folders.filter((folder) => existsSync(folder));
+}
+
+/** @throws StartError if the last start has used another database. The servers would then start without its jobs. */
+export async function checkHomeHasDatabase(home: string): Promise<void> {
+  const settings = (await readHomeRecord(home)).up?.settings ?? {};
+  if (settings['DAS_DATABASE_URL'] || settings['DAS_DATABASE_URL_FILE'])
+    throw new StartError('the jobs of this cluster are in an external database, which server machines cannot use', {
+      hint: 'run `das backup`, `das restore` with another --home, and this command with that home',
+    });
 }
 
 /** @throws StartError if another cluster has run in the home. Its database can be elsewhere, but its keys are here. */

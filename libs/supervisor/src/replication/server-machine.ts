@@ -151,7 +151,8 @@ export class ServerMachine {
     }
     const databases = await client.listDatabases(record.address).catch(() => []);
     this.#behindRounds = isLeftBehind(databases, record.name) ? this.#behindRounds + 1 : 0;
-    if (this.#behindRounds >= behindRoundsMax) await this.#copyDatabase();
+    // Patroni deletes the standby before it connects. So this machine must be able to reach the primary.
+    if (this.#behindRounds >= behindRoundsMax && (await client.hasPrimary(members))) await this.#copyDatabase();
     if (this.#isStrict || members.length < limits.serverMachines || !hasStandby(databases)) return;
     await client.requireStandby(record.address);
     this.#isStrict = true;
