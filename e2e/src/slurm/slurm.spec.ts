@@ -125,6 +125,20 @@ def map(n):
   );
 
   inFullTier(
+    'uses an allocation that Slurm has accepted although sbatch has failed',
+    async () => {
+      const late = '#!/bin/sh\n/usr/bin/sbatch "$@" || exit\ncase "$*" in *--test-only*) ;; *) exit 1 ;; esac\n';
+      await writeFiles(terminal.folder, { 'late.sh': late });
+      await run('install -D late.sh late/sbatch; PATH=$PWD/late:$PATH; das down; das up --detach');
+      const id = await addAllocator('--max 1');
+      expect(await finish(await submit('--range 0:1'))).toHaveLength(1);
+      await run(`das alloc remove ${id}; rm late/sbatch; hash -r`);
+      await expectNothingLeft();
+    },
+    240_000,
+  );
+
+  inFullTier(
     'drains a node of das join before its time limit, and keeps its running item',
     async () => {
       const job = await submit('--range 0:2 --items-per-part 1');

@@ -38,7 +38,7 @@ export async function addAllocator(context: Context<AddOptions>, _: string, all:
   const trial = ['--test-only', ...listSbatchArguments(home, allocator)];
   await runSlurm('sbatch', trial, context.io.env, '#!/bin/bash\n').catch((thrown: unknown) => {
     throw new UsageError(`Slurm refuses such an allocation: ${getErrorMessage(thrown)}`, {
-      hint: 'run the command on a login machine of Slurm, and check the arguments after --',
+      hint: 'check the arguments after --, and that `sbatch` works on this machine',
     });
   });
   await saveAllocator(home, allocator.id, allocator);

@@ -183,18 +183,26 @@ class AllocatorRun {
       if (job === undefined) throw new Error(`sbatch printed no job ID: ${reply.trim().slice(0, 200)}`);
       this.#update({ allocations: [...this.ledger.allocations, { job, state: 'queued', detail: '', invitation: id }] });
     } catch (thrown) {
-      await this.#revoke(id);
-      await this.#handleRefusal(getErrorMessage(thrown));
+      await this.#handleRefusal(getErrorMessage(thrown), id);
     }
   }
 
   /** A request is only delayed if Slurm is away, or has accepted others: sites limit the number of jobs of a user. */
-  async #handleRefusal(reason: string): Promise<void> {
+  async #handleRefusal(reason: string, invitation: string): Promise<void> {
     [this.#queueProblem, this.#queueReadAt, this.#changedAt] = [reason, this.context.clock.monotonic(), -Infinity];
-    await this.#readQueue();
+    const before = new Set(this.ledger.allocations.map(({ job }) => job));
+    await this.#readQueue().finally(() => this.#settleInvitation(invitation, before));
     if (this.ledger.allocations.length > 0) return;
     this.#queueProblem = undefined;
     this.#fail(reason);
+  }
+
+  /** `sbatch` can time out after Slurm has accepted the job. This job keeps the invitation. Without one, it is revoked. */
+  async #settleInvitation(invitation: string, jobsBefore: ReadonlySet<string>): Promise<void> {
+    const { allocations } = this.ledger;
+    const accepted = allocations.find(({ job }) => !jobsBefore.has(job));
+    if (accepted === undefined) return this.#revoke(invitation);
+    this.#update({ allocations: allocations.map((one) => (one === accepted ? { ...one, invitation } : one)) });
   }
 
   async #revoke(tokenId: string | undefined): Promise<void> {
