@@ -28,6 +28,8 @@ describe('a cluster of 1,000 nodes', () => {
     expect(await listNames('--all')).toHaveLength(1_000);
     expect(await listNames('--problems')).toEqual(['n-1700', 'n-1800']);
     expect(await listNames('--name', '*700', '--state', 'dead')).toEqual(['n-1700']);
+    expect(await listNames('--label', 'name=n-1002')).toEqual(['n-1002']);
+    expect((await stub.das(['nodes', '--name', 'n'])).out).toContain('no node matches');
     expect((JSON.parse((await stub.das(['nodes', '--json'])).out) as { nodes: [] }).nodes).toHaveLength(1_000);
   });
 

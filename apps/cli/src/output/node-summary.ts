@@ -12,6 +12,7 @@ export function formatSummary({ nodes, problems, slots, states, roles, versions,
 
 /** Returns the table of a list. If the table lacks nodes, adds the summary, and says how `command` lists them. */
 export function addSummary(table: string, shown: number, summary: NodeSummary | undefined, command: string): string {
+  if (summary?.nodes === 0) return `no node matches; \`${command}\` lists all`;
   if (summary === undefined || summary.nodes <= shown) return table;
   const more = `… ${formatNumber(summary.nodes - shown)} more; list them with \`${command} --all\`, or select with --problems, --state, --role, --release, --label or --name`;
   return [table, more, '', ...formatSummary(summary)].join('\n');

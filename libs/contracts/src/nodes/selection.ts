@@ -3,7 +3,7 @@ import type { NodeFilter, NodeQuery, NodeSummary } from './filter.js';
 import { type PageRequest, takePage } from '../values/pages.js';
 
 /** The fields of a node that filters and summaries read. */
-export type ListedNode = Pick<NodeView, 'name' | 'state' | 'role' | 'labels' | 'drained' | 'warning'> & {
+export type ListedNode = Pick<NodeView, 'name' | 'id' | 'state' | 'role' | 'labels' | 'drained' | 'warning'> & {
   readonly version?: string | undefined;
   readonly slots?: number | undefined;
 };
@@ -25,7 +25,8 @@ function matchesPattern(name: string, pattern: string): boolean {
 }
 
 function matches(node: ListedNode, { state, role, label, release, name, problems }: NodeFilter): boolean {
-  const { labels = {} } = node;
+  // Jobs can select these two labels, which no list shows.
+  const labels: Record<string, string> = { name: node.name, ...(node.id && { id: node.id }), ...node.labels };
   const hasLabel = ([key = '', value]: string[]): boolean =>
     Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
   return (

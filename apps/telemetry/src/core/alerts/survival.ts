@@ -45,7 +45,7 @@ function judgeDatabase({ primary, synchronousNames, standbys, databaseHosts }: S
   if (ready.length === needed) {
     const listed = formatList(ready.map(({ name }) => name));
     return {
-      says: `the database has no spare standby besides ${listed}, so commits wait if another machine fails`,
+      says: `the database has no spare standby besides ${listed}, so commits wait if another machine fails; start or replace the missing one (\`das server replace\` on server machines)`,
       isLoss,
     };
   }
@@ -108,7 +108,7 @@ export const withoutPrimary: Survival = {
   survives: false,
   commitsWait: true,
   reasons: [
-    'no primary database replies, so commits wait; a failover needs a majority of the servers, and a standby that has every commit',
+    'no primary database replies, so commits wait; a failover takes about 30 s, if a majority of the servers runs and a standby has every commit',
   ],
   standbys: [],
 };
