@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { survivalSchema } from './api/survival.js';
+import { survivalSchema } from './nodes/survival.js';
 import { nodeSummarySchema } from './nodes/filter.js';
 import { tokenIdSchema, tokenScopesSchema, userNameSchema } from './access/tokens.js';
 import { count, jobCursorSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './values/ids.js';

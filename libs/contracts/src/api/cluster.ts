@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { drainedNodeSchema, nodeViewSchema } from '../api-bodies.js';
 import { runChecks } from './checks.js';
-import { survivalSchema } from './survival.js';
+import { survivalSchema } from '../nodes/survival.js';
 import { slotHistorySchema } from '../dashboard.js';
 import { getLeader as askElection } from '../election.js';
 import { keyChangeSchema, keysViewSchema, membersViewSchema } from '../membership.js';

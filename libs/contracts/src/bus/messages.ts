@@ -1,7 +1,7 @@
 /* All modules that define messages of the bus. The permissions of the roles are generated from their exports. */
 export * from '../api-bodies.js';
 export * from '../api/checks.js';
-export * from '../api/survival.js';
+export * from '../nodes/survival.js';
 export * from '../dashboard.js';
 export * from '../election.js';
 export * from '../events.js';

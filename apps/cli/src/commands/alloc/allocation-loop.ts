@@ -5,6 +5,7 @@ import { type JobRows, api, isAvailable, rowLimits, temporaryLabel } from '@das/
 import { getErrorMessage } from '@das/kernel';
 import { type Cluster, readHomeCa } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
+import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import {
   type Allocation,
@@ -18,8 +19,7 @@ import {
 } from '../../core/allocations.js';
 import { formatShellWords } from '../../core/format.js';
 import { findLogReason, formatBatchScript, toSlurmLabel } from '../../core/slurm.js';
-import { formatJoinCommand } from '../../output/join-command.js';
-import type { UpOptions } from '../up/up-options.js';
+import { type Reach, formatJoinCommand } from '../../output/join-command.js';
 import {
   type Allocator,
   type SavedLedger,
@@ -32,6 +32,8 @@ import {
 } from './allocator-files.js';
 import { readQueue, runSlurm } from './slurm-programs.js';
 
+type UpContext = Context<GlobalOptions & Omit<Reach, 'settings'>>;
+
 /** Pause between two calls of `squeue`, which loads a controller that many people share. It is shorter for some time after a change (ms). */
 const queueMs = { usual: 30_000, afterChange: 4_000 };
 /** An allocation can stay queued for weeks. Its end revokes the invitation (ms). */
@@ -43,7 +45,7 @@ export class AllocationLoop {
   #problem: string | undefined;
 
   constructor(
-    private readonly context: Context<UpOptions>,
+    private readonly context: UpContext,
     private readonly cluster: Cluster,
   ) {}
 
@@ -90,7 +92,7 @@ class AllocatorRun {
   #queueProblem: string | undefined;
 
   constructor(
-    private readonly context: Context<UpOptions>,
+    private readonly context: UpContext,
     private readonly client: CliClient,
     private readonly home: string,
     private ledger: SavedLedger,

@@ -1,0 +1,22 @@
+import { existsSync } from 'node:fs';
+import { sleep } from '@das/platform/basics';
+import type { Cluster } from '@das/supervisor';
+import type { Context } from '../../context.js';
+import type { AllocationLoop } from '../alloc/allocation-loop.js';
+import { getAllocatorFolders } from '../alloc/allocator-folders.js';
+import type { UpOptions } from './up-options.js';
+
+const checkMs = 2_000;
+
+/** Runs the allocators of the home until the signal, and then cancels their queued allocations. Loads their code only if they exist. */
+export async function serveAllocators(context: Context<UpOptions>, cluster: Cluster, stop: AbortSignal): Promise<void> {
+  let loop: AllocationLoop | undefined;
+  while (!stop.aborted) {
+    if (Object.values(getAllocatorFolders(cluster.home)).some((folder) => existsSync(folder))) {
+      loop ??= new (await import('../alloc/allocation-loop.js')).AllocationLoop(context, cluster);
+      await loop.check(false);
+    }
+    await sleep(context.clock, checkMs, stop);
+  }
+  await loop?.check(true);
+}
