@@ -5,7 +5,7 @@ import { claimHome, findSupervisor, identifySelf, getTokenFile, removeState } fr
 import { type PostgresOptions, startPostgres } from './postgres/postgres.js';
 import { nodeRole } from './postgres/role.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
-import { formatDatabaseUrl, readServerRecord } from './home/server-record.js';
+import { formatDatabaseUrl, readServerRecord } from './server-record.js';
 import { ServerReaper } from './server-reaper.js';
 
 interface Options extends Pick<PostgresOptions, 'bin' | 'settings'> {

@@ -53,7 +53,7 @@ export { getLoginFile, readLogin, removeLogin, writeLogin } from './home/login.j
 export type { JoinedCluster } from './home/home-record.js';
 export { replaceKeyring } from './home/gossip-keyring.js';
 export { withApiTunnel } from './relay/cluster-relay.js';
-export { readServerRecord } from './home/server-record.js';
+export { readServerRecord } from './server-record.js';
 /** Loads the functions that create and remove server machines. They need the library for certificates, which loads slowly. */
 export const loadServerAdministration = () => import('./replication/administration.js');
 export { setUpDeployment } from './setup/deployment.js';

@@ -4,7 +4,7 @@ import { formatAddress } from '@das/kernel';
 import { keptWalBytes } from '../core/server-plan.js';
 import { nodeRole, superuser } from '../postgres/role.js';
 import { createServerSettings, loginSeconds } from '../postgres/settings.js';
-import { type ServerFiles, listAddresses, serverPorts } from '../home/server-record.js';
+import { type ServerFiles, listAddresses, serverPorts } from '../server-record.js';
 
 /** Without these settings, a standby can neither follow a database nor rewind it. */
 export const walSettings = { wal_level: 'replica', wal_log_hints: 'on', max_wal_senders: 10 } as const;

@@ -16,7 +16,7 @@ import { ensureToken } from '../token.js';
 import { walSettings } from './configuration.js';
 import { checkServerPorts } from './prepare.js';
 import { findServerPrograms } from './programs.js';
-import { writeServerRecord } from '../home/server-record.js';
+import { writeServerRecord } from '../server-record.js';
 
 interface Founding extends ServerMember {
   readonly home: string;

@@ -9,7 +9,7 @@ import { type PostgresAccount, findPostgresAccount } from '../postgres/account.j
 import { findPostgres, readProgramVersion } from '../postgres/binaries.js';
 import { renderPatroni } from './configuration.js';
 import { type ServerPrograms, findServerPrograms } from './programs.js';
-import { formatDatabaseUrl, listServerFiles, serverPorts } from '../home/server-record.js';
+import { formatDatabaseUrl, listServerFiles, serverPorts } from '../server-record.js';
 
 /** @throws StartError if another program uses a port of the servers. */
 export async function checkServerPorts(address: string): Promise<void> {

@@ -8,7 +8,7 @@ import { startHttpRequest } from '@das/platform/basics';
 import { z } from 'zod';
 import type { DatabaseMember, EtcdMember } from '../core/server-plan.js';
 import { formatUrl } from './configuration.js';
-import { type ServerFiles, serverPorts } from '../home/server-record.js';
+import { type ServerFiles, serverPorts } from '../server-record.js';
 
 const replyMs = 3_000;
 const switchoverMs = 15_000;

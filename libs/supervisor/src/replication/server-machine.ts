@@ -8,7 +8,7 @@ import type { NatsServerOptions } from '../nats/nats.js';
 import type { WatchOptions } from '../server-watch.js';
 import { isAlone, renderNatsRoutes } from './configuration.js';
 import { checkServerPorts, prepareServers } from './prepare.js';
-import { formatDatabaseUrl, listAddresses, listServerFiles, writeServerRecord } from '../home/server-record.js';
+import { formatDatabaseUrl, listAddresses, listServerFiles, writeServerRecord } from '../server-record.js';
 import { type EtcdView, NoMajorityError, ServerClient } from './server-client.js';
 import { ServerProcesses, stopOrphanedPostgres } from './server-processes.js';
 import { SharedAuthority } from './shared-authority.js';

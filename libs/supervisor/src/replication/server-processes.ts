@@ -8,7 +8,7 @@ import { type WatchOptions, WatchedServer } from '../server-watch.js';
 import { waitUntil } from '../wait-until.js';
 import { formatUrl, listEtcdArguments } from './configuration.js';
 import type { ServerPrograms } from './programs.js';
-import { listServerFiles, serverPorts } from '../home/server-record.js';
+import { listServerFiles, serverPorts } from '../server-record.js';
 import { ServerProcess } from './server-process.js';
 
 /** Times after which a program that does not stop is killed (ms). */
