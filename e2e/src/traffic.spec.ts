@@ -79,8 +79,8 @@ async function expectNone(list: () => Promise<string[]>): Promise<void> {
   expect(found).toEqual([]);
 }
 
-// Without credentials, the telemetry service of a worker can become a collector.
-const ofTrustedWorker = [...ofWorker, 'telemetry.alert.*', 'telemetry.presence.*'];
+// Without credentials, the telemetry service of a worker can become a collector, and serves the metric of the wanted slots.
+const ofTrustedWorker = [...ofWorker, 'jobs.waiting.*', 'telemetry.alert.*', 'telemetry.presence.*'];
 const listUnreviewed = (node: string, reviewed: readonly string[]): string[] =>
   listBroadcasts(node).filter((subject) => !reviewed.includes(subject));
 
