@@ -1,6 +1,7 @@
 import type { NodeView } from '../api-bodies.js';
 import type { NodeFilter, NodeQuery, NodeSummary } from './filter.js';
 import { type PageRequest, takePage } from '../values/pages.js';
+import { toLabelledNode } from '../values/placement.js';
 
 /** The fields of a node that filters and summaries read. */
 export type ListedNode = Pick<NodeView, 'name' | 'id' | 'state' | 'role' | 'labels' | 'drained' | 'warning'> & {
@@ -25,8 +26,7 @@ function matchesPattern(name: string, pattern: string): boolean {
 }
 
 function matches(node: ListedNode, { state, role, label, release, name, problems }: NodeFilter): boolean {
-  // Jobs can select these two labels, which no list shows.
-  const labels: Record<string, string> = { name: node.name, ...(node.id && { id: node.id }), ...node.labels };
+  const { labels } = toLabelledNode(node.name, node.id, node.labels);
   const hasLabel = ([key = '', value]: string[]): boolean =>
     Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
   return (
