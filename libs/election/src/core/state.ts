@@ -52,9 +52,9 @@ export interface ElectorState {
   readonly storeSeen: boolean;
   /** Times at which the leader changed from one node to another, newest last. At most {@link changesMax}. */
   readonly changes: readonly Mono[];
-  /** The last Coordinator message that was received: its leader, its term and its time of arrival. */
+  /** The last Coordinator message that was received: its leader, its term, and the time from which the silence of the leader counts. */
   readonly heard: { readonly node: NodeId; readonly term: number; readonly at: Mono } | undefined;
-  /** Time since which this node waits for a message of a leader. */
+  /** Time since which this node waits for a message of a leader. After a message of a busy leader, this time is in the future. */
   readonly quietSince: Mono;
   readonly live: ReadonlySet<NodeId>;
   /** The pending claim, at most one. `tries` is 1 for the first claim of a series, 2 for the next one. */

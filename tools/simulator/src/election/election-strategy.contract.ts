@@ -203,6 +203,36 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
       expect(leaderIn(w)).not.toBe(leader);
     });
 
+    // A majority supports a leader for less than one timeout, so such a leader must resign after a stall.
+    if (!times.needsMajority)
+      it('keeps a busy leader through stalls that its lease covers, even if membership reports it dead', () => {
+        const { w, leader } = startCluster({ nodes: [...five, 'f', 'g'] });
+        for (let stalls = 0; stalls < 10; stalls += 1) {
+          w.deliverHint(leader, { kind: 'loopLag', lagMs: 100 });
+          run(w, 1_130);
+          w.pause(leader);
+          run(w, 1_800);
+          for (const name of w.names) w.deliverHint(name, { kind: 'memberDead', node: w.getNode(leader).name });
+          run(w, 100);
+          w.resume(leader);
+        }
+        expect(w.checker.steppedUpAt).toHaveLength(1);
+      });
+
+    it('replaces a busy leader that has crashed, and is as fast as before when the load has ended', () => {
+      for (const [calmMs, withinMs] of [
+        [500, 4_000],
+        [31_000, times.crashMs],
+      ] as const) {
+        const { w, leader } = startCluster();
+        w.deliverHint(leader, { kind: 'loopLag', lagMs: 400 });
+        run(w, calmMs);
+        w.crash(leader);
+        run(w, withinMs);
+        expect(leaderIn(w)).not.toBe(leader);
+      }
+    });
+
     it('ignores false reports about members', () => {
       const { w, leader } = startCluster();
       for (let i = 0; i < 40; i += 1) {

@@ -47,6 +47,7 @@ const common: readonly Fault[] = [
     cluster.deliverHint(name, { kind: 'health', score: 6 });
     cluster.time.runAfter(cluster.rng() * 5_000, () => cluster.deliverHint(name, { kind: 'health', score: 0 }));
   },
+  (cluster, name) => cluster.deliverHint(name, { kind: 'loopLag', lagMs: 400 }),
 ];
 
 const ofRaft: readonly Fault[] = [

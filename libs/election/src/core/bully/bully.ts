@@ -72,6 +72,7 @@ function onResigned(context: StepContext<BullyState>, to: NodeId | undefined): v
  */
 export const bully = createStrategy<BullyState>({
   name: 'bully',
+  waitsForBusyLeader: true,
   createState: (elector) => ({
     ...elector,
     ignored: new Map(),

@@ -53,6 +53,9 @@ const isUnhealthy = ({ health }: ElectorState): boolean =>
  */
 export const isDeferring = (state: ElectorState, now: Mono): boolean => isUnhealthy(state) || now < state.yieldsUntil;
 
+/** Returns whether the event loop of this node was late recently. */
+export const isBusy = (state: ElectorState, now: Mono): boolean => now < state.health.busyUntil;
+
 export function noteLoopLag(context: StepContext, lagMs: number): void {
   const { health } = context.state;
   const { loopLagMs, busyLagMs, tenureMs } = context.t.damping;

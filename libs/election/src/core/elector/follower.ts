@@ -17,12 +17,20 @@ export function onCoordinator(context: StepContext, message: CoordinatorMessage)
   context.learnTerm(message.term, message.leader);
   stepDown(context, 'higherTerm');
   if (message.resigned) return onResigned(context, message);
-  context.change({ failures: 0, quietSince: context.now, graced: false });
-  context.change({ heard: { node: message.leader, term: message.term, at: context.now } });
+  const at = context.now + getStallAllowanceMs(context, message);
+  context.change({ failures: 0, quietSince: at, graced: false });
+  context.change({ heard: { node: message.leader, term: message.term, at } });
   context.change({ phase: 'following' });
   context.candidacy.onLeaderAccepted(context, message.leader, message.voters);
   context.waitForLeader();
 }
+
+/**
+ * Returns how much later than usual the silence of a leader begins to count (ms). A busy leader may stall, and its successor would get the
+ * same load. So its followers wait until its lease has expired.
+ */
+const getStallAllowanceMs = ({ candidacy, t }: StepContext, { isBusy }: CoordinatorMessage): number =>
+  isBusy === true && candidacy.waitsForBusyLeader === true ? Math.max(0, t.leaseMs - t.leaderTimeoutMs) : 0;
 
 function onResigned(context: StepContext, { leader, to }: CoordinatorMessage): void {
   context.change({ termOver: true, heard: undefined, quietSince: context.now - context.t.leaderTimeoutMs });

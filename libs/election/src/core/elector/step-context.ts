@@ -63,7 +63,8 @@ export class StepContext<S extends ElectorState = ElectorState> {
 
   /** Sets the time after which this node campaigns if no leader sends a message. */
   waitForLeader(): void {
-    this.setTimer('election', this.candidacy.chooseTimeoutMs(this));
+    const allowanceMs = Math.max(0, this.#state.quietSince - this.now);
+    this.setTimer('election', allowanceMs + this.candidacy.chooseTimeoutMs(this));
   }
 
   /** Updates the highest known term and its holder. The term never decreases, even if messages arrive late. */
@@ -95,6 +96,8 @@ export interface StrategyHooks<S extends ElectorState> {
   readonly name: StrategyName;
   /** If true, this node replaces another leader only after its term has expired in the store, or after it has resigned. */
   readonly waitsForExpiry?: boolean;
+  /** If true, the timeout for a leader that reports a late event loop is as long as a lease. */
+  readonly waitsForBusyLeader?: boolean;
   /** Returns false for a live node that can never lead. By default, every node can. */
   canLead?(state: S, node: NodeId): boolean;
   /** Returns the state of a node that has not started. */

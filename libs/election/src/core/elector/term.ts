@@ -1,7 +1,7 @@
 import { type NodeId, getBackoffMs } from '@das/kernel';
 import type { ElectionEvent, StepDownReason } from '../types.js';
 import type { Mono, ElectorState } from '../state.js';
-import { isEligible, noteDemotion } from './eligibility.js';
+import { isBusy, isEligible, noteDemotion } from './eligibility.js';
 import type { StepContext } from './step-context.js';
 
 type Of<K extends ElectionEvent['kind']> = Extract<ElectionEvent, { kind: K }>;
@@ -76,7 +76,8 @@ export function announce(context: StepContext): void {
   if (tenure === undefined) return;
   const { term, epoch } = tenure;
   const trustUntil = Math.min(tenure.leaseUntil, context.candidacy.getQuorumLeaseUntil(context.state));
-  context.emit({ kind: 'announce', term, resigned: false, trustUntil, epoch });
+  const load = isBusy(context.state, context.now) && { isBusy: true };
+  context.emit({ kind: 'announce', term, resigned: false, trustUntil, epoch, ...load });
   context.setTimer('heartbeat', context.t.heartbeatMs);
 }
 

@@ -1,5 +1,5 @@
 import { getBackoffMs } from '@das/kernel';
-import { unhealthyScore } from './eligibility.js';
+import { isBusy, unhealthyScore } from './eligibility.js';
 import { handOver } from './term.js';
 import type { StepContext } from './step-context.js';
 
@@ -25,7 +25,6 @@ export function canYieldLeadership(context: StepContext): boolean {
  */
 export function resignIfUnhealthy(context: StepContext): void {
   const others = [...context.state.live].some((node) => node !== context.self);
-  const { score, busyUntil } = context.state.health;
-  const hasBadNetwork = score >= unhealthyScore && context.now >= busyUntil;
+  const hasBadNetwork = context.state.health.score >= unhealthyScore && !isBusy(context.state, context.now);
   if (others && hasBadNetwork && canYieldLeadership(context)) handOver(context, 'unhealthy');
 }
