@@ -46,7 +46,8 @@ const ignored = processes === 'split' ? once : [];
 export default {
   ...base,
   rootDir: import.meta.dirname,
-  testTimeout: 120_000,
+  // Stops tests that hang. A test with a browser needs up to two minutes if the other file uses all cores of a slow machine.
+  testTimeout: 300_000,
   maxWorkers: 2,
   ...(selected && { testMatch: selected.map((name) => `<rootDir>/src/${name}.spec.ts`) }),
   testPathIgnorePatterns: [...base.testPathIgnorePatterns, ...ignored.map((name) => `<rootDir>/src/${name}`)],

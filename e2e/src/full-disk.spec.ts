@@ -57,5 +57,5 @@ whenMountable('a cluster on a full disk (needs root, to mount a tmpfs)', () => {
     );
     expect(found.every((line) => line.length > itemBytes)).toBe(true);
     expect(cluster.urls).toEqual(urls);
-  }, 240_000);
+  });
 });

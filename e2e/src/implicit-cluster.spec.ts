@@ -40,13 +40,13 @@ describe('commands without a running cluster', () => {
     expect(runs).toMatchObject([{ stdout: '0\n1\n4\n' }, { stdout: '9\n16\n' }]);
     expect(runs.filter(({ stderr }) => stderr.includes(started))).toHaveLength(1);
     expect(await findSupervisor(home)).toBeDefined();
-  }, 180_000);
+  });
 
   it('start it again to read jobs', async () => {
     await das('down');
     const { stdout, stderr } = await das('jobs');
     expect([stdout.match(/succeeded/g)?.length, stderr]).toEqual([2, expect.stringContaining(started)]);
-  }, 180_000);
+  });
 
   it('leave a busy cluster to das up, which does not restart it', async () => {
     await das('run wait.py --range 0:1 --detach');
@@ -57,7 +57,7 @@ describe('commands without a running cluster', () => {
     expect((await das('up')).stderr).toContain('already runs');
     await das('cancel last');
     await das('down');
-  }, 180_000);
+  });
 
   it('leave an idle cluster to das up, which restarts it', async () => {
     await das('jobs');
@@ -67,7 +67,7 @@ describe('commands without a running cluster', () => {
     expect(await das('up --detach --bind 127.0.0.1')).toMatchObject({ code: 0 });
     expect([undefined, before]).not.toContainEqual(await findSupervisor(home));
     await das('down');
-  }, 180_000);
+  });
 
   it('start none in a home that was last used with --bind, or that has joined a cluster', async () => {
     expect(await das('run square.py --range 0:3')).toMatchObject({ code: 1 });

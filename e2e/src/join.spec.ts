@@ -49,49 +49,45 @@ async function expectOnlyTls(): Promise<void> {
   ]);
 }
 
-whenRoot(
-  'das join adds a second machine, which then runs parts of jobs',
-  async () => {
-    machines.env = { DAS_OBJECTS_PORT: objectsPort };
-    const up = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
-    const line = await up.printed(/das join (\S+) (\S+)/);
-    const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far', '--bind', machines.secondAddress]);
-    await joined.printed(/ready/);
+whenRoot('das join adds a second machine, which then runs parts of jobs', async () => {
+  machines.env = { DAS_OBJECTS_PORT: objectsPort };
+  const up = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
+  const line = await up.printed(/das join (\S+) (\S+)/);
+  const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far', '--bind', machines.secondAddress]);
+  await joined.printed(/ready/);
 
-    // The last command of the guide counts the items of each node.
-    const { files, command } = listSteps(readPage('docs/guides/cluster/machines.md')).at(-1)!;
-    await writeFiles(machines.folder, files);
-    const run = machines.on(first, [...command.split(' ').slice(1), '--output', 'out.txt']);
-    expect(await run.ended).toBe(0);
-    const counts = parseLines<{ key: string }>(await readFile(join(machines.folder, 'out.txt'), 'utf8'));
-    expect(counts.map(({ key }) => key)).toEqual(['far', 'node-1']);
+  // The last command of the guide counts the items of each node.
+  const { files, command } = listSteps(readPage('docs/guides/cluster/machines.md')).at(-1)!;
+  await writeFiles(machines.folder, files);
+  const run = machines.on(first, [...command.split(' ').slice(1), '--output', 'out.txt']);
+  expect(await run.ended).toBe(0);
+  const counts = parseLines<{ key: string }>(await readFile(join(machines.folder, 'out.txt'), 'utf8'));
+  expect(counts.map(({ key }) => key)).toEqual(['far', 'node-1']);
 
-    // A worker opens only its gossip port.
-    const listening = execFileSync('ip', ['netns', 'exec', second, 'ss', '-ltnH'], { encoding: 'utf8' });
-    expect(listening.trim().split('\n')).toHaveLength(1);
-    await expectOnlyTls();
+  // A worker opens only its gossip port.
+  const listening = execFileSync('ip', ['netns', 'exec', second, 'ss', '-ltnH'], { encoding: 'utf8' });
+  expect(listening.trim().split('\n')).toHaveLength(1);
+  await expectOnlyTls();
 
-    const brokerPort = new URL((await readState(join(machines.folder, first)))!.nats!.url).port;
-    await copyFileOnSecond('direct', brokerPort);
-    // The first machine now drops its replies from the port of the objects, like a firewall.
-    ip('-n', first, 'rule', 'add', 'ipproto', 'tcp', 'sport', objectsPort, 'blackhole');
-    await copyFileOnSecond('fallback', brokerPort);
+  const brokerPort = new URL((await readState(join(machines.folder, first)))!.nats!.url).port;
+  await copyFileOnSecond('direct', brokerPort);
+  // The first machine now drops its replies from the port of the objects, like a firewall.
+  ip('-n', first, 'rule', 'add', 'ipproto', 'tcp', 'sport', objectsPort, 'blackhole');
+  await copyFileOnSecond('fallback', brokerPort);
 
-    // The cluster uses the same ports after its restart. So the machine that had joined must find the cluster again.
-    expect(await machines.on(first, ['down']).ended).toBe(0);
-    expect(await up.ended).toBe(0);
-    const again = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
-    expect((await again.printed(/das join (\S+)/))[1]).toBe(line[1]);
-    await until('the joined machine is back', async () => {
-      const nodes = machines.on(first, ['nodes']);
-      await nodes.ended;
-      return /^far +alive +worker/m.test(nodes.out()) || undefined;
-    });
+  // The cluster uses the same ports after its restart. So the machine that had joined must find the cluster again.
+  expect(await machines.on(first, ['down']).ended).toBe(0);
+  expect(await up.ended).toBe(0);
+  const again = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
+  expect((await again.printed(/das join (\S+)/))[1]).toBe(line[1]);
+  await until('the joined machine is back', async () => {
+    const nodes = machines.on(first, ['nodes']);
+    await nodes.ended;
+    return /^far +alive +worker/m.test(nodes.out()) || undefined;
+  });
 
-    // When the machine joins again without --name, it must get its previous node name.
-    expect(await machines.on(second, ['down']).ended).toBe(0);
-    await joined.ended;
-    await machines.on(second, ['join']).printed(/^far /m);
-  },
-  300_000,
-);
+  // When the machine joins again without --name, it must get its previous node name.
+  expect(await machines.on(second, ['down']).ended).toBe(0);
+  await joined.ended;
+  await machines.on(second, ['join']).printed(/^far /m);
+});

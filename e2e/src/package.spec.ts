@@ -88,7 +88,7 @@ const createCertificate =
       'the collector has spans and logs',
       async () => collector.spans.length > 0 && collector.logs.join().includes('gRPC server started'),
     );
-  }, 180_000);
+  });
 
   it('runs TypeScript and commands', async () => {
     expect(await installed.run('das run double.ts --range 0:3')).toBe('0\n2\n4\n');
@@ -140,5 +140,5 @@ const createCertificate =
     const run = machines.on(first, ['exec', '--node', 'far', '--', 'printenv', 'DAS_NODE']);
     await run.printed(/^far$/m);
     expect(await run.ended).toBe(0);
-  }, 180_000);
+  });
 });

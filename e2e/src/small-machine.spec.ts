@@ -56,7 +56,7 @@ const greedy = [
       });
       runDas('up', '--detach');
       rest = new Rest((await readState(home))!.nodes[0]!.rest!, readFileSync(getTokenFile(home), 'utf8').trim());
-    }, 120_000);
+    });
     afterAll(async () => {
       try {
         runDas('down');
@@ -66,7 +66,7 @@ const greedy = [
       }
       await until('the control group is empty', async () => readFileSync(join(group, 'cgroup.procs'), 'utf8') === '');
       rmdirSync(group);
-    }, 120_000);
+    });
 
     /** Starts a job whose only item runs until the returned function is called. The function resolves with the ended job. */
     async function startBystander(): Promise<() => Promise<unknown>> {
@@ -94,7 +94,6 @@ const greedy = [
         expect(await readNodeProcess()).toEqual(before);
         await until('the node is ready', async () => (await rest.raw('/health/ready')).ok);
       },
-      120_000,
     );
   },
 );

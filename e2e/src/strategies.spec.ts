@@ -104,5 +104,5 @@ whenFull('a cluster with leases whose leader is killed', () => {
     process.stdout.write(`lease: new leader ${sorted.join(', ')} ms after a kill\n`);
     expect(sorted[Math.floor(trials / 2)]).toBeLessThan(usualMs);
     expect(sorted.at(-1)).toBeLessThan(worstMs);
-  }, 300_000);
+  });
 });

@@ -32,4 +32,4 @@ it('only five nodes connect to the database, and a job survives the loss of all 
   await running.cluster.getNode('node-3').restart();
   await running.waitForEnd(id, 1);
   await expectCompleteResult(rest, id, work);
-}, 240_000);
+});

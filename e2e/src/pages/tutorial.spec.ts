@@ -49,8 +49,6 @@ function switchOffGreen(): void {
   spawnSync('bash', ['-c', `kill -KILL ${pids.join(' ')}`]);
 }
 
-jest.setTimeout(300_000);
-
 // The pages are one story, so each test continues where the previous one has ended.
 (canLayCables ? describe : describe.skip)('a new user', () => {
   beforeAll(async () => {

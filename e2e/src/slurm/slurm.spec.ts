@@ -79,7 +79,7 @@ def map(n):
     expect(results.map(({ node }) => node)).not.toContain(first!.name);
     await expectNothingLeft();
     expect(await run(`das alloc remove ${id}; cat $HOME/.local/state/das/*/log/slurm-*`)).toMatch(/no work for 10 s/);
-  }, 240_000);
+  });
 
   it('accepts a job for unknown nodes, and starts an allocation with two machines', async () => {
     const id = await addAllocator('--max 1 --nodes 2');
@@ -89,24 +89,20 @@ def map(n):
     expect(await finish(job)).toHaveLength(2);
     await run(`das alloc remove ${id}; scancel --me`);
     await expectNothingLeft();
-  }, 240_000);
+  });
 
-  inFullTier(
-    'cancels queued allocations at a stop and if nothing waits, and continues after a restart',
-    async () => {
-      const id = await addAllocator('--backlog 2 -- --partition=closed');
-      const job = await submit('--range 0:1');
-      await waitFor('squeue -h | wc -l', /^2$/);
-      expect(await run('das down > /dev/null; squeue -h')).toBe('');
-      await run('das up --detach');
-      await waitFor('das alloc list', /queued.*\n.*queued/);
-      await run(`das cancel ${job}`);
-      await expectNothingLeft();
-      await waitFor(`das token list | awk '$3 == "join" { print $4 }' | sort -u`, /^revoked$/);
-      await run(`das alloc remove ${id}`);
-    },
-    240_000,
-  );
+  inFullTier('cancels queued allocations at a stop and if nothing waits, and continues after a restart', async () => {
+    const id = await addAllocator('--backlog 2 -- --partition=closed');
+    const job = await submit('--range 0:1');
+    await waitFor('squeue -h | wc -l', /^2$/);
+    expect(await run('das down > /dev/null; squeue -h')).toBe('');
+    await run('das up --detach');
+    await waitFor('das alloc list', /queued.*\n.*queued/);
+    await run(`das cancel ${job}`);
+    await expectNothingLeft();
+    await waitFor(`das token list | awk '$3 == "join" { print $4 }' | sort -u`, /^revoked$/);
+    await run(`das alloc remove ${id}`);
+  });
 
   inFullTier(
     'pauses after three failures and says why, and requests no nodes for a job that does not fit them',
@@ -121,41 +117,32 @@ def map(n):
       await expectNothingLeft();
       await run(`das cancel ${job}; das alloc remove ${id}`);
     },
-    300_000,
   );
 
-  inFullTier(
-    'uses an allocation that Slurm has accepted although sbatch has failed',
-    async () => {
-      const late = '#!/bin/sh\n/usr/bin/sbatch "$@" || exit\ncase "$*" in *--test-only*) ;; *) exit 1 ;; esac\n';
-      await writeFiles(terminal.folder, { 'late.sh': late });
-      await run('install -D late.sh late/sbatch; PATH=$PWD/late:$PATH; das down; das up --detach');
-      const id = await addAllocator('--max 1');
-      expect(await finish(await submit('--range 0:1'))).toHaveLength(1);
-      await run(`das alloc remove ${id}; rm late/sbatch; hash -r`);
-      await expectNothingLeft();
-    },
-    240_000,
-  );
+  inFullTier('uses an allocation that Slurm has accepted although sbatch has failed', async () => {
+    const late = '#!/bin/sh\n/usr/bin/sbatch "$@" || exit\ncase "$*" in *--test-only*) ;; *) exit 1 ;; esac\n';
+    await writeFiles(terminal.folder, { 'late.sh': late });
+    await run('install -D late.sh late/sbatch; PATH=$PWD/late:$PATH; das down; das up --detach');
+    const id = await addAllocator('--max 1');
+    expect(await finish(await submit('--range 0:1'))).toHaveLength(1);
+    await run(`das alloc remove ${id}; rm late/sbatch; hash -r`);
+    await expectNothingLeft();
+  });
 
-  inFullTier(
-    'drains a node of das join before its time limit, and keeps its running item',
-    async () => {
-      const job = await submit('--range 0:2 --items-per-part 1');
-      const invite = (role: string) => `$(das node invite --role ${role}) --idle-exit 10s`;
-      const start = (words: string) =>
-        run(`TMPDIR=$PWD/tmp DAS_ALLOW_READ=$PWD/shared sbatch --time=2 --wrap "srun ${words}"`);
-      // The limit comes from Slurm, so the drain begins after 20 s.
-      await start(`${invite('control')} --drain-time 100s`);
-      const [node] = await waitForBusyWorkers(1);
-      expect(await run('das members --wide')).not.toMatch(/^slurm.*election/m);
-      await waitFor('das nodes', /^slurm\S+ +alive, drained/m);
-      await run(`echo ${node!.name} > shared/gate`);
-      await expectNothingLeft();
-      await start(invite('worker'));
-      expect((await finish(job)).map((result) => result.node === node!.name)).toEqual([true, false]);
-      await expectNothingLeft();
-    },
-    240_000,
-  );
+  inFullTier('drains a node of das join before its time limit, and keeps its running item', async () => {
+    const job = await submit('--range 0:2 --items-per-part 1');
+    const invite = (role: string) => `$(das node invite --role ${role}) --idle-exit 10s`;
+    const start = (words: string) =>
+      run(`TMPDIR=$PWD/tmp DAS_ALLOW_READ=$PWD/shared sbatch --time=2 --wrap "srun ${words}"`);
+    // The limit comes from Slurm, so the drain begins after 20 s.
+    await start(`${invite('control')} --drain-time 100s`);
+    const [node] = await waitForBusyWorkers(1);
+    expect(await run('das members --wide')).not.toMatch(/^slurm.*election/m);
+    await waitFor('das nodes', /^slurm\S+ +alive, drained/m);
+    await run(`echo ${node!.name} > shared/gate`);
+    await expectNothingLeft();
+    await start(invite('worker'));
+    expect((await finish(job)).map((result) => result.node === node!.name)).toEqual([true, false]);
+    await expectNothingLeft();
+  });
 });
