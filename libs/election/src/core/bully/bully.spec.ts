@@ -453,6 +453,11 @@ describe('leading', () => {
     slow.at(2_200).timer('renew');
     expect(waits(slow.at(2_700).timer('splitter'))).toEqual({ splitter: 500 });
   });
+  it('keeps leading without heartbeats of its job-splitter while it is busy', () => {
+    const node = new TestNode().leads();
+    node.feed({ kind: 'loopLag', lagMs: 100 });
+    expect(waits(node.at(2_700).timer('splitter'))).toEqual({ splitter: 500 });
+  });
   it('renews at once if a renewal took longer than the interval', () => {
     const node = new TestNode().leads();
     node.at(2_200).timer('renew');
@@ -588,6 +593,12 @@ describe('following', () => {
     expect(leading.feed({ kind: 'connected' })).toEqual([]);
     const fresh = bully.createState(config());
     expect(step(fresh, { kind: 'connected' }, 5, rng).state.splitter).toBeUndefined();
+  });
+  it('waits as long as a lease for a busy leader, also after a reconnection', () => {
+    const node = new TestNode();
+    const message = { kind: 'coordinator', leader: id('c'), term: 1, resigned: false, isBusy: true } as const;
+    expect(waits(node.feed({ kind: 'message', message }))).toEqual({ election: 3_000 });
+    expect(waits(node.at(500).feed({ kind: 'connected' }))).toEqual({ election: 2_500 });
   });
   it('ignores timers of earlier phases', () => {
     const node = new TestNode().leads();

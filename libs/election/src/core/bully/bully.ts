@@ -30,7 +30,7 @@ function onTimer(context: StepContext<BullyState>, timer: TimerKind): void {
 /**
  * Handles a report of the membership service that a node failed or left. If this node waits for an objection of that node, it stops
  * waiting.
- * The report may be wrong. So a report about the leader starts an election only if the leader has sent no message for at least two
+ * The report may be wrong. So a report about the leader starts an election only if the silence of the leader has counted for two
  * heartbeat intervals.
  */
 function onMemberLost(context: StepContext<BullyState>, node: NodeId): void {

@@ -217,14 +217,14 @@ function onElectionTimer(context: StepContext, late: number): void {
  * send a message.
  */
 function onConnected(context: StepContext): void {
-  const { splitter, phase } = context.state;
-  context.change({ isDisconnected: false, quietSince: context.now });
+  const { splitter, phase, quietSince } = context.state;
+  context.change({ isDisconnected: false, quietSince: Math.max(quietSince, context.now) });
   if (splitter !== undefined) context.change({ splitter: { ...splitter, at: context.now } });
   if (phase === 'following' || phase === 'calling' || phase === 'awaiting') withdraw(context);
 }
 
 /**
- * Returns the leader as this node knows it. Returns no leader if the last message of the leader is older than `leaderTimeoutMs` plus
+ * Returns the leader as this node knows it. Returns no leader if the silence of the leader has counted for `leaderTimeoutMs` plus
  * `spreadMs`.
  */
 function findLeader<S extends ElectorState>(

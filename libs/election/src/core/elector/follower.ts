@@ -27,7 +27,7 @@ export function onCoordinator(context: StepContext, message: CoordinatorMessage)
 
 /**
  * Returns how much later than usual the silence of a leader begins to count (ms). A busy leader may stall, and its successor would get the
- * same load. So its followers wait until its lease has expired.
+ * same load. So its followers wait as long as a lease instead of one timeout.
  */
 const getStallAllowanceMs = ({ candidacy, t }: StepContext, { isBusy }: CoordinatorMessage): number =>
   isBusy === true && candidacy.waitsForBusyLeader === true ? Math.max(0, t.leaseMs - t.leaderTimeoutMs) : 0;

@@ -1,18 +1,18 @@
-import { isEligible, recordSplitterHeartbeat, isSplitterAlive, campaignSoon } from './eligibility.js';
+import { isBusy, isEligible, recordSplitterHeartbeat, isSplitterAlive, campaignSoon } from './eligibility.js';
 import { claim, handOver, stepDown } from './term.js';
 import type { StepContext } from './step-context.js';
 
 /** Resigns if the job-splitter of this leader sends no heartbeats. */
 export function onSplitterTimer(context: StepContext, late: number): void {
-  const { splitter } = context.state;
-  const silentFor = context.now - (splitter?.at ?? -Infinity);
-  // Missing heartbeats do not always mean that the job-splitter failed. If the connection is lost or this process was suspended, the
-  // heartbeats may wait in a queue. On a slow network, they may arrive late. In these cases, this node keeps waiting until the job-splitter
-  // has been silent for the duration of a lease.
-  const mayBeDelayed = context.state.isDisconnected || late > context.t.lateMs || isRenewalSlow(context);
+  const { state, now } = context;
+  const silentFor = now - (state.splitter?.at ?? -Infinity);
+  // Missing heartbeats do not always mean that the job-splitter failed. If the connection is lost, or this process is busy or was suspended,
+  // the heartbeats may wait in a queue. On a slow network, they may arrive late. In these cases, this node keeps waiting until the
+  // job-splitter has been silent for the duration of a lease.
+  const mayBeDelayed = state.isDisconnected || isBusy(state, now) || late > context.t.lateMs || isRenewalSlow(context);
   const grace = mayBeDelayed && silentFor < context.t.leaseMs;
   if (grace) return context.setTimer('splitter', context.t.splitterHeartbeatMs);
-  if (!isSplitterAlive(context.state, context.now)) return handOver(context, 'splitterSilent');
+  if (!isSplitterAlive(state, now)) return handOver(context, 'splitterSilent');
   context.setTimer('splitter', context.t.splitterHeartbeatMs * context.t.splitterMissesMax - silentFor);
 }
 
