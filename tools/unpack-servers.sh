@@ -38,9 +38,10 @@ done
 $(cat "$work/log" 2>/dev/null)"
 
 # The libraries of Patroni must match this machine's Python, so they come from its own suite. apt omits those that are installed.
+# If the machine has pyOpenSSL, python3-etcd checks certificates with it, which needs python3-idna.
 cd "$work/archives"
 run_apt install --download-only --yes --no-install-recommends --no-upgrade python3-click python3-dateutil python3-etcd \
-  python3-prettytable python3-psutil python3-psycopg2 python3-urllib3 python3-yaml || fail "$(cat "$work/log")"
+  python3-idna python3-prettytable python3-psutil python3-psycopg2 python3-urllib3 python3-yaml || fail "$(cat "$work/log")"
 run_apt download patroni/trixie python3-ydiff/trixie etcd-server/trixie etcd-client/trixie nats-server/trixie || fail "$(cat "$work/log")"
 
 mkdir -p "$folder/bin"
