@@ -269,7 +269,7 @@ class LocalCluster implements Cluster {
     const dir = await this.#createFolder('nats');
     const host = this.options.bind ?? '127.0.0.1';
     const options = { dir, token: this.token, host, renderAccess: this.#secured?.prepareNats, ...own };
-    this.nats = new WatchedServer('NATS', await startNatsServer(options), this.#watchOptions);
+    this.nats = new WatchedServer('NATS', await startNatsServer(options), this.#watchOptions, join(dir, 'nats.log'));
     // Saves the state immediately, which also tells the reaper about this server. The reaper can then stop the server, even if the
     // supervisor is killed while it starts another one.
     void this.#save();
@@ -288,7 +288,7 @@ class LocalCluster implements Cluster {
     await this.#createFolder('objects', 0o700);
     const socketFolder = await openSocketFolder(dir);
     const server = await startPostgres({ dir, socketFolder, bin: this.options.env['DAS_PG_BIN'], onUrl });
-    this.postgres = new WatchedServer('Postgres', server, this.#watchOptions);
+    this.postgres = new WatchedServer('Postgres', server, this.#watchOptions, join(dir, 'postgres.log'));
     void this.#save();
   }
 

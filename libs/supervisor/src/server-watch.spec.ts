@@ -13,7 +13,7 @@ describe('a server that cannot be restarted', () => {
     const inner = { url: '', port: 0, pid: undefined as number | undefined, stop, kill: stop, restart };
     const notes: string[] = [];
     const options = { clock, revive: true, onChange: () => undefined, note: (text: string) => void notes.push(text) };
-    return { clock, tries, notes, inner, server: new WatchedServer('NATS', inner, options) };
+    return { clock, tries, notes, inner, server: new WatchedServer('NATS', inner, options, 'nats.log') };
   };
 
   it('is started again, even if the failed restart was requested by the caller', async () => {
@@ -27,12 +27,13 @@ describe('a server that cannot be restarted', () => {
   });
 
   it('is started after increasing pauses, even if it had run for a long time', async () => {
-    const { clock, tries, inner } = watchBrokenServer();
+    const { clock, tries, notes, inner } = watchBrokenServer();
     inner.pid = process.pid;
     await clock.advanceAsync(100_000);
     inner.pid = undefined;
     await clock.advanceAsync(50_000);
     expect(tries).toEqual([102, 104, 106, 109, 114, 123, 140]);
+    expect(notes[0]).toBe('NATS exited unexpectedly; restarting it; see nats.log');
   });
 
   it('is not reported if it was stopped during a check', async () => {

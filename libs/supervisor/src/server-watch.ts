@@ -44,6 +44,7 @@ export class WatchedServer implements Server {
     readonly name: string,
     private readonly inner: Server,
     private readonly options: WatchOptions,
+    private readonly logFile: string,
   ) {
     this.#startedAt = options.clock.monotonic();
     this.#stopChecks = options.revive
@@ -95,7 +96,7 @@ export class WatchedServer implements Server {
       const { backoff, pauseMs } = planRestart(this.#backoff, clock.monotonic() - this.#startedAt);
       this.#backoff = backoff;
       this.#notBefore = clock.monotonic() + pauseMs;
-      note(`${this.name} exited unexpectedly; restarting it`);
+      note(`${this.name} exited unexpectedly; restarting it; see ${this.logFile}`);
       // The old process ID can soon belong to another program, so the change is reported immediately.
       this.options.onChange();
     }

@@ -61,15 +61,16 @@ export class ServerProcesses {
   async #start(name: 'etcd' | 'patroni', address: string, listArguments: () => Promise<string[]>): Promise<void> {
     if (this.running[name]) return;
     const { programs, account } = this.tools;
+    const logFile = join(this.home, 'log', `${name}.log`);
     const process = new ServerProcess({
       url: formatUrl(address, serverPorts[name]),
-      logFile: join(this.home, 'log', `${name}.log`),
+      logFile,
       clock: this.watch.clock,
       stopMs: stopMs[name],
       prepare: async () => account.createCommand(programs[name], await listArguments()),
     });
     await process.restart();
-    this.running[name] = new WatchedServer(name, process, this.watch);
+    this.running[name] = new WatchedServer(name, process, this.watch, logFile);
     this.watch.onChange();
   }
 }
