@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { type SessionView, api } from '@das/contracts';
 import type { Browser, Page } from 'playwright-core';
 import { activate, checkState, describePage, findViolations, startBrowser } from './browser.js';
+import { whenFull } from './faults/work.js';
 import { clusterForTests, repository, script, until } from './harness.js';
 import { replaceStream } from './live-states.js';
 import { comparePicture, jobs, showPages } from './page-pictures.mjs';
@@ -93,15 +94,15 @@ describePage('the web page', () => {
     await page.unroute(summary);
   });
 
-  it('looks like its pictures in the documentation', async () => {
+  // Twelve pages load while jobs use all cores, which takes minutes on a busy machine.
+  whenFull('looks like its pictures in the documentation', async () => {
     const shown = { url: running.node(1).url, token: running.cluster.token, job, names: pictures };
     await showPages(browser, shown, async (tab, file) => {
       const recorded = await readFile(join(repository, 'docs/images', file));
       const isSimilar = async () => (await comparePicture(tab, recorded)) < differenceMax || undefined;
       await until(`${file} is similar to the page`, isSimilar, 30_000);
     });
-    // Twelve pages load while jobs use all cores, which takes minutes on a busy machine.
-  }, 400_000);
+  });
 
   it('has no violation of the accessibility rules without jobs, without the database, and with an open dialog', async () => {
     const { url } = running.node(1);

@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { chown } from 'node:fs/promises';
 import { createTestFolder } from '@das/testing/folder';
+import { full } from './faults/work.js';
 import { dasProgram } from './harness.js';
 
-const rounds = 5;
+const rounds = full ? 5 : 2;
 /** ID of an ordinary user. The user must have a name, because initdb requires one. */
 const uid = 65_534;
 const asUser = ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups', '--'];

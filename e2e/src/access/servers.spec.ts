@@ -107,7 +107,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     await expect(das('m2', 'server', 'replace', 'm3')).rejects.toThrow('still runs');
   });
 
-  it('hands the database over when its first machine stops, and keeps jobs, files and keys', async () => {
+  whenFull('hands the database over when its first machine stops, and keeps jobs, files and keys', async () => {
     await stop('m1');
     expect(findProcesses('cmdline', join(homes.get('m1')!, 'servers'))).toEqual([]);
     expect(supervisors.get('m1')!.out()).toMatch(/switched over to "m[23]"/);
@@ -119,7 +119,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     expect(await das('m2', 'backup', join(folder, 'backup.tar.gz'))).toContain('wrote');
   });
 
-  it('tells a machine that returns about the removal of a node', async () => {
+  whenFull('tells a machine that returns about the removal of a node', async () => {
     const before = await readSessionKey('m1');
     await das('m2', 'node', 'remove', 'other');
     const revoked = await listRevoked('m2');

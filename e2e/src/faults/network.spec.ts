@@ -82,7 +82,7 @@ whenPossible('a cluster with network faults', () => {
     await cluster.waitForLeader(others(leader));
   });
 
-  it('completes the job if the leader cannot reach the database', async () => {
+  whenFull('completes the job if the leader cannot reach the database', async () => {
     const { leader } = await cluster.waitForLeader(cluster.nodes);
     await runWithFault(others(leader)[0]!, () => network.between([leader], [database], 'cut'));
   });

@@ -1,7 +1,7 @@
 import { full } from '../faults/work.js';
 import { pythonClusterForTests, pythons, runChecked, sdk, withModules } from './pytest.js';
 
-for (const name of ['debian', 'oldest', ...(full ? (['newest'] as const) : [])] as const) {
+for (const name of ['debian', ...(full ? (['oldest', 'newest'] as const) : [])] as const) {
   withModules(
     pythons[name],
     'pytest',
