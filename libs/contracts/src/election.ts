@@ -46,7 +46,7 @@ export const coordinator = defineAnnouncement(
     to: nodeIdSchema.optional().describe('for a leader that resigns: the node that should take over immediately'),
     /** Time for which the leader may act after it has sent this message (ms). This is at most the remaining time of its lease. */
     trustMs: z.number().min(0),
-    isBusy: z.boolean().optional().describe('the event loop of the leader was late recently, so it may stall again'),
+    lagMs: z.number().min(0).optional().describe('for a busy leader: the largest recent delay of its event loop'),
     voters: votersList.optional().describe('with DAS_ELECTION=raft: the list of voters that elected the leader'),
     epoch: z
       .string()

@@ -21,13 +21,13 @@ export const readMembersAgainMs = 2_000;
 
 /** Returns the announcement that `leader` publishes for this effect. `now` is its monotonic clock (ms). Only `raft` has `voters`. */
 export function toCoordinatorBody(
-  { term, resigned, trustUntil, epoch, to, isBusy }: Extract<ElectionEffect, { kind: 'announce' }>,
+  { term, resigned, trustUntil, epoch, to, lagMs }: Extract<ElectionEffect, { kind: 'announce' }>,
   leader: NodeId,
   now: number,
   voters: readonly NodeId[] | undefined,
 ): BodyOf<typeof coordinator> {
   const trustMs = Math.max(0, trustUntil - now);
-  return { leader, term, resigned, trustMs, epoch, to, isBusy, ...(voters && { voters: [...voters] }) };
+  return { leader, term, resigned, trustMs, epoch, to, lagMs, ...(voters && { voters: [...voters] }) };
 }
 
 /** Converts a received announcement of a leader to the message that the strategies expect. */
@@ -36,8 +36,8 @@ export function toCoordinatorMessage({
   term,
   resigned,
   to,
-  isBusy,
+  lagMs,
   voters,
 }: BodyOf<typeof coordinator>): CoordinatorMessage {
-  return { kind: 'coordinator', leader, term, resigned, to, isBusy, voters };
+  return { kind: 'coordinator', leader, term, resigned, to, lagMs, voters };
 }

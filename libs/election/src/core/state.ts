@@ -73,9 +73,15 @@ export interface ElectorState {
   readonly namesakeAt: Mono | undefined;
   /**
    * `score` is the health score that the membership service reports (0: healthy). `slowHeartbeats` counts consecutive heartbeats with a
-   * slow event loop. Until `busyUntil`, a recent delay of the event loop can be the cause of a bad score.
+   * slow event loop. Until `busyUntil`, a recent delay of the event loop can be the cause of a bad score. `peakLagMs` is the largest
+   * recent delay since this node leads.
    */
-  readonly health: { readonly score: number; readonly slowHeartbeats: number; readonly busyUntil: Mono };
+  readonly health: {
+    readonly score: number;
+    readonly slowHeartbeats: number;
+    readonly busyUntil: Mono;
+    readonly peakLagMs: number;
+  };
   /**
    * Times at which this node stopped leading because of a problem, newest last. If this happens three times within `yieldMs`, the other
    * nodes are preferred as leader until `yieldsUntil`.

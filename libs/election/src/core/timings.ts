@@ -4,7 +4,7 @@ import { limits } from '@das/contracts';
 export interface Timings {
   /** Interval between two Coordinator messages of a leader. */
   readonly heartbeatMs: number;
-  /** Time without a Coordinator message after which a node calls an election. With `bully`, a busy leader gets `leaseMs`. */
+  /** Time without a Coordinator message after which a node calls an election. With `bully`, a busy leader gets up to `leaseMs`. */
   readonly leaderTimeoutMs: number;
   /** Maximum random time added to `leaderTimeoutMs`, so that nodes rarely call an election at the same time. */
   readonly spreadMs: number;

@@ -21,8 +21,8 @@ export interface CoordinatorMessage {
   readonly resigned: boolean;
   /** The node that should take over at once, if the leader resigns. */
   readonly to?: NodeId | undefined;
-  /** The event loop of the leader was late recently, so its next messages may be late too. */
-  readonly isBusy?: boolean | undefined;
+  /** If the leader is busy: the largest recent delay of its event loop (ms). */
+  readonly lagMs?: number | undefined;
   /** raft: the voters that elected the leader. */
   readonly voters?: readonly NodeId[] | undefined;
 }
@@ -92,7 +92,7 @@ export type ElectionEffect =
       readonly resigned: boolean;
       readonly trustUntil: Mono;
       readonly epoch: string | undefined;
-      readonly isBusy?: boolean;
+      readonly lagMs?: number;
       readonly to?: NodeId | undefined;
     }
   /** Sends a request about a term to the store. The caller returns exactly one event: the store's reply, or the failure of the request. */

@@ -208,7 +208,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
       it('keeps a busy leader through stalls that its lease covers, even if membership reports it dead', () => {
         const { w, leader } = startCluster({ nodes: [...five, 'f', 'g'] });
         for (let stalls = 0; stalls < 10; stalls += 1) {
-          w.deliverHint(leader, { kind: 'loopLag', lagMs: 100 });
+          w.deliverHint(leader, { kind: 'loopLag', lagMs: 500 });
           run(w, 1_130);
           w.pause(leader);
           run(w, 1_800);
@@ -225,7 +225,7 @@ export function electionStrategyContract(strategy: StrategyName, times: Contract
         [31_000, times.crashMs],
       ] as const) {
         const { w, leader } = startCluster();
-        w.deliverHint(leader, { kind: 'loopLag', lagMs: 400 });
+        w.deliverHint(leader, { kind: 'loopLag', lagMs: 5_000 });
         run(w, calmMs);
         w.crash(leader);
         run(w, withinMs);

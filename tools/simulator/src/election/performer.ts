@@ -75,14 +75,14 @@ export class Performer {
     this.#send(node.name, to, message);
   }
 
-  #announce(node: SimNode, { term, resigned, to, isBusy }: Of<'announce'>): void {
+  #announce(node: SimNode, { term, resigned, to, lagMs }: Of<'announce'>): void {
     const { cluster } = this;
     const { name } = node;
     if (resigned) cluster.checker.recordResignation(term);
     if (resigned) cluster.say(`${name}: Coordinator, term ${term} resigned${to === undefined ? '' : ` for ${to}`}`);
     else this.#write(node, term);
     for (const other of cluster.names)
-      this.#send(name, other as NodeId, { kind: 'coordinator', leader: name, term, resigned, to, isBusy });
+      this.#send(name, other as NodeId, { kind: 'coordinator', leader: name, term, resigned, to, lagMs });
   }
 
   /**

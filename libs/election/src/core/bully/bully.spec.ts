@@ -458,6 +458,13 @@ describe('leading', () => {
     node.feed({ kind: 'loopLag', lagMs: 100 });
     expect(waits(node.at(2_700).timer('splitter'))).toEqual({ splitter: 500 });
   });
+  it('announces the largest recent delay of its event loop since it leads', () => {
+    const node = new TestNode();
+    node.feed({ kind: 'loopLag', lagMs: 900 });
+    node.leads();
+    for (const lagMs of [200, 0]) node.feed({ kind: 'loopLag', lagMs });
+    expect(node.at(1_450).timer('heartbeat')[0]).toMatchObject({ kind: 'announce', lagMs: 198 });
+  });
   it('renews at once if a renewal took longer than the interval', () => {
     const node = new TestNode().leads();
     node.at(2_200).timer('renew');
@@ -594,10 +601,11 @@ describe('following', () => {
     const fresh = bully.createState(config());
     expect(step(fresh, { kind: 'connected' }, 5, rng).state.splitter).toBeUndefined();
   });
-  it('waits as long as a lease for a busy leader, also after a reconnection', () => {
+  it('waits longer for a leader with a late event loop, up to a lease, and also after a reconnection', () => {
     const node = new TestNode();
-    const message = { kind: 'coordinator', leader: id('c'), term: 1, resigned: false, isBusy: true } as const;
-    expect(waits(node.feed({ kind: 'message', message }))).toEqual({ election: 3_000 });
+    const message = { kind: 'coordinator', leader: id('c'), term: 1, resigned: false } as const;
+    const hear = (lagMs: number) => waits(node.feed({ kind: 'message', message: { ...message, lagMs } }));
+    expect([hear(100), hear(900)]).toEqual([{ election: 1_400 }, { election: 3_000 }]);
     expect(waits(node.at(500).feed({ kind: 'connected' }))).toEqual({ election: 2_500 });
   });
   it('ignores timers of earlier phases', () => {

@@ -53,7 +53,7 @@ function createElectorState(config: ElectionConfig): ElectorState {
     splitter: undefined,
     replacedEpochs: [],
     namesakeAt: undefined,
-    health: { score: 0, slowHeartbeats: 0, busyUntil: 0 },
+    health: { score: 0, slowHeartbeats: 0, busyUntil: 0, peakLagMs: 0 },
     demotions: [],
     yieldsUntil: 0,
     isDisconnected: false,

@@ -7,6 +7,8 @@ export const unhealthyScore = 4;
 /** Number of consecutive heartbeats with a slow event loop after which a node counts as unhealthy. */
 const slowHeartbeatsMax = 3;
 const demotionsMax = 3;
+/** Share of the largest delay that remains after each heartbeat. By default, the delay falls by half in 17 s. */
+const peakLagDecay = 0.99;
 
 /**
  * Returns whether this node's job-splitter sent a recent heartbeat. Otherwise this node must not lead, because the job-splitter runs the
@@ -61,7 +63,9 @@ export function noteLoopLag(context: StepContext, lagMs: number): void {
   const { loopLagMs, busyLagMs, tenureMs } = context.t.damping;
   const slowHeartbeats = lagMs > loopLagMs ? Math.min(health.slowHeartbeats + 1, slowHeartbeatsMax) : 0;
   const busyUntil = lagMs > busyLagMs ? context.now + tenureMs : health.busyUntil;
-  context.change({ health: { ...health, slowHeartbeats, busyUntil } });
+  // Delays before the leadership do not count, because every node has long ones while it loads its code.
+  const peakLagMs = context.state.tenure === undefined ? 0 : Math.max(lagMs, health.peakLagMs * peakLagDecay);
+  context.change({ health: { ...health, slowHeartbeats, busyUntil, peakLagMs } });
 }
 
 /**

@@ -25,12 +25,17 @@ export function onCoordinator(context: StepContext, message: CoordinatorMessage)
   context.waitForLeader();
 }
 
+/** A leader may stall for this many times its recent delay. TCP gives a reply the same margin (RFC 6298). */
+const lagFactor = 4;
+
 /**
  * Returns how much later than usual the silence of a leader begins to count (ms). A busy leader may stall, and its successor would get the
- * same load. So its followers wait as long as a lease instead of one timeout.
+ * same load. So its followers wait longer, but at most as long as a lease.
  */
-const getStallAllowanceMs = ({ candidacy, t }: StepContext, { isBusy }: CoordinatorMessage): number =>
-  isBusy === true && candidacy.waitsForBusyLeader === true ? Math.max(0, t.leaseMs - t.leaderTimeoutMs) : 0;
+function getStallAllowanceMs({ candidacy, t }: StepContext, { lagMs = 0 }: CoordinatorMessage): number {
+  if (candidacy.waitsForBusyLeader !== true) return 0;
+  return Math.min(lagFactor * lagMs, Math.max(0, t.leaseMs - t.leaderTimeoutMs));
+}
 
 function onResigned(context: StepContext, { leader, to }: CoordinatorMessage): void {
   context.change({ termOver: true, heard: undefined, quietSince: context.now - context.t.leaderTimeoutMs });

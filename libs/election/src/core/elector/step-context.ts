@@ -96,7 +96,7 @@ export interface StrategyHooks<S extends ElectorState> {
   readonly name: StrategyName;
   /** If true, this node replaces another leader only after its term has expired in the store, or after it has resigned. */
   readonly waitsForExpiry?: boolean;
-  /** If true, the timeout for a leader that reports a late event loop is as long as a lease. */
+  /** If true, the timeout for a leader grows with the delay that it reports for its event loop. */
   readonly waitsForBusyLeader?: boolean;
   /** Returns false for a live node that can never lead. By default, every node can. */
   canLead?(state: S, node: NodeId): boolean;

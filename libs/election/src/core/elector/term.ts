@@ -76,7 +76,7 @@ export function announce(context: StepContext): void {
   if (tenure === undefined) return;
   const { term, epoch } = tenure;
   const trustUntil = Math.min(tenure.leaseUntil, context.candidacy.getQuorumLeaseUntil(context.state));
-  const load = isBusy(context.state, context.now) && { isBusy: true };
+  const load = isBusy(context.state, context.now) && { lagMs: Math.round(context.state.health.peakLagMs) };
   context.emit({ kind: 'announce', term, resigned: false, trustUntil, epoch, ...load });
   context.setTimer('heartbeat', context.t.heartbeatMs);
 }
