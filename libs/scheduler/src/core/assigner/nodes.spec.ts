@@ -1,6 +1,6 @@
 import { AttemptLister, type NodeAttempt } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
-import { Scenario, createHeartbeat, createJobRecord } from './assigner.scenario.js';
+import { Scenario, createHeartbeat, createJobRecord, openPart } from './assigner.scenario.js';
 import type { Plan } from './plan.js';
 
 const node = parseNodeId('node-1');
@@ -40,5 +40,15 @@ describe('heartbeats that list only changes', () => {
     const plans = Array.from({ length: 3 }, () => report(attempts.slice(1)));
     expect(plans.map(summarize)).toEqual(['-', '-', 'sent']);
     expect(plans[2]?.sends[0]?.assignments).toMatchObject([{ part: attempts[0]?.part }]);
+  });
+});
+
+describe('the part of a lost node', () => {
+  it('starts before the parts that have never run', () => {
+    const scenario = Scenario.withNode(1);
+    const parts = [0, 1, 2].map((from) => openPart('map', from, from + 1));
+    const [lost] = scenario.load(createJobRecord('a', 3, { cut: 3 }), {}, parts).attempts;
+    scenario.do({ kind: 'nodeLost', node, reason: 'dead' });
+    expect(scenario.sendHeartbeat('node-2', 1).attempts).toMatchObject([{ part: lost?.part, attempt: 2 }]);
   });
 });

@@ -1,17 +1,21 @@
 import { PendingQueue } from './pending-queue.js';
 import { RankedQueue } from './ranked-queue.js';
 
-/** The open parts of a job that have no live attempt. Retried items come first, because they show whether the script works. */
+/**
+ * The open parts of a job that have no live attempt. Retried items come first, because they show whether the script works. Parts that lost
+ * an attempt follow, because the results of later items wait for them.
+ */
 export class PendingParts<
-  Part extends { readonly from: number; readonly tries: number; readonly cooldownUntil: number },
+  Part extends { readonly tries: number; readonly lastAttempt: number; readonly cooldownUntil: number },
 > {
   readonly #retries = new PendingQueue<Part>();
+  readonly #interrupted = new PendingQueue<Part>();
   readonly #others = new PendingQueue<Part>();
   /** Parts in their cooldown, sorted by the end of the cooldown. */
   readonly #cooling = new RankedQueue<Part>();
 
   get size(): number {
-    return this.#retries.size + this.#others.size + this.#cooling.size;
+    return this.#retries.size + this.#interrupted.size + this.#others.size + this.#cooling.size;
   }
 
   /** The part whose cooldown ends first. */
@@ -25,8 +29,7 @@ export class PendingParts<
   }
 
   delete(part: Part): void {
-    this.#cooling.delete(part);
-    this.#queueFor(part).delete(part);
+    for (const queue of [this.#cooling, this.#retries, this.#interrupted, this.#others]) queue.delete(part);
   }
 
   /** Makes parts available if their cooldown has ended. */
@@ -40,10 +43,11 @@ export class PendingParts<
 
   /** Returns the next part that may start. With `retriesOnly`, returns only a part whose item is retried. */
   peek(retriesOnly: boolean): Part | undefined {
-    return this.#retries.peek() ?? (retriesOnly ? undefined : this.#others.peek());
+    return this.#retries.peek() ?? (retriesOnly ? undefined : (this.#interrupted.peek() ?? this.#others.peek()));
   }
 
-  #queueFor({ tries }: Part): PendingQueue<Part> {
-    return tries > 0 ? this.#retries : this.#others;
+  #queueFor({ tries, lastAttempt }: Part): PendingQueue<Part> {
+    if (tries > 0) return this.#retries;
+    return lastAttempt > 0 ? this.#interrupted : this.#others;
   }
 }
