@@ -1,4 +1,4 @@
-// `npm test`: runs all checks. The last line is `N passed, N failed, N skipped`.
+// `npm test`: runs all checks, one after the other. The last line is `N passed, N failed, N skipped`.
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -60,12 +60,8 @@ const children = new Set();
 /** True after Ctrl-C. Then the checks that are running never end, so that no other check starts. */
 let isInterrupted = false;
 
-/**
- * Runs a program. With `show`, prints its output immediately. Otherwise, returns the output. With `isBackground`, the program gets only the
- * CPU time that other programs do not need.
- */
-function execute(file, args, { show = false, more = {}, isBackground = false } = {}) {
-  if (isBackground) return execute('nice', ['-n', '19', file, ...args], { show, more });
+/** Runs a program. With `show`, prints its output immediately. Otherwise, returns the output. */
+function execute(file, args, { show = false, more = {} } = {}) {
   return new Promise((resolve) => {
     const stdio = ['ignore', show ? 'inherit' : 'pipe', show ? 'inherit' : 'pipe'];
     const child = spawn(file, args, { cwd: root, env: { ...env, ...more }, stdio });
@@ -101,22 +97,21 @@ async function runPhase(name, work) {
 
 const formatCounts = ({ passed, failed, skipped }) => `${passed} passed, ${failed} failed, ${skipped} skipped`;
 
-/** Runs the checks that only compute, so that no delay can make them fail. They use the CPU time that the other tests leave. */
-async function checkInBackground() {
-  const options = { isBackground: true };
-  const check = (name, file, ...args) => runPhase(name, () => runCheck(file, args, options));
-  await Promise.all([
-    check('lint (eslint, ruff, knip)', getBinPath('nx'), 'run', 'das-node:lint', '--output-style=static'),
-    check('format (prettier)', getBinPath('prettier'), '--check', '--log-level=warn', '.'),
-    check('generated documents', process.execPath, 'tools/generate-docs.mjs', '--check'),
-  ]);
+/** The checks that start no tests. Each of them uses one core. */
+async function checkSources() {
+  const runNx = (target) => runCheck(getBinPath('nx'), ['run', `das-node:${target}`, '--output-style=static']);
+  const lint = runPhase('lint (eslint, ruff, knip)', () => runNx('lint'));
+  await runPhase('format (prettier)', () => runCheck(getBinPath('prettier'), ['--check', '--log-level=warn', '.']));
+  await runPhase('types (tsc, pyright)', () => runNx('typecheck'));
+  await runPhase('generated documents', () => runCheck(process.execPath, ['tools/generate-docs.mjs', '--check']));
+  await lint;
   // The build writes temporary files, which the linters must not find.
-  if (tier !== 'test') await check('documentation site', process.execPath, 'docs/.vitepress/run.mjs');
-  await runPhase('simulations', () => runToolTests((name) => name === simulations, options));
+  if (tier !== 'test')
+    await runPhase('documentation site', () => runCheck(process.execPath, ['docs/.vitepress/run.mjs']));
 }
 
-async function runCheck(file, args, options) {
-  const { ok, output } = await execute(file, args, options);
+async function runCheck(file, args) {
+  const { ok, output } = await execute(file, args);
   return { passed: ok ? 1 : 0, failed: ok ? 0 : 1, output };
 }
 
@@ -197,13 +192,14 @@ async function runPythonTests() {
   return sum;
 }
 
-const simulations = 'simulate.spec.mjs';
-
-/** Runs the selected test files in `tools`. They use the test runner of Node.js, which needs no packages. */
-async function runToolTests(isSelected, options) {
-  const files = readdirSync(join(root, 'tools')).filter((name) => name.endsWith('.spec.mjs') && isSelected(name));
-  const args = ['--test', '--test-reporter=tap', ...files.map((file) => `tools/${file}`)];
-  const { ok, output } = await execute(process.execPath, args, options);
+/** Runs the tests in `tools`. They use the test runner of Node.js, which needs no packages. */
+async function runToolTests() {
+  const files = readdirSync(join(root, 'tools')).filter((name) => name.endsWith('.spec.mjs'));
+  const { ok, output } = await execute(process.execPath, [
+    '--test',
+    '--test-reporter=tap',
+    ...files.map((file) => `tools/${file}`),
+  ]);
   const count = (word) => Number(new RegExp(`^# ${word} (\\d+)`, 'm').exec(output)?.[1] ?? 0);
   return { passed: count('pass'), failed: ok ? 0 : Math.max(count('fail'), 1), skipped: count('skipped'), output };
 }
@@ -239,13 +235,8 @@ async function interrupt(signal) {
 }
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, interrupt);
 
-await runPhase('types (tsc, pyright)', () =>
-  runCheck(getBinPath('nx'), ['run', 'das-node:typecheck', '--output-style=static']),
-);
-await runPhase('boundaries and tools', () => runToolTests((name) => name !== simulations));
-const background = checkInBackground();
-// Some of the full tests measure times.
-if (tier === 'full' || tier === 'nightly') await background;
+await checkSources();
+await runPhase('boundaries and tools', runToolTests);
 await runPhase('unit and contract tests', runUnitTests);
 if (tier !== 'test') await runPhase('coverage of the cores', checkCoverage);
 await runPhase('Python tests', runPythonTests);
@@ -254,7 +245,6 @@ if (tier === 'full' || tier === 'nightly') {
   await runPhase('end-to-end tests, one process per service', () => endToEnd('split'));
   await runPhase('end-to-end tests on mosquitto', () => endToEnd('single', 'mqtt'));
 }
-await background;
 await runPhase('leftover processes and files', checkLeftovers);
 finish();
 process.exitCode = total.failed === 0 ? 0 : 1;
