@@ -119,7 +119,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     expect(await das('m2', 'backup', join(folder, 'backup.tar.gz'))).toContain('wrote');
   });
 
-  whenFull('tells a machine that returns about the removal of a node', async () => {
+  whenFull('notifies a returning machine that a node was removed', async () => {
     const before = await readSessionKey('m1');
     await das('m2', 'node', 'remove', 'other');
     const revoked = await listRevoked('m2');

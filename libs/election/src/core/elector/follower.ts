@@ -25,7 +25,7 @@ export function onCoordinator(context: StepContext, message: CoordinatorMessage)
   context.waitForLeader();
 }
 
-/** A leader may stall for this many times its recent delay. TCP gives a reply the same margin (RFC 6298). */
+/** Followers add this multiple of the leader's delay to their timeout. So a delay of 500 ms gives the leader a whole lease. */
 const lagFactor = 4;
 
 /**
