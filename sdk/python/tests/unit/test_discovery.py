@@ -1,3 +1,4 @@
+# @tier fast
 """Finding a cluster."""
 
 import json

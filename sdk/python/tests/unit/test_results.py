@@ -1,3 +1,4 @@
+# @tier fast
 """The results of `map`, from a node whose calls end in reverse order."""
 
 import json

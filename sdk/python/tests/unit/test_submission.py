@@ -1,3 +1,4 @@
+# @tier fast
 """The options, headers and files of a submission."""
 
 import sys

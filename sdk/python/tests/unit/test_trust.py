@@ -1,3 +1,4 @@
+# @tier fast
 """Which servers get the token."""
 
 import hashlib
