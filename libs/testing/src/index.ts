@@ -1,3 +1,4 @@
+export { copyEmptyPostgres } from './empty-postgres.js';
 export { FakeClock, flushPromises } from './fake-clock.js';
 export { createTestLog } from './log.js';
 export { type Mosquitto, mosquittoServer, skipsMosquitto, startMosquitto } from './mosquitto.js';

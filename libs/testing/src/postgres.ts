@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type PostgresServer, startPostgres } from '@das/supervisor';
 import { Client } from 'pg';
+import { copyEmptyPostgres } from './empty-postgres.js';
 import { guard } from './guard.js';
 
 export interface TestDatabase {
@@ -28,6 +29,7 @@ export async function startTestPostgres(migrate?: (url: string) => Promise<void>
   const dir = await mkdtemp(join(tmpdir(), 'das-postgres-'));
   let close = () => rm(dir, { recursive: true, force: true });
   try {
+    await copyEmptyPostgres(dir);
     const server = await startPostgres({ dir, bin: process.env['DAS_PG_BIN'] });
     const release = guard(server, 'INT');
     const remove = close;
