@@ -2,15 +2,16 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { skipsMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { inviteMachine } from './access/invite.js';
 import { requestOverBus } from './bus-requests.js';
 import { startProcess } from './command-line.js';
 import { expectCompleteResult, waitForMidway, work } from './faults/work.js';
 import { type TestCluster, clusterForTests, dasProgram, repository, script, testCluster, until } from './harness.js';
 
-(skipsMosquitto ? describe.skip : describe)('a cluster on mosquitto', () => {
+describe('a cluster on mosquitto', () => {
+  needs('mosquitto');
   const running = clusterForTests({ nodes: 2, env: { DAS_TEST_BUS: 'mqtt' } });
   const folder = createTestFolder();
   const startDas = (words: string, env: NodeJS.ProcessEnv = {}) =>

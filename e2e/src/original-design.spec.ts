@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as contracts from '@das/contracts';
-import { skipsMosquitto } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { type BusListener, listenToMqtt, listenToNats } from './bus-listeners.js';
 import { parseNodeNumber } from './faults/work.js';
 import { type TestCluster, repository, script, sleepy, testCluster, until } from './harness.js';
@@ -79,7 +79,8 @@ describe('the thirteen messages of docs/internals/original-design.md', () => {
     await expectAllMessages(running, listener);
   });
 
-  (skipsMosquitto ? it.skip : it)('reach mosquitto_sub, and match their schemas', async () => {
+  it('reach mosquitto_sub, and match their schemas', async () => {
+    needs('mosquitto');
     await using running = await testCluster({ nodeEnv, env: { DAS_TEST_BUS: 'mqtt' } });
     await using listener = listenToMqtt(running.cluster.natsUrl, running.cluster.token, filters);
     await expectAllMessages(running, listener);

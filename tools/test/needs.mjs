@@ -1,5 +1,6 @@
 // The programs and abilities that tests need: how to find each one, and where to get it. As a program, this file prints those that are
 // missing. Nx uses that output as an input, so it repeats a test that was skipped as soon as its program is installed.
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -66,6 +67,7 @@ export const table = {
   java: { programs: ['javac'], apt: ['default-jdk-headless'] },
   fonts: { paths: ['/usr/share/fonts/truetype/dejavu'], apt: ['fonts-dejavu-core'] },
   genomics: { programs: ['minimap2', 'samtools'], apt: ['minimap2', 'samtools'] },
+  pip: { paths: toModules('pip'), apt: ['python3-pip'] },
   pillow: { paths: toModules('PIL'), apt: ['python3-pil'] },
   pandas: { paths: toModules('pandas'), apt: ['python3-pandas'] },
   'scikit-learn': { paths: toModules('numpy', 'sklearn'), apt: ['python3-numpy', 'python3-sklearn'] },
@@ -103,6 +105,8 @@ export const table = {
     command: ['sh', join(root, 'tools/unpack-servers.sh'), chooseFolder('servers')],
   },
   root: { ability: true, isMet: () => isRoot },
+  // Root in a container usually may not mount.
+  mount: { ability: true, isMet: () => isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0 },
   linux: { ability: true, isMet: () => process.platform === 'linux' },
   tun: { ability: true, paths: ['/dev/net/tun'] },
 };

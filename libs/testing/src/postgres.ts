@@ -5,6 +5,7 @@ import { type PostgresServer, startPostgres } from '@das/supervisor';
 import { Client } from 'pg';
 import { copyEmptyPostgres } from './empty-postgres.js';
 import { guard } from './guard.js';
+import { needs } from './run.js';
 
 export interface TestDatabase {
   readonly url: string;
@@ -55,6 +56,7 @@ export function databasePerTest(migrate: (url: string) => Promise<void>): {
   /** Runs one statement on a new connection, and returns the rows. */
   sql<Row extends object>(text: string): Promise<Row[]>;
 } {
+  needs('postgres');
   let postgres: TestPostgres;
   let database: TestDatabase;
   beforeAll(async () => {

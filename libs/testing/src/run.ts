@@ -19,6 +19,7 @@ export const testSeed = run?.seed ?? 1;
 
 /**
  * Skips the current file, `describe` or test if the machine lacks one of these programs. In CI, that fails the run.
+ * In a hook, it skips the tests of that hook, and the hooks after them still run.
  * The names are keys of the table in tools/test/needs.mjs. Write them as literals, because the runner reads them to install the programs.
  */
 export const needs = (...names: string[]): void => run?.needs(names);

@@ -7,11 +7,11 @@ import { ClusterClient } from '@das/client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
+import { needs } from '@das/testing/run';
 import { downloadFiles } from './download-files.js';
 
 const content = Buffer.alloc(1_000_000, 'das node');
 const sha256 = createHash('sha256').update(content).digest('hex');
-const isRoot = process.getuid?.() === 0 && process.platform === 'linux';
 
 describe('the download of output files', () => {
   let url: string;
@@ -136,7 +136,8 @@ describe('the download of output files', () => {
     expect([readdirSync(folder), starts]).toEqual([['mine'], []]);
   });
 
-  (isRoot ? it : it.skip)('leaves no part of a file if the local disk is full', async () => {
+  it('leaves no part of a file if the local disk is full', async () => {
+    needs('mount');
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=256k', 'das-download-test', folder]);
     try {
       await expect(download()).rejects.toThrow('no space left');

@@ -1,3 +1,4 @@
+// @tier always
 import { formatFrameHeader, limits } from '@das/contracts';
 import { Scenario, createLines, none, createJobSpec } from '@das/store/contract';
 import type { PartId } from '@das/kernel';
