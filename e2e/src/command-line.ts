@@ -102,6 +102,17 @@ export const spawnDas = (running: TestCluster, folder: string, ...words: readonl
 export const runDas = (running: TestCluster, folder: string, ...words: readonly string[]): Promise<Ended> =>
   runDasWith(running, folder, words, {});
 
+/**
+ * Like {@link runDas}, for a shell line that ends in its only call of `das`. The shell expands the words and produces the standard input.
+ */
+export async function runDasLine(running: TestCluster, folder: string, line: string, env = {}): Promise<Ended> {
+  const printCall = `das() { printf '%s\\0' "$@"; cat; }`;
+  const { stdout } = await startProgram(running, folder, ['/bin/bash', '-c', `${printCall}\n${line}`], { env }).ended;
+  const words = stdout.split('\0');
+  const input = words.pop();
+  return runDasWith(running, folder, words, { env, ...(input && { input }) });
+}
+
 /** Like {@link runDas}, with a standard input or additional variables. */
 export async function runDasWith(
   running: TestCluster,

@@ -1,3 +1,5 @@
+// @tier slice
+// @also split
 import { type JobOptions, api } from '@das/contracts';
 import { script, clusterForTests, parseLines } from './harness.js';
 
@@ -44,7 +46,7 @@ describe('limits of a job', () => {
     ],
     [
       { wallMs: 500 },
-      '__import__("time").sleep(9)',
+      '__import__("time").sleep(600)',
       'item 7: ran for more than 0.5 s (limit of the job; raise --max-time)',
     ],
     [{ partOutputBytes: 5_000 }, 'return "x" * 6000', 'item 7: the results of the part have more than 4.9 KiB'],

@@ -72,6 +72,8 @@ const createEnvironment = (options: TestClusterOptions, { scriptFolder }: TestCl
   ...process.env,
   ...(options.detectors !== 'real' && patientDetectors),
   ...(scriptFolder && { DAS_SCRIPT_WRITE_PATHS: scriptFolder }),
+  // A cluster with an external broker permits no folders by default, but jobs must read their gates.
+  ...(process.env['DAS_TEST_BUS'] === 'mqtt' && { DAS_ALLOW_READ: tmpdir() }),
   DAS_SLOTS: String(options.slots ?? 2),
   ...options.env,
 });

@@ -34,6 +34,7 @@ const counts = {
     FUZZ_PACKETS: '10000000',
     FUZZ_TREES: '60',
     FUZZ_SUBMISSIONS: '10000',
+    ENDING_ROUNDS: '48',
     DAS_TEST_DEADLINE: '86400',
   },
 };
