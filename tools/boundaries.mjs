@@ -2,11 +2,11 @@
 // tests them.
 
 /** Packages that all projects except `kernel` and `contracts` may use. */
-const common = ["@nestjs/*", "reflect-metadata", "rxjs", "zod"];
-const bus = ["@nats-io/*"];
-const tracing = ["@opentelemetry/*"];
-const database = ["typeorm", "pg", "sql-template-tag"];
-const services = ["kernel", "contracts", "messaging", "platform"];
+const common = ['@nestjs/*', 'reflect-metadata', 'rxjs', 'zod'];
+const bus = ['@nats-io/*'];
+const tracing = ['@opentelemetry/*'];
+const database = ['typeorm', 'pg', 'sql-template-tag'];
+const services = ['kernel', 'contracts', 'messaging', 'platform'];
 
 /**
  * The import rules of every project. `das`: the libraries that the project may import (never apps). `npm`: the packages. `node`: whether
@@ -14,122 +14,90 @@ const services = ["kernel", "contracts", "messaging", "platform"];
  * project.
  */
 export const projects = {
-  "libs/kernel": { das: [], npm: [], node: false },
-  "libs/contracts": { das: ["kernel"], npm: ["zod"], node: false },
-  "libs/messaging": {
-    das: ["kernel", "contracts"],
-    npm: [...common, ...bus, "mqtt", ...tracing],
-    node: true,
-  },
-  "libs/platform": {
-    das: ["kernel", "contracts", "messaging"],
-    npm: [...common, ...tracing, "pino"],
-    node: true,
-  },
-  "libs/store-client": {
-    das: ["kernel", "contracts", "messaging", "platform"],
-    npm: [],
-    node: false,
-  },
+  'libs/kernel': { das: [], npm: [], node: false },
+  'libs/contracts': { das: ['kernel'], npm: ['zod'], node: false },
+  'libs/messaging': { das: ['kernel', 'contracts'], npm: [...common, ...bus, 'mqtt', ...tracing], node: true },
+  'libs/platform': { das: ['kernel', 'contracts', 'messaging'], npm: [...common, ...tracing, 'pino'], node: true },
+  'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   // This library also runs in browsers.
-  "libs/client": { das: ["kernel", "contracts"], npm: [], node: false },
+  'libs/client': { das: ['kernel', 'contracts'], npm: [], node: false },
   // The package @das-node/client. Its entry point for browsers must not reach `supervisor`.
-  "libs/sdk": {
-    das: ["kernel", "contracts", "client", "platform", "supervisor"],
-    npm: ["@nestjs/common"],
+  'libs/sdk': {
+    das: ['kernel', 'contracts', 'client', 'platform', 'supervisor'],
+    npm: ['@nestjs/common'],
     node: false,
   },
-  "libs/bundles": {
-    das: ["kernel", "contracts"],
-    npm: ["tar", "ignore", "iconv-lite"],
+  'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'ignore', 'iconv-lite'], node: true },
+  'libs/input': { das: [], npm: ['lossless-json', 'csv-parse'], node: true },
+  'libs/objects': { das: ['kernel', 'contracts', 'bundles'], npm: ['@aws-sdk/client-s3'], node: true },
+  'libs/authority': {
+    das: ['kernel', 'contracts', 'platform', 'messaging'],
+    npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
     node: true,
   },
-  "libs/input": { das: [], npm: ["lossless-json", "csv-parse"], node: true },
-  "libs/objects": {
-    das: ["kernel", "contracts", "bundles"],
-    npm: ["@aws-sdk/client-s3"],
-    node: true,
-  },
-  "libs/authority": {
-    das: ["kernel", "contracts", "platform", "messaging"],
-    npm: ["zod", "reflect-metadata", "@peculiar/x509", ...bus],
-    node: true,
-  },
-  "libs/scheduler": { das: ["kernel", "contracts"], npm: [], node: false },
-  "libs/store": {
-    das: ["kernel", "contracts"],
-    npm: ["pg", "pg-copy-streams", "tar", "zod"],
-    node: true,
-  },
+  'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
+  'libs/store': { das: ['kernel', 'contracts'], npm: ['pg', 'pg-copy-streams', 'tar', 'zod'], node: true },
   // This library can be published separately, so it imports no other library of this repository.
-  "libs/memberlist": { das: [], npm: [], node: true },
-  "libs/election": { das: ["kernel", "contracts"], npm: [], node: true },
-  "libs/execution": { das: ["kernel", "contracts"], npm: ["zod"], node: true },
-  "libs/sandbox": { das: ["kernel", "contracts", "platform"], npm: ["zod"], node: true },
-  "libs/workers": { das: ["kernel", "contracts", "sandbox"], npm: ["zod", "unbash"], node: true },
-  "libs/api": {
-    das: [...services, "store-client", "store", "bundles", "objects", "input"],
-    npm: [...common, "@fastify/busboy", "express", "tar"],
+  'libs/memberlist': { das: [], npm: [], node: true },
+  'libs/election': { das: ['kernel', 'contracts'], npm: [], node: true },
+  'libs/execution': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
+  'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
+  'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
+  'libs/api': {
+    das: [...services, 'store-client', 'store', 'bundles', 'objects', 'input'],
+    npm: [...common, '@fastify/busboy', 'express', 'tar'],
     node: true,
   },
-  "libs/supervisor": {
-    das: ["kernel", "contracts", "platform", "authority"],
-    npm: ["pg", "zod"],
+  'libs/supervisor': {
+    das: ['kernel', 'contracts', 'platform', 'authority'],
+    npm: ['pg', 'zod'],
     node: true,
   },
-  "libs/testing": { das: ["kernel", "supervisor"], npm: ["pg"], node: true },
-  "apps/membership": { das: [...services, "memberlist", "authority"], npm: common, node: true },
-  "apps/election": { das: [...services, "election"], npm: common, node: true },
-  "apps/job-splitter": {
-    das: [...services, "api", "store-client", "scheduler", "store", "bundles", "objects", "input"],
-    npm: [...common, "express", "tar", "@grpc/*", "grpc-health-check"],
+  'libs/testing': { das: ['kernel', 'supervisor'], npm: ['pg'], node: true },
+  'apps/membership': { das: [...services, 'memberlist', 'authority'], npm: common, node: true },
+  'apps/election': { das: [...services, 'election'], npm: common, node: true },
+  'apps/job-splitter': {
+    das: [...services, 'api', 'store-client', 'scheduler', 'store', 'bundles', 'objects', 'input'],
+    npm: [...common, 'express', 'tar', '@grpc/*', 'grpc-health-check'],
     node: true,
   },
-  "apps/executor": {
-    das: [...services, "store-client", "execution", "workers", "sandbox", "bundles", "objects"],
+  'apps/executor': {
+    das: [...services, 'store-client', 'execution', 'workers', 'sandbox', 'bundles', 'objects'],
     npm: common,
     node: true,
   },
-  "apps/results-store": {
-    das: [...services, "store", "objects", "authority"],
+  'apps/results-store': {
+    das: [...services, 'store', 'objects', 'authority'],
     npm: [...common, ...database],
     node: true,
   },
-  "apps/telemetry": { das: services, npm: [...common, ...tracing], node: true },
-  "apps/node": {
-    das: ["kernel", "platform", "authority"],
-    npm: ["zod", "reflect-metadata"],
-    node: true,
-  },
-  "apps/cli": {
+  'apps/telemetry': { das: services, npm: [...common, ...tracing], node: true },
+  'apps/node': { das: ['kernel', 'platform', 'authority'], npm: ['zod', 'reflect-metadata'], node: true },
+  'apps/cli': {
     // `das doctor` must find Python in the same way as the executor, so it needs `sandbox`.
     das: [
-      "kernel",
-      "contracts",
-      "client",
-      "platform",
-      "supervisor",
-      "sandbox",
-      "bundles",
-      "input",
-      "store",
-      "authority",
+      'kernel',
+      'contracts',
+      'client',
+      'platform',
+      'supervisor',
+      'sandbox',
+      'bundles',
+      'input',
+      'store',
+      'authority',
     ],
-    npm: ["commander", "cli-progress", "p-map", "tinyglobby", "zod"],
+    npm: ['commander', 'cli-progress', 'p-map', 'tinyglobby', 'zod'],
     node: true,
   },
   // These projects only test and study the product. No project of the product may import them.
-  "tools/simulator": {
-    das: ["kernel", "contracts", "scheduler", "store", "execution", "election", "memberlist"],
+  'tools/simulator': {
+    das: ['kernel', 'contracts', 'scheduler', 'store', 'execution', 'election', 'memberlist'],
     npm: [],
     node: true,
   },
-  "tools/reliability": {
-    das: ["kernel", "contracts", "client", "platform", "supervisor"],
-    npm: [],
-    node: true,
-  },
-  "tools/gossip-scale": { das: ["memberlist"], npm: [], node: true },
+  'tools/reliability': { das: ['kernel', 'contracts', 'client', 'platform', 'supervisor'], npm: [], node: true },
+  'tools/gossip-scale': { das: ['memberlist'], npm: [], node: true },
 };
 
 /**
@@ -137,199 +105,158 @@ export const projects = {
  * `client`, it imports only types, pure functions and the client of one node, so that it contains no schemas.
  */
 export const page = {
-  project: "apps/dashboard",
-  npm: [
-    "react",
-    "react-dom",
-    "@tanstack/*",
-    "ansi-sequence-parser",
-    "@codemirror/*",
-    "@lezer/highlight",
-    "fflate",
-  ],
+  project: 'apps/dashboard',
+  npm: ['react', 'react-dom', '@tanstack/*', 'ansi-sequence-parser', '@codemirror/*', '@lezer/highlight', 'fflate'],
 };
 
 /** Additional imports that tests may use: test fixtures, and the libraries whose contract suites they run. */
 export const inTests = {
-  das: ["testing", "kernel", "contracts", "messaging", "platform", "store", "supervisor"],
+  das: ['testing', 'kernel', 'contracts', 'messaging', 'platform', 'store', 'supervisor'],
   npm: [
     ...common,
     ...bus,
     ...tracing,
     ...database,
-    "@jest/globals",
-    "fast-check",
-    "supertest",
-    "@readme/openapi-parser",
-    "tar",
-    "fflate",
-    "wabt",
-    "mqtt",
+    '@jest/globals',
+    'fast-check',
+    'supertest',
+    '@readme/openapi-parser',
+    'tar',
+    'fflate',
+    'wabt',
+    'mqtt',
   ],
   node: true,
 };
 
 /** The files that count as tests. They include fixtures, and the contract suites, which every adapter of a port must pass. */
-export const tests = ["*.spec.ts", "*.contract.ts", "testing/**/*.ts"];
+export const tests = ['*.spec.ts', '*.contract.ts', 'testing/**/*.ts'];
 
 /**
  * For each folder in `src` of a project: the other folders of the project that it may import. The table does not apply to tests, test
  * fixtures and files directly in `src`. boundaries.spec.mjs checks that the table contains every folder.
  */
 export const folders = {
-  "libs/contracts": {
+  'libs/contracts': {
     values: [],
-    access: ["values"],
-    store: ["values", "access"],
-    nodes: ["values"],
-    api: ["values", "access", "store", "nodes"],
-    bus: ["values", "access", "store", "nodes", "api"],
+    access: ['values'],
+    store: ['values', 'access'],
+    nodes: ['values'],
+    api: ['values', 'access', 'store', 'nodes'],
+    bus: ['values', 'access', 'store', 'nodes', 'api'],
   },
-  "libs/messaging": {
+  'libs/messaging': {
     core: [],
     ports: [],
-    typed: ["core", "ports"],
-    memory: ["core", "ports"],
-    nats: ["core", "ports"],
-    mqtt: ["ports"],
-    nest: ["ports"],
+    typed: ['core', 'ports'],
+    memory: ['core', 'ports'],
+    nats: ['core', 'ports'],
+    mqtt: ['ports'],
+    nest: ['ports'],
   },
-  "libs/platform": {
+  'libs/platform': {
     access: [],
     credentials: [],
     http: [],
     machine: [],
-    service: ["credentials", "http", "telemetry"],
+    service: ['credentials', 'http', 'telemetry'],
     telemetry: [],
   },
-  "libs/input": { core: [] },
-  "libs/bundles": { core: [], archive: ["core"], cache: ["core"], folder: ["core"] },
-  "libs/objects": {
+  'libs/input': { core: [] },
+  'libs/bundles': { core: [], archive: ['core'], cache: ['core'], folder: ['core'] },
+  'libs/objects': {
     ports: [],
     memory: [],
-    folder: ["memory", "ports"],
-    s3: ["ports"],
-    direct: ["memory"],
-    client: ["direct", "memory"],
-    cache: ["client", "memory"],
+    folder: ['memory', 'ports'],
+    s3: ['ports'],
+    direct: ['memory'],
+    client: ['direct', 'memory'],
+    cache: ['client', 'memory'],
   },
-  "libs/scheduler": { core: [] },
-  "libs/store": {
+  'libs/scheduler': { core: [] },
+  'libs/store': { core: [], ports: ['core'], memory: ['core', 'ports'], database: [], backup: ['database'] },
+  'libs/memberlist': {
     core: [],
-    ports: ["core"],
-    memory: ["core", "ports"],
-    database: [],
-    backup: ["database"],
+    ports: ['core'],
+    engine: ['core', 'ports'],
+    memory: ['core', 'ports', 'engine'],
+    nodejs: ['core', 'ports'],
+    fuzz: ['core'],
   },
-  "libs/memberlist": {
+  'libs/election': { core: [], ports: ['core'], adapters: ['core', 'ports'] },
+  'libs/execution': { core: [], spool: ['core'] },
+  'libs/sandbox': {
     core: [],
-    ports: ["core"],
-    engine: ["core", "ports"],
-    memory: ["core", "ports", "engine"],
-    nodejs: ["core", "ports"],
-    fuzz: ["core"],
+    launch: ['core'],
+    'fork-server': ['core', 'launch'],
+    modes: ['core', 'launch', 'fork-server'],
   },
-  "libs/election": { core: [], ports: ["core"], adapters: ["core", "ports"] },
-  "libs/execution": { core: [], spool: ["core"] },
-  "libs/sandbox": {
+  'libs/workers': {
     core: [],
-    launch: ["core"],
-    "fork-server": ["core", "launch"],
-    modes: ["core", "launch", "fork-server"],
-  },
-  "libs/workers": {
-    core: [],
-    ports: ["core"],
-    protocol: ["core", "ports"],
-    command: ["ports"],
-    python: ["core", "ports", "protocol", "command"],
-    nodejs: ["ports", "protocol"],
-    stacks: ["ports"],
-    pool: ["core", "ports", "python", "stacks"],
+    ports: ['core'],
+    protocol: ['core', 'ports'],
+    command: ['ports'],
+    python: ['core', 'ports', 'protocol', 'command'],
+    nodejs: ['ports', 'protocol'],
+    stacks: ['ports'],
+    pool: ['core', 'ports', 'python', 'stacks'],
     integration: [],
   },
-  "libs/api": {
+  'libs/api': {
     core: [],
     shared: [],
-    body: ["shared"],
-    operations: ["body", "shared"],
-    locks: ["operations", "shared"],
-    objects: ["body", "operations", "shared"],
-    auth: ["core", "operations", "shared"],
-    cluster: ["operations", "shared"],
-    jobs: ["objects", "operations", "shared"],
-    page: ["cluster", "jobs", "operations", "shared"],
+    body: ['shared'],
+    operations: ['body', 'shared'],
+    locks: ['operations', 'shared'],
+    objects: ['body', 'operations', 'shared'],
+    auth: ['core', 'operations', 'shared'],
+    cluster: ['operations', 'shared'],
+    jobs: ['objects', 'operations', 'shared'],
+    page: ['cluster', 'jobs', 'operations', 'shared'],
   },
-  "libs/supervisor": {
+  'libs/supervisor': {
     client: [],
     core: [],
     home: [],
     nats: [],
-    postgres: ["nats"],
-    relay: ["core"],
-    replication: ["core", "home", "nats", "postgres"],
-    setup: ["home", "nats", "postgres"],
+    postgres: ['nats'],
+    relay: ['core'],
+    replication: ['core', 'home', 'nats', 'postgres'],
+    setup: ['home', 'nats', 'postgres'],
   },
-  "apps/membership": {
-    core: [],
-    keys: ["core"],
-    gossip: ["core", "keys"],
-    discovery: ["core", "keys", "gossip"],
-  },
-  "apps/job-splitter": {
-    core: [],
-    api: ["submission"],
-    grpc: ["api", "submission"],
-    submission: ["core"],
-    leader: [],
-  },
-  "apps/executor": {
-    commands: ["output", "store", "variables"],
-    attempts: [
-      "commands",
-      "output",
-      "code",
-      "store",
-      "files",
-      "terms",
-      "folders",
-      "rate",
-      "running",
-      "variables",
-    ],
+  'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
+  'apps/job-splitter': { core: [], api: ['submission'], grpc: ['api', 'submission'], submission: ['core'], leader: [] },
+  'apps/executor': {
+    commands: ['output', 'store', 'variables'],
+    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'running', 'variables'],
     folders: [],
     rate: [],
-    running: ["variables"],
+    running: ['variables'],
     variables: [],
     terms: [],
     files: [],
-    output: ["store"],
-    code: ["store", "files"],
+    output: ['store'],
+    code: ['store', 'files'],
     store: [],
   },
-  "apps/results-store": {
+  'apps/results-store': {
     api: [],
-    operations: ["tables", "database"],
-    tables: ["database"],
+    operations: ['tables', 'database'],
+    tables: ['database'],
     database: [],
   },
-  "apps/telemetry": { core: [], alerts: ["core"], traces: ["core"] },
-  "apps/cli": {
+  'apps/telemetry': { core: [], alerts: ['core'], traces: ['core'] },
+  'apps/cli': {
     core: [],
-    client: ["core"],
-    input: ["core", "client"],
-    output: ["core", "client"],
-    download: ["core"],
+    client: ['core'],
+    input: ['core', 'client'],
+    output: ['core', 'client'],
+    download: ['core'],
     completion: [],
-    commands: ["core", "client", "download", "input", "output"],
+    commands: ['core', 'client', 'download', 'input', 'output'],
   },
-  "tools/simulator": {
-    election: [],
-    cluster: ["election"],
-    runs: ["cluster"],
-    mutants: ["cluster", "runs"],
-  },
+  'tools/simulator': { election: [], cluster: ['election'], runs: ['cluster'], mutants: ['cluster', 'runs'] },
 };
 
 /** The composition root of a node. No other file may load apps. */
-export const compositionRoot = "apps/node/src/composition.ts";
+export const compositionRoot = 'apps/node/src/composition.ts';

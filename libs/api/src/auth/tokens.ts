@@ -1,27 +1,18 @@
-import { timingSafeEqual } from "node:crypto";
-import { Fault, clusterToken, findToken, tokenIdSchema, tokensChanged } from "@das/contracts";
-import { type Clock, deleteOldest } from "@das/kernel";
-import type { ServiceBus } from "@das/messaging";
-import { BUS, CLOCK, CommonSettings, hashToken, loadTokens } from "@das/platform";
-import { Inject, Injectable, type OnModuleInit } from "@nestjs/common";
-import {
-  type CachedToken,
-  cacheToken,
-  getTokenState,
-  rateCachedToken,
-} from "../core/token-cache.js";
-import { apiLimits } from "../shared/config.js";
-import type { Identity } from "../shared/caller.js";
+import { timingSafeEqual } from 'node:crypto';
+import { Fault, clusterToken, findToken, tokenIdSchema, tokensChanged } from '@das/contracts';
+import { type Clock, deleteOldest } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS, CLOCK, CommonSettings, hashToken, loadTokens } from '@das/platform';
+import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
+import { type CachedToken, cacheToken, getTokenState, rateCachedToken } from '../core/token-cache.js';
+import { apiLimits } from '../shared/config.js';
+import type { Identity } from '../shared/caller.js';
 
 /** Time for which a request waits for the store if the cache has an older reply (ms). */
 const refreshWaitMs = 1_000;
 const cachedMax = 10_000;
 
-const admin: Identity = {
-  user: clusterToken.user,
-  tokenId: clusterToken.id,
-  scopes: clusterToken.scopes,
-};
+const admin: Identity = { user: clusterToken.user, tokenId: clusterToken.id, scopes: clusterToken.scopes };
 
 /** Finds the identity of a token. The cluster's token needs no request to the store, and the others are cached. */
 @Injectable()
@@ -52,11 +43,10 @@ export class Tokens implements OnModuleInit {
    * @throws Fault UNAUTHORIZED with the reason; the faults of the store.
    */
   async checkText(text: string): Promise<Identity & { proof: string }> {
-    const secret = text.replace(/\.[\w-]{43}$/, "");
+    const secret = text.replace(/\.[\w-]{43}$/, '');
     for (const proof of new Set([text, secret].map(hashToken)))
-      if (this.#clusterHash && timingSafeEqual(Buffer.from(proof), this.#clusterHash))
-        return { ...admin, proof };
-    if (this.#clusterHash && !secret.startsWith("das_")) throw createUnknownFault();
+      if (this.#clusterHash && timingSafeEqual(Buffer.from(proof), this.#clusterHash)) return { ...admin, proof };
+    if (this.#clusterHash && !secret.startsWith('das_')) throw createUnknownFault();
     const proof = hashToken(secret);
     return { ...(await this.#check({ hash: proof })), proof };
   }
@@ -73,23 +63,19 @@ export class Tokens implements OnModuleInit {
     if (entry === undefined) throw createUnknownFault();
     const { id: tokenId, user, scopes, expiresAt } = entry.token;
     const state = getTokenState(entry, this.clock.monotonic());
-    if (state === "valid") return { user, tokenId, scopes, expiresAt };
-    const reason = state === "revoked" ? "was revoked" : "has expired";
-    throw new Fault("UNAUTHORIZED", `the token ${tokenId} of "${user}" ${reason}`, {
+    if (state === 'valid') return { user, tokenId, scopes, expiresAt };
+    const reason = state === 'revoked' ? 'was revoked' : 'has expired';
+    throw new Fault('UNAUTHORIZED', `the token ${tokenId} of "${user}" ${reason}`, {
       hint: `ask an admin to run das token create ${user}, and run the das login command that it prints`,
     });
   }
 
   async #find(key: { hash: string } | { id: string }): Promise<CachedToken | undefined> {
-    const [cache, name, readAt] = [
-      this.#cache,
-      "id" in key ? key.id : key.hash,
-      this.clock.monotonic(),
-    ];
+    const [cache, name, readAt] = [this.#cache, 'id' in key ? key.id : key.hash, this.clock.monotonic()];
     const known = cache.get(name);
     const rating = known && rateCachedToken(known, readAt);
-    if (rating === "fresh") return known;
-    const stale = rating === "stale" ? known : undefined;
+    if (rating === 'fresh') return known;
+    const stale = rating === 'stale' ? known : undefined;
     try {
       const timeoutMs = stale ? refreshWaitMs : apiLimits.storeTimeoutMs;
       const { token, now } = (await this.bus.request(findToken, key, { timeoutMs })).body;
@@ -107,8 +93,8 @@ export class Tokens implements OnModuleInit {
 }
 
 const createUnknownFault = (): Fault =>
-  new Fault("UNAUTHORIZED", "the token in the request is not a token of this cluster", {
-    field: "Authorization",
-    expected: "Bearer <token>",
-    hint: "run das up to see which file contains the token, or ask an admin to run das token create",
+  new Fault('UNAUTHORIZED', 'the token in the request is not a token of this cluster', {
+    field: 'Authorization',
+    expected: 'Bearer <token>',
+    hint: 'run das up to see which file contains the token, or ask an admin to run das token create',
   });

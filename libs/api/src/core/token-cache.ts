@@ -1,4 +1,4 @@
-import type { TokenRecord } from "@das/contracts";
+import type { TokenRecord } from '@das/contracts';
 
 /** Time for which a reply of the store is used (ms), and the same while the store is unavailable. */
 const [freshMs, staleMs] = [60_000, 600_000];
@@ -19,16 +19,11 @@ export const cacheToken = (token: TokenRecord, readAt: number, storeNow: number)
 });
 
 /** Returns whether a reply may be used. A `stale` one counts only while the store is unavailable, because it can hide a revocation. */
-export function rateCachedToken(
-  { readAt }: CachedToken,
-  now: number,
-): "fresh" | "stale" | "unusable" {
-  if (now - readAt < freshMs) return "fresh";
-  return now - readAt < staleMs ? "stale" : "unusable";
+export function rateCachedToken({ readAt }: CachedToken, now: number): 'fresh' | 'stale' | 'unusable' {
+  if (now - readAt < freshMs) return 'fresh';
+  return now - readAt < staleMs ? 'stale' : 'unusable';
 }
 
 /** Returns the state of a token at the monotonic time `now`. */
-export const getTokenState = (
-  { token, validUntil }: CachedToken,
-  now: number,
-): TokenRecord["state"] => (token.state === "valid" && now >= validUntil ? "expired" : token.state);
+export const getTokenState = ({ token, validUntil }: CachedToken, now: number): TokenRecord['state'] =>
+  token.state === 'valid' && now >= validUntil ? 'expired' : token.state;

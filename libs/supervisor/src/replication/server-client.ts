@@ -1,14 +1,14 @@
-import { once } from "node:events";
-import { readFile } from "node:fs/promises";
-import type { IncomingMessage } from "node:http";
-import { text } from "node:stream/consumers";
-import type { ServerMember } from "@das/contracts";
-import { getErrorMessage } from "@das/kernel";
-import { startHttpRequest } from "@das/platform/basics";
-import { z } from "zod";
-import type { DatabaseMember, EtcdMember } from "../core/server-plan.js";
-import { formatUrl } from "./configuration.js";
-import { type ServerFiles, serverPorts } from "../server-record.js";
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import type { IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
+import type { ServerMember } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
+import { startHttpRequest } from '@das/platform/basics';
+import { z } from 'zod';
+import type { DatabaseMember, EtcdMember } from '../core/server-plan.js';
+import { formatUrl } from './configuration.js';
+import { type ServerFiles, serverPorts } from '../server-record.js';
 
 const replyMs = 3_000;
 const switchoverMs = 15_000;
@@ -17,7 +17,7 @@ const membersSchema = z.object({
   members: z.array(
     z.object({
       ID: z.string(),
-      name: z.string().default(""),
+      name: z.string().default(''),
       peerURLs: z.tuple([z.url()]),
       isLearner: z.boolean().default(false),
     }),
@@ -26,17 +26,12 @@ const membersSchema = z.object({
 const rangeSchema = z.object({ kvs: z.array(z.object({ value: z.string() })).default([]) });
 const databasesSchema = z.object({
   members: z.array(
-    z.object({
-      name: z.string(),
-      role: z.string(),
-      state: z.string().catch(""),
-      lag: z.number().catch(0),
-    }),
+    z.object({ name: z.string(), role: z.string(), state: z.string().catch(''), lag: z.number().catch(0) }),
   ),
 });
 
-const toBase64 = (value: string): string => Buffer.from(value).toString("base64");
-const sessionKeyName = toBase64("/das/session-key");
+const toBase64 = (value: string): string => Buffer.from(value).toString('base64');
+const sessionKeyName = toBase64('/das/session-key');
 
 /** Two of the three server machines are away. */
 export class NoMajorityError extends Error {}
@@ -51,15 +46,11 @@ export interface EtcdView {
 
 /** Sends requests to etcd and Patroni, with the certificate of this machine. Each method throws an Error with the reason if it fails. */
 export class ServerClient {
-  private constructor(private readonly tls: Readonly<Record<"ca" | "cert" | "key", string>>) {}
+  private constructor(private readonly tls: Readonly<Record<'ca' | 'cert' | 'key', string>>) {}
 
   static async open({ ca, certificate, key }: ServerFiles): Promise<ServerClient> {
-    const read = (file: string) => readFile(file, "utf8");
-    return new ServerClient({
-      ca: await read(ca),
-      cert: await read(certificate),
-      key: await read(key),
-    });
+    const read = (file: string) => readFile(file, 'utf8');
+    return new ServerClient({ ca: await read(ca), cert: await read(certificate), key: await read(key) });
   }
 
   /** Asks the machines in order, until one of them is part of a majority. */
@@ -68,43 +59,39 @@ export class ServerClient {
     for (const source of addresses) {
       try {
         // Only a majority confirms this read. After it, the list of members is current too.
-        const [stored] = rangeSchema.parse(
-          await this.#askEtcd(source, "kv/range", { key: sessionKeyName }),
-        ).kvs;
-        const { members } = membersSchema.parse(
-          await this.#askEtcd(source, "cluster/member/list", {}),
-        );
-        const sessionKey = stored && Buffer.from(stored.value, "base64").toString();
+        const [stored] = rangeSchema.parse(await this.#askEtcd(source, 'kv/range', { key: sessionKeyName })).kvs;
+        const { members } = membersSchema.parse(await this.#askEtcd(source, 'cluster/member/list', {}));
+        const sessionKey = stored && Buffer.from(stored.value, 'base64').toString();
         return { source, members: members.map(toMember), sessionKey };
       } catch (thrown) {
         reasons.push(`${source}: ${getErrorMessage(thrown)}`);
       }
     }
-    throw new NoMajorityError(`no majority of the server machines replies (${reasons.join("; ")})`);
+    throw new NoMajorityError(`no majority of the server machines replies (${reasons.join('; ')})`);
   }
 
   async addLearner({ source }: EtcdView, address: string): Promise<void> {
     const peerURLs = [formatUrl(address, serverPorts.etcdPeers)];
-    await this.#askEtcd(source, "cluster/member/add", { peerURLs, isLearner: true });
+    await this.#askEtcd(source, 'cluster/member/add', { peerURLs, isLearner: true });
   }
 
   /** etcd itself promotes a learner that has just stopped. With two votes, the cluster would then have no majority. */
   async promote({ source }: EtcdView, { id, address }: EtcdMember): Promise<void> {
-    await this.#askEtcd(address, "maintenance/status", {});
-    await this.#askEtcd(source, "cluster/member/promote", { ID: id });
+    await this.#askEtcd(address, 'maintenance/status', {});
+    await this.#askEtcd(source, 'cluster/member/promote', { ID: id });
   }
 
   async remove({ source }: EtcdView, { id }: EtcdMember): Promise<void> {
-    await this.#askEtcd(source, "cluster/member/remove", { ID: id });
+    await this.#askEtcd(source, 'cluster/member/remove', { ID: id });
   }
 
   async storeSessionKey({ source }: EtcdView, key: string): Promise<void> {
-    await this.#askEtcd(source, "kv/put", { key: sessionKeyName, value: toBase64(key) });
+    await this.#askEtcd(source, 'kv/put', { key: sessionKeyName, value: toBase64(key) });
   }
 
   /** Returns whether the database of a machine is the primary, or whether its Patroni runs at all. Never throws. */
-  check(address: string, state: "primary" | "liveness"): Promise<boolean> {
-    return this.#askPatroni(address, "GET", state).then(
+  check(address: string, state: 'primary' | 'liveness'): Promise<boolean> {
+    return this.#askPatroni(address, 'GET', state).then(
       () => true,
       () => false,
     );
@@ -112,76 +99,47 @@ export class ServerClient {
 
   /** Returns whether one of these machines has the primary. Never throws. */
   async hasPrimary(members: readonly ServerMember[]): Promise<boolean> {
-    return (
-      await Promise.all(members.map(({ address }) => this.check(address, "primary")))
-    ).includes(true);
+    return (await Promise.all(members.map(({ address }) => this.check(address, 'primary')))).includes(true);
   }
 
   async listDatabases(address: string): Promise<DatabaseMember[]> {
-    return databasesSchema.parse(JSON.parse(await this.#askPatroni(address, "GET", "cluster")))
-      .members;
+    return databasesSchema.parse(JSON.parse(await this.#askPatroni(address, 'GET', 'cluster'))).members;
   }
 
   /** Lets Patroni delete a standby and copy the primary again. Patroni refuses this without a primary. */
   async copyAgain(address: string): Promise<void> {
-    await this.#askPatroni(address, "POST", "reinitialize", {});
+    await this.#askPatroni(address, 'POST', 'reinitialize', {});
   }
 
   /** Changes the settings that all machines share. */
   async changeSettings(address: string, settings: object): Promise<void> {
-    await this.#askPatroni(address, "PATCH", "config", settings);
+    await this.#askPatroni(address, 'PATCH', 'config', settings);
   }
 
   /** Lets Patroni choose and promote another primary. Returns its report. */
   switchOver(address: string, leader: string): Promise<string> {
-    return this.#send(
-      `${formatUrl(address, serverPorts.patroni)}/switchover`,
-      "POST",
-      { leader },
-      switchoverMs,
-    );
+    return this.#send(`${formatUrl(address, serverPorts.patroni)}/switchover`, 'POST', { leader }, switchoverMs);
   }
 
   async #askEtcd(address: string, path: string, body: object): Promise<unknown> {
-    return JSON.parse(
-      await this.#send(`${formatUrl(address, serverPorts.etcd)}/v3/${path}`, "POST", body),
-    );
+    return JSON.parse(await this.#send(`${formatUrl(address, serverPorts.etcd)}/v3/${path}`, 'POST', body));
   }
 
   #askPatroni(address: string, method: string, path: string, body?: object): Promise<string> {
     return this.#send(`${formatUrl(address, serverPorts.patroni)}/${path}`, method, body);
   }
 
-  async #send(
-    url: string,
-    method: string,
-    body: object | undefined,
-    withinMs = replyMs,
-  ): Promise<string> {
-    const request = startHttpRequest(url, {
-      ...this.tls,
-      method,
-      signal: AbortSignal.timeout(withinMs),
-    });
+  async #send(url: string, method: string, body: object | undefined, withinMs = replyMs): Promise<string> {
+    const request = startHttpRequest(url, { ...this.tls, method, signal: AbortSignal.timeout(withinMs) });
     // An error after the headers also ends the reading of the body.
-    request.on("error", () => undefined).end(body && JSON.stringify(body));
-    const [response] = (await once(request, "response")) as [IncomingMessage];
+    request.on('error', () => undefined).end(body && JSON.stringify(body));
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
     const reply = await text(response);
     if (response.statusCode === 200) return reply;
     throw new Error(/"message":"([^"]+)"/.exec(reply)?.[1] ?? reply.trim().slice(0, 200));
   }
 }
 
-function toMember({
-  ID,
-  name,
-  peerURLs,
-  isLearner,
-}: z.infer<typeof membersSchema>["members"][number]): EtcdMember {
-  return {
-    id: ID,
-    name,
-    address: new URL(peerURLs[0]).hostname.replace(/^\[|\]$/g, ""),
-    isLearner,
-  };
+function toMember({ ID, name, peerURLs, isLearner }: z.infer<typeof membersSchema>['members'][number]): EtcdMember {
+  return { id: ID, name, address: new URL(peerURLs[0]).hostname.replace(/^\[|\]$/g, ''), isLearner };
 }

@@ -1,27 +1,17 @@
-import { isDeepStrictEqual } from "node:util";
-import type { ServerRecord } from "@das/contracts";
-import { type Cancel, formatAddress, getErrorMessage } from "@das/kernel";
-import { CredentialError, type Env, replaceFile } from "@das/platform/basics";
-import {
-  hasStandby,
-  isLeftBehind,
-  planMemberStep,
-  planStrictCommits,
-} from "../core/server-plan.js";
-import { getAuthorityFile } from "../home/secured-home.js";
-import type { NatsServerOptions } from "../nats/nats.js";
-import type { WatchOptions } from "../server-watch.js";
-import { isAlone, renderNatsRoutes } from "./configuration.js";
-import { checkServerPorts, prepareServers } from "./prepare.js";
-import {
-  formatDatabaseUrl,
-  listAddresses,
-  listServerFiles,
-  writeServerRecord,
-} from "../server-record.js";
-import { type EtcdView, NoMajorityError, ServerClient } from "./server-client.js";
-import { ServerProcesses, stopOrphanedPostgres } from "./server-processes.js";
-import { SharedAuthority } from "./shared-authority.js";
+import { isDeepStrictEqual } from 'node:util';
+import type { ServerRecord } from '@das/contracts';
+import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
+import { CredentialError, type Env, replaceFile } from '@das/platform/basics';
+import { hasStandby, isLeftBehind, planMemberStep, planStrictCommits } from '../core/server-plan.js';
+import { getAuthorityFile } from '../home/secured-home.js';
+import type { NatsServerOptions } from '../nats/nats.js';
+import type { WatchOptions } from '../server-watch.js';
+import { isAlone, renderNatsRoutes } from './configuration.js';
+import { checkServerPorts, prepareServers } from './prepare.js';
+import { formatDatabaseUrl, listAddresses, listServerFiles, writeServerRecord } from '../server-record.js';
+import { type EtcdView, NoMajorityError, ServerClient } from './server-client.js';
+import { ServerProcesses, stopOrphanedPostgres } from './server-processes.js';
+import { SharedAuthority } from './shared-authority.js';
 
 /** Pause between two looks at etcd (ms). */
 const roundMs = 1_000;
@@ -76,13 +66,7 @@ export class ServerMachine {
     const tools = await prepareServers(home, record, { env, now: clock.now() });
     const client = await ServerClient.open(listServerFiles(home));
     const processes = new ServerProcesses(home, tools, options);
-    const machine = new ServerMachine(
-      record,
-      options,
-      client,
-      processes,
-      tools.programs["nats-server"],
-    );
+    const machine = new ServerMachine(record, options, client, processes, tools.programs['nats-server']);
     await machine.#authority.readRevocations();
     return machine;
   }
@@ -92,9 +76,9 @@ export class ServerMachine {
     const { record } = this;
     return listAddresses(record)
       .map((address) => `tls://${formatAddress(address, record.natsPort)}`)
-      .join(",");
+      .join(',');
   }
-  get natsOptions(): Pick<NatsServerOptions, "binary" | "port" | "renderRoutes"> {
+  get natsOptions(): Pick<NatsServerOptions, 'binary' | 'port' | 'renderRoutes'> {
     const renderRoutes = () => renderNatsRoutes(this.record, listServerFiles(this.options.home));
     return { binary: this.natsProgram, port: this.record.natsPort, renderRoutes };
   }
@@ -118,9 +102,7 @@ export class ServerMachine {
         () => this.#endProblem(),
         (thrown: unknown) => this.#noteProblem(thrown),
       )
-      .then(
-        () => void (this.#cancelRound = this.options.clock.callAfter(roundMs, () => this.start())),
-      );
+      .then(() => void (this.#cancelRound = this.options.clock.callAfter(roundMs, () => this.start())));
   }
 
   /** Stops the servers. A primary first hands its role to a standby, so that commits pause only for a moment. */
@@ -137,7 +119,7 @@ export class ServerMachine {
 
   async #handOver(): Promise<void> {
     const { name, address } = this.record;
-    if (!this.processes.running.patroni || !(await this.client.check(address, "primary"))) return;
+    if (!this.processes.running.patroni || !(await this.client.check(address, 'primary'))) return;
     if (hasStandby(await this.client.listDatabases(address)))
       this.options.note(await this.client.switchOver(address, name));
   }
@@ -147,12 +129,12 @@ export class ServerMachine {
     if (processes.hasEtcdData || this.isAlone) await processes.startEtcd(this.record);
     const view = await client.readEtcd(listAddresses(this.record));
     const step = planMemberStep(view.members, this.record, processes.hasEtcdData);
-    if (step.kind === "removed" || step.kind === "full") return this.#refuse(step.kind);
+    if (step.kind === 'removed' || step.kind === 'full') return this.#refuse(step.kind);
     await this.#saveMembers(view);
     await this.#authority.shareSessionKey(client, view);
-    if (step.kind === "add") return client.addLearner(view, this.record.address);
-    if (step.kind === "promote") return client.promote(view, step.member);
-    if (step.kind === "start") await processes.startEtcd(this.record);
+    if (step.kind === 'add') return client.addLearner(view, this.record.address);
+    if (step.kind === 'promote') return client.promote(view, step.member);
+    if (step.kind === 'start') await processes.startEtcd(this.record);
     // Patroni uses only the etcd of its machine, and exits unless that one has a vote and a majority.
     if (view.source === this.record.address) await processes.startPatroni(this.record);
     await this.#authority.restoreRevocations();
@@ -163,15 +145,14 @@ export class ServerMachine {
     const { client, record } = this;
     if (!this.#hasPrimary) {
       if (!(await client.hasPrimary(members)))
-        throw new Error("no machine has the primary database yet; see log/patroni.log");
+        throw new Error('no machine has the primary database yet; see log/patroni.log');
       this.#hasPrimary = true;
       this.#onPrimary();
     }
     const databases = await client.listDatabases(record.address).catch(() => []);
     this.#behindRounds = isLeftBehind(databases, record.name) ? this.#behindRounds + 1 : 0;
     // Patroni deletes the standby before it connects. So this machine must be able to reach the primary.
-    if (this.#behindRounds >= behindRoundsMax && (await client.hasPrimary(members)))
-      await this.#copyDatabase();
+    if (this.#behindRounds >= behindRoundsMax && (await client.hasPrimary(members))) await this.#copyDatabase();
     const change = planStrictCommits(members, databases);
     if (this.#isStrict || change === undefined) return;
     await client.changeSettings(record.address, change);
@@ -181,9 +162,7 @@ export class ServerMachine {
   async #copyDatabase(): Promise<void> {
     this.#behindRounds = 0;
     await this.client.copyAgain(this.record.address);
-    this.options.note(
-      "this machine was away for too long to catch up, so it copies the database again",
-    );
+    this.options.note('this machine was away for too long to catch up, so it copies the database again');
   }
 
   async #saveMembers(view: EtcdView): Promise<void> {
@@ -195,12 +174,10 @@ export class ServerMachine {
     this.record = record;
   }
 
-  #refuse(reason: "removed" | "full"): void {
+  #refuse(reason: 'removed' | 'full'): void {
     const { name } = this.record;
     const says =
-      reason === "full"
-        ? `the cluster has three servers without ${name}`
-        : `the server ${name} was replaced`;
+      reason === 'full' ? `the cluster has three servers without ${name}` : `the server ${name} was replaced`;
     const hint = `delete ${this.options.home}; then \`das node invite\` on a server machine prints how to join again`;
     this.#onRefused(new CredentialError(says, { hint }));
   }
@@ -216,7 +193,7 @@ export class ServerMachine {
   }
 
   #endProblem(): void {
-    if (this.#problem?.isReported) this.options.note("the servers work again");
+    if (this.#problem?.isReported) this.options.note('the servers work again');
     this.#problem = undefined;
   }
 }

@@ -1,26 +1,21 @@
-import { type Caller, type Owners, requireScope } from "@das/api";
-import { type Submission, hasScope } from "@das/contracts";
-import { isSystemFolder, listNeededScopes } from "../../core/submission-scopes.js";
+import { type Caller, type Owners, requireScope } from '@das/api';
+import { type Submission, hasScope } from '@das/contracts';
+import { isSystemFolder, listNeededScopes } from '../../core/submission-scopes.js';
 
 /**
  * Checks that the caller may use the options of a submission and the jobs that it names. Replaces `last` by the caller's newest job.
  * Removes a preferred environment that the caller may not use.
  * @throws Fault SCOPE_MISSING; JOB_NOT_FOUND.
  */
-export async function permitSubmission<S extends Submission>(
-  given: S,
-  caller: Caller,
-  owners: Owners,
-): Promise<S> {
+export async function permitSubmission<S extends Submission>(given: S, caller: Caller, owners: Owners): Promise<S> {
   const { preferredVenv, input, envFrom, reuse } = given;
   for (const { scope, what } of listNeededScopes(given)) requireScope(caller, scope, what);
-  if (reuse !== undefined && reuse !== "last") await owners.resolve(caller, reuse);
-  const mayPrefer = isSystemFolder(preferredVenv ?? "") || hasScope(caller.scopes, "folders");
+  if (reuse !== undefined && reuse !== 'last') await owners.resolve(caller, reuse);
+  const mayPrefer = isSystemFolder(preferredVenv ?? '') || hasScope(caller.scopes, 'folders');
   return {
     ...given,
     ...(preferredVenv !== undefined && !mayPrefer && { preferredVenv: undefined }),
     ...(envFrom !== undefined && { envFrom: await owners.resolve(caller, envFrom) }),
-    ...(input &&
-      "job" in input && { input: { ...input, job: await owners.resolve(caller, input.job) } }),
+    ...(input && 'job' in input && { input: { ...input, job: await owners.resolve(caller, input.job) } }),
   };
 }
