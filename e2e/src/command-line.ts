@@ -114,17 +114,25 @@ export async function runDasLine(running: TestCluster, folder: string, line: str
 }
 
 /** Like {@link runDas}, with a standard input or additional variables. */
-export async function runDasWith(
+export const runDasWith = (
   running: TestCluster,
   folder: string,
   words: readonly string[],
   { input, env }: StartOptions,
+): Promise<Ended> => callDas(words, folder, createEnvironment(running, env), input);
+
+/** Runs `das` in the process of the test, with only the given environment variables. */
+export async function callDas(
+  words: readonly string[],
+  folder: string,
+  env: NodeJS.ProcessEnv,
+  input?: string,
 ): Promise<Ended> {
   const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
   const write = (stream: keyof typeof chunks, data: string | Uint8Array) => void chunks[stream].push(Buffer.from(data));
   const read = (stream: keyof typeof chunks): string => Buffer.concat(chunks[stream]).toString();
   const io: ProcessIo = {
-    env: createEnvironment(running, env),
+    env,
     cwd: folder,
     stdin: Readable.from(input ? [Buffer.from(input)] : [], { objectMode: false }),
     piped: input !== undefined,

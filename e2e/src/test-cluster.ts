@@ -28,7 +28,7 @@ export interface TestClusterOptions {
 const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
 
 /** A node counts as lost only after a minute of silence. Otherwise a busy machine would cause faults that the test does not expect. */
-const patientDetectors = {
+export const patientDetectors = {
   DAS_ELECTION_TIMEOUT_MS: '60000',
   DAS_ELECTION_PREEMPT: 'false',
   DAS_HEARTBEAT_TIMEOUT_MS: '60000',
