@@ -34,7 +34,7 @@ function run(...command) {
 }
 
 before(() => {
-  for (const path of [...versioned, 'nx.json', '.prettierrc.json', '.prettierignore', 'tools/release']) {
+  for (const path of [...versioned, 'nx.json', '.oxfmtrc.json', 'tools/release']) {
     cpSync(join(root, path), join(folder, path), { recursive: true });
   }
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
