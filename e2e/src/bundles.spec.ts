@@ -48,7 +48,10 @@ const modules = {
 describe('das run with several files', () => {
   it('runs a folder with its modules and data on every node, and uploads it only once', async () => {
     const root = await files('project', modules);
-    const listObjects = () => readdir(join(running.home, 'objects'), { recursive: true });
+    const listObjects = async () =>
+      (await readdir(join(running.home, 'objects'), { recursive: true, withFileTypes: true }))
+        .filter((entry) => entry.isFile())
+        .map(({ parentPath, name }) => join(parentPath, name));
     const before = await listObjects();
     const first = await das('run', root, '--range', '0:40', '--items-per-part', '1');
     expect(first.stderr).toContain('succeeded');
@@ -56,7 +59,7 @@ describe('das run with several files', () => {
     const job = await running.node(2).view(readJobId(first));
     const listNewObjects = async () => (await listObjects()).filter((name) => !before.includes(name));
     const stored = await listNewObjects();
-    expect(stored.filter((name) => /[0-9a-f]{60}/.test(name))).toHaveLength(1);
+    expect(stored).toHaveLength(1);
     const again = await das('run', root, '--range', '0:1', '--json');
     expect(again.stdout).toBe('["größe",0,"main.py"]\n');
     expect(await listNewObjects()).toEqual(stored);
