@@ -25,13 +25,17 @@ export class Gate implements Disposable {
   constructor() {
     // Scripts run as other users.
     chmodSync(this.folder, 0o755);
-    writeFileSync(this.file, '');
+    this.close();
   }
 
   /** Returns the `code` and the options of a job that doubles its items. Items from the number `first` on wait for the gate. */
   createJob(first = 0) {
     const text = `import os, time\ndef map(item):\n    if item >= ${first}:\n        ${this.wait}\n    return item * 2\n`;
     return { code: script(text), ...this.options };
+  }
+
+  close(): void {
+    writeFileSync(this.file, '');
   }
 
   open(): void {

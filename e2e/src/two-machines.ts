@@ -24,7 +24,7 @@ export interface Command {
   readonly printed: (pattern: RegExp) => Promise<RegExpExecArray>;
 }
 
-/** Two simulated machines with a connection between them. Each is a network namespace. `remove` deletes both. */
+/** Two simulated machines with a connection between them. Each is a network namespace, which requires root. `remove` deletes both. */
 export class TwoMachines {
   readonly first: string;
   readonly second: string;
@@ -45,7 +45,6 @@ export class TwoMachines {
   }
 
   async make(): Promise<void> {
-    if (!canLayCables) return;
     this.folder = await mkdtemp(join(tmpdir(), 'das-machines-'));
     for (const space of [this.first, this.second]) {
       ip('netns', 'add', space);
@@ -58,8 +57,7 @@ export class TwoMachines {
 
   /** Stops all commands of the machines, and deletes the machines. */
   async remove(): Promise<void> {
-    if (!canLayCables) return;
-    const running = this.#started.filter(({ exitCode }) => exitCode === null);
+    const running = this.#started.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     for (const child of running) child.kill('SIGTERM');
     await Promise.all(running.map((child) => new Promise((done) => child.once('close', done))));
     for (const space of [this.first, this.second]) spawnSync('ip', ['netns', 'del', space]);

@@ -74,10 +74,11 @@ export const table = {
   cloudpickle: { paths: toModules('cloudpickle'), apt: ['python3-cloudpickle'] },
   pytest: { paths: toModules('pytest'), apt: ['python3-pytest'] },
   'python-grpc': { paths: toModules('grpc', 'grpc_tools'), apt: ['python3-grpcio', 'python3-grpc-tools'] },
-  'python-suites': {
-    paths: ['/usr/lib/python3.11/test/test_asyncio', ...toModules('dask', 'ipykernel', 'nbclient', 'tqdm')],
-    apt: ['libpython3.11-testsuite', 'python3-dask', 'python3-ipykernel', 'python3-nbclient', 'python3-tqdm'],
-  },
+  numpy: { paths: toModules('numpy'), apt: ['python3-numpy'] },
+  tqdm: { paths: toModules('tqdm'), apt: ['python3-tqdm'] },
+  dask: { paths: toModules('dask'), apt: ['python3-dask'] },
+  notebook: { paths: toModules('ipykernel', 'nbclient'), apt: ['python3-ipykernel', 'python3-nbclient'] },
+  'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_asyncio'], apt: ['libpython3.11-testsuite'] },
   'python-build': {
     paths: toModules('build', 'pip', 'setuptools', 'wheel'),
     apt: ['python3-build', 'python3-pip', 'python3-setuptools', 'python3-wheel'],
