@@ -8,10 +8,6 @@ import { dasProgram, until } from './harness.js';
 
 export const ip = (...args: string[]): void => void execFileSync('ip', args, { stdio: 'pipe' });
 
-/** Whether this process can connect network namespaces, which requires root. If it cannot, the tests are skipped with a message. */
-export const canLayCables = process.getuid?.() === 0;
-if (!canLayCables) process.stdout.write('the tests with two machines are skipped: network namespaces require root\n');
-
 /** A command that runs on a simulated machine. */
 export interface Command {
   readonly child: ChildProcess;
