@@ -92,13 +92,4 @@ function expectTermsNeverFall(parts: readonly PartView[]): void {
   expect(terms).toEqual([...terms].sort((one, other) => one - other));
 }
 
-/** Whether all test cases run, as in `npm test -- --full` and `npm test -- --nightly`. */
-export const full = ['full', 'nightly'].includes(process.env['DAS_TEST_TIER'] ?? '');
-
-/** Like `it`, for tests that run only if {@link full} is true. */
-export const whenFull = full ? it : it.skip;
-
-/** Returns the limit for a measured time (ms). Only the full tests have such limits, because a busy machine exceeds any of them. */
-export const limitTime = (ms: number): number => (full ? ms : Infinity);
-
 export const parseNodeNumber = (node: string): number => Number(node.split('-')[1]);
