@@ -59,7 +59,9 @@ const listReports = (name) =>
 async function checkSources() {
   const stop = startMeter();
   const targets = ['format', 'lint', 'typecheck', ...(options.tier === 'fast' ? [] : ['audit'])];
-  const failures = await runCheck('the static checks', toNxArgs(targets, 'static'), { timeout: staticMsMax });
+  // The targets of the root cover all projects. One call for each project would cost twice as much.
+  const args = [...toNxArgs(targets, 'static'), '--projects=das-node'];
+  const failures = await runCheck('the static checks', args, { timeout: staticMsMax });
   return { ...toResult('static checks', failures), ...stop() };
 }
 
