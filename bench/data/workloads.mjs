@@ -42,6 +42,14 @@ export async function measureCopy(trial, { count, bytes }, words) {
   return times;
 }
 
+/** Measures a job whose command reads a new file of `--include`. */
+export async function measureInclude(trial, bytes) {
+  await writeRandomFiles(join(trial.cwd, 'in'), { count: 1, bytes: scaled(bytes, trial) }, trial.signal);
+  const command = 'cksum in/0.bin';
+  const words = [trial.das, 'run', '--command', command, '--include', 'in', '--range', '0:1'];
+  return measureOutput(trial, words, await run(shell(command), trial));
+}
+
 /** Returns the command with which the cluster copies the folder `in` to `out`. */
 export const copyWithDas = ({ das }, ...flags) => [
   das,
@@ -88,7 +96,11 @@ const compareWithPool = (createJob) => ({
   limitName: '`multiprocessing.Pool`',
   limit: async (trial) => measureProgram(trial, 'pool.py', await createJob(trial)),
   async ours(trial) {
-    const env = { ...trial.env, DAS_URL: trial.state.nodes[0].rest, DAS_TOKEN_FILE: trial.state.tokenFile };
+    const env = {
+      ...trial.env,
+      DAS_URL: trial.state.nodes[0].rest,
+      DAS_TOKEN_FILE: trial.state.tokenFile,
+    };
     return measureProgram({ ...trial, env }, 'das_items.py', await createJob(trial));
   },
 });
@@ -127,8 +139,19 @@ export const workloads = [
     limit: (trial) => measureCopy(trial, small, shell(`ls in | xargs -P${slots} -I{} cp in/{} out/{}`)),
     ours: (trial) => measureCopy(trial, small, copyWithDas(trial)),
   },
-  { id: 'B', title: '100 files of 5 MB, the same command', goal: 1.3, ...compareWithServer() },
-  { id: 'B-joined', title: 'B on a joined node', goal: 1.75, isJoined: true, ...compareWithServer('--node', 'joined') },
+  {
+    id: 'B',
+    title: '100 files of 5 MB, the same command',
+    goal: 1.3,
+    ...compareWithServer(),
+  },
+  {
+    id: 'B-joined',
+    title: 'B on a joined node',
+    goal: 1.75,
+    isJoined: true,
+    ...compareWithServer('--node', 'joined'),
+  },
   {
     id: 'B-shared',
     title: 'B on a shared folder',
@@ -173,7 +196,12 @@ export const workloads = [
     },
   },
   { id: 'G', title: '`echo {}`, 2,000 items', goal: 1.06, ...compareEcho() },
-  { id: 'G-cpu-time', title: 'G with `--cpu-time`', goal: 1.06, ...compareEcho('--cpu-time', '1m') },
+  {
+    id: 'G-cpu-time',
+    title: 'G with `--cpu-time`',
+    goal: 1.06,
+    ...compareEcho('--cpu-time', '1m'),
+  },
 ];
 
 /** Calls `use` with a trial in a new folder, and removes the folder afterwards. */

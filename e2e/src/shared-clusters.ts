@@ -34,11 +34,14 @@ export async function borrowCluster(options: TestClusterOptions): Promise<TestCl
   else afterLastFile(() => discard(options));
   pool.set(options, running);
   borrowed.add(options);
-  afterFile(async () => {
-    borrowed.delete(options);
-    if (!(await tryToRestore(running))) await discard(options);
-  });
+  afterFile(() => returnCluster(options));
   return running;
+}
+
+/** Restores a borrowed cluster for the next file, or stops it if that fails. Happens by itself after each file. */
+export async function returnCluster(options: TestClusterOptions, withinMs = restoreWithinMs): Promise<void> {
+  const running = pool.get(options);
+  if (running && borrowed.delete(options) && !(await tryToRestore(running, withinMs))) await discard(options);
 }
 
 async function discard(options: TestClusterOptions): Promise<void> {
@@ -47,10 +50,10 @@ async function discard(options: TestClusterOptions): Promise<void> {
 }
 
 /** A request to a suspended node never ends, so the time limit covers all steps. */
-async function tryToRestore(running: TestCluster): Promise<boolean> {
+async function tryToRestore(running: TestCluster, withinMs: number): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<false>((resolve) => (timer = setTimeout(resolve, restoreWithinMs, false)));
-  const restored = restoreCluster(running, restoreWithinMs).then(() => true);
+  const timeout = new Promise<false>((resolve) => (timer = setTimeout(resolve, withinMs, false)));
+  const restored = restoreCluster(running, withinMs).then(() => true);
   return Promise.race([restored.catch(() => false), timeout]).finally(() => clearTimeout(timer));
 }
 

@@ -1,7 +1,7 @@
 // @tier slice
 // @also split
 import { execFile } from 'node:child_process';
-import { chmod, mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { api } from '@das/contracts';
@@ -9,15 +9,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startLine } from './command-line.js';
 import { clusterForTests, script, until, writeFiles } from './harness.js';
-
-/** Creates a virtual environment that contains the package `colours`. */
-async function createVenv(folder: string): Promise<string> {
-  await promisify(execFile)('/usr/bin/python3', ['-m', 'venv', '--without-pip', folder]);
-  const [version = ''] = await readdir(join(folder, 'lib'));
-  const site = join(folder, 'lib', version, 'site-packages');
-  await writeFile(join(site, 'colours.py'), `NAME = 'green'\n`, { mode: 0o644 });
-  return folder;
-}
+import { createVenv } from './venv.js';
 
 const text = `import colours, sys, time
 def map(item):
@@ -79,7 +71,10 @@ describe('jobs with a virtual environment', () => {
 
   it('use its interpreter and packages on every node, both in steps and in map parts', async () => {
     for (const node of ['node-1', 'node-2']) {
-      const ended = await running.runJob({ ...job(green, 10), placement: { name: [node] } });
+      const ended = await running.runJob({
+        ...job(green, 10),
+        placement: { name: [node] },
+      });
       expect(ended).toMatchObject({ state: 'succeeded', venv: green });
       expect(await running.node(2).results(ended.id)).toBe(`${JSON.stringify(['green', green])}\n10\n`);
       expect(await listNodes(ended.id)).toEqual([node]);
@@ -88,7 +83,12 @@ describe('jobs with a virtual environment', () => {
 
   describe('on the command line', () => {
     const project = join(folder, 'project');
-    const env = { VIRTUAL_ENV: '', CONDA_PREFIX: '', PIP_NO_INDEX: '1', PIP_FIND_LINKS: project };
+    const env = {
+      VIRTUAL_ENV: '',
+      CONDA_PREFIX: '',
+      PIP_NO_INDEX: '1',
+      PIP_FIND_LINKS: project,
+    };
     const run = (line: string) => startLine(running, project, `PATH=/usr/bin:/bin; ${line}`, [], { env }).ended;
     beforeAll(() =>
       writeFiles(project, {
@@ -109,11 +109,16 @@ describe('jobs with a virtual environment', () => {
         expect.stringContaining(`active environment ${green}`),
       ]);
       const missing = await run('CONDA_PREFIX=/usr/nowhere das run prefix.py');
-      expect(missing).toMatchObject({ code: 0, stderr: expect.stringMatching(/instead of the active.*nowhere/) });
+      expect(missing).toMatchObject({
+        code: 0,
+        stderr: expect.stringMatching(/instead of the active.*nowhere/),
+      });
     });
 
     it('get no other folder through pyvenv.cfg, but those that they request', async () => {
-      await writeFiles(await createVenv(join(project, 'forged')), { 'pyvenv.cfg': `home = ${project}/bin\n` });
+      await writeFiles(await createVenv(join(project, 'forged')), {
+        'pyvenv.cfg': `home = ${project}/bin\n`,
+      });
       expect((await run('das run prefix.py --venv forged')).stderr).toContain('scripts may not read the Python');
       await createVenv(join(project, 'own'));
       await writeFiles(project, {
@@ -128,17 +133,26 @@ describe('jobs with a virtual environment', () => {
       const first = 'das run job.py --retries 0';
       const second = `${first} ${/add (--include \S+)/.exec((await run(first)).stderr)?.[1]}`;
       const [, install, option] = /`(.+)`, and add (--venv \S+)/.exec((await run(second)).stderr) ?? [];
-      expect(await run(`${install} >&2 && ${second} ${option}`)).toMatchObject({ code: 0, stdout: '3\n' });
+      expect(await run(`${install} >&2 && ${second} ${option}`)).toMatchObject({
+        code: 0,
+        stdout: '3\n',
+      });
     });
   });
 
   it.each([green, undefined])('can require the version of Python, with the environment %s', async (venv) => {
     const [{ python = '' } = {}] = (await running.node(1).call(api.listNodes, {})).nodes;
     const submit = (version: string) =>
-      running.node(1).submit({ code: script('def main(): return 1'), venv, python: version });
+      running.node(1).submit({
+        code: script('def main(): return 1'),
+        venv,
+        python: version,
+      });
     const own = venv ? (await promisify(execFile)(join(venv, 'bin/python3'), ['-V'])).stdout.slice(7).trim() : python;
     const { id } = await submit(own.replace(/\.\d+$/, ''));
-    expect(await running.waitForEnd(id)).toMatchObject({ state: 'succeeded' });
+    expect(await running.waitForEnd(id)).toMatchObject({
+      state: 'succeeded',
+    });
     const words = (node: string): string => `${node}: the script would run with Python ${own}, not 3.1`;
     await expect(submit('3.1')).rejects.toMatchObject({
       problem: {
@@ -182,7 +196,11 @@ describe('jobs with a virtual environment', () => {
     const gone = await createVenv(join(folder, 'permitted', 'never'));
     const gate = join(folder, 'permitted', 'gate');
     const waiting = `import os, time\ndef map(item):\n    while not os.path.exists(item): time.sleep(0.02)\n`;
-    const blocker = { code: script(waiting), input: { items: [gate, gate] }, itemsPerPart: 1 };
+    const blocker = {
+      code: script(waiting),
+      input: { items: [gate, gate] },
+      itemsPerPart: 1,
+    };
     const { id: first } = await running.node(1).submit(blocker);
     await until('every slot is taken', async () => (await running.node(1).parts(first)).length === 2);
     const { id } = await running.node(1).submit(job(gone, 10));
