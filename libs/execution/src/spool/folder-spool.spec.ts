@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
+import { listSyncs } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { toSpoolName } from './spool-files.js';
 import { headerBytes, rawBytesMax } from './file-format.js';
@@ -47,6 +48,11 @@ describe('a spool in a folder', () => {
     const later = new FolderSpool(folder);
     expect((await later.open()).found).toEqual([{ name, head: '{"ü":1}', bytes: size }]);
     expect(await readRaw(later)).toBe('onetwo');
+  });
+
+  it('syncs an output before its rename, and the folder after it', async () => {
+    const syncs = await listSyncs(folder, () => new FolderSpool(folder).write(name, file));
+    expect(syncs).toEqual([{ file: `${name}.new`, bytes: (await stat(path())).size }, { folder: [name] }]);
   });
 
   it('stores an output without rows', async () => {

@@ -66,6 +66,11 @@ class Map(ClientTest):
         self.assertEqual(next(results), 1)
         self.assertRaises(WorkerCrashed, next, results)
 
+    def test_an_error_of_the_input_is_raised_after_the_earlier_results(self):
+        results = self.connect().map(neg, map(int, ['1', 'two', '3']), timeout=TIMEOUT)
+        self.assertEqual(next(results), -1)
+        self.assertRaises(ValueError, next, results)
+
     def test_a_job_that_ends_early_does_not_end_the_results_silently(self):
         cluster = self.connect(lambda outcomes: [outcomes[0], {'end': {'state': 'cancelled'}}])
         results = cluster.map(neg, [1, 2], timeout=TIMEOUT)
