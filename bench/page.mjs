@@ -16,7 +16,7 @@ import { findProgram } from '../libs/platform/dist/basics.js';
 import { median, spin, withCluster } from './lib/cluster.mjs';
 import { addParts, copyJob } from './lib/fill-store.mjs';
 import { measureOpenPage } from './lib/open-page.mjs';
-import { measureFirstPage, measureList } from './lib/page-views.mjs';
+import { measureFirstPage, measureList, measureLostNode, measureMoves } from './lib/page-views.mjs';
 import { readOptions, getResultPath, writeReport } from './lib/report.mjs';
 
 const { jobs, parts, runs, minutes } = readOptions({ jobs: 100_000, parts: 1_000_000, runs: 3, minutes: 10 });
@@ -70,7 +70,7 @@ async function fill(das, cluster) {
   }
 }
 
-async function measureViews(open) {
+async function measureViews(open, job) {
   const measure = async (view) => {
     const page = await open();
     const measured = await view(page);
@@ -85,6 +85,8 @@ async function measureViews(open) {
   record('rows in memory after ten pages', 'rows', lists, 'rows', 2_000);
   record('rows drawn at the same time', 'rows', lists, 'drawn', 80);
   record('search that finds the oldest job', 'ms', lists, 'searchMs');
+  const moves = await repeat(() => measure((page) => measureMoves(page, job.id)));
+  record('timeline of 20,000 parts: longest task of a move', 'ms', moves, 'taskMs', 50);
 }
 
 /**
@@ -177,11 +179,13 @@ await withCluster({ nodes: 3, slots: 1 }, async (das, cluster) => {
   try {
     if (jobs > 0) {
       const job = await fill(das, cluster);
-      await measureViews(open);
+      await measureViews(open, job);
       await measureTimeline(das, job);
       await measureOpenPages(das, open);
     }
     if (minutes > 0) await measureMinutes(das, cluster.urls[0], open);
+    const lost = await measureLostNode(await open(), cluster.getNode('node-3'));
+    record('time until the page shows a lost node', 'ms', [lost], 'noticeMs', 5_000);
   } finally {
     await browser.close();
   }

@@ -203,12 +203,13 @@ export const folders = {
     integration: [],
   },
   'libs/api': {
+    core: [],
     shared: [],
     body: ['shared'],
     operations: ['body', 'shared'],
     locks: ['operations', 'shared'],
     objects: ['body', 'operations', 'shared'],
-    auth: ['operations', 'shared'],
+    auth: ['core', 'operations', 'shared'],
     cluster: ['operations', 'shared'],
     jobs: ['objects', 'operations', 'shared'],
     page: ['cluster', 'jobs', 'operations', 'shared'],
@@ -224,7 +225,7 @@ export const folders = {
     setup: ['home', 'nats', 'postgres'],
   },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
-  'apps/job-splitter': { api: ['submission'], grpc: ['api', 'submission'], submission: [], leader: [] },
+  'apps/job-splitter': { core: [], api: ['submission'], grpc: ['api', 'submission'], submission: ['core'], leader: [] },
   'apps/executor': {
     commands: ['output', 'store', 'variables'],
     attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'running', 'variables'],

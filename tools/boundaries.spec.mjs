@@ -1,35 +1,59 @@
 // Tests that lint rejects each kind of forbidden import or global, and accepts the allowed ones.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { before, describe, it } from 'node:test';
-import { ESLint } from 'eslint';
-import tseslint from 'typescript-eslint';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { describe, it } from 'node:test';
+import config from '../oxlint.config.mjs';
 import { compositionRoot, folders, projects } from './boundaries.mjs';
 
 const root = new URL('..', import.meta.url).pathname;
-const core = 'libs/store/src/core/example.ts';
-let eslint;
-before(() => {
-  // The tests check the text of files that do not exist. ESLint has no type information for such files, so the rules that need it are
-  // disabled here. The rules for imports do not need it.
-  const overrideConfig = tseslint.config({ files: ['**/*.ts'], extends: [tseslint.configs.disableTypeChecked] });
-  eslint = new ESLint({ cwd: root, overrideConfig });
-});
 
-/** Returns the IDs of the rules that this text would violate as the content of the file. */
-async function violatedRules(filePath, text) {
-  const [result] = await eslint.lintText(`${text}\n`, { filePath: `${root}${filePath}` });
-  assert.equal(result.fatalErrorCount, 0, JSON.stringify(result.messages));
-  return result.messages.map((message) => message.ruleId).filter((rule) => !/no-unused|no-empty|prettier/.test(rule));
+/** Writes these files into an empty copy of the repository, and returns the findings of lint. */
+function lint(files) {
+  const folder = mkdtempSync(join(tmpdir(), 'das-lint-'));
+  try {
+    for (const [file, text] of [...files, ['.oxlintrc.json', JSON.stringify(config)]]) {
+      mkdirSync(dirname(join(folder, file)), { recursive: true });
+      writeFileSync(join(folder, file), text);
+    }
+    for (const path of ['node_modules', 'tools/lint-plugin.mjs']) symlinkSync(join(root, path), join(folder, path));
+    const args = ['node_modules/.bin/oxlint', '--format=json', ...files.keys()];
+    const { stdout, stderr } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+    assert.match(stdout, new RegExp(`"number_of_files": ${files.size},`), stdout + stderr);
+    return JSON.parse(stdout).diagnostics;
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
 }
 
-const importRule = '@typescript-eslint/no-restricted-imports';
-const folderRule = 'no-restricted-imports';
-const syntaxRule = 'no-restricted-syntax';
+/** The files of all tests. They share one run of lint, because its start takes most of the time. */
+const planted = new Map();
+let findings;
+
+/** Adds a file with this text. Returns a function that lists the rules that the file violates. */
+function plant(path, text) {
+  const file = planted.has(path) ? join(dirname(path), `${planted.size}-${basename(path)}`) : path;
+  planted.set(file, text);
+  return () => {
+    findings ??= lint(planted);
+    const rules = findings.filter(({ filename }) => filename === file).map(({ code, message }) => code ?? message);
+    // The imported modules do not exist, so their values have no types.
+    return rules.filter((rule) => !rule.startsWith('typescript(no-unsafe-'));
+  };
+}
+
+const importRule = 'das(imports)';
+const folderRule = 'das(folders)';
+const syntaxRule = 'das(syntax)';
+const globalRule = 'eslint(no-restricted-globals)';
+const propertyRule = 'eslint(no-restricted-properties)';
+const core = 'libs/store/src/core/example.ts';
 const kernel = 'libs/kernel/src/a.ts';
 const library = 'libs/store/src/a.ts';
 const app = 'apps/executor/src/a.ts';
+const page = 'apps/dashboard/src/a.tsx';
 const exportFrom = (name) => `export { x } from '${name}';`;
 
 const forbidden = [
@@ -63,8 +87,8 @@ const forbidden = [
   ['a folder imports its sibling', 'apps/job-splitter/src/leader/a.ts', exportFrom('../api/y.js'), folderRule],
   ['a core loads a module', core, "export const x = import('./y.js');", syntaxRule],
   ['a core waits', core, 'export const x = async (): Promise<void> => { await Promise.resolve(); };', syntaxRule],
-  ['a core uses the console', core, "console.log('x');", 'no-restricted-globals'],
-  ['a core uses the process', core, 'export const x = process.pid;', 'no-restricted-globals'],
+  ['a core uses the console', core, "console.log('x');", globalRule],
+  ['a core uses the process', core, 'export const x = process.pid;', globalRule],
   [
     'an app loads an app',
     'apps/node/src/a.ts',
@@ -74,13 +98,21 @@ const forbidden = [
   ['a computed module name', 'apps/node/src/a.ts', 'export const x = (m: string): unknown => import(m);', syntaxRule],
   ['randomness by import', app, "export { randomUUID } from 'node:crypto';", importRule],
   ['timers by import', app, "export { setTimeout } from 'node:timers/promises';", importRule],
-  ['the environment', app, 'export const x = process.env;', 'no-restricted-properties'],
+  ['the environment', app, 'export const x = process.env;', propertyRule],
   ['the environment by import', app, "export { env } from 'node:process';", importRule],
-  ['Math.random', 'libs/execution/src/a.ts', 'export const x = Math.random();', 'no-restricted-properties'],
-  ['globalThis.Date', 'libs/execution/src/a.ts', 'export const x = globalThis.Date;', 'no-restricted-properties'],
+  ['Math.random', 'libs/execution/src/a.ts', 'export const x = Math.random();', propertyRule],
+  ['globalThis.Date', 'libs/execution/src/a.ts', 'export const x = globalThis.Date;', propertyRule],
+  ['the page imports a schema', page, "export { jobSpecSchema } from '@das/contracts';", importRule],
+  [
+    'a hook in a condition',
+    page,
+    'export function useX(a: boolean): void { if (a) useX(a); }',
+    'react-hooks(rules-of-hooks)',
+  ],
+  ['an expression that backtracks', app, 'export const x = /^(a+)+$/;', 'regexp(no-super-linear-backtracking)'],
   ...['Date', 'setTimeout', 'setInterval', 'performance', 'crypto'].flatMap((name) => [
-    [`${name} in a core`, core, `export const x: unknown = ${name};`, 'no-restricted-globals'],
-    [`${name} in an app`, app, `export const x: unknown = ${name};`, 'no-restricted-globals'],
+    [`${name} in a core`, core, `export const x: unknown = ${name};`, globalRule],
+    [`${name} in an app`, app, `export const x: unknown = ${name};`, globalRule],
   ]),
 ];
 
@@ -112,10 +144,12 @@ const allowed = [
 
 describe('boundaries', () => {
   for (const [what, file, text, rule] of forbidden) {
-    it(`forbids: ${what}`, async () => assert.ok((await violatedRules(file, text)).includes(rule), 'lint accepted it'));
+    const listViolations = plant(file, text);
+    it(`forbids: ${what}`, () => assert.ok(listViolations().includes(rule), `lint reported: ${listViolations()}`));
   }
   for (const [what, file, text] of allowed) {
-    it(`allows: ${what}`, async () => assert.deepEqual(await violatedRules(file, text), []));
+    const listViolations = plant(file, text);
+    it(`allows: ${what}`, () => assert.deepEqual(listViolations(), []));
   }
 
   for (const [project, { das }] of Object.entries(projects)) {
@@ -155,16 +189,20 @@ describe('folders', () => {
   }
 });
 
-it('enables the type-aware rules for every project', async () => {
-  const wanted = [
-    'no-floating-promises',
-    'consistent-type-imports',
-    'switch-exhaustiveness-check',
-    'no-misused-promises',
-  ];
-  const plain = new ESLint({ cwd: root });
-  for (const project of Object.keys(projects)) {
-    const { rules } = await plain.calculateConfigForFile(`${root}${project}/src/index.ts`);
-    for (const rule of wanted) assert.equal(rules[`@typescript-eslint/${rule}`]?.[0], 2, `${rule} in ${project}`);
-  }
+describe('types', () => {
+  const text = `Promise.resolve();
+    export const x = [1].filter(async () => true);
+    export function check(a: 1 | 2): void { switch (a) { case 1: } }`;
+  const wanted = ['no-floating-promises', 'no-misused-promises', 'switch-exhaustiveness-check'];
+  const files = Object.keys(projects).map((project) => [project, plant(`${project}/src/typed.ts`, text)]);
+
+  it('enables the type-aware rules for every project', () => {
+    for (const [project, listViolations] of files) {
+      assert.deepEqual(
+        listViolations().sort(),
+        wanted.map((rule) => `typescript(${rule})`),
+        project,
+      );
+    }
+  });
 });

@@ -83,7 +83,7 @@ const dynamicImport = [
 ];
 
 const restrictImports = (patterns, paths) => ({
-  '@typescript-eslint/no-restricted-imports': ['error', { patterns, paths }],
+  'das/imports': ['error', { patterns, paths }],
 });
 const isPureLibrary = (project) => project === 'libs/kernel' || project === 'libs/contracts';
 
@@ -102,23 +102,19 @@ function createProjectBlocks(project, allowed) {
       ...forbidGlobals(globals, 'Only libs/platform may use this: use a port or an argument.'),
     ],
     'no-restricted-properties': ['error', ...impureProperties, environment],
-    'no-restricted-syntax': ['error', ...dynamicImport],
+    'das/syntax': ['error', ...dynamicImport],
   });
   return [outside];
 }
 
-/**
- * Returns the rules for the folders of a project. Each folder may import only the other folders that the table lists. These rules use
- * ESLint's own `no-restricted-imports`, because the rules of the project already use the TypeScript version of it. A second configuration
- * of the same version would replace the first one.
- */
+/** Returns the rules for the folders of a project. Each folder may import only the other folders that the table lists. */
 function createFolderBlocks([project, table]) {
   return Object.entries(table).map(([folder, allowed]) => {
     const others = Object.keys(table).filter((other) => other !== folder && !allowed.includes(other));
     const regex = `^(?:\\.\\./)+(?:${others.map(escapeRegExp).join('|')})/`;
     const message = `${project}/src/${folder} may import these folders: ${allowed.join(', ') || 'none'}.`;
     const rule = others.length === 0 ? 'off' : ['error', { patterns: [{ regex, message }] }];
-    return { files: [`${project}/src/${folder}/**/*.ts`], rules: { 'no-restricted-imports': rule } };
+    return { files: [`${project}/src/${folder}/**/*.ts`], rules: { 'das/folders': rule } };
   });
 }
 
@@ -152,7 +148,7 @@ function createCoreBlock([project, { das }]) {
       ),
       'no-restricted-globals': ['error', ...globals],
       'no-restricted-properties': ['error', ...impureProperties],
-      'no-restricted-syntax': [
+      'das/syntax': [
         'error',
         { selector: 'ImportExpression', message: 'A core must not load modules.' },
         { selector: 'AwaitExpression', message: 'A core must not be asynchronous.' },
@@ -176,7 +172,7 @@ function createPageBlock({ project, npm }) {
   const allowed = { das: ['kernel', 'contracts', 'client'], npm, node: false };
   return {
     files: [`${project}/src/**/*.{ts,tsx}`],
-    ignores: tests.map((name) => `**/${name}`),
+    excludeFiles: tests.map((name) => `**/${name}`),
     rules: restrictImports([...createImportPatterns(allowed, project), values], []),
   };
 }
@@ -193,13 +189,13 @@ function createTestBlock([project, allowed]) {
       ),
       'no-restricted-globals': 'off',
       'no-restricted-properties': 'off',
-      'no-restricted-syntax': ['error', ...dynamicImport],
+      'das/syntax': ['error', ...dynamicImport],
     },
   };
 }
 
 /**
- * Returns the blocks of the ESLint configuration. If several blocks apply to a file, the last one takes precedence. So the order is:
+ * Returns the overrides of the lint configuration. If several blocks apply to a file, the last one takes precedence. So the order is:
  * projects, cores, folders, exceptions, tests.
  */
 export function createBoundaryConfigs() {
@@ -210,7 +206,7 @@ export function createBoundaryConfigs() {
       .map(createCoreBlock),
     ...Object.entries(folders).flatMap(createFolderBlocks),
     createPageBlock(page),
-    { files: [compositionRoot], rules: { 'no-restricted-syntax': 'off' } },
+    { files: [compositionRoot], rules: { 'das/syntax': 'off' } },
     {
       files: ['libs/testing/src/**/*.ts', 'tools/{simulator,reliability}/src/**/*.ts'],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
@@ -227,7 +223,7 @@ export function createBoundaryConfigs() {
     ...Object.entries(projects).map(createTestBlock),
     {
       files: tests.map((name) => `**/${name}`),
-      rules: { 'no-restricted-imports': 'off' },
+      rules: { 'das/folders': 'off' },
     },
   ];
 }

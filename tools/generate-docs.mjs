@@ -2,7 +2,7 @@
 // With `--check`, writes nothing and fails if the files are outdated.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { format, resolveConfig } from 'prettier';
+import { formatAs } from './format.mjs';
 import { formatRest, updateNats } from './reference/api.mjs';
 import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
@@ -25,7 +25,7 @@ for (const [path, text] of [
   ['apps/cli/src/core/setting-names.ts', formatSettingNames()],
 ]) {
   const file = join(root, path);
-  const expected = await format(text, { ...(await resolveConfig(file)), filepath: file });
+  const expected = await formatAs(file, text);
   if (!process.argv.includes('--check')) writeFileSync(file, expected);
   else if (readFileSync(file, 'utf8') !== expected) {
     outdated += 1;

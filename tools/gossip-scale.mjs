@@ -3,7 +3,7 @@
 // the seed: with the same seed, all files are identical.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { format, resolveConfig } from 'prettier';
+import { formatAs } from './format.mjs';
 import { drawPlots } from './gossip-scale/figures.mjs';
 import { plans, runPlan } from './gossip-scale/plan.mjs';
 import { formatReport, formatTables } from './gossip-scale/report.mjs';
@@ -27,19 +27,16 @@ function run(plan) {
   });
 }
 
-async function write(path, content, parser) {
-  const options = await resolveConfig(path);
-  writeFileSync(path, parser === undefined ? content : await format(content, { ...options, parser }));
-}
+const writeFormatted = async (path, text) => writeFileSync(path, await formatAs(path, text));
 
 async function writeAll(figures) {
   mkdirSync(join(docs, 'gossip'), { recursive: true });
-  await write(file, JSON.stringify(figures), 'json');
-  for (const [name, svg] of Object.entries(drawPlots(figures))) await write(join(docs, 'gossip', name), svg);
-  await write(join(docs, 'gossip.md'), formatReport(figures), 'markdown');
+  await writeFormatted(file, JSON.stringify(figures));
+  for (const [name, svg] of Object.entries(drawPlots(figures))) writeFileSync(join(docs, 'gossip', name), svg);
+  await writeFormatted(join(docs, 'gossip.md'), formatReport(figures));
   console.log(`${join(docs, 'gossip.md')} written`);
 }
 
 if (args.includes('--render')) await writeAll(JSON.parse(readFileSync(file, 'utf8')));
 else if (args.includes('--full')) await writeAll(run(plans.full));
-else console.log(await format(formatTables(run(plans.quick)).join('\n\n'), { parser: 'markdown' }));
+else console.log(await formatAs('tables.md', formatTables(run(plans.quick)).join('\n\n')));

@@ -5,10 +5,9 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { it } from 'node:test';
 import { findLeftovers } from './leftovers.mjs';
+import { needs } from './test/needs.mjs';
 
-const skip = process.platform !== 'linux';
-
-it('findLeftovers returns a remaining process of a run until it exits', { skip }, async () => {
+it('findLeftovers returns a remaining process of a run until it exits', needs('linux'), async () => {
   const run = randomUUID();
   const child = spawn('sleep', ['60'], { env: { ...process.env, DAS_TEST_RUN: run } });
   const look = () => findLeftovers({ run, temp: tmpdir(), since: Date.now() - 60_000, graceMs: 200 });
@@ -24,7 +23,7 @@ it('findLeftovers returns a remaining process of a run until it exits', { skip }
   assert.deepEqual(await look(), []);
 });
 
-it('findLeftovers ignores the processes of other runs', { skip }, async () => {
+it('findLeftovers ignores the processes of other runs', needs('linux'), async () => {
   const child = spawn('sleep', ['60'], { env: { ...process.env, DAS_TEST_RUN: 'another' } });
   try {
     assert.deepEqual(await findLeftovers({ run: randomUUID(), temp: tmpdir(), since: Date.now(), graceMs: 0 }), []);

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
+import { needs } from './test/needs.mjs';
 
 const supervisor = new URL('../libs/supervisor/dist/index.js', import.meta.url).href;
 const node = `
@@ -31,7 +32,7 @@ const isRunning = (pid) => {
 
 it(
   'nodes, NATS and Postgres stop when the supervisor is killed',
-  { skip: process.platform !== 'linux', timeout: 60_000 },
+  { ...needs('linux', 'nats', 'postgres'), timeout: 60_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'das-orphans-'));
     writeFileSync(join(folder, 'node.mjs'), node);
@@ -84,7 +85,7 @@ const endGroup = (pid) => {
 
 it(
   'NATS stops when the supervisor is killed while Postgres is starting',
-  { skip: process.platform !== 'linux', timeout: 60_000 },
+  { ...needs('linux', 'nats'), timeout: 60_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'das-orphans-'));
     const bin = join(folder, 'bin');

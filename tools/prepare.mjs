@@ -131,17 +131,6 @@ async function installPrograms() {
   );
 }
 
-/**
- * Installs programs that only some tests need. These tests check that gossip works with the programs of HashiCorp. Without the programs,
- * the tests are skipped and print a message.
- */
-async function installInterop() {
-  const { findProgram } = await importBuilt('libs/platform/dist/basics.js');
-  const library = '/usr/share/gocode/src/github.com/hashicorp/memberlist';
-  const isInstalled = ['serf', 'go', 'nft'].every((name) => findProgram(name) !== undefined) && existsSync(library);
-  if (!isInstalled) installWithApt(['serf', 'golang-go', 'golang-github-hashicorp-memberlist-dev', 'nftables']);
-}
-
 function* listSources(folder) {
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
@@ -226,11 +215,10 @@ export async function prepareBuild() {
   });
 }
 
-/** Prepares the clone for a cluster on this machine, or exits with an error message. Only some tests need `interop`. */
-export async function prepare({ interop = false } = {}) {
+/** Prepares the clone for a cluster on this machine, or exits with an error message. */
+export async function prepare() {
   await prepareBuild();
   await installPrograms();
-  if (interop) await installInterop();
 }
 
 if (process.argv[1] && realpathSync(process.argv[1]) === fileURLToPath(import.meta.url))

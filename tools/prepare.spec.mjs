@@ -7,15 +7,16 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import { installWithApt } from './install-with-apt.cjs';
 import { runAlone, runStep } from './prepare.mjs';
+import { needs } from './test/needs.mjs';
 
 const program = fileURLToPath(new URL('prepare.mjs', import.meta.url));
 
-it('prepare prints nothing if everything is up to date', () => {
+it('prepare prints nothing if everything is up to date', needs('nats', 'postgres', 'python'), () => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [program], { encoding: 'utf8' });
   assert.deepEqual({ status, stdout, stderr }, { status: 0, stdout: '', stderr: '' });
 });
 
-it('installWithApt shows the output of apt-get only after a failure', { skip: process.getuid?.() !== 0 }, (test) => {
+it('installWithApt shows the output of apt-get only after a failure', needs('root'), (test) => {
   const folder = mkdtempSync(join(tmpdir(), 'das-apt-'));
   const { PATH } = process.env;
   test.after(() => ((process.env.PATH = PATH), rmSync(folder, { recursive: true })));

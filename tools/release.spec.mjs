@@ -1,3 +1,4 @@
+// @tier always
 // Tests the release in a temporary repository that has the manifests of this one, and lints the workflows.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -6,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { addRelease, readSection } from './release/changelog.mjs';
+import { needs } from './test/needs.mjs';
 
 const root = join(import.meta.dirname, '..');
 const folder = mkdtempSync(join(tmpdir(), 'das-release-'));
@@ -32,7 +34,7 @@ function run(...command) {
 }
 
 before(() => {
-  for (const path of [...versioned, 'nx.json', '.prettierrc.json', '.prettierignore', 'tools/release']) {
+  for (const path of [...versioned, 'nx.json', '.oxfmtrc.json', 'tools/release']) {
     cpSync(join(root, path), join(folder, path), { recursive: true });
   }
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
@@ -73,9 +75,7 @@ test('nx release commits and tags the version in all files that contain it', () 
   assert.equal(readSection(read('CHANGELOG.md'), '99.0.0'), '### Added\n\n- New.');
 });
 
-const isLinterMissing = spawnSync('actionlint', ['-version']).error !== undefined;
-const skip = isLinterMissing && process.env.DAS_REQUIRE_INTEROP !== '1' && 'actionlint is not installed';
-test('actionlint accepts the workflows', { skip }, () => {
+test('actionlint accepts the workflows', needs('actionlint'), () => {
   const { status, stdout, stderr, error } = spawnSync('actionlint', [], { cwd: root, encoding: 'utf8' });
   assert.equal(status, 0, error ?? stdout + stderr);
 });

@@ -122,7 +122,7 @@ async function writeSection(file, name, text) {
   const [begin, end] = [`<!-- begin ${name} -->`, `<!-- end ${name} -->`];
   const [from, to] = [old.indexOf(begin), old.indexOf(end)];
   if (from < 0 || to < from) throw new Error(`${file} has no lines "${begin}" and "${end}"`);
-  const { format } = await import('prettier');
+  const { formatAs } = await import('./format.mjs');
   const fresh = `${old.slice(0, from + begin.length)}\n\n${text}\n\n${old.slice(to)}`;
-  await writeFile(file, await format(fresh, { parser: 'markdown', printWidth: 120 }));
+  await writeFile(file, await formatAs(file, fresh));
 }

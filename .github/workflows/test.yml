@@ -45,9 +45,4 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare
-      - run: apt-get update && apt-get install -y --no-install-recommends bubblewrap iproute2
-      - run: node tools/prepare.mjs
-      - run: node --test tools/memberlist-package.spec.mjs
-      - run: npx jest -c e2e/jest.config.mjs src/package --coverage=false
-        env:
-          DAS_TEST_TIER: ci
+      - run: npm test -- tools/memberlist-package.spec.mjs e2e/src/package.spec.ts

@@ -5,7 +5,7 @@ import { NodeClient } from '../../libs/client/dist/index.js';
 import { api } from '../../libs/contracts/dist/index.js';
 import { watchMemory } from '../lib/process-memory.mjs';
 import { startCluster } from './builds.mjs';
-import { copyWithDas, measureCopy, withTrial } from './workloads.mjs';
+import { copyWithDas, measureCopy, measureInclude, withTrial } from './workloads.mjs';
 
 /** Uploads 1 GB of gzip lines as the items of a job, and cancels the job. */
 async function measureGzip({ state, scale, signal }) {
@@ -30,6 +30,7 @@ const inputs = {
   'one file of 10 GB, in and out': (trial) =>
     measureCopy({ ...trial, scale: 1 }, { count: 1, bytes: Math.ceil(1e10 * trial.scale) }, copyWithDas(trial)),
   '1 GB of gzip lines, upload only': measureGzip,
+  'one file of 1 GB with `--include`': (trial) => measureInclude(trial, 1e9),
 };
 
 export const processKinds = ['node', 'das run', 'das up', 'worker', 'Postgres', 'NATS'];
@@ -39,7 +40,7 @@ function findKind({ state }, pid, command) {
   if (pid === state.supervisor.pid) return 'das up';
   if (pid === state.nats.process.pid) return 'NATS';
   if (/^\S*postgres\b/.test(command)) return 'Postgres';
-  if (command.includes('--output-dir')) return 'das run';
+  if (command.includes(' run --command ')) return 'das run';
   return /^(\S*\/)?(python|bwrap|cp )/.test(command) ? 'worker' : 'other';
 }
 

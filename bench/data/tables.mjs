@@ -1,14 +1,14 @@
 // Formats the results of bench/data.mjs as Markdown, and puts them into the documentation.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { format, resolveConfig } from 'prettier';
+import { formatAs } from '../../tools/format.mjs';
 import { processKinds } from './large.mjs';
 
 const page = join(import.meta.dirname, '../../docs/internals/benchmarks.md');
 
 const formatSeconds = (ms) => (ms === undefined ? '' : (ms / 1000).toFixed(ms < 10_000 ? 2 : 1));
 const formatTimes = (times) => (times ? `${formatSeconds(times.wallMs)} (${formatSeconds(times.cpuMs)})` : '');
-const formatMarkdown = async (text) => format(text, { ...(await resolveConfig(page)), filepath: page });
+const formatMarkdown = (text) => formatAs(page, text);
 const formatTable = (head, rows) =>
   formatMarkdown([head, head.map(() => '-'), ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join(''));
 

@@ -42,6 +42,14 @@ export async function measureCopy(trial, { count, bytes }, words) {
   return times;
 }
 
+/** Measures a job whose command reads a new file of `--include`. */
+export async function measureInclude(trial, bytes) {
+  await writeRandomFiles(join(trial.cwd, 'in'), { count: 1, bytes: scaled(bytes, trial) }, trial.signal);
+  const command = 'cksum in/0.bin';
+  const words = [trial.das, 'run', '--command', command, '--include', 'in', '--range', '0:1'];
+  return measureOutput(trial, words, await run(shell(command), trial));
+}
+
 /** Returns the command with which the cluster copies the folder `in` to `out`. */
 export const copyWithDas = ({ das }, ...flags) => [
   das,

@@ -1,4 +1,5 @@
-// Measures how long a person waits for the first page and for the list of jobs in Chromium.
+// Measures how long a person waits for the first page and for the list of jobs in Chromium, and how fast a page reacts.
+import { findLongestTask } from '../../e2e/src/page-probe.mjs';
 
 /** @typedef {import('playwright-core').Page} Page */
 
@@ -52,4 +53,54 @@ export async function measureList(page, pages, name) {
   await page.getByLabel('Search all jobs').fill(name);
   await page.getByRole('link', { name, exact: true }).waitFor();
   return { firstMs, rows, drawn, searchMs: performance.now() - from };
+}
+
+/**
+ * Zooms and moves a timeline of 20,000 parts. Returns the CPU time of the longest task.
+ * @param {Page} page
+ * @param {string} job
+ */
+export async function measureMoves(page, job) {
+  await page.route('**/timeline', (route) => route.fulfill({ json: createTimeline(20_000) }));
+  await page.goto(`/#/jobs/${job}`);
+  const canvas = page.getByRole('application', { name: /^20,000 attempts/ });
+  await canvas.waitFor();
+  const taskMs = await findLongestTask(page.context().browser(), page, async () => {
+    for (const key of ['+', '+', '+', 'ArrowRight', 'ArrowDown', '-', '0']) await canvas.press(key);
+  });
+  return { taskMs };
+}
+
+/** Creates a timeline with one attempt per 100 ms on each of 32 slots. */
+function createTimeline(count) {
+  const slots = Array.from({ length: 32 }, (_, i) => [`node-${1 + (i >> 3)}`, i % 8]);
+  const list = (value) => Array.from({ length: count }, (_, i) => value(i));
+  const spans = {
+    lane: list((i) => i % 32),
+    start: list((i) => 100 * (i >> 5)),
+    ms: list(() => 98),
+    item: list((i) => 9 * i),
+    items: list(() => 9),
+    out: list((i) => (i % 100 === 0 ? 'again' : 'done')),
+    kind: list(() => 'map'),
+    attempt: list(() => 1),
+    phases: list((i) => [0, 0, 1, 60 + (i % 90)]),
+  };
+  const counts = { done: count, step: 0, again: 0, failed: 0, lost: 0, spare: 0, running: 0 };
+  const end = 1_000 + (100 * count) / 32;
+  return { now: end, startedAt: 1_000, endedAt: end, slots, away: [], marks: [], spans, itemMs: 10, counts };
+}
+
+/**
+ * Kills a node. Returns the time until the first page shows it.
+ * @param {Page} page
+ * @param {import('./cluster.mjs').Cluster['nodes'][number]} node
+ */
+export async function measureLostNode(page, node) {
+  await page.goto('/');
+  await page.getByText(ready).waitFor();
+  const from = performance.now();
+  await node.kill('SIGKILL');
+  await page.getByRole('heading', { name: `${node.name} does not respond` }).waitFor();
+  return { noticeMs: performance.now() - from };
 }

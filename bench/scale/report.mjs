@@ -2,7 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { format, resolveConfig } from 'prettier';
+import { formatAs } from '../../tools/format.mjs';
 import { drawLineChart, formatNumber } from '../../tools/gossip-scale/plot.mjs';
 
 const docs = join(import.meta.dirname, '../../docs');
@@ -86,5 +86,5 @@ export async function writeDocs(report) {
     figures,
     `$1\n\n${formatSummary(report)}\n\n${formatTables(report)}\n\n${images}\n\n$2`,
   );
-  await writeFile(filepath, await format(text, { ...(await resolveConfig(filepath)), filepath }));
+  await writeFile(filepath, await formatAs(filepath, text));
 }

@@ -1,13 +1,19 @@
+// @tier fast
+// @also split
 import { api } from '@das/contracts';
-import { script, clusterForTests } from './harness.js';
+import { script, clusterForTests, shared } from './harness.js';
 import { getRejection } from './rest.js';
 
-const running = clusterForTests({ nodes: 1, slots: 1 });
+const running = clusterForTests(shared.threeNodes);
 
 const map = script('def map(x):\n    return x\n');
 const ndjson = { code: map, input: { format: 'ndjson' } };
 
 describe('an invalid submission', () => {
+  const findNewestJob = async () => (await running.node(1).call(api.listJobs, { limit: 1 })).jobs[0]?.id;
+  let newestBefore: string | undefined;
+  beforeAll(async () => void (newestBefore = await findNewestJob()));
+
   it.each<[string, object, number, object]>([
     ['without code', {}, 400, { code: 'REQUEST_INVALID', field: 'code' }],
     ['with an empty script', { code: script('  \n'), input: { items: [1] } }, 400, { code: 'SCRIPT_EMPTY' }],
@@ -74,8 +80,8 @@ describe('an invalid submission', () => {
   });
 
   it('creates no job', async () => {
-    const { jobs } = await running.node(1).call(api.listJobs, {});
-    expect(jobs).toEqual([]);
+    await getRejection(running.node(1).upload(ndjson, '1\noops\n'));
+    expect(await findNewestJob()).toBe(newestBefore);
   });
 });
 

@@ -1,18 +1,36 @@
 import axe from 'axe-core';
-import { type Browser, type Locator, type Page, chromium } from 'playwright-core';
+import { type Browser, type BrowserContextOptions, type Locator, type Page, chromium } from 'playwright-core';
 import { findProgram } from '@das/platform/basics';
-import { full } from './faults/work.js';
-
-const program = findProgram('chromium');
-const isRequired = process.env['DAS_REQUIRE_INTEROP'] === '1';
-if (program === undefined && !isRequired) process.stdout.write('the tests of the web page are skipped: no chromium\n');
-
-/** Like `describe`, for tests that need Chromium. If it is missing, the tests are skipped. */
-export const describePage = program === undefined && !isRequired ? describe.skip : describe;
+import { needs } from '@das/testing/run';
 
 /** These options prevent Chromium from connecting to hosts of its vendor. */
 const args = ['--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
-export const startBrowser = (): Promise<Browser> => chromium.launch({ executablePath: program ?? 'chromium', args });
+
+/** Starts Chromium before the tests of a file or `describe`, and stops it after them. Returns a function that returns the browser. */
+export function browserForTests(): () => Browser {
+  needs('chromium');
+  let browser: Browser;
+  beforeAll(async () => void (browser = await chromium.launch({ executablePath: findProgram('chromium'), args })));
+  afterAll(() => browser?.close());
+  return () => browser;
+}
+
+/** Time for which a step waits for an element (ms). The default of Playwright is too short for a busy machine. */
+const stepMs = 90_000;
+
+/** Opens a tab with its own cookies and storage. */
+export async function openPage(browser: Browser, options: BrowserContextOptions = {}): Promise<Page> {
+  const context = await browser.newContext(options);
+  context.setDefaultTimeout(stepMs);
+  return context.newPage();
+}
+
+/** Replaces the text in the editor of the page Submit. */
+export async function typeScript(page: Page, text: string): Promise<void> {
+  await page.getByRole('textbox', { name: 'Script', exact: true }).click();
+  await page.keyboard.press('Control+a');
+  await page.keyboard.insertText(text);
+}
 
 /** Signs in with the token of the cluster. */
 export async function signIn(page: Page, token: string): Promise<void> {
@@ -46,15 +64,10 @@ const rules = ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', 'best-practice'];
 /** The path of a page, and a text that appears when the page is complete. */
 export type Shown = readonly [path: string, text: string | RegExp];
 
-/** Each theme and each layout occurs once. The full tests add the other two combinations. */
 const views = [
   { colorScheme: 'light', width: 1_440 },
-  ...(full
-    ? ([
-        { colorScheme: 'dark', width: 1_440 },
-        { colorScheme: 'light', width: 390 },
-      ] as const)
-    : []),
+  { colorScheme: 'dark', width: 1_440 },
+  { colorScheme: 'light', width: 390 },
   { colorScheme: 'dark', width: 360 },
 ] as const;
 

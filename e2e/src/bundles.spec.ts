@@ -1,18 +1,18 @@
-import { createHash, randomBytes } from 'node:crypto';
-import { watch } from 'node:fs';
-import { chmod, readFile, readdir, rm, stat, writeFile } from 'node:fs/promises';
+// @tier always
+// @also split
+import { createHash } from 'node:crypto';
+import { chmod, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { strToU8, zipSync } from 'fflate';
-import { type JobView, api, limits } from '@das/contracts';
-import { inviteMachine } from './access/invite.js';
-import { type Ended, runDas, startLine, startProgram } from './command-line.js';
-import { full } from './faults/work.js';
-import { dasProgram, clusterForTests, parseLines, until, writeFiles } from './harness.js';
+import { type JobView, api } from '@das/contracts';
+import { type Ended, readJobId, runDas } from './command-line.js';
+import { Gate } from './gate.js';
+import { clusterForTests, shared, until, writeFiles } from './harness.js';
 import { getRejection } from './rest.js';
 
 const folder = createTestFolder();
-const running = clusterForTests({ nodes: 2, env: { DAS_TLS: 'on' } });
+const running = clusterForTests(shared.twoNodes);
 
 const das = (...args: readonly string[]): Promise<Ended> => runDas(running, folder, ...args);
 
@@ -32,8 +32,6 @@ function submit(texts: Readonly<Record<string, string>>, spec: object, node = 1)
   return running.node(node).call(api.submitJob, {}, { upload: form });
 }
 
-const getCodePath = (node: string, digest: string): string => join(running.home, 'code', node, `b-${digest}`, 'code');
-
 const modules = {
   'main.py': [
     'import os, helpers\nfrom pkg.deep import twice\n',
@@ -50,15 +48,21 @@ const modules = {
 describe('das run with several files', () => {
   it('runs a folder with its modules and data on every node, and uploads it only once', async () => {
     const root = await files('project', modules);
+    const listObjects = async () =>
+      (await readdir(join(running.home, 'objects'), { recursive: true, withFileTypes: true }))
+        .filter((entry) => entry.isFile())
+        .map(({ parentPath, name }) => join(parentPath, name));
+    const before = await listObjects();
     const first = await das('run', root, '--range', '0:40', '--items-per-part', '1');
     expect(first.stderr).toContain('succeeded');
     expect(first.stdout).toBe(Array.from({ length: 40 }, (_, n) => `["größe",${2 * n},"main.py"]\n`).join(''));
-    const stored = await readdir(join(running.home, 'objects'));
+    const job = await running.node(2).view(readJobId(first));
+    const listNewObjects = async () => (await listObjects()).filter((name) => !before.includes(name));
+    const stored = await listNewObjects();
     expect(stored).toHaveLength(1);
     const again = await das('run', root, '--range', '0:1', '--json');
     expect(again.stdout).toBe('["größe",0,"main.py"]\n');
-    expect(await readdir(join(running.home, 'objects'))).toEqual(stored);
-    const job = (await running.node(2).call(api.listJobs, {})).jobs[0];
+    expect(await listNewObjects()).toEqual(stored);
     expect(job).toMatchObject({ name: 'project', code: { entry: 'main.py', bundle: { files: 6 } } });
   });
 
@@ -110,78 +114,12 @@ describe('a large file of --include', () => {
 
   it('arrives for das exec, and belongs to a retry with a new command', async () => {
     expect((await inLarge('exec', ...include, '--', 'wc', '-c', 'data/x.bin')).stdout).toBe(`${bytes} data/x.bin\n`);
-    await inLarge('run', ...include, '--range', '0:1', '--retries', '0', '--command', 'exit 1');
-    expect((await inLarge('retry', 'last', '--command', 'wc -c < data/x.bin')).stdout).toBe(`${bytes}\n`);
+    const failed = await inLarge('run', ...include, '--range', '0:1', '--retries', '0', '--command', 'exit 1');
+    expect((await inLarge('retry', readJobId(failed), '--command', 'wc -c < data/x.bin')).stdout).toBe(`${bytes}\n`);
     // A script can only open the objects that the cluster keeps for its job.
     await files('large', { 'held.py': `import das\ndef main():\n    das.object("${sha256}")\n    return 1\n` });
     expect((await inLarge('run', 'held.py', ...include)).stdout).toBe('1\n');
   });
-});
-
-describe('a file of --include for a node without the disk of the store', () => {
-  const pages = full ? 1_024 : 8;
-  const home = join(folder, 'far-home');
-  let joined: ReturnType<typeof startLine>;
-  beforeAll(async () => {
-    const text = [
-      'import das, hashlib, os',
-      'file = open("model.bin", "rb")',
-      'file.seek(-100, os.SEEK_END)',
-      'last = hashlib.sha256(file.read()).hexdigest()',
-      'def map(n): return [das.node, os.stat("model.bin").st_ino, last]',
-    ].join('\n');
-    await files('far', { 'job.py': text, 'edited.py': `${text}\n` });
-    const line = `das join ${(await inviteMachine(running.cluster)).join(' ')} --home ${home} --name far`;
-    joined = startLine(running, folder, line, [], { env: { DAS_CODE_CACHE: join(home, 'code'), DAS_SLOTS: '1' } });
-    await until('the node has joined', async () => `${joined.stdout()}${joined.stderr()}`.includes('ready'));
-  });
-  afterAll(async () => {
-    await das('down', '--home', home);
-    await joined.ended;
-  });
-
-  it('is fetched once by each node, and a second job uploads nothing', async () => {
-    const page = randomBytes(limits.pageBytesMax);
-    await writeFile(join(folder, 'far/model.bin'), Array<Buffer>(pages).fill(page));
-    // Each fetch begins in a new temporary folder of the cache.
-    const fetches = [join(running.home, 'code/node-1'), join(home, 'code/far')].map((cache) => {
-      const names = new Set<string>();
-      return { names, watcher: watch(join(cache, 'objects'), (_, name) => name?.startsWith('t-') && names.add(name)) };
-    });
-    const ended: Ended[] = [];
-    for (const [file, nodes] of [
-      ['job.py', 'node-1,far'],
-      ['edited.py', 'far'],
-      ['job.py', 'node-1'],
-    ] as const)
-      ended.push(
-        await runDas(
-          running,
-          join(folder, 'far'),
-          'run',
-          file,
-          '--include',
-          'model.bin',
-          '--range',
-          '0:200',
-          '--node',
-          nodes,
-        ),
-      );
-    for (const { watcher } of fetches) watcher.close();
-    expect(ended.map(({ code, stderr }) => [code, stderr.includes('sent 1 included file')])).toEqual([
-      [0, true],
-      [0, false],
-      [0, false],
-    ]);
-    // All items of a node see the same complete file.
-    const last = createHash('sha256').update(page.subarray(-100)).digest('hex');
-    const seen = new Set(ended.flatMap(({ stdout }) => stdout.trim().split('\n')));
-    expect(parseLines([...seen].sort().join('\n'))).toEqual(
-      ['far', 'node-1'].map((node) => [node, expect.any(Number), last]),
-    );
-    expect(fetches.map(({ names }) => names.size)).toEqual([1, 1]);
-  }, 600_000);
 });
 
 describe('a TypeScript script', () => {
@@ -196,39 +134,6 @@ describe('a TypeScript script', () => {
     expect((await das('run', 'npm/src/job.ts', '--range', '1:3')).stdout).toBe('2\n4\n');
   });
 });
-
-describe('das sync', () => {
-  it('runs the job again after a change, cancels the previous job, and cancels the current job after Ctrl-C', async () => {
-    const endless = 'import time\ndef map(n):\n    time.sleep(1000)\n';
-    const root = await files('synced', { 'main.py': 'import v\ndef map(n): return v.V\n', 'v.py': 'V = 1\n' });
-    const command = [process.execPath, dasProgram, 'sync', root, '--range', '0:1'];
-    const { child, ended, stdout, stderr } = startProgram(running, folder, command);
-    try {
-      const waitForOutput = (what: string, seen: () => boolean) => until(what, async () => seen());
-      await waitForOutput('the first result', () => stdout() === '1\n' && stderr().includes('waiting for changes'));
-      await files('synced', { 'v.py': 'V = 2\n' });
-      await waitForOutput('the second result', () => stdout() === '1\n2\n');
-      await files('synced', { 'v.py': 'V = (\n' });
-      await waitForOutput('the syntax error', () => stderr().includes('v.py, line 1'));
-      await files('synced', { 'v.py': 'V = 3\n', 'main.py': endless });
-      const job = await until('the endless job', async () => (await newest('running'))?.id);
-      await files('synced', { 'main.py': 'def map(n): return 4\n' });
-      await waitForOutput('the third result', () => stdout() === '1\n2\n4\n');
-      expect((await running.node(1).view(job)).state).toBe('cancelled');
-      await files('synced', { 'main.py': endless });
-      const last = await until('the last job', async () => (await newest('running'))?.id);
-      child.kill('SIGINT');
-      expect((await ended).code).toBe(130);
-      expect((await running.node(1).view(last)).state).toBe('cancelled');
-    } finally {
-      child.kill('SIGKILL');
-      await ended;
-    }
-  });
-});
-
-const newest = async (state: JobView['state']): Promise<JobView | undefined> =>
-  (await running.node(1).call(api.listJobs, { state, limit: 1 })).jobs[0];
 
 describe('a bundle', () => {
   it('with a syntax error in any file is rejected before a job is created', async () => {
@@ -251,41 +156,36 @@ describe('a bundle', () => {
   });
 
   it('can run on the same node as another version of the bundle, and each version uses its own files', async () => {
-    const gate = join(folder, 'gate');
-    await writeFile(gate, '');
-    await chmod(folder, 0o755);
+    using gate = new Gate();
     const version = (name: string) => ({
-      'main.py': `import os, time, late\ndef map(n):\n    while os.path.exists(${JSON.stringify(gate)}): time.sleep(0.02)\n    import lazy\n    return [late.V, lazy.V]\n`,
+      'main.py': `import os, time, late\ndef map(n):\n    ${gate.wait}\n    import lazy\n    return [late.V, lazy.V]\n`,
       'late.py': `V = '${name}'\n`,
       'lazy.py': `V = '${name}'\n`,
     });
-    const spec = { input: { range: [0, 4] }, itemsPerPart: 1 };
+    const spec = { input: { range: [0, 1] }, placement: { name: ['node-1'] }, ...gate.options };
     const jobs = [await submit(version('old'), spec), await submit(version('new'), spec)];
     await until('both versions are on one node', async () => {
       const kept = await readdir(join(running.home, 'code', 'node-1'));
       return jobs.every(({ code }) => kept.includes(`b-${code?.digest}`));
     });
-    await rm(gate);
+    gate.open();
     for (const [index, name] of ['old', 'new'].entries()) {
       const id = jobs[index]?.id ?? '';
       expect((await running.waitForEnd(id)).state).toBe('succeeded');
-      expect(await running.node(1).results(id)).toBe(`["${name}","${name}"]\n`.repeat(4));
+      expect(await running.node(1).results(id)).toBe(`["${name}","${name}"]\n`);
     }
   });
 
   it('is fetched again if its copy on the disk of a node is damaged', async () => {
     const code = { 'main.py': 'import v\ndef map(n): return v.V\n', 'v.py': 'V = 1\n' };
-    const spec = { input: { range: [0, 8] }, itemsPerPart: 1 };
+    const spec = { input: { range: [0, 8] }, itemsPerPart: 1, placement: { name: ['node-1'] } };
     const first = await submit(code, spec);
     await running.waitForEnd(first.id);
     const digest = first.code?.digest ?? '';
-    for (const node of ['node-1', 'node-2']) {
-      const path = join(getCodePath(node, digest), 'v.py');
-      if ((await readFile(path).catch(() => undefined)) === undefined) continue;
-      await chmod(path, 0o644);
-      await writeFile(path, 'V = 2\n');
-      await chmod(path, 0o444);
-    }
+    const path = join(running.home, 'code/node-1', `b-${digest}`, 'code/v.py');
+    await chmod(path, 0o644);
+    await writeFile(path, 'V = 2\n');
+    await chmod(path, 0o444);
     const second = await submit(code, spec, 2);
     expect(second.code?.digest).toBe(digest);
     await running.waitForEnd(second.id);

@@ -1,9 +1,11 @@
+// @tier fast
+// @also split
 import { api } from '@das/contracts';
-import { full } from './faults/work.js';
-import { script, sleepy, clusterForTests, until, parseLines } from './harness.js';
+import { Gate } from './gate.js';
+import { script, clusterForTests, shared, until, parseLines } from './harness.js';
 import { findProcesses } from './processes.js';
 
-const running = clusterForTests({ nodes: 2 });
+const running = clusterForTests(shared.threeNodes);
 
 describe('a cancellation', () => {
   it('stops all processes, can be repeated, and is rejected after the job has ended', async () => {
@@ -15,11 +17,7 @@ describe('a cancellation', () => {
     await until('the child processes run', async () => findProcesses('environ', marker).length >= 4);
     const view = await running.node(2).cancel(job.id);
     expect(view.state).toBe('cancelled');
-    await until(
-      'the child processes have exited',
-      async () => findProcesses('environ', marker).length === 0,
-      full ? 2_000 : undefined,
-    );
+    await until('the child processes have exited', async () => findProcesses('environ', marker).length === 0);
     expect((await running.node(1).cancel(job.id)).state).toBe('cancelled');
     const done = await running.runJob({ code: script('def map(x):\n    return x\n'), input: { items: [1] } });
     await expect(running.node(2).cancel(done.id)).rejects.toMatchObject({
@@ -76,9 +74,9 @@ describe('a script that fails', () => {
     const crashed = (await running.node(1).results(crash.id)).split('\n')[57]!;
     expect(JSON.parse(crashed)).toMatchObject({ $error: { item: 57 } });
     const { state, failure } = await running.runJob({
-      code: script('import time\ndef map(x):\n    if x == 3:\n        time.sleep(60)\n    return x\n'),
+      code: script('import time\ndef map(x):\n    if x == 3:\n        time.sleep(600)\n    return x\n'),
       input: { range: [0, 6] },
-      timeoutMs: 500,
+      timeoutMs: 2_000,
       retries: 0,
     });
     expect(state).toBe('failed');
@@ -88,14 +86,14 @@ describe('a script that fails', () => {
 
 describe('a running job', () => {
   it('returns its results only with `follow`', async () => {
-    const job = await running
-      .node(1)
-      .submit({ code: script(sleepy(0.05)), input: { range: [0, 60] }, itemsPerPart: 2 });
+    using gate = new Gate();
+    const job = await running.node(1).submit({ ...gate.createJob(30), input: { range: [0, 60] }, itemsPerPart: 2 });
     await expect(running.node(2).results(job.id)).rejects.toMatchObject({
       status: 409,
       problem: { code: 'JOB_UNFINISHED' },
     });
-    const followed = await running.node(2).text(api.followResults, { job: job.id });
-    expect(followed).toBe(Array.from({ length: 60 }, (_, n) => `${n * 2}\n`).join(''));
+    const followed = await running.node(2).open(api.followResults, { job: job.id });
+    gate.open();
+    expect(await followed.text()).toBe(Array.from({ length: 60 }, (_, n) => `${n * 2}\n`).join(''));
   });
 });

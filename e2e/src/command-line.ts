@@ -1,5 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { type ProcessIo, runCli } from '../../apps/cli/src/index.js';
+import { explainByCommand } from './explain.js';
 import { dasProgram, type TestCluster } from './harness.js';
 
 export interface Ended {
@@ -27,6 +30,19 @@ export interface StartOptions {
 /** Removes the notes that a command prints if it waits for 3 s, which can always happen on a busy machine. */
 export const withoutWaitNotes = (stderr: string): string => stderr.replaceAll(/^note: (\S+: )?waiting: .*\n/gm, '');
 
+/** Returns the ID of the job that `das run` or `das retry` has submitted. */
+export function readJobId({ stderr }: Pick<Ended, 'stderr'>): string {
+  const id = /^job (j-\w+)/m.exec(stderr)?.[1];
+  if (id === undefined) throw new Error(`the command names no job: ${stderr}`);
+  return id;
+}
+
+function createEnvironment(running: TestCluster, env: StartOptions['env']): NodeJS.ProcessEnv {
+  const urls = running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(',');
+  const trust = running.ca === undefined ? {} : { DAS_CA_FILE: join(running.home, 'ca.crt') };
+  return { ...process.env, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile, ...trust, ...env };
+}
+
 /** Starts a program in `folder`. If the program is or starts `das`, the command connects to the cluster. */
 export function startProgram(
   running: TestCluster,
@@ -34,10 +50,7 @@ export function startProgram(
   words: readonly string[],
   { input, env }: StartOptions = {},
 ): Started {
-  const urls = running.cluster.nodes.flatMap(({ rest }) => rest ?? []).join(',');
-  const trust = running.ca === undefined ? {} : { DAS_CA_FILE: join(running.home, 'ca.crt') };
-  const variables = { ...process.env, DAS_URL: urls, DAS_TOKEN_FILE: running.cluster.tokenFile, ...trust, ...env };
-  return startProcess(words, folder, variables, input);
+  return startProcess(words, folder, createEnvironment(running, env), input);
 }
 
 /** Starts a program in `folder` with only the given environment variables, and collects its output. */
@@ -56,6 +69,7 @@ export function startProcess(
   let [stdout, stderr] = ['', ''];
   child.stdout?.on('data', (chunk) => (stdout += String(chunk)));
   child.stderr?.on('data', (chunk) => (stderr += String(chunk)));
+  explainByCommand([program, ...words], () => stderr);
   const ended = new Promise<Ended>((done) => child.once('close', (code) => done({ code, stdout, stderr })));
   return { child, stdout: () => stdout, stderr: () => stderr, ended };
 }
@@ -80,6 +94,56 @@ export function openShell(running: TestCluster, folder: string): (line: string) 
   return (line) => startLine(running, folder, line).ended;
 }
 
-/** Runs `das` with the given words in `folder`. */
+/** Starts the program `das` in `folder`. Only signals, pipes, the launcher and commands that start processes need this. */
+export const spawnDas = (running: TestCluster, folder: string, ...words: readonly string[]): Promise<Ended> =>
+  startProgram(running, folder, [process.execPath, dasProgram, ...words]).ended;
+
+/** Runs `das` in the process of the test, because a start of the program takes longer than most commands. */
 export const runDas = (running: TestCluster, folder: string, ...words: readonly string[]): Promise<Ended> =>
-  startLine(running, folder, 'das "$@"', words).ended;
+  runDasWith(running, folder, words, {});
+
+/**
+ * Like {@link runDas}, for a shell line that ends in its only call of `das`. The shell expands the words and produces the standard input.
+ */
+export async function runDasLine(running: TestCluster, folder: string, line: string, env = {}): Promise<Ended> {
+  const printCall = `das() { printf '%s\\0' "$@"; cat; }`;
+  const { stdout } = await startProgram(running, folder, ['/bin/bash', '-c', `${printCall}\n${line}`], { env }).ended;
+  const words = stdout.split('\0');
+  const input = words.pop();
+  return runDasWith(running, folder, words, { env, ...(input && { input }) });
+}
+
+/** Like {@link runDas}, with a standard input or additional variables. */
+export const runDasWith = (
+  running: TestCluster,
+  folder: string,
+  words: readonly string[],
+  { input, env }: StartOptions,
+): Promise<Ended> => callDas(words, folder, createEnvironment(running, env), input);
+
+/** Runs `das` in the process of the test, with only the given environment variables. */
+export async function callDas(
+  words: readonly string[],
+  folder: string,
+  env: NodeJS.ProcessEnv,
+  input?: string,
+): Promise<Ended> {
+  const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+  const write = (stream: keyof typeof chunks, data: string | Uint8Array) => void chunks[stream].push(Buffer.from(data));
+  const read = (stream: keyof typeof chunks): string => Buffer.concat(chunks[stream]).toString();
+  const io: ProcessIo = {
+    env,
+    cwd: folder,
+    stdin: Readable.from(input ? [Buffer.from(input)] : [], { objectMode: false }),
+    piped: input !== undefined,
+    streamed: input !== undefined,
+    terminal: false,
+    out: async (data) => write('stdout', data),
+    write: async (stream, bytes) => write(stream, bytes),
+    err: (line) => write('stderr', `${line}\n`),
+    onInterrupt: () => () => undefined,
+  };
+  explainByCommand(['das', ...words], () => read('stderr'));
+  const code = await runCli(words, io);
+  return { code, stdout: read('stdout'), stderr: read('stderr') };
+}

@@ -1,10 +1,13 @@
-import { lines, clusterForTests, until, parseLines } from './harness.js';
+// @tier fast
+// @also split
+import { Gate } from './gate.js';
+import { lines, clusterForTests, shared, until, parseLines } from './harness.js';
 import { findProcesses, readStatus } from './processes.js';
 
 const command = (text: string, filename = 'command') => ({ language: 'command', filename, text });
 
 describe('a job that is a command', () => {
-  const running = clusterForTests({ nodes: 2 });
+  const running = clusterForTests(shared.threeNodes);
 
   it('reads items as lines and writes results as lines, which every node returns in order', async () => {
     const input = lines(20_000, (n) => `line ${n}`);
@@ -16,21 +19,23 @@ describe('a job that is a command', () => {
   });
 
   it('loses no result if its worker is killed', async () => {
-    const mark = `das-e2e-${process.pid}`;
-    const text = `: ${mark}; while read x; do sleep 0.02; echo $x; done`;
-    const job = await running.node(1).submit({ code: command(text), input: { range: [0, 400] }, itemsPerPart: 100 });
-    const [victim] = await until('the command runs', async () => {
-      const parents = findProcesses('cmdline', mark).map((pid) => Number(readStatus(pid, 'PPid')));
-      const workers = parents.filter((pid) => pid > 1);
-      return (await running.node(1).view(job.id)).items.committed >= 0 && workers.length > 0 ? workers : undefined;
+    using gate = new Gate();
+    const text = `while read x; do while [ $x = 50 -a -e ${gate.file} ]; do sleep 0.05; done; echo $x; done`;
+    const submission = { code: command(text), input: { range: [0, 400] }, itemsPerPart: 400, ...gate.options };
+    const job = await running.node(1).submit(submission);
+    const findShells = (): number[] => findProcesses('cmdline', gate.file);
+    const victim = await until('the command runs', async () => {
+      const shells = findShells();
+      return shells.map((pid) => Number(readStatus(pid, 'PPid'))).find((pid) => pid > 1 && !shells.includes(pid));
     });
-    process.kill(victim!, 'SIGKILL');
+    process.kill(victim, 'SIGKILL');
+    gate.open();
     expect(await running.waitForEnd(job.id)).toMatchObject({
       state: 'succeeded',
       items: { committed: 400, failed: 0 },
     });
     expect(parseLines(await running.node(2).results(job.id))).toEqual(Array.from({ length: 400 }, (_, n) => String(n)));
-    await until('all processes of the command have exited', async () => findProcesses('cmdline', mark).length === 0);
+    await until('all processes of the command have exited', async () => findShells().length === 0);
   });
 
   it('runs a program once for each item, with the item as an argument, and reports the item that fails', async () => {

@@ -1,3 +1,5 @@
+// @tier slice
+// @also split
 import {
   assignParts,
   attemptFinished,

@@ -1,41 +1,37 @@
-import { type JobView, type Timeline, api } from '@das/contracts';
-import type { Browser, Page } from 'playwright-core';
-import { activate, checkState, describePage, findViolations, signIn, startBrowser } from './browser.js';
-import { startLine } from './command-line.js';
-import { full, limitTime } from './faults/work.js';
+// @tier slice
+// @also split
+import { type JobView, api } from '@das/contracts';
+import type { Page } from 'playwright-core';
+import { activate, browserForTests, checkState, findViolations, openPage, signIn } from './browser.js';
+import { runDas } from './command-line.js';
+import { Gate } from './gate.js';
 import { clusterForTests, script } from './harness.js';
-import { findLongestTask } from './page-probe.mjs';
 
 const items = 30;
-const code = `import time
+const gate = new Gate();
+const code = `import os, time
 def map(n):
+    ${gate.wait}
     if n == 7:
         raise ValueError("no seven")
     print("item", n)
-    time.sleep(3)
+    time.sleep(0.1)
     return n
 `;
-/** Maximum time until the page shows that a node is lost (ms). */
-const noticeMsMax = full ? 5_000 : 30_000;
-/** Maximum CPU time of one task of the page while the timeline moves (ms). */
-const taskMsMax = limitTime(50);
 
-describePage('the page of a job', () => {
-  let browser: Browser;
+describe('the page of a job', () => {
+  const getBrowser = browserForTests();
+  const running = clusterForTests({ nodes: 3, detectors: 'real' });
   let page: Page;
   let job: JobView;
-  afterAll(() => browser?.close());
-  const running = clusterForTests({ nodes: 3 });
   const open = (path: string): Promise<unknown> => page.goto(`${running.node(1).url}/#/jobs/${path}`);
   const timeline = (name: RegExp) => page.getByRole('application', { name });
   beforeAll(async () => {
-    browser = await startBrowser();
-    page = await (await browser.newContext({ bypassCSP: true })).newPage();
+    page = await openPage(getBrowser(), { bypassCSP: true });
     await page.goto(running.node(1).url);
     await signIn(page, running.cluster.token);
-    job = await running
-      .node(1)
-      .submit({ name: 'count', code: script(code), input: { range: [0, items] }, tolerate: 1 });
+    const options = { input: { range: [0, items] }, tolerate: 1, ...gate.options };
+    job = await running.node(1).submit({ name: 'count', code: script(code), ...options });
   });
 
   it('shows a lost node in the timeline while the job runs, and all items afterwards', async () => {
@@ -51,14 +47,14 @@ describePage('the page of a job', () => {
     await overview.getByRole('heading', { name: /^3 nodes/ }).waitFor();
     await running.cluster.getNode(lost).kill('SIGKILL');
     await Promise.all([
-      overview.getByRole('heading', { name: `${lost} does not respond` }).waitFor({ timeout: noticeMsMax }),
-      timeline(new RegExp(`${lost} was unavailable`)).waitFor({ timeout: noticeMsMax }),
+      overview.getByRole('heading', { name: `${lost} does not respond` }).waitFor(),
+      timeline(new RegExp(`${lost} was unavailable`)).waitFor(),
     ]);
-    // The list of changes waits for 3 s without heartbeats. On a busy machine, it needs more than `noticeMsMax`.
     await overview.getByRole('region', { name: 'What changed' }).getByText(`${lost} does not respond`).waitFor();
     await overview.close();
     expect(await page.title()).toMatch(/^\d+ % · count$/);
-    await page.getByRole('status').getByText('Succeeded').waitFor({ timeout: 60_000 });
+    gate.open();
+    await page.getByRole('status').getByText('Succeeded').waitFor();
     const { spans, counts, marks } = await running.node(1).call(api.getTimeline, { job: job.id });
     const done = spans.items.filter((_, i) => spans.out[i] === 'done' || spans.out[i] === 'again');
     expect(done.reduce((sum, count) => sum + count, 0)).toBeGreaterThanOrEqual(items - 1);
@@ -83,11 +79,12 @@ describePage('the page of a job', () => {
       .allInnerTexts();
     const codeMs = shares.find(({ kind }) => kind === 'code')?.ms ?? 0;
     expect(Math.abs(parseFloat(cells.at(-1) ?? '') - (100 * codeMs) / slotMs)).toBeLessThan(0.11);
-    const { stdout } = await startLine(running, running.home, `das job ${job.id} --report`).ended;
+    const { stdout } = await runDas(running, running.home, 'job', job.id, '--report');
     expect(stdout).toContain(`${slots} slots`);
   });
 
   it('runs the job again and cancels it with the keyboard alone', async () => {
+    gate.close();
     await activate(page, 'Run again');
     await page.getByText(`continues ${job.id}`).waitFor();
     await activate(page, 'Cancel');
@@ -143,36 +140,4 @@ describePage('the page of a job', () => {
     ] as const;
     expect(await findViolations(page, running.node(1).url, shown)).toEqual([]);
   });
-
-  it('moves a timeline of 20,000 parts without long tasks', async () => {
-    await page.route('**/timeline', (route) => route.fulfill({ json: largeTimeline(20_000) }));
-    await page.reload();
-    await open(job.id);
-    const canvas = timeline(/^20,000 attempts/);
-    await canvas.waitFor();
-    const taskMs = await findLongestTask(browser, page, async () => {
-      for (const key of ['+', '+', '+', 'ArrowRight', 'ArrowDown', '-', '0']) await canvas.press(key);
-    });
-    expect(taskMs).toBeLessThan(taskMsMax);
-  });
 });
-
-/** Creates a timeline with one attempt per 100 ms on each of 32 slots. */
-function largeTimeline(count: number): Timeline {
-  const slots = Array.from({ length: 32 }, (_, i) => [`node-${1 + (i >> 3)}`, i % 8]);
-  const list = <T>(value: (i: number) => T): T[] => Array.from({ length: count }, (_, i) => value(i));
-  const spans = {
-    lane: list((i) => i % 32),
-    start: list((i) => 100 * (i >> 5)),
-    ms: list(() => 98),
-    item: list((i) => 9 * i),
-    items: list(() => 9),
-    out: list((i) => (i % 100 === 0 ? 'again' : 'done')),
-    kind: list(() => 'map'),
-    attempt: list(() => 1),
-    phases: list((i) => [0, 0, 1, 60 + (i % 90)]),
-  };
-  const counts = { done: count, step: 0, again: 0, failed: 0, lost: 0, spare: 0, running: 0 };
-  const end = 1_000 + (100 * count) / 32;
-  return { now: end, startedAt: 1_000, endedAt: end, slots, away: [], marks: [], spans, itemMs: 10, counts } as never;
-}

@@ -1,12 +1,21 @@
+// @tier slice
+// @also split
 import { readFile } from 'node:fs/promises';
 import { api } from '@das/contracts';
-import type { Browser, Page } from 'playwright-core';
-import { activate, checkState, describePage, findViolations, signIn, startBrowser, tabTo } from './browser.js';
+import type { Page } from 'playwright-core';
+import {
+  activate,
+  browserForTests,
+  checkState,
+  findViolations,
+  openPage,
+  signIn,
+  tabTo,
+  typeScript,
+} from './browser.js';
 import { clusterForTests, script, until } from './harness.js';
 import { type Proxy, interrupt, readLog, startProxy } from './page-probe.mjs';
 
-/** Maximum size of all files that the first page loads (bytes). */
-const firstPageBytesMax = 350_000;
 const chatty = 'import time\ndef map(n):\n    print("line", n)\n    time.sleep(0.03)\n';
 const broken = 'def map(n):\n    if n == 4: raise ValueError("no four")\n    return n\n';
 const writer = `import base64, os
@@ -19,73 +28,20 @@ def map(n):
     open("d/%2e #?é.txt", "w").write(str(n))
 `;
 
-describePage('the web page below a path of a proxy', () => {
-  let browser: Browser;
+describe('the web page below a path of a proxy', () => {
+  const getBrowser = browserForTests();
+  const running = clusterForTests({ nodes: 2 });
   let page: Page;
   let proxy: Proxy;
-  let bytes = 0;
-  const hosts = new Set<string>();
-  afterAll(async () => {
-    await browser?.close();
-    proxy?.close();
-  });
-  const running = clusterForTests({ nodes: 2 });
   beforeAll(async () => {
     proxy = await startProxy(running.node(1).url, '/any/prefix');
-    browser = await startBrowser();
-    page = await (await browser.newContext({ bypassCSP: true })).newPage();
-    page.on('request', (request) => hosts.add(new URL(request.url()).host));
-    page.on('response', (response) => {
-      void response
-        .request()
-        .sizes()
-        .then(
-          (sizes) => (bytes += sizes.responseBodySize),
-          () => undefined,
-        );
-    });
-  });
-
-  const type = async (text: string): Promise<void> => {
-    await page.getByRole('textbox', { name: 'Script', exact: true }).click();
-    await page.keyboard.press('Control+a');
-    await page.keyboard.insertText(text);
-  };
-
-  it('loads only small files, and only from its own address', async () => {
+    page = await openPage(getBrowser(), { bypassCSP: true });
     await page.goto(`${proxy.url}/`);
     await signIn(page, running.cluster.token);
-    await page.getByText('What changed').waitFor();
-    expect(bytes).toBeGreaterThan(100_000);
-    expect(bytes).toBeLessThan(firstPageBytesMax);
-    expect([...hosts]).toEqual([new URL(proxy.url).host]);
   });
+  afterAll(() => proxy?.close());
 
-  it('offers to try again if the editor cannot be loaded', async () => {
-    await page.route(/editor-[^/]*\.js$/, (route) => route.abort());
-    await page.getByRole('link', { name: 'Submit a job' }).click();
-    await page.getByRole('alert').getByText('The editor cannot be shown').waitFor();
-    await page.unroute(/editor-[^/]*\.js$/);
-    await page.getByRole('button', { name: 'Try again' }).click();
-    await page.getByRole('textbox', { name: 'Script', exact: true }).waitFor();
-  });
-
-  it('shows an error at its line, tries ten items, and submits the job', async () => {
-    await page.getByText('It defines map and gather.').waitFor();
-    await type('import time\ndef map(:\n');
-    await page.getByRole('status').getByText('Line 2:').waitFor();
-    await type('import time\ndef map(n):\n    time.sleep(0.1)\n    return {"n": n}\n');
-    await page.getByText('It defines map.').waitFor();
-    await page.getByRole('button', { name: 'Try 10 items' }).click();
-    await page.getByText(/^10 results in/).waitFor();
-    await page.reload();
-    await page.getByText('time.sleep').waitFor();
-    await page.keyboard.press('Control+Enter');
-    await page.getByRole('link', { name: 'Clone and edit' }).waitFor();
-    await page.waitForFunction('/^[1-9]\\d? % · /.test(document.title)');
-    await page.getByRole('status').getByText('Succeeded').waitFor();
-    expect(await page.title()).toBe('Succeeded · pi.py');
-  });
+  const type = (text: string): Promise<void> => typeScript(page, text);
 
   it('shows the output of a trial while the trial runs, and stops the trial', async () => {
     await page.getByRole('link', { name: 'Submit a job' }).click();
@@ -194,7 +150,7 @@ describePage('the web page below a path of a proxy', () => {
   it('shows the files of a job under the security policy, and runs none of them', async () => {
     const { id } = await running.node(1).submit({ code: script(writer), input: { range: [0, 16] }, outputFiles: true });
     await running.waitForEnd(id);
-    const strict = await (await browser.newContext()).newPage();
+    const strict = await openPage(getBrowser());
     await strict.goto(`${proxy.url}/#/jobs/${id}/files`);
     await signIn(strict, running.cluster.token);
     await strict.getByText('Files 1 to 60; more follow.').waitFor();

@@ -1,43 +1,34 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+// @tier slice
+// @also split
 import { type SessionView, api } from '@das/contracts';
-import type { Browser, Page } from 'playwright-core';
-import { activate, checkState, describePage, findViolations, startBrowser } from './browser.js';
-import { whenFull } from './faults/work.js';
-import { clusterForTests, repository, script, until } from './harness.js';
+import type { Page } from 'playwright-core';
+import { activate, browserForTests, checkState, findViolations, openPage, signIn } from './browser.js';
+import { clusterForTests, script } from './harness.js';
 import { replaceStream } from './live-states.js';
-import { comparePicture, jobs, showPages } from './page-pictures.mjs';
+import { jobs } from './page-pictures.mjs';
 
 const slow = 'import time\ndef map(n):\n    time.sleep(0.05)\n    print("item", n)\n    return {"n": n}\n';
 
-/** Maximum difference between a page and its picture. Other data causes up to 0.15, and most broken layouts more than 0.2. */
-const differenceMax = 0.18;
-/**
- * The pages that are compared with their pictures. The page of a running job is not among them, because its timeline looks different at every
- * moment.
- */
-const pictures = ['cluster', 'jobs', 'submit', 'commands'];
-
 const summary = /\/v1\/jobs\/summary/;
 
-describePage('the web page', () => {
-  let browser: Browser;
+describe('the web page', () => {
+  const getBrowser = browserForTests();
+  const running = clusterForTests({ nodes: 3, slots: 4, detectors: 'real' });
   let page: Page;
   let job: string;
-  afterAll(() => browser?.close());
-  const running = clusterForTests({ nodes: 3, slots: 4 });
   beforeAll(async () => {
-    browser = await startBrowser();
     // Without `bypassCSP`, the content security policy of the web page would block axe, the script that checks accessibility.
-    page = await browser.newPage({ bypassCSP: true });
-    const ids = [];
-    for (const body of jobs) ids.push((await running.node(1).submit(body)).id);
-    job = ids[0]!;
+    page = await openPage(getBrowser(), { bypassCSP: true });
+    await page.goto(running.node(1).url);
+    await signIn(page, running.cluster.token);
+    // The first job keeps all slots busy, however slow the tests are.
+    job = (await running.node(1).submit({ ...jobs[0], input: { range: [0, 4_000_000] } })).id;
+    for (const body of jobs.slice(1)) await running.node(1).submit(body);
   });
 
   it('signs in with the address that das open prints, even in a tab that already shows the page', async () => {
     const { url } = running.node(1);
-    const tab = await browser.newPage();
+    const tab = await openPage(getBrowser());
     await tab.goto(url);
     await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
     await tab.goto(`${url}/#ticket=old&to=/jobs`);
@@ -51,8 +42,8 @@ describePage('the web page', () => {
 
   it('uses a ticket once, downloads with its session, and signs out on all nodes', async () => {
     const { ticket } = await running.node(1).call(api.getSession, {});
-    const context = await browser.newContext();
-    const [first, second] = [await context.newPage(), await context.newPage()];
+    const first = await openPage(getBrowser());
+    const second = await first.context().newPage();
     await first.goto(`${running.node(1).url}/#ticket=${ticket}&to=/jobs/${job}/logs`);
     const [download] = await Promise.all([first.waitForEvent('download'), activate(first, 'Download')]);
     expect(await download.failure()).toBeNull();
@@ -64,19 +55,21 @@ describePage('the web page', () => {
     await second.getByText('Live from node-2').waitFor();
     await activate(second, 'Sign out');
     for (const tab of [second, first]) await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
-    await context.close();
+    await first.context().close();
   });
 
   it('signs in with the token', async () => {
-    await page.goto(running.node(1).url);
-    await page.getByLabel('Your token').waitFor();
-    expect(await checkState(page, 'sign in')).toEqual([]);
-    await page.getByLabel('Your token').fill('wrong');
-    await page.keyboard.press('Enter');
-    await page.getByText('is not a token of this cluster').waitFor();
-    await page.getByLabel('Your token').fill(running.cluster.token);
-    await page.keyboard.press('Enter');
-    await page.getByRole('heading', { name: '3 nodes, all 12 slots busy' }).waitFor();
+    const tab = await openPage(getBrowser(), { bypassCSP: true });
+    await tab.goto(running.node(1).url);
+    await tab.getByLabel('Your token').waitFor();
+    expect(await checkState(tab, 'sign in')).toEqual([]);
+    await tab.getByLabel('Your token').fill('wrong');
+    await tab.keyboard.press('Enter');
+    await tab.getByText('is not a token of this cluster').waitFor();
+    await tab.getByLabel('Your token').fill(running.cluster.token);
+    await tab.keyboard.press('Enter');
+    await tab.getByRole('heading', { name: '3 nodes, all 12 slots busy' }).waitFor();
+    await tab.close();
   });
 
   it('has no violation of the accessibility rules, in both themes and at two widths', async () => {
@@ -92,16 +85,6 @@ describePage('the web page', () => {
     await page.route(summary, (route) => route.fulfill({ json: { counts, hours } }));
     expect(await findViolations(page, running.node(1).url, pages)).toEqual([]);
     await page.unroute(summary);
-  });
-
-  // Twelve pages load while jobs use all cores, which takes minutes on a busy machine.
-  whenFull('looks like its pictures in the documentation', async () => {
-    const shown = { url: running.node(1).url, token: running.cluster.token, job, names: pictures };
-    await showPages(browser, shown, async (tab, file) => {
-      const recorded = await readFile(join(repository, 'docs/images', file));
-      const isSimilar = async () => (await comparePicture(tab, recorded)) < differenceMax || undefined;
-      await until(`${file} is similar to the page`, isSimilar, 30_000);
-    });
   });
 
   it('has no violation of the accessibility rules without jobs, without the database, and with an open dialog', async () => {

@@ -1,6 +1,7 @@
+// @tier slice
+// @also split
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { full } from './faults/work.js';
 import { clusterForTests, until } from './harness.js';
 import { type Holdings, findProcesses, holdings } from './processes.js';
 
@@ -84,11 +85,8 @@ const cases = Object.entries(endings).flatMap(([name, ending]) =>
   languages.map((language) => ({ name, ending, language })),
 );
 
-/**
- * Number of rounds. In each round, one job runs for each ending and each language. So the test runs 63 jobs, or 1,008 in the slow test
- * tiers.
- */
-const rounds = full ? 48 : 3;
+/** Number of rounds. In each round, one job runs for each ending and each language. `--nightly` raises the number. */
+const rounds = Number(process.env['ENDING_ROUNDS'] ?? 3);
 /** Number of jobs that are open at the same time. It is higher than the number of slots, so that no slot is idle. */
 const lanes = 4;
 /** After the jobs, the node may have this number of connections more than before, because its connection pools keep some open. */
@@ -163,6 +161,6 @@ describe('jobs with all kinds of endings', () => {
       expect(found).toEqual([]);
       for (const language of languages) await runJob({ name: 'success', ending: endings['success']!, language });
     },
-    full ? 1_800_000 : 300_000,
+    rounds * 100_000,
   );
 });

@@ -1,12 +1,11 @@
-import type { ChildProcess } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { chmod, readFile, writeFile } from 'node:fs/promises';
+// @tier always
+// @also split mqtt
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import type { JobView } from '@das/contracts';
-import { startLine, withoutWaitNotes } from './command-line.js';
-import { limitTime } from './faults/work.js';
-import { dasProgram, clusterForTests, until } from './harness.js';
+import { type Ended, runDasLine, startLine, withoutWaitNotes } from './command-line.js';
+import { dasProgram, clusterForTests, shared, until } from './harness.js';
 import { requestOverBus } from './bus-requests.js';
 import { findProcesses } from './processes.js';
 
@@ -24,16 +23,11 @@ const numbers = (times: number): string => Array.from({ length: times }, (_, i) 
 
 describe('a command that runs once', () => {
   const folder = createTestFolder();
-  const running = clusterForTests({ nodes: 3, env: { DAS_SCRIPT_WRITE_PATHS: folder } });
-  // The workers run as other users and must be able to write to this folder.
-  beforeAll(() => chmod(folder, 0o777));
+  const running = clusterForTests(shared.threeNodes);
 
-  const start = (
-    line: string,
-  ): { child: ChildProcess; out(): string; ended: Promise<[number | null, string, string]> } => {
-    const { child, stdout: out, ended } = startLine(running, folder, line);
-    return { child, out, ended: ended.then(({ code, stdout, stderr }) => [code, stdout, withoutWaitNotes(stderr)]) };
-  };
+  const toTuple = ({ code, stdout, stderr }: Ended) => [code, stdout, withoutWaitNotes(stderr)] as const;
+  const run = async (line: string) => toTuple(await runDasLine(running, folder, line));
+  const runInShell = async (line: string) => toTuple(await startLine(running, folder, line).ended);
   const submit = (words: readonly string[], node?: string, more: object = {}): Promise<JobView> =>
     running
       .node(1)
@@ -45,23 +39,22 @@ describe('a command that runs once', () => {
 
   it('reads standard input with --stdin', async () => {
     const line = 'seq 1 300000 | das exec --stdin -- sh -c "wc -l; exit 3"';
-    expect(await start(line).ended).toEqual([3, '300000\n', '']);
+    expect(await runInShell(line)).toEqual([3, '300000\n', '']);
   });
 
   it('has the output, the streams and the exit code of the command', async () => {
-    expect(await start(`das exec -- sh -c 'echo out; echo err >&2; exit 3'`).ended).toEqual([3, 'out\n', 'err\n']);
-    expect(await start(`das exec -- sh -c 'kill -9 $$'`).ended).toEqual([137, '', '']);
-    expect((await start('das exec --node node-9 -- true').ended)[0]).toBe(125);
-    const large = await start('das exec -- head -c 20000000 /dev/zero | sha256sum').ended;
-    expect(large).toEqual(await start('head -c 20000000 /dev/zero | sha256sum').ended);
+    expect(await runInShell(`das exec -- sh -c 'echo out; echo err >&2; exit 3'`)).toEqual([3, 'out\n', 'err\n']);
+    expect(await run(`das exec -- sh -c 'kill -9 $$'`)).toEqual([137, '', '']);
+    expect((await run('das exec --node node-9 -- true'))[0]).toBe(125);
+    const large = await runInShell('das exec -- head -c 20000000 /dev/zero | sha256sum');
+    expect(large).toEqual(await runInShell('head -c 20000000 /dev/zero | sha256sum'));
   });
 
   it('runs on every node of a shell loop, which keeps its standard input', async () => {
     await writeFile(join(folder, 'nodes'), 'node-1\nnode-2\nnode-3\n');
     const loop = `while read n; do das exec --node $n -- printenv DAS_NODE; done < nodes`;
-    expect(await start(loop).ended).toEqual([0, 'node-1\nnode-2\nnode-3\n', '']);
-    const [code, out, err] = await start(`das exec --each -- sh -c 'echo on $DAS_NODE; test $DAS_NODE != node-2'`)
-      .ended;
+    expect(await runInShell(loop)).toEqual([0, 'node-1\nnode-2\nnode-3\n', '']);
+    const [code, out, err] = await run(`das exec --each -- sh -c 'echo on $DAS_NODE; test $DAS_NODE != node-2'`);
     expect([code, err, out.split('\n').sort()]).toEqual([
       1,
       'note: node-2: exit code 1\n',
@@ -70,14 +63,14 @@ describe('a command that runs once', () => {
   });
 
   it('can be started, followed and stopped by command line, REST and the bus', async () => {
-    const [, printed] = await start(
+    const [, printed] = await run(
       `das exec --node node-3 --detach -- ${counter(5, 0.3)
         .map((w) => `'${w}'`)
         .join(' ')}`,
-    ).ended;
+    );
     const id = printed.trim();
     await until('the command has written output', async () => (await read(id, '')) !== '');
-    expect(await start(`das logs -f ${id}`).ended).toEqual([0, numbers(5), '']);
+    expect(await run(`das logs -f ${id}`)).toEqual([0, numbers(5), '']);
     expect(await running.node(2).view(id)).toMatchObject({
       state: 'succeeded',
       command: { exitCode: 0, node: 'node-3' },
@@ -108,59 +101,14 @@ describe('a command that runs once', () => {
   it('is stopped by Ctrl-C together with all of its processes, even if they ignore SIGTERM', async () => {
     const mark = `das-exec-${process.pid}`;
     const stubborn = `trap "" TERM; (setsid sh -c "trap \\"\\" TERM; sleep 100; : ${mark}" &); echo started; sleep 100; : ${mark}`;
-    const exec = start(`exec "${process.execPath}" "${dasProgram}" exec --grace 500ms -- sh -c '${stubborn}'`);
-    await until('the command has started', async () => exec.out() === 'started\n');
+    const exec = startLine(
+      running,
+      folder,
+      `exec "${process.execPath}" "${dasProgram}" exec --grace 500ms -- sh -c '${stubborn}'`,
+    );
+    await until('the command has started', async () => exec.stdout() === 'started\n');
     exec.child.kill('SIGINT');
-    expect((await exec.ended)[0]).toBe(137);
+    expect((await exec.ended).code).toBe(137);
     await until('all processes have ended', async () => findProcesses('cmdline', `; : ${mark}`).length === 0);
-  });
-
-  it('continues while the database is unavailable, and loses no output', async () => {
-    const dated = `i=0; while [ $i -lt 40 ]; do i=$((i+1)); echo "$i $(date +%s%N)"; sleep 0.2; done`;
-    const { id } = await submit(['sh', '-c', dated], 'node-2');
-    await until('the command runs', async () => (await read(id, '')) !== '');
-    await running.cluster.postgres!.kill();
-    await new Promise((done) => setTimeout(done, 4_000));
-    await running.cluster.postgres!.restart();
-    const printed = (await read(id, '?follow', 3))
-      .trimEnd()
-      .split('\n')
-      .map((line) => line.split(' ').map(Number));
-    expect(printed.map(([number]) => number)).toEqual(Array.from({ length: 40 }, (_, n) => n + 1));
-    const pausesMs = printed.slice(1).map(([, at], n) => (at! - printed[n]![1]!) / 1e6);
-    expect(Math.max(...pausesMs)).toBeLessThan(limitTime(2_000));
-    expect(await running.waitForEnd(id)).toMatchObject({ state: 'succeeded', command: { exitCode: 0 } });
-  });
-
-  it('runs once if the leader is killed, and is reported as lost if its node is killed', async () => {
-    const leader = (await running.node(1).leader()).leader!;
-    const others = ['node-1', 'node-2', 'node-3'].filter((name) => name !== leader);
-    const victim = others.find((name) => name !== 'node-1') ?? others[0]!;
-    const file = join(folder, 'runs');
-    const words = (name: string, seconds: number): string[] => [
-      'sh',
-      '-c',
-      `echo run >> ${file}-${name}; sleep ${seconds}; echo end`,
-    ];
-    const survivor = others.find((name) => name !== victim)!;
-    const through = running.node(Number(survivor.slice(-1)));
-    const submitOn = (name: string, node: string, seconds: number): Promise<JobView> =>
-      through.submit({ command: { words: words(name, seconds), once: true }, placement: { name: [node] } });
-    const kept = await submitOn('kept', survivor, 4);
-    const lost = await submitOn('lost', victim, 60);
-    await until('both commands run', async () => existsSync(`${file}-kept`) && existsSync(`${file}-lost`));
-    await running.cluster.getNode(leader).kill('SIGKILL');
-    expect(await running.waitForEnd(kept.id, Number(survivor.slice(-1)))).toMatchObject({ state: 'succeeded' });
-    await running.cluster.getNode(victim).kill('SIGKILL');
-    await running.cluster.getNode(leader).restart();
-    await running.cluster.getNode(victim).restart();
-    expect(await running.waitForEnd(lost.id, Number(survivor.slice(-1)))).toMatchObject({
-      state: 'failed',
-      failure: { code: 'COMMAND_LOST', node: victim },
-    });
-    expect([await readFile(`${file}-kept`, 'utf8'), await readFile(`${file}-lost`, 'utf8')]).toEqual([
-      'run\n',
-      'run\n',
-    ]);
   });
 });

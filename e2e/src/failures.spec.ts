@@ -1,13 +1,15 @@
+// @tier always
+// @also split
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { api } from '@das/contracts';
-import { openShell } from './command-line.js';
-import { script, clusterForTests, parseLines } from './harness.js';
+import { readJobId, runDas } from './command-line.js';
+import { script, clusterForTests, shared, parseLines } from './harness.js';
 
 const folder = createTestFolder();
-const running = clusterForTests({ nodes: 2, slots: 3 });
-const shell = openShell(running, folder);
+const running = clusterForTests(shared.threeNodes);
+const das = (line: string) => runDas(running, folder, ...line.split(' '));
 
 describe('a job with failed items', () => {
   it('runs all items, and reports which files failed and the results of the others', async () => {
@@ -16,14 +18,15 @@ describe('a job with failed items', () => {
     await mkdir(join(folder, 'notes'));
     await Promise.all(names.map((name) => writeFile(join(folder, 'notes', name), bad.includes(name) ? 'x' : '7')));
     await writeFile(join(folder, 'read.py'), 'def map(file):\n    return int(file["text"])\n');
-    const { code, stderr } = await shell('das run read.py --files notes --retries 1');
+    const { code, stderr } = await das('run read.py --files notes --retries 1');
     expect([code, stderr]).toEqual([1, expect.stringContaining('das failures')]);
-    const partial = parseLines<{ item: number; value: number }>((await shell('das results last --partial')).stdout);
+    const id = readJobId({ stderr });
+    const partial = parseLines<{ item: number; value: number }>((await das(`results ${id} --partial`)).stdout);
     expect(partial.map(({ item }) => item)).toEqual(names.flatMap((name, n) => (bad.includes(name) ? [] : [n])));
     expect(partial.every(({ value }) => value === 7)).toBe(true);
-    const failed = parseLines<{ input: { name: string } }>((await shell('das failures last --json')).stdout);
+    const failed = parseLines<{ input: { name: string } }>((await das(`failures ${id} --json`)).stdout);
     expect(failed.map(({ input }) => input.name.split('/').at(-1))).toEqual(bad);
-    expect((await shell('das failures last')).stdout).toMatch(
+    expect((await das(`failures ${id}`)).stdout).toMatch(
       /^30 items: ValueError: invalid literal.*\n {2}at: items 4, 14, 24, 34, 44, …/,
     );
   });
@@ -43,7 +46,7 @@ describe('a job with failed items', () => {
     const text = 'def map(n):\n    print("called")\n    return undefined_name(n)\n';
     const job = await running.runJob({ code: script(text), input: { range: [0, 1_000_000] } });
     expect(job.failure?.hint).toContain('none succeeded');
-    const calls = (await shell(`das logs ${job.id}`)).stdout.split('\n').length;
+    const calls = (await das(`logs ${job.id}`)).stdout.split('\n').length;
     expect(calls).toBeGreaterThan(20);
     expect(calls).toBeLessThan(1_000);
     const { groups, more } = await running.node(2).call(api.listFailures, { job: job.id });
@@ -52,8 +55,8 @@ describe('a job with failed items', () => {
 
   it('stops as soon as too many items failed, with --halt', async () => {
     await writeFile(join(folder, 'first.py'), 'def map(n):\n    return 1 // n\n');
-    const command = 'das run first.py --range 0:500 --items-per-part 1 --retries 0 --halt soon --json';
-    const { code, stderr } = await shell(command);
+    const command = 'run first.py --range 0:500 --items-per-part 1 --retries 0 --halt soon --json';
+    const { code, stderr } = await das(command);
     const job = parseLines<{ items?: { committed: number } }>(stderr).at(-1);
     expect([code, (job?.items?.committed ?? 500) < 400]).toEqual([1, true]);
   });

@@ -1,10 +1,12 @@
+// @tier always
+// @also split mqtt
 import { createHash, randomBytes } from 'node:crypto';
 import { chmod, readdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { createTestFolder } from '@das/testing/folder';
-import { type Ended, runDas } from './command-line.js';
-import { clusterForTests, parseLines, writeFiles } from './harness.js';
+import { type Ended, readJobId, runDas } from './command-line.js';
+import { clusterForTests, shared, parseLines, writeFiles } from './harness.js';
 
 const inline = 64 * 1024;
 /**
@@ -22,7 +24,7 @@ const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).dig
 const names = Object.keys(contents).sort();
 
 describe('das run --files', () => {
-  const running = clusterForTests({ nodes: 2 });
+  const running = clusterForTests(shared.twoNodes);
   const folder = createTestFolder();
   beforeAll(() => writeFiles(join(folder, 'in'), contents));
 
@@ -108,11 +110,13 @@ describe('das run --files', () => {
 
   it('shows the name of a failed file instead of its content', async () => {
     await writeFiles(folder, { 'x.bin': Buffer.of(0, 1), 'crash.py': 'import os\ndef map(file): os._exit(1)\n' });
-    for (const program of [['crash.py'], ['--command', 'false']])
-      expect((await das('run', ...program, '--retries', '0', '--files', 'x.bin')).stderr).toContain('item: x.bin\n');
-    expect(parseLines((await das('failures', 'last', '--json')).stdout)).toEqual([
-      expect.objectContaining({ input: { name: 'x.bin', bytes: 2 } }),
-    ]);
+    for (const program of [['crash.py'], ['--command', 'false']]) {
+      const failed = await das('run', ...program, '--retries', '0', '--files', 'x.bin');
+      expect(failed.stderr).toContain('item: x.bin\n');
+      expect(parseLines((await das('failures', readJobId(failed), '--json')).stdout)).toEqual([
+        expect.objectContaining({ input: { name: 'x.bin', bytes: 2 } }),
+      ]);
+    }
   });
 
   it('lets scripts store and open large data without network access', async () => {

@@ -1,7 +1,9 @@
+// @tier slice
+// @also split
 import { gzipSync } from 'node:zlib';
 import { createTestFolder } from '@das/testing/folder';
-import { openShell } from './command-line.js';
-import { clusterForTests, writeFiles } from './harness.js';
+import { runDasLine } from './command-line.js';
+import { clusterForTests, shared, writeFiles } from './harness.js';
 
 /** Valid command lines. Each has its expected output, and a text that its progress messages must contain. */
 const accepted = [
@@ -41,10 +43,10 @@ const refused = [
   ['das run echo.py', 'give --input FILE'],
 ] as const;
 
-/** Tests command lines that new users type in a shell. `das` is a function of that shell. */
+/** Tests command lines that new users type in a shell. */
 describe('the command line for new users', () => {
   const folder = createTestFolder();
-  const running = clusterForTests({ nodes: 1 });
+  const running = clusterForTests(shared.twoNodes);
   beforeAll(() =>
     writeFiles(folder, {
       'echo.py': 'def map(item):\n    return item\n',
@@ -68,7 +70,7 @@ describe('the command line for new users', () => {
     }),
   );
 
-  const type = openShell(running, folder);
+  const type = (line: string) => runDasLine(running, folder, line);
 
   it.each(accepted)('%s', async (line, out, progress) => {
     expect(await type(line)).toEqual({ code: 0, stdout: out, stderr: expect.stringContaining(progress) as string });

@@ -1,9 +1,11 @@
+// @tier slice
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmod, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needsAbility } from '@das/testing/run';
 import { type Cluster, checkDiskSpace, freeDiskBytes, startCluster } from '@das/supervisor';
-import { lines, script, until, waitForEnd } from './harness.js';
+import { lines, needsCluster, script, until, waitForEnd } from './harness.js';
 import { Rest } from './rest.js';
 
 /**
@@ -19,9 +21,10 @@ const itemBytes = 1_000_000;
 const wide = `import random\ndef map(item):\n    return [item, random.Random(item).randbytes(${itemBytes / 2}).hex()]\n`;
 
 const canMount = spawnSync('unshare', ['--mount', 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0;
-const whenMountable = canMount ? describe : describe.skip;
+needsAbility('a tmpfs mount', canMount);
+needsCluster();
 
-whenMountable('a cluster on a full disk (needs root, to mount a tmpfs)', () => {
+describe('a cluster on a full disk (needs root, to mount a tmpfs)', () => {
   let disk: string;
   let cluster: Cluster | undefined;
   const messages: string[] = [];

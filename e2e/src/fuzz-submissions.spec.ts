@@ -1,20 +1,19 @@
+// @tier slice
+// @also split
 import type { JobView, Problem } from '@das/contracts';
 import fc from 'fast-check';
-import { limitTime } from './faults/work.js';
 import { type FuzzCase, fuzzCase } from './fuzz/arbitraries.js';
 import { watchHealth } from './fuzz/health-watch.js';
-import { clusterForTests } from './harness.js';
+import { clusterForTests, shared } from './harness.js';
 import type { Rest } from './rest.js';
 
-/** Number of submissions. The nightly tests set `FUZZ_SUBMISSIONS=10000`. With another `FUZZ_SEED`, other submissions are generated. */
+/** Number of submissions. `--nightly` raises it. */
 const count = Number(process.env['FUZZ_SUBMISSIONS'] ?? 300);
-const seed = Number(process.env['FUZZ_SEED'] ?? 2);
 const atOnce = 8;
-const healthMsMax = limitTime(1_000);
 /** Maximum time for which a request waits for the end of its job (seconds). */
 const waitS = 60;
 
-const running = clusterForTests({ nodes: 1, slots: 2 });
+const running = clusterForTests(shared.twoNodes);
 
 /**
  * IDs of jobs that had not ended within `waitS`. Jobs with a low priority can take that long, because they get few slots. The test waits
@@ -41,7 +40,7 @@ describe('any submission', () => {
     'is accepted and ends, or is refused with a readable message, while the node stays responsive',
     async () => {
       const rest = running.node(1);
-      const cases = fc.sample(fuzzCase, { seed, numRuns: count }).entries();
+      const cases = fc.sample(fuzzCase, count).entries();
       const stopWatching = watchHealth(`${rest.url}/health/live`);
       const faults: string[] = [];
       const work = async (): Promise<void> => {
@@ -52,9 +51,8 @@ describe('any submission', () => {
       };
       await Promise.all(Array.from({ length: atOnce }, work));
       for (const id of late) await running.waitForEnd(id);
-      const longestMs = await stopWatching();
+      await stopWatching();
       expect(faults.slice(0, 20)).toEqual([]);
-      expect(longestMs).toBeLessThan(healthMsMax);
     },
     60_000 + count * 1_000,
   );

@@ -1,13 +1,16 @@
+// @tier slice
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { MembersView } from '@das/contracts';
 import { getJoinHome } from '@das/supervisor';
-import { until } from './harness.js';
-import { TwoMachines, canLayCables, ip } from './two-machines.js';
+import { needs } from '@das/testing/run';
+import { needsCluster, until } from './harness.js';
+import { TwoMachines, ip } from './two-machines.js';
 
 const machines = new TwoMachines('g', 8);
 const { first, second, firstAddress, secondAddress } = machines;
-const whenRoot = canLayCables ? it : it.skip;
+needs('root', 'iproute');
+needsCluster();
 
 beforeAll(() => machines.make());
 afterAll(() => machines.remove());
@@ -27,35 +30,32 @@ async function readKeyring(space: string): Promise<unknown> {
   return JSON.parse(await readFile(join(gossip, file), 'utf8')) as unknown;
 }
 
-whenRoot(
-  'a machine that joins uses encrypted gossip, and is alive again after its network connection was interrupted',
-  async () => {
-    const up = machines.on(first, ['up', '--nodes', '1', '--bind', firstAddress]);
-    await up.printed(/ready/);
-    const line = await machines.on(first, ['node', 'invite', '--role', 'control']).printed(/das join (\S+) (\S+)/);
-    // The second machine joins without --bind. So its REST API listens only on the loopback interface, but its gossip uses the address from
-    // which the machine reaches the cluster.
-    const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far']);
-    await joined.printed(/ready/);
-    machines.env = { DAS_TOKEN_FILE: join(machines.folder, first, 'token') };
+it('a machine that joins uses encrypted gossip, and is alive again after its network connection was interrupted', async () => {
+  const up = machines.on(first, ['up', '--nodes', '1', '--bind', firstAddress]);
+  await up.printed(/ready/);
+  const line = await machines.on(first, ['node', 'invite', '--role', 'control']).printed(/das join (\S+) (\S+)/);
+  // The second machine joins without --bind. So its REST API listens only on the loopback interface, but its gossip uses the address from
+  // which the machine reaches the cluster.
+  const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far']);
+  await joined.printed(/ready/);
+  machines.env = { DAS_TOKEN_FILE: join(machines.folder, first, 'token') };
 
-    const whole = { 'node-1': ['alive', firstAddress], far: ['alive', secondAddress] };
-    for (const space of [first, second]) {
-      const members = await until(`${space} reports both nodes as alive`, async () => {
-        const now = await readMembers(space);
-        return now['far']?.[0] === 'alive' && now['node-1']?.[0] === 'alive' ? now : undefined;
-      });
-      expect(members).toEqual(whole);
-    }
-    expect(await readKeyring(second)).toEqual(await readKeyring(first));
+  const whole = { 'node-1': ['alive', firstAddress], far: ['alive', secondAddress] };
+  for (const space of [first, second]) {
+    const members = await until(`${space} reports both nodes as alive`, async () => {
+      const now = await readMembers(space);
+      return now['far']?.[0] === 'alive' && now['node-1']?.[0] === 'alive' ? now : undefined;
+    });
+    expect(members).toEqual(whole);
+  }
+  expect(await readKeyring(second)).toEqual(await readKeyring(first));
 
-    ip('-n', first, 'link', 'set', 'eth0', 'down');
-    await until('the far machine is dead', async () => (await readMembers(first))['far']?.[0] === 'dead');
-    ip('-n', first, 'link', 'set', 'eth0', 'up');
-    await until('the far machine is alive again', async () => (await readMembers(first))['far']?.[0] === 'alive');
-    await until(
-      'node-1 is alive for the far machine',
-      async () => (await readMembers(second))['node-1']?.[0] === 'alive',
-    );
-  },
-);
+  ip('-n', first, 'link', 'set', 'eth0', 'down');
+  await until('the far machine is dead', async () => (await readMembers(first))['far']?.[0] === 'dead');
+  ip('-n', first, 'link', 'set', 'eth0', 'up');
+  await until('the far machine is alive again', async () => (await readMembers(first))['far']?.[0] === 'alive');
+  await until(
+    'node-1 is alive for the far machine',
+    async () => (await readMembers(second))['node-1']?.[0] === 'alive',
+  );
+});

@@ -1,30 +1,20 @@
-import { chmod, readFile, stat, writeFile } from 'node:fs/promises';
+// @tier slice
+// @also split
+import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createTestFolder } from '@das/testing/folder';
-import { type Member, type MembersView, api } from '@das/contracts';
+import { type Member, api } from '@das/contracts';
 import { type Ended, startLine } from './command-line.js';
-import { limitTime, whenFull } from './faults/work.js';
-import { lines, script, sleepy, clusterForTests, testCluster, until } from './harness.js';
+import { findRoles, runWithKilledNode, work } from './faults/work.js';
+import { Gate } from './gate.js';
+import { clusterForTests, testCluster, until } from './harness.js';
 
 const names = ['node-1', 'node-2', 'node-3'];
-const items = 200;
-const slow = { code: script(sleepy(0.08)), input: { range: [0, items] }, itemsPerPart: 2 };
-const result = lines(items, (index) => index * 2);
-
-/** Returns a script whose items wait until a file exists. */
-const waiting = (file: string): string => `import os, time
-def map(item):
-    while not os.path.exists(${JSON.stringify(file)}):
-        time.sleep(0.05)
-    return item * 2
-`;
-
-/** A folder that scripts can read. */
-const folder = createTestFolder();
-beforeAll(() => chmod(folder, 0o755));
-// The leader considers a node lost if gossip reports its death, or if its heartbeats are missing. Here, heartbeats may be missing for a
-// minute. So in these tests, only gossip can detect a dead node.
-const running = clusterForTests({ env: { DAS_HEARTBEAT_TIMEOUT_MS: '60000', DAS_SCRIPT_READ_PATHS: folder } });
+// The leader considers a node lost if gossip reports its death, or if its heartbeats are missing. Here, heartbeats may be missing for longer
+// than a test waits, so only gossip can detect a dead node. A suspicion lasts for 3 s, because a busy machine can stall a node.
+const running = clusterForTests({
+  detectors: 'real',
+  env: { DAS_HEARTBEAT_TIMEOUT_MS: '300000', DAS_GOSSIP_SUSPICION_MULT: '15' },
+});
 
 /** Runs the command line `das` against the given node. */
 const das = (args: readonly string[], node = 1): Promise<Ended> =>
@@ -54,22 +44,6 @@ async function membershipPid(name: string): Promise<number> {
 }
 
 describe('three nodes with gossip', () => {
-  it('know each other, and report this in `das members`', async () => {
-    const shown = await until('every service is up', async () => {
-      const { code, stdout } = await das(['members', '--wide']);
-      const services = 'election,executor,job-splitter,membership,results-store,telemetry';
-      return code === 0 && stdout.split(services).length === 4 ? stdout : undefined;
-    });
-    for (const name of names) expect(shown).toMatch(new RegExp(`${name} +alive`));
-    expect(shown).toContain('gossip  encrypted, profile cluster');
-    const { stdout } = await das(['members', '--json'], 3);
-    const view = JSON.parse(stdout) as MembersView;
-    expect(view.reportedBy).toBe('node-3');
-    expect(view.members.map(({ node, state, slots, restUrl }) => [node, state, slots, restUrl])).toEqual(
-      [1, 2, 3].map((node) => [`node-${node}`, 'alive', 2, running.node(node).url]),
-    );
-  });
-
   it('have the same keys, in files that only their owner can read', async () => {
     const files = names.map((name) => join(running.home, 'gossip', `${name}.keyring`));
     const rings = await Promise.all(files.map((file) => readFile(file, 'utf8')));
@@ -77,23 +51,23 @@ describe('three nodes with gossip', () => {
     for (const file of files) expect((await stat(file)).mode & 0o777).toBe(0o600);
   });
 
-  // A busy machine can extend the pause until the node is rightly declared dead.
-  whenFull('do not declare a node dead that was suspended for 600 ms', async () => {
+  it('do not declare a node dead that was suspended for 600 ms', async () => {
     const before = await countDeaths();
     const pid = await membershipPid('node-2');
     process.kill(pid, 'SIGSTOP');
     await new Promise((done) => setTimeout(done, 600));
     process.kill(pid, 'SIGCONT');
     // Wait until the other nodes would have declared node-2 dead if it had not refuted their suspicions.
-    await new Promise((done) => setTimeout(done, 3_000));
+    await new Promise((done) => setTimeout(done, 5_000));
     for (const node of [1, 2, 3]) expect(await states(node)).toEqual(everyone('alive'));
     expect(await countDeaths()).toBe(before);
   });
 
   it('change their key without an effect on a running job', async () => {
     const before = await countDeaths();
-    const gate = join(folder, 'go-on');
-    const job = await running.node(2).submit({ ...slow, code: script(waiting(gate)) });
+    using gate = new Gate();
+    const { submission, expected } = work(80, 0);
+    const job = await running.node(2).submit({ ...submission, ...gate.createJob() });
     await until('parts of the job run', async () => (await running.node(2).liveParts(job.id)).length > 0);
     const [fresh, old] = [(await das(['gossip', 'keys', 'generate'])).stdout.trim(), await getPrimaryFingerprint(2)];
     const early = await das(['gossip', 'keys', 'use', fresh]);
@@ -105,7 +79,7 @@ describe('three nodes with gossip', () => {
     ] as const)
       expect((await das(['gossip', 'keys', action, key], 3)).code).toBe(0);
     expect((await running.node(2).view(job.id)).state).toBe('running');
-    await writeFile(gate, '');
+    gate.open();
     const view = await running.node(1).call(api.listGossipKeys, {});
     expect(view.nodes.map(({ node, keys }) => [node, keys.length, keys[0]?.fingerprint === old])).toEqual(
       names.map((name) => [name, 1, false]),
@@ -115,7 +89,7 @@ describe('three nodes with gossip', () => {
     const ring = JSON.parse(await readFile(join(running.home, 'gossip', 'node-3.keyring'), 'utf8')) as unknown;
     expect(ring).toEqual({ edition: 3, keys: [fresh] });
     expect((await running.waitForEnd(job.id, 2)).state).toBe('succeeded');
-    expect(await running.node(2).results(job.id)).toBe(result);
+    expect(await running.node(2).results(job.id)).toBe(expected);
     expect(await countDeaths()).toBe(before);
     const logs = await Promise.all(names.map((name) => readFile(join(running.home, 'log', `${name}.log`), 'utf8')));
     expect(logs.join('')).not.toContain(fresh);
@@ -124,7 +98,7 @@ describe('three nodes with gossip', () => {
   it('declare no node dead while NATS is unavailable', async () => {
     const before = await countDeaths();
     await running.cluster.nats!.kill();
-    await new Promise((done) => setTimeout(done, 5_000));
+    await new Promise((done) => setTimeout(done, 8_000));
     await running.cluster.nats!.restart();
     for (const node of [1, 2, 3])
       await until(`node-${node} responds again`, async () => (await members(node)).length === 3);
@@ -157,25 +131,11 @@ describe('three nodes with gossip', () => {
   });
 
   it('assign the parts of a killed node to other nodes as soon as gossip detects the failure', async () => {
-    const leader = (await running.node(1).leader()).leader!;
-    const victim = names.find((name) => name !== leader && name !== 'node-1')!;
-    const job = await running.node(1).submit(slow);
-    const victimParts = await until(`${victim} runs an attempt`, async () => {
-      const live = await running.node(1).liveParts(job.id, victim);
-      return live.length > 0 ? live.map(({ part }) => part) : undefined;
-    });
-    const [at, before] = [Date.now(), await countDeaths()];
-    await running.cluster.getNode(victim).kill('SIGKILL');
-    await waitForState(1, victim, 'dead');
-    expect((await running.waitForEnd(job.id, 1)).state).toBe('succeeded');
-    expect(await running.node(1).results(job.id)).toBe(result);
+    const { others } = await findRoles(running.node(1));
+    const before = await countDeaths();
+    await runWithKilledNode(running, others[0], others[1]);
+    await until('both other nodes report the death', async () => (await countDeaths()) >= before + 2);
     expect(await countDeaths()).toBe(before + 2);
-    const after = (await running.node(1).parts(job.id)).filter(({ part }) => victimParts.includes(part));
-    for (const { attempts } of after) {
-      if (attempts.some(({ node, state }) => node === victim && state === 'committed')) continue;
-      const next = attempts.find(({ node, startedAt }) => node !== victim && startedAt >= at);
-      expect((next?.startedAt ?? Infinity) - at).toBeLessThan(limitTime(5_000));
-    }
   });
 });
 

@@ -1,10 +1,12 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import type { JobView } from '@das/contracts';
-import { type Cluster, readHomeCa } from '@das/supervisor';
-import { startClusterOnTestBus, until as pollUntil } from '@das/testing';
-import { Rest, createFetch } from './rest.js';
+import { needs } from '@das/testing/run';
+import { borrowCluster, shared } from './shared-clusters.js';
+import { TestCluster, type TestClusterOptions, testCluster } from './test-cluster.js';
+
+export { restoreCluster, shared } from './shared-clusters.js';
+export { TestCluster, type TestClusterOptions, patientDetectors, testCluster } from './test-cluster.js';
+export { until, waitForEnd } from './until.js';
 
 export const repository = resolve(__dirname, '../..');
 const nodeProgram = process.env['DAS_NODE_PROGRAM'];
@@ -12,111 +14,24 @@ const nodeProgram = process.env['DAS_NODE_PROGRAM'];
 export const dasProgram =
   nodeProgram === undefined ? join(repository, 'apps/cli/dist/main.js') : join(dirname(nodeProgram), 'das.js');
 
-export interface TestClusterOptions {
-  readonly nodes?: number;
-  readonly slots?: number;
-  readonly split?: boolean;
-  readonly env?: Readonly<Record<string, string>>;
-  /** Additional environment variables for one node. */
-  readonly nodeEnv?: (node: string) => Readonly<Record<string, string>>;
-  /** URLs of servers that the test started. If omitted, the cluster starts its own servers. */
-  readonly databaseUrl?: string;
-  readonly natsUrl?: string;
-}
-
-/** With `DAS_E2E_PROCESSES=split`, the clusters of all tests have one process for each service. */
-const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
+/** Declares the programs of a cluster. Files that use only {@link testCluster} or `das up` must call this function. */
+export const needsCluster = (): void => needs('nats', 'postgres', 'bubblewrap', 'python');
 
 /**
- * Starts a cluster with its own NATS (with `DAS_TEST_BUS=mqtt`: mosquitto), Postgres and folder.
- * `stop` also stops the servers and deletes the folder. Nodes that a test kills
- * are not restarted automatically.
+ * Provides a cluster to the tests of a file or `describe`: one of {@link shared}, or an own one that is stopped after them. Use the returned
+ * object only in tests and hooks. `options` can be a function, if they depend on earlier hooks.
  */
-export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
-  const home = await mkdtemp(join(tmpdir(), 'das-e2e-'));
-  try {
-    const cluster = await startClusterOnTestBus({
-      home,
-      nodes: Array.from({ length: options.nodes ?? 3 }, (_, index) => `node-${index + 1}`),
-      split: options.split ?? splitByDefault,
-      revive: false,
-      databaseUrl: options.databaseUrl,
-      natsUrl: options.natsUrl,
-      ...(options.nodeEnv && { nodeEnv: options.nodeEnv }),
-      env: { ...process.env, DAS_SLOTS: String(options.slots ?? 2), ...options.env },
-    });
-    const ca = await readHomeCa(home);
-    return Object.assign(new TestCluster(), { cluster, home, ca, ...(ca && { fetch: createFetch(ca) }) });
-  } catch (error) {
-    await rm(home, { recursive: true, force: true });
-    throw error;
-  }
-}
-
-/**
- * Starts a cluster like {@link testCluster} before the tests of a file or `describe`, and stops it after them. Use the returned object only
- * in tests and hooks. `options` can be a function, if they depend on earlier hooks.
- */
-export function clusterForTests(options?: TestClusterOptions | (() => TestClusterOptions)): TestCluster {
+export function clusterForTests(options: TestClusterOptions | (() => TestClusterOptions) = {}): TestCluster {
+  needsCluster();
+  const isShared = Object.values<unknown>(shared).includes(options);
   const running = new TestCluster();
   beforeAll(async () => {
-    Object.assign(running, await testCluster(typeof options === 'function' ? options() : options));
+    const chosen = typeof options === 'function' ? options() : options;
+    Object.assign(running, await (isShared ? borrowCluster(chosen) : testCluster(chosen)));
   });
-  afterAll(() => running.stop());
+  if (!isShared) afterAll(() => running.stop());
   return running;
 }
-
-/** A cluster that a test has started. */
-export class TestCluster implements AsyncDisposable {
-  readonly cluster!: Cluster;
-  readonly home: string = '';
-  /** The certificate of the CA (PEM), if the cluster is secured: `env: { DAS_TLS: 'on' }`. */
-  readonly ca: string | undefined;
-  /** Trusts {@link ca}, and sends no token. */
-  readonly fetch: ReturnType<typeof createFetch> = (url, init) => fetch(url, init);
-
-  /** Returns a client that sends requests to a node. The first node has the number 1. The default token is the cluster's. */
-  node(number: number, token = this.cluster.token): Rest {
-    const { rest } = this.cluster.getNode(`node-${number}`);
-    if (rest === undefined) throw new Error(`node-${number} has no address`);
-    return new Rest(rest, token, this.fetch);
-  }
-  /** Waits until the given node reports that the job has ended. Resolves with the job. */
-  waitForEnd(id: string, number = 1): Promise<JobView> {
-    return waitForEnd(this.node(number), id);
-  }
-  /** Submits a job to the first node, and waits until it has ended. Resolves with the job. */
-  async runJob(submission: object): Promise<JobView> {
-    return this.waitForEnd((await this.node(1).submit(submission)).id);
-  }
-  async stop(): Promise<void> {
-    await this.cluster?.stop();
-    await rm(this.home, { recursive: true, force: true });
-  }
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.stop();
-  }
-}
-
-/** Default timeout of {@link until} (ms). */
-const untilMs = 90_000;
-/** Time between two calls of the function that {@link until} repeats (ms). */
-const lookMs = 50;
-
-/** Waits like `until` of libs/testing, with pauses that are long enough for requests to a cluster. */
-export const until = <T>(what: string, look: () => Promise<T | false | undefined>, withinMs = untilMs): Promise<T> =>
-  pollUntil(look, { what, withinMs, everyMs: lookMs });
-
-/** Waits until a node reports that the job has ended. Resolves with the job. */
-export const waitForEnd = (rest: Rest, id: string, withinMs?: number): Promise<JobView> =>
-  until(
-    `job ${id} has ended`,
-    async () => {
-      const view = await rest.view(id);
-      return view.finishedAt !== undefined && view;
-    },
-    withinMs,
-  );
 
 /** Writes files to `folder`, and creates their folders. */
 export async function writeFiles(folder: string, files: Readonly<Record<string, string | Uint8Array>>): Promise<void> {

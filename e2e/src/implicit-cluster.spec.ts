@@ -1,24 +1,21 @@
-import { execFile } from 'node:child_process';
+// @tier slice
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { findSupervisor, getJoinHome, updateHomeRecord } from '@das/supervisor';
+import { findSupervisor, getJoinHome, readHomeRecord, updateHomeRecord } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
-import type { Ended } from './command-line.js';
-import { dasProgram, writeFiles } from './harness.js';
+import { type Ended, readJobId, startProcess } from './command-line.js';
+import { dasProgram, needsCluster, writeFiles } from './harness.js';
 
-/** The tests continue each other, because each start of a cluster takes seconds. */
+needsCluster();
+
+/** The tests share one home, because each first start of a cluster takes seconds. */
 describe('commands without a running cluster', () => {
   const folder = createTestFolder();
   const home = join(folder, '.local/state/das', hostname());
   const { PATH, DAS_PG_BIN, DAS_NODE_PROGRAM } = process.env;
-  const options = { cwd: folder, env: { HOME: folder, PATH, DAS_PG_BIN, DAS_NODE_PROGRAM } };
+  const env = { HOME: folder, PATH, DAS_PG_BIN, DAS_NODE_PROGRAM };
   const das = (line: string): Promise<Ended> =>
-    new Promise((resolve) => {
-      const child = execFile(process.execPath, [dasProgram, ...line.split(' ')], options, (_, stdout, stderr) =>
-        resolve({ code: child.exitCode, stdout, stderr }),
-      );
-      child.stdin?.end();
-    });
+    startProcess([process.execPath, dasProgram, ...line.split(' ')], folder, env, '').ended;
   const started = 'note: started a cluster on this machine; it stops after 10 minutes without work';
 
   beforeAll(() =>
@@ -43,33 +40,36 @@ describe('commands without a running cluster', () => {
   });
 
   it('start it again to read jobs', async () => {
+    const id = readJobId(await das('run square.py --range 0:1'));
     await das('down');
     const { stdout, stderr } = await das('jobs');
-    expect([stdout.match(/succeeded/g)?.length, stderr]).toEqual([2, expect.stringContaining(started)]);
+    expect([stdout, stderr]).toEqual([expect.stringMatching(`${id}.*succeeded`), expect.stringContaining(started)]);
   });
 
   it('leave a busy cluster to das up, which does not restart it', async () => {
-    await das('run wait.py --range 0:1 --detach');
+    const id = (await das('run wait.py --range 0:1 --detach')).stdout.trim();
     const before = await findSupervisor(home);
     expect(await das('up --nodes 2')).toMatchObject({ code: 2, stderr: expect.stringContaining('require a restart') });
     expect(await das('up')).toMatchObject({ code: 0, stderr: expect.stringContaining('no longer stops') });
     expect(await findSupervisor(home)).toEqual(before);
     expect((await das('up')).stderr).toContain('already runs');
-    await das('cancel last');
+    await das(`cancel ${id}`);
     await das('down');
   });
 
   it('leave an idle cluster to das up, which restarts it', async () => {
-    await das('jobs');
+    await das('run square.py --range 0:1');
     const before = await findSupervisor(home);
     expect(await das('up --nodes abc')).toMatchObject({ code: 2 });
     expect(await findSupervisor(home)).toEqual(before);
     expect(await das('up --detach --bind 127.0.0.1')).toMatchObject({ code: 0 });
     expect([undefined, before]).not.toContainEqual(await findSupervisor(home));
+    expect((await readHomeRecord(home)).up?.options.bind).toBe('127.0.0.1');
     await das('down');
   });
 
   it('start none in a home that was last used with --bind, or that has joined a cluster', async () => {
+    await updateHomeRecord(home, { up: { options: { bind: '127.0.0.1' }, settings: {} } });
     expect(await das('run square.py --range 0:3')).toMatchObject({ code: 1 });
     await updateHomeRecord(home, { up: undefined });
     await updateHomeRecord(getJoinHome(home), { join: { options: {}, settings: {} } });

@@ -1,21 +1,16 @@
-import {
-  base64,
-  compileMs,
-  modes,
-  original,
-  ours,
-  text,
-  withOriginal,
-  withOriginalAndNetwork,
-} from './interop/gate.js';
+// @tier slice
+import { needs } from '@das/testing/run';
+import { base64, compileMs, modes, original, ours, text } from './interop/set-up.js';
 import { OwnNetwork } from './interop/own-network.mjs';
 import { Peer, loopbackNetwork } from './interop/peer.mjs';
+
+needs('memberlist');
 
 /** A text that is much larger than a datagram, but can be compressed well. */
 const long = 'the same words again and again; '.repeat(6_000);
 
 for (const { mode, key } of modes) {
-  withOriginal(`members with libs/memberlist and with HashiCorp memberlist, compressed, ${mode}`, () => {
+  describe(`members with libs/memberlist and with HashiCorp memberlist, compressed, ${mode}`, () => {
     const address = loopbackNetwork();
     const peers = new Map<string, Peer>();
     const [our1, our2] = [() => peers.get('our-1')!, () => peers.get('our-2')!];
@@ -149,7 +144,9 @@ for (const { mode, key } of modes) {
   });
 }
 
-withOriginalAndNetwork('a member whose UDP packets are all lost', () => {
+describe('a member whose UDP packets are all lost', () => {
+  needs('root', 'iproute', 'nftables');
+
   it.each(['libs/memberlist', 'HashiCorp memberlist'])(
     'stays alive because of probes over TCP (%s)',
     async (library) => {

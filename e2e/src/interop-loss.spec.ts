@@ -1,8 +1,11 @@
-import { compileMs, original, ours, withOriginalAndNetwork } from './interop/gate.js';
+// @tier slice
+import { needs } from '@das/testing/run';
+import { compileMs, original, ours } from './interop/set-up.js';
 import { OwnNetwork } from './interop/own-network.mjs';
 import { Peer, loopbackNetwork } from './interop/peer.mjs';
 
-/** The test takes more than two minutes, so it runs only in `npm test -- --full` and `npm test -- --nightly`. */
+needs('memberlist', 'root', 'iproute', 'nftables');
+
 const stableMs = 120_000;
 const lossPercent = 10;
 /**
@@ -11,59 +14,56 @@ const lossPercent = 10;
  */
 const lostMin = 100;
 
-withOriginalAndNetwork(
-  'three members with libs/memberlist and three with HashiCorp memberlist, with 10 % packet loss',
-  () => {
-    let network: OwnNetwork;
-    const peers: Peer[] = [];
+describe('three members with libs/memberlist and three with HashiCorp memberlist, with 10 % packet loss', () => {
+  let network: OwnNetwork;
+  const peers: Peer[] = [];
 
-    beforeAll(async () => {
-      network = await OwnNetwork.open();
-      const address = loopbackNetwork();
-      const go = await original();
-      for (const index of [1, 2, 3]) {
-        for (const [kind, program] of Object.entries({ our: ours, go })) {
-          const options = { name: `${kind}-${index}`, bind: address(), profile: 'lan' as const };
-          peers.push(await Peer.start(network.inside(program), options));
-        }
+  beforeAll(async () => {
+    network = await OwnNetwork.open();
+    const address = loopbackNetwork();
+    const go = await original();
+    for (const index of [1, 2, 3]) {
+      for (const [kind, program] of Object.entries({ our: ours, go })) {
+        const options = { name: `${kind}-${index}`, bind: address(), profile: 'lan' as const };
+        peers.push(await Peer.start(network.inside(program), options));
       }
-      const [first, ...others] = peers;
-      for (const peer of others) await peer.ask('join', { to: [first!.address] });
-      await Promise.all(peers.flatMap((peer) => peers.map(({ name }) => peer.saw('join', name))));
-    }, compileMs);
-    afterAll(async () => {
-      await Promise.all(peers.map((peer) => peer.kill()));
-      await network.close();
-    });
+    }
+    const [first, ...others] = peers;
+    for (const peer of others) await peer.ask('join', { to: [first!.address] });
+    await Promise.all(peers.flatMap((peer) => peers.map(({ name }) => peer.saw('join', name))));
+  }, compileMs);
+  afterAll(async () => {
+    await Promise.all(peers.map((peer) => peer.kill()));
+    await network.close();
+  });
 
-    it(
-      'declare no running member dead for two minutes, and then detect killed members',
-      async () => {
-        await network.lose(lossPercent);
-        const deaths = peers.map((peer) =>
-          peer
-            .until('a death', ({ event }) => event === 'leave', { limitMs: stableMs })
-            .then(
-              ({ node }) => `${peer.name} lost ${node}`,
-              () => undefined,
-            ),
-        );
-        expect(await Promise.all(deaths)).toEqual(peers.map(() => undefined));
-        const lost = await network.lost();
-        expect(lost).toBeGreaterThan(lostMin);
-        for (const peer of peers) expect(await peer.ask('members')).toHaveLength(peers.length);
-        const accused = peers.flatMap((peer) => peer.told(['suspect'])).length;
-        process.stdout.write(
-          `${lost} packets lost, ${accused} suspicions reported by libs/memberlist, no member declared dead\n`,
-        );
+  it(
+    'declare no running member dead for two minutes, and then detect killed members',
+    async () => {
+      await network.lose(lossPercent);
+      const deaths = peers.map((peer) =>
+        peer
+          .until('a death', ({ event }) => event === 'leave', { limitMs: stableMs })
+          .then(
+            ({ node }) => `${peer.name} lost ${node}`,
+            () => undefined,
+          ),
+      );
+      expect(await Promise.all(deaths)).toEqual(peers.map(() => undefined));
+      const lost = await network.lost();
+      expect(lost).toBeGreaterThan(lostMin);
+      for (const peer of peers) expect(await peer.ask('members')).toHaveLength(peers.length);
+      const accused = peers.flatMap((peer) => peer.told(['suspect'])).length;
+      process.stdout.write(
+        `${lost} packets lost, ${accused} suspicions reported by libs/memberlist, no member declared dead\n`,
+      );
 
-        const victims = peers.slice(-2);
-        await Promise.all(victims.map((victim) => victim.kill()));
-        for (const peer of peers.slice(0, -2)) {
-          for (const { name } of victims) await peer.saw('leave', name);
-        }
-      },
-      stableMs * 2,
-    );
-  },
-);
+      const victims = peers.slice(-2);
+      await Promise.all(victims.map((victim) => victim.kill()));
+      for (const peer of peers.slice(0, -2)) {
+        for (const { name } of victims) await peer.saw('leave', name);
+      }
+    },
+    stableMs * 2,
+  );
+});

@@ -1,15 +1,17 @@
+// @tier slice
+import { needs } from '@das/testing/run';
 import { SerfAgent } from './interop/serf.js';
-import { modes, ours, withOriginal, withOriginalInCi } from './interop/gate.js';
+import { modes, ours } from './interop/set-up.js';
 import { Peer, loopbackNetwork } from './interop/peer.mjs';
 import { decodeTags, encodeLeaveIntent, encodeTags, serfDelegateVersion } from './interop/serf-wire.js';
+
+needs('serf');
 
 /** Time of Serf's logical clock in a message. It is later than the clocks of all agents, so that they accept the message as the newest. */
 const serfTime = 1_000;
 
 for (const { mode, key } of modes) {
-  // Clusters encrypt their gossip, so CI tests this mode.
-  const describeMode = key === undefined ? withOriginal : withOriginalInCi;
-  describeMode(`members with libs/memberlist and Serf agents in one cluster, ${mode}`, () => {
+  describe(`members with libs/memberlist and Serf agents in one cluster, ${mode}`, () => {
     const address = loopbackNetwork();
     const our = new Map<string, Peer>();
     const serf = new Map<string, SerfAgent>();

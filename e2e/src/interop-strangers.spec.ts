@@ -1,13 +1,17 @@
-import { base64, compileMs, modes, original, ours, text, withOriginal } from './interop/gate.js';
+// @tier slice
+import { needs } from '@das/testing/run';
+import { base64, compileMs, modes, original, ours, text } from './interop/set-up.js';
 import { Peer, loopbackNetwork, type PeerOptions } from './interop/peer.mjs';
 import { SerfAgent } from './interop/serf.js';
 import { serfDelegateVersion } from './interop/serf-wire.js';
+
+needs('memberlist', 'serf');
 
 const [plain, encrypted] = modes;
 const otherKey = 'ab'.repeat(32);
 
 for (const { mode, key } of [plain, encrypted]) {
-  withOriginal(`a cluster with libs/memberlist and HashiCorp memberlist, ${mode}, is not disturbed by`, () => {
+  describe(`a cluster with libs/memberlist and HashiCorp memberlist, ${mode}, is not disturbed by`, () => {
     const address = loopbackNetwork();
     let go: string[];
     let our1: Peer;
@@ -97,7 +101,7 @@ for (const { mode, key } of [plain, encrypted]) {
   });
 }
 
-withOriginal('a Serf agent', () => {
+describe('a Serf agent', () => {
   it('rejects members with another delegate protocol or another key, and accepts compatible members', async () => {
     const address = loopbackNetwork();
     const { key } = encrypted;

@@ -20,4 +20,4 @@ export interface Jaeger {
 }
 export declare function startJaeger(program: string, findFreePort: () => Promise<number>): Promise<Jaeger>;
 
-export declare const sweep: object;
+export declare const sweep: { readonly code: { readonly filename: string; readonly text: string } };

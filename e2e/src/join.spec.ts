@@ -1,16 +1,20 @@
+// @tier slice
 import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readState } from '@das/supervisor';
-import { parseLines, until, writeFiles } from './harness.js';
+import { needs } from '@das/testing/run';
+import { needsCluster, parseLines, until, writeFiles } from './harness.js';
 import { listSteps, readPage } from './pages/page.js';
-import { TwoMachines, canLayCables, ip } from './two-machines.js';
+import { TwoMachines, ip } from './two-machines.js';
+
+needsCluster();
+needs('mount', 'iproute');
 
 const machines = new TwoMachines('j', 7);
 const { first, second } = machines;
-const whenRoot = canLayCables ? it : it.skip;
 
 beforeAll(() => machines.make());
 afterAll(() => machines.remove());
@@ -49,7 +53,7 @@ async function expectOnlyTls(): Promise<void> {
   ]);
 }
 
-whenRoot('das join adds a second machine, which then runs parts of jobs', async () => {
+it('das join adds a second machine, which then runs parts of jobs', async () => {
   machines.env = { DAS_OBJECTS_PORT: objectsPort };
   const up = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
   const line = await up.printed(/das join (\S+) (\S+)/);

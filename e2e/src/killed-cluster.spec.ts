@@ -1,12 +1,13 @@
+// @tier slice
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { chown } from 'node:fs/promises';
 import { createTestFolder } from '@das/testing/folder';
-import { full } from './faults/work.js';
-import { dasProgram } from './harness.js';
+import { needsAbility } from '@das/testing/run';
+import { dasProgram, needsCluster } from './harness.js';
 
-const rounds = full ? 5 : 2;
+const rounds = 5;
 /** ID of an ordinary user. The user must have a name, because initdb requires one. */
 const uid = 65_534;
 const asUser = ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups', '--'];
@@ -17,7 +18,8 @@ const asUser = ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups',
 const inNamespace = ['--pid', '--fork', '--mount-proc', ...asUser];
 
 const tried = spawnSync('unshare', [...inNamespace, process.execPath, dasProgram, '--version'], { cwd: '/' });
-const whenPossible = tried.status === 0 ? it : it.skip;
+needsAbility('a PID namespace for an ordinary user', tried.status === 0);
+needsCluster();
 
 /** Resolves when the cluster is ready. @throws Error with its output if it exits first. */
 async function waitUntilReady(up: ChildProcess): Promise<void> {
@@ -41,24 +43,21 @@ async function killAll(up: ChildProcess): Promise<void> {
   await closed;
 }
 
-whenPossible(
-  'a cluster of an ordinary user starts again after all its processes were killed (needs root, for a PID namespace)',
-  async () => {
-    const home = createTestFolder();
-    await chown(home, uid, uid);
-    const env = { PATH: process.env['PATH'], HOME: home, DAS_PG_BIN: process.env['DAS_PG_BIN'] };
-    const command = [process.execPath, dasProgram, 'up', '--nodes', '1', '--home', home];
-    for (let round = 0; round < rounds; round += 1) {
-      const up = spawn('unshare', [...inNamespace, ...command], {
-        cwd: home,
-        env,
-        stdio: ['ignore', 'pipe', 'pipe'],
-      });
-      try {
-        await waitUntilReady(up);
-      } finally {
-        await killAll(up);
-      }
+it('a cluster of an ordinary user starts again after all its processes were killed (needs root, for a PID namespace)', async () => {
+  const home = createTestFolder();
+  await chown(home, uid, uid);
+  const env = { PATH: process.env['PATH'], HOME: home, DAS_PG_BIN: process.env['DAS_PG_BIN'] };
+  const command = [process.execPath, dasProgram, 'up', '--nodes', '1', '--home', home];
+  for (let round = 0; round < rounds; round += 1) {
+    const up = spawn('unshare', [...inNamespace, ...command], {
+      cwd: home,
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    try {
+      await waitUntilReady(up);
+    } finally {
+      await killAll(up);
     }
-  },
-);
+  }
+});

@@ -1,30 +1,39 @@
-import { readdirSync } from 'node:fs';
-import { clusterForTests, until, parseLines } from './harness.js';
-import { findProcesses } from './processes.js';
+// @tier always
+// @also split
+import { existsSync } from 'node:fs';
+import { Gate } from './gate.js';
+import { clusterForTests, shared, until, parseLines } from './harness.js';
+import { listDescendants, readLines } from './processes.js';
 
 /** A WebAssembly module that copies its input (base64). Its source is `echo` in libs/workers/src/testing/wasm-modules.ts. */
 const echo =
   'AGFzbQEAAAABJAZgBH9/f38Bf2AEf39/fwF/YAF/AGACf38Bf2ADf39/AGAAAAKJAQQWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQdmZF9yZWFkAAAWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQhmZF93cml0ZQABFndhc2lfc25hcHNob3RfcHJldmlldzEJcHJvY19leGl0AAIWd2FzaV9zbmFwc2hvdF9wcmV2aWV3MQhhcmdzX2dldAADAwMCBAUFAwEAAgcTAgZtZW1vcnkCAAZfc3RhcnQABQpYAhsAQQAgATYCAEEEIAI2AgAgAEEAQQFBCBABGgs6AQF/A0BBAEGAgAQ2AgBBBEGAgAQ2AgBBAEEAQQFBCBAAGkEIKAIAIgAEQEEBQYCABCAAEAQMAQsLCwsBAA==';
 
-/**
- * Returns the process ID of a worker that runs the test job. Such a worker is a Node.js process with the flag `--experimental-vm-modules`,
- * and the script has created the file `e2e-busy` in its working directory.
- */
+const running = clusterForTests(shared.threeNodes);
+
+/** Returns the process ID of a JavaScript worker of this cluster whose script has created the file `e2e-busy`. */
 const findBusyWorker = (): number | undefined =>
-  findProcesses('cmdline', '\0--experimental-vm-modules\0').find((pid) =>
-    readdirSync(`/proc/${pid}/cwd`).includes('e2e-busy'),
-  );
+  running.cluster.nodes
+    .flatMap(({ pid }) => listDescendants(pid))
+    .filter((pid) => readLines(`/proc/${pid}/cmdline`).join().includes('\0--experimental-vm-modules\0'))
+    .find((pid) => existsSync(`/proc/${pid}/cwd/e2e-busy`));
 
 describe('jobs in other languages', () => {
-  const running = clusterForTests({ nodes: 2 });
-
   it('a JavaScript job loses no result if its worker is killed', async () => {
-    const text = `require('node:fs').writeFileSync('e2e-busy', '');
-exports.map = async (n) => { await new Promise((done) => setTimeout(done, 20)); return n * 2; };`;
+    using gate = new Gate();
+    const text = `const fs = require('node:fs');
+exports.map = async (n) => {
+  while (n === 70 && fs.existsSync('${gate.file}')) {
+    fs.writeFileSync('e2e-busy', '');
+    await new Promise((done) => setTimeout(done, 50));
+  }
+  return n * 2;
+};`;
     const code = { filename: 'job.cjs', text };
-    const job = await running.node(1).submit({ code, input: { range: [0, 200] }, itemsPerPart: 50 });
+    const job = await running.node(1).submit({ code, input: { range: [0, 200] }, itemsPerPart: 50, ...gate.options });
     const victim = await until('a worker runs the job', async () => findBusyWorker());
     process.kill(victim, 'SIGKILL');
+    gate.open();
     expect(await running.waitForEnd(job.id)).toMatchObject({
       state: 'succeeded',
       items: { committed: 200, failed: 0 },

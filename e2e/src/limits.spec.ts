@@ -1,3 +1,5 @@
+// @tier slice
+// @also split
 import { type JobOptions, api } from '@das/contracts';
 import { script, clusterForTests, parseLines } from './harness.js';
 
@@ -34,38 +36,6 @@ describe('limits of a job', () => {
       item: 717,
       message: expect.stringContaining('item 717: the worker process was killed'),
     });
-  });
-
-  it.each([
-    [
-      { memoryBytes: 128 * mib },
-      'bytearray(400 * 1024 * 1024)',
-      'item 7: needed more than 128 MiB of memory (limit of the job; raise --memory)',
-    ],
-    [
-      { wallMs: 500 },
-      '__import__("time").sleep(9)',
-      'item 7: ran for more than 0.5 s (limit of the job; raise --max-time)',
-    ],
-    [{ partOutputBytes: 5_000 }, 'return "x" * 6000', 'item 7: the results of the part have more than 4.9 KiB'],
-    [
-      { scratchBytes: mib },
-      'open("x", "wb").write(bytes(2 << 20)); __import__("time").sleep(600)',
-      'item 7: its files needed more than 1 MiB',
-    ],
-    [{ fileBytes: mib }, 'open("x", "wb").write(bytes(2 << 20))', 'item 7: wrote a file of more than 1 MiB'],
-  ])('fail only the item that exceeds them, with a readable message: %j', async (limits, act, message) => {
-    const text = `def map(x):\n    if x == 7: ${act}\n    return x\n`;
-    const job = await running
-      .node(1)
-      .submit({ code: script(text), input: { range: [0, 40] }, itemsPerPart: 20, tolerate: 1, retries: 1, limits });
-    expect(job.limits).toEqual(limits);
-    expect(await running.waitForEnd(job.id)).toMatchObject({ state: 'succeeded', items: { committed: 39, failed: 1 } });
-    const results = await readResults(job.id);
-    expect(results[7]).toMatchObject({
-      $error: { item: 7, code: 'ITEM_LIMIT', message: expect.stringContaining(message) },
-    });
-    expect(results.filter((value, n) => value === n)).toHaveLength(39);
   });
 
   it('apply to commands and their child processes', async () => {

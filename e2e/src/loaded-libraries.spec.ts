@@ -1,3 +1,4 @@
+// @tier slice
 import { once } from 'node:events';
 import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http2';
@@ -5,7 +6,9 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { script, testCluster } from './harness.js';
+import { needsCluster, script, testCluster } from './harness.js';
+
+needsCluster();
 
 /** Writes the URLs of all scripts of a process when it exits. The inspector knows both ES modules and CommonJS. */
 const probe = `process.on('exit', () => {

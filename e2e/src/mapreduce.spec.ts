@@ -1,5 +1,8 @@
+// @tier always
+// @also split
 import { api } from '@das/contracts';
-import { lines, script, clusterForTests, parseLines } from './harness.js';
+import { Gate } from './gate.js';
+import { lines, script, clusterForTests, shared, parseLines, until } from './harness.js';
 
 /**
  * Tests the requirements of the MapReduce lab of MIT 6.5840:
@@ -8,7 +11,7 @@ import { lines, script, clusterForTests, parseLines } from './harness.js';
  * - Without a failure, no part runs twice.
  * - No client sees a job as succeeded before it has ended.
  */
-const running = clusterForTests();
+const running = clusterForTests(shared.threeNodes);
 
 interface Document {
   readonly name: string;
@@ -126,45 +129,49 @@ describe('a job without a failure', () => {
   });
 
   it('runs map parts in parallel on several nodes, and then reduce parts in the same way', async () => {
+    using maps = new Gate();
+    using reduces = new Gate();
     const text = `
-import das, time
-def took(seconds):
-    began = time.time()
-    time.sleep(seconds)
-    return [began, time.time(), das.node]
+import das, os, time
 def map(item):
-    yield item, took(1)
+    print("map on", das.node, flush=True)
+    ${maps.wait}
+    yield item, time.time()
 def reduce(key, values):
-    return {"map": values[0], "reduce": took(1)}
+    began = time.time()
+    print("reduce on", das.node, flush=True)
+    ${reduces.wait}
+    return [values[0], began]
 `;
-    const submission = { code: script(text), input: { range: [0, 6] }, itemsPerPart: 1, buckets: 6 };
-    const job = await running.runJob(submission);
-    const took = parseLines<Pair>(await running.node(1).results(job.id)).map(
-      ({ value }) => value as Record<string, Took>,
-    );
-    const [maps, reduces] = [took.map(({ map }) => map!), took.map(({ reduce }) => reduce!)];
-    for (const stage of [maps, reduces]) {
-      expect(maxParallel(stage)).toBeGreaterThanOrEqual(2);
-      expect(new Set(stage.map(([, , node]) => node)).size).toBeGreaterThanOrEqual(2);
+    const options = { itemsPerPart: 1, buckets: 6, read: [maps.folder, reduces.folder] };
+    const { id } = await running.node(1).submit({ code: script(text), input: { range: [0, 6] }, ...options });
+    for (const [stage, gate] of Object.entries({ map: maps, reduce: reduces })) {
+      await until(`two nodes wait in ${stage}`, async () => {
+        const logs = await running.node(1).text(api.getLogs, { job: id });
+        return new Set(logs.match(new RegExp(`${stage} on \\S+`, 'g'))).size >= 2;
+      });
+      gate.open();
     }
-    expect(Math.min(...reduces.map(([began]) => began))).toBeGreaterThan(Math.max(...maps.map(([, ended]) => ended)));
+    await running.waitForEnd(id);
+    const times = parseLines<{ value: [mapEnded: number, reduceBegan: number] }>(await running.node(1).results(id));
+    expect(times).toHaveLength(6);
+    const lastMap = Math.max(...times.map(({ value }) => value[0]));
+    expect(Math.min(...times.map(({ value }) => value[1]))).toBeGreaterThan(lastMap);
   });
 });
 
-type Took = readonly [began: number, ended: number, node: string];
-
-/** Returns the maximum number of parts that ran at the same time. */
-const maxParallel = (spans: readonly Took[]): number =>
-  Math.max(...spans.map(([at]) => spans.filter(([began, ended]) => began <= at && at < ended).length));
-
 it('no node reports a job as succeeded before its results are complete', async () => {
+  using gate = new Gate();
   const text = `
-import time
+import os, time
 def map(item):
-    time.sleep(2 if item == 17 else 0.05)
+    if item == 17:
+        ${gate.wait}
     return [item, time.time()]
 `;
-  const job = await running.node(1).submit({ code: script(text), input: { range: [0, 40] }, itemsPerPart: 1 });
+  const submission = { code: script(text), input: { range: [0, 40] }, itemsPerPart: 1, ...gate.options };
+  const job = await running.node(1).submit(submission);
+  await until('only item 17 is missing', async () => (await running.node(1).view(job.id)).items.committed === 39);
   const early = new Set<string>();
   for (let done = 0; done < 3;) {
     done = 0;
@@ -177,6 +184,7 @@ def map(item):
       if (view.state === 'succeeded' || answer.ok) expect([answer.status, body.split('\n').length]).toEqual([200, 41]);
       else early.add(String(answer.status));
     }
+    gate.open();
   }
   expect([...early]).toEqual(['409']);
   const results = parseLines<Pair>(await running.node(3).results(job.id)) as unknown as Array<[number, number]>;

@@ -1,3 +1,5 @@
+// @tier slice
+// @also split
 import { script, clusterForTests } from './harness.js';
 import { listDescendants, readLines, readStatus } from './processes.js';
 
@@ -28,7 +30,6 @@ it('a job with a million items needs only a limited amount of memory', async () 
       yield chunk;
     }
   };
-  const begin = Date.now();
   const job = await running
     .node(1)
     .upload(
@@ -36,7 +37,6 @@ it('a job with a million items needs only a limited amount of memory', async () 
       new Blob([...text()]),
     );
   const view = await running.waitForEnd(job.id, 2);
-  const wallMs = Date.now() - begin;
   expect(view).toMatchObject({ state: 'succeeded', items: { total: million, committed: million } });
   const result = (await running.node(2).results(job.id)).split('\n');
   expect(result).toHaveLength(million + 1);
@@ -44,6 +44,4 @@ it('a job with a million items needs only a limited amount of memory', async () 
   const all = readPeaks();
   expect(all.length).toBeGreaterThan(6);
   expect(all.filter(({ bytes }) => bytes > rssBytesMax)).toEqual([]);
-  const worst = Math.max(...all.map(({ bytes }) => bytes)) / 2 ** 20;
-  process.stdout.write(`1,000,000 items: ${(wallMs / 1000).toFixed(1)} s; largest process ${worst.toFixed(0)} MB\n`);
 });

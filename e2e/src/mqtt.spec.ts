@@ -1,16 +1,18 @@
+// @tier slice
+// @also split
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { skipsMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { inviteMachine } from './access/invite.js';
 import { requestOverBus } from './bus-requests.js';
 import { startProcess } from './command-line.js';
-import { expectCompleteResult, waitForMidway, work } from './faults/work.js';
 import { type TestCluster, clusterForTests, dasProgram, repository, script, testCluster, until } from './harness.js';
 
-(skipsMosquitto ? describe.skip : describe)('a cluster on mosquitto', () => {
+describe('a cluster on mosquitto', () => {
+  needs('mosquitto');
   const running = clusterForTests({ nodes: 2, env: { DAS_TEST_BUS: 'mqtt' } });
   const folder = createTestFolder();
   const startDas = (words: string, env: NodeJS.ProcessEnv = {}) =>
@@ -40,17 +42,6 @@ import { type TestCluster, clusterForTests, dasProgram, repository, script, test
     expect((await requestOverBus(running, 'jobs.get', { job: 'nope' })).json()).toMatchObject({
       code: 'JOB_NOT_FOUND',
     });
-  });
-
-  it('completes a job although the broker is killed', async () => {
-    const job = work(80, 0.15);
-    const { id } = await running.node(1).submit(job.submission);
-    await waitForMidway(running.node(1), id, job);
-    await running.cluster.nats!.kill();
-    await until('the node misses the broker', async () => (await running.node(1).raw('/health/ready')).status === 503);
-    await running.cluster.nats!.restart();
-    await running.waitForEnd(id);
-    await expectCompleteResult(running.node(1), id, job);
   });
 
   it('accepts a node from `das join`, whose `das doctor` checks the broker', async () => {

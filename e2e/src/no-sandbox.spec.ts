@@ -1,3 +1,5 @@
+// @tier slice
+// @also split
 import { api } from '@das/contracts';
 import { script, clusterForTests, until } from './harness.js';
 

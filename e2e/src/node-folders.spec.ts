@@ -1,9 +1,11 @@
+// @tier slice
+// @also split
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { type Ended, startLine } from './command-line.js';
+import { type Ended, runDasLine } from './command-line.js';
 import { clusterForTests, writeFiles } from './harness.js';
 
 // Without a mount namespace, the users of the workers need access to the real paths.
@@ -48,7 +50,7 @@ const running = clusterForTests({
 
 const das = (line: string): Promise<Ended> => {
   const env = { HOME: home, ROOT: root, PORT: new URL(running.node(1).url).port };
-  return startLine(running, folder, `das ${line}`, [], { env }).ended;
+  return runDasLine(running, folder, `das ${line}`, env);
 };
 const once = '--range 0:1 --retries 0';
 

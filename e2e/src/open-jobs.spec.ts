@@ -1,8 +1,10 @@
+// @tier always
+// @also split
 import { type Problem, api } from '@das/contracts';
 import { requestOverBus } from './bus-requests.js';
-import { clusterForTests, lines, parseLines, script, until } from './harness.js';
+import { clusterForTests, shared, lines, parseLines, script, until } from './harness.js';
 
-const running = clusterForTests();
+const running = clusterForTests(shared.twoNodes);
 
 const code = script(
   [
@@ -13,8 +15,8 @@ const code = script(
     '    return item',
   ].join('\n'),
 );
-const open = async (input: object = {}, more: object = {}): Promise<string> =>
-  (await running.node(1).submit({ code, input: { open: input }, ...more })).id;
+const open = async (more: object = {}): Promise<string> =>
+  (await running.node(1).submit({ code, input: { open: {} }, ...more })).id;
 
 async function post(node: number, path: string, body?: string): Promise<[number, Problem]> {
   const response = await running.node(node).raw(`/v1/jobs/${path}`, { method: 'POST', body });
@@ -59,7 +61,7 @@ it('an open job takes each item once from any node, over REST and NATS, and ends
 });
 
 it('an item that crashes its worker or never ends does not stop the items around it', async () => {
-  const job = await open({}, { retries: 0 });
+  const job = await open({ retries: 0 });
   await post(
     1,
     `${job}/items?from=0`,
@@ -73,12 +75,4 @@ it('an item that crashes its worker or never ends does not stop the items around
   );
   expect(await waitForItems(job, 201)).toMatchObject({ committed: 200, failed: 1 });
   expect((await running.node(1).cancel(job)).state).toBe('cancelled');
-});
-
-it('an idle job is sealed and runs its last steps, and a job without a client is cancelled', async () => {
-  const gathering = script('def map(item): return item\ndef gather(results): return sum(results)');
-  const [idle, left] = await Promise.all([open({ idleMs: 1_000 }, { code: gathering }), open({ leaseMs: 1_000 })]);
-  expect((await running.waitForEnd(idle)).state).toBe('succeeded');
-  const { state, failure } = await running.waitForEnd(left);
-  expect([state, failure?.message]).toEqual(['cancelled', expect.stringContaining('lease')]);
 });

@@ -1,8 +1,9 @@
-import { execFileSync } from 'node:child_process';
+// @tier slice
+// @also split
+import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, utimesSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
 import {
   type JobView,
   type OptionField,
@@ -13,17 +14,15 @@ import {
   optionFields,
 } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { runCli } from '../../apps/cli/src/cli.js';
 import { buildProgram } from '../../apps/cli/src/program.js';
 import type { ProcessIo } from '../../apps/cli/src/process-io.js';
 import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
-import { withoutWaitNotes } from './command-line.js';
+import { readJobId, runDas, withoutWaitNotes } from './command-line.js';
 import { clusterForTests, writeFiles } from './harness.js';
 
 /*
  * Passes every option of `das run` to every kind of job: it arrives, or it is refused. The options come from the definition of the command.
  * An option of the schema needs no change here. A flag that the command line handles itself fails until it has a case in this file.
- * `das` runs in the process of the test, because a start of the program takes longer than a submission.
  */
 
 const folder = createTestFolder();
@@ -69,21 +68,11 @@ beforeAll(() =>
 );
 
 async function das(...words: readonly string[]) {
-  const printed = { out: '', err: '' };
-  const io: ProcessIo = {
-    env: { DAS_URL: running.node(1).url, DAS_TOKEN_FILE: running.cluster.tokenFile },
-    cwd: folder,
-    stdin: Readable.from([]),
-    piped: false,
-    terminal: false,
-    out: async (data) => void (printed.out += Buffer.from(data).toString()),
-    write: async () => undefined,
-    err: (line) => void (printed.err += `${line}\n`),
-    onInterrupt: () => () => undefined,
-  };
-  const code = await runCli(words, io);
-  return { code, out: printed.out, err: withoutWaitNotes(printed.err) };
+  const { code, stdout, stderr } = await runDas(running, folder, ...words);
+  return { code, out: stdout, err: withoutWaitNotes(stderr) };
 }
+
+const findJob = ({ err }: { err: string }): string => readJobId({ stderr: err });
 
 const retry = (job: string, upload: object): Promise<JobView> =>
   running.node(1).call(api.retryJob, { job }, { upload });
@@ -128,7 +117,7 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   labels: ['zone=a,b', { zone: ['a', 'b'] }],
 };
 
-const pythonVersion = /3\.\d+/.exec(execFileSync('/usr/bin/python3', ['-V']).toString())?.[0] ?? '';
+const pythonVersion = /3\.\d+/.exec(String(spawnSync('/usr/bin/python3', ['-V']).stdout))?.[0] ?? '';
 
 /** Values for the options whose sample exceeds what the node has or permits. */
 const smallSamples: Record<string, (typeof samples)[OptionUnit]> = {
@@ -271,7 +260,7 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
       expect.stringMatching(/^new/),
     ]);
     await writeFiles(folder, { [`${kind}.out`]: 'old', [`${kind}/made.txt`]: 'old' });
-    const retried = await das('retry', /j-\w+/.exec(err)?.[0] ?? '', '--all', '--overwrite');
+    const retried = await das('retry', findJob({ err }), '--all', '--overwrite');
     expect(retried).toMatchObject({ code: 0, out: '' });
     expect([await readFile(output, 'utf8'), await readFile(made, 'utf8')]).toEqual([
       '1\n',
@@ -320,9 +309,9 @@ describe('results with their items', () => {
       '--with-items',
     );
     expect(failed).toMatchObject({ code: 1, out: expect.not.stringContaining('$failed') });
-    await das('results', 'last', '--partial', '--output', 't.tsv');
+    await das('results', findJob(failed), '--partial', '--output', 't.tsv');
     expect(await read('t.tsv')).toBe('a\tb\tc\nx\t1\t4\ny\t1\t4\n');
-    await das('retry', 'last', '--tolerate', '2', '--output', 't.csv');
+    await das('retry', findJob(failed), '--tolerate', '2', '--output', 't.csv');
     expect(await read('t.csv')).toMatch(/^a,b,c,\$error\nx,0,,.*ZeroDivisionError.*\nx,1,4,\ny,0,,.*\ny,1,4,\n$/);
   });
 });
@@ -331,11 +320,15 @@ describe('a command with fields', () => {
   it('reads a table, and is refused with the list of fields if it names another one, also as a retry', async () => {
     await writeFiles(folder, { 'people.csv': 'name,town\n"a; b",x/y.z\n' });
     const run = (command: string) => das('run', '--input', 'people.csv', '--command', command);
-    expect(await run("echo {name} {town/.} | awk '{print}'")).toMatchObject({ code: 0, out: 'a; b y\n' });
+    const first = await run("echo {name} {town/.} | awk '{print}'");
+    expect(first).toMatchObject({ code: 0, out: 'a; b y\n' });
     const refusal = { code: 2, err: expect.stringContaining('{name}, {town}') };
     expect(await run('echo {twon}')).toMatchObject(refusal);
-    expect(await das('retry', 'last', '--all', '--command', 'echo {twon}')).toMatchObject(refusal);
-    expect(await das('retry', 'last', '--all', '--command', 'echo {town}')).toMatchObject({ code: 0, out: 'x/y.z\n' });
+    expect(await das('retry', findJob(first), '--all', '--command', 'echo {twon}')).toMatchObject(refusal);
+    expect(await das('retry', findJob(first), '--all', '--command', 'echo {town}')).toMatchObject({
+      code: 0,
+      out: 'x/y.z\n',
+    });
   });
 });
 
@@ -408,8 +401,11 @@ describe('the files of --include', () => {
   });
 
   it('stay with a corrected command', async () => {
-    await das('run', ...include, '--retries', '0', '--command', 'exit 1');
-    expect(await das('retry', 'last', '--command', 'cat ref.txt')).toMatchObject({ code: 0, out: 'included\n' });
+    const failed = await das('run', ...include, '--retries', '0', '--command', 'exit 1');
+    expect(await das('retry', findJob(failed), '--command', 'cat ref.txt')).toMatchObject({
+      code: 0,
+      out: 'included\n',
+    });
   });
 
   it.each(Object.entries(kinds))('must exist for a %s', async (_, code) =>
@@ -433,17 +429,21 @@ describe('a retry of the failed items', () => {
   });
 
   it('keeps the format of the results, and says how many come from other code or parameters', async () => {
-    expect((await das('run', ...failSecond, '--output-format', 'json')).code).toBe(1);
-    const refused = await das('retry', 'last', '--output-format', 'text');
+    const first = await das('run', ...failSecond, '--output-format', 'json');
+    expect(first.code).toBe(1);
+    const again = (old: { err: string }, ...words: string[]) => das('retry', findJob(old), ...words);
+    const refused = await again(first, '--output-format', 'text');
     expect(refused).toMatchObject({ code: 2, err: expect.stringMatching(/--output-format: .*json results[^]*--all/) });
-    expect((await das('retry', 'last')).err).not.toContain('come from');
-    expect((await das('retry', 'last', '--param', 'k=100')).err).toContain('1 item come from other parameters;');
-    const { out, err } = await das('retry', 'last', '--command', 'echo {}', '--json');
+    const same = await again(first);
+    expect(same.err).not.toContain('come from');
+    const changed = await again(same, '--param', 'k=100');
+    expect(changed.err).toContain('1 item come from other parameters;');
+    const { out, err } = await again(changed, '--command', 'echo {}', '--json');
     expect([out, err]).toEqual(['0\n1\n', expect.stringContaining('1 item come from other code or other parameters')]);
-    expect((await das('retry', 'last', '--all')).err).not.toContain('come from');
-    await das('run', ...failSecond, '--env', 'A=1');
-    expect((await das('retry', 'last')).err).not.toContain('come from');
-    expect((await das('retry', 'last', '--env', 'A=2')).err).toContain('come from other variables;');
+    expect((await again(changed, '--all')).err).not.toContain('come from');
+    const withVariable = await again(await das('run', ...failSecond, '--env', 'A=1'));
+    expect(withVariable.err).not.toContain('come from');
+    expect((await again(withVariable, '--env', 'A=2')).err).toContain('come from other variables;');
   });
 });
 

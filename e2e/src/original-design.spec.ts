@@ -1,10 +1,13 @@
+// @tier slice
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as contracts from '@das/contracts';
-import { skipsMosquitto } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { type BusListener, listenToMqtt, listenToNats } from './bus-listeners.js';
 import { parseNodeNumber } from './faults/work.js';
-import { type TestCluster, repository, script, sleepy, testCluster, until } from './harness.js';
+import { type TestCluster, needsCluster, repository, script, sleepy, testCluster, until } from './harness.js';
+
+needsCluster();
 
 type Definition = contracts.Announcement<object> | contracts.Operation<object, unknown>;
 
@@ -74,13 +77,14 @@ describe('the thirteen messages of docs/internals/original-design.md', () => {
   });
 
   it('reach a client of NATS, and match their schemas', async () => {
-    await using running = await testCluster({ nodeEnv, env: { DAS_TEST_BUS: 'nats' } });
+    await using running = await testCluster({ detectors: 'real', nodeEnv, env: { DAS_TEST_BUS: 'nats' } });
     await using listener = await listenToNats(running.cluster.natsUrl, running.cluster.token, filters);
     await expectAllMessages(running, listener);
   });
 
-  (skipsMosquitto ? it.skip : it)('reach mosquitto_sub, and match their schemas', async () => {
-    await using running = await testCluster({ nodeEnv, env: { DAS_TEST_BUS: 'mqtt' } });
+  it('reach mosquitto_sub, and match their schemas', async () => {
+    needs('mosquitto');
+    await using running = await testCluster({ detectors: 'real', nodeEnv, env: { DAS_TEST_BUS: 'mqtt' } });
     await using listener = listenToMqtt(running.cluster.natsUrl, running.cluster.token, filters);
     await expectAllMessages(running, listener);
   });

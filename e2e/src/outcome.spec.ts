@@ -1,67 +1,19 @@
-import { chmod, readFile, readdir, writeFile } from 'node:fs/promises';
+// @tier always
+// @also split
+import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createTestFolder } from '@das/testing/folder';
-import { type JobView, api } from '@das/contracts';
-import { lines, script, clusterForTests, until } from './harness.js';
-import { full, parseNodeNumber } from './faults/work.js';
+import { api } from '@das/contracts';
+import { lines, script, clusterForTests, shared, until } from './harness.js';
+import { controlHooks, hookScript } from './hooks.js';
 
-/** Tests that take ten seconds or more run only in `npm test -- --full` and `npm test -- --nightly`. */
-const inSlowTier = full ? it : it.skip;
-
-const folder = createTestFolder();
-// Scripts run as other users and must be able to write to this folder.
-beforeAll(() => chmod(folder, 0o777));
-const running = clusterForTests({ nodes: 3, env: { DAS_SCRIPT_WRITE_PATHS: folder } });
-
-/**
- * The beginning of a script, to which each test adds a hook. The hook calls `alive(name)`, which appends `<decision id> <monotonic ms>` to
- * the file `<name>.<node>.<attempt>` every 10 ms, until the file `<name>.go` exists.
- */
-const hookScript = [
-  'import das, json, os, time',
-  'def alive(name):',
-  '    place = das.params["folder"] + "/" + name',
-  '    with open("%s.%s.%d" % (place, das.node, das.attempt), "a") as out:',
-  '        while True:',
-  '            out.write("%s %d\\n" % (das.decision_id, time.monotonic() * 1000)); out.flush()',
-  '            if os.path.exists(place + ".go"): return',
-  '            time.sleep(0.01)',
-  'def map(item): return item * 2',
-].join('\n');
-const go = (name: string): Promise<void> => writeFile(join(folder, `${name}.go`), '');
-
-interface HookRun {
-  readonly node: string;
-  readonly ids: readonly string[];
-  readonly from: number;
-  readonly to: number;
-}
-/** Returns the runs of a hook in the order in which they started. Reads them from the files that the hook has written. */
-async function readHookRuns(name: string): Promise<HookRun[]> {
-  const files = (await readdir(folder)).filter((file) => file.startsWith(`${name}.node-`));
-  const runs = files.map(async (file) => {
-    const entries = (await readFile(join(folder, file), 'utf8')).split('\n').filter(Boolean);
-    const times = entries.map((line) => Number(line.split(' ')[1]));
-    const ids = [...new Set(entries.map((line) => line.split(' ')[0]!))];
-    return { node: file.split('.')[1]!, ids, from: Math.min(...times), to: Math.max(...times) };
-  });
-  return (await Promise.all(runs)).sort((a, b) => a.from - b.from);
-}
-
-const submit = (text: string, more: object = {}, node = 1): Promise<JobView> =>
-  running.node(node).submit({ code: script(text), input: { range: [0, 20] }, params: { folder }, ...more });
-const finalizing = (id: string, node = 1): Promise<JobView> =>
-  until(`job ${id} is finalizing`, async () => {
-    const view = await running.node(node).view(id);
-    expect(view.state).not.toBe('succeeded');
-    return view.state === 'finalizing' ? view : undefined;
-  });
+const running = clusterForTests(shared.scriptFolders);
+const { release, readHookRuns, submit, waitForFinalizing } = controlHooks(running);
 
 describe('an outcome with a hook', () => {
   it('is not visible before the hook has ended: no success, no results and no cancellation', async () => {
     const text = `${hookScript}\ndef on_success(results):\n    assert len(results) == 20 and list(results)[:3] == [0, 2, 4]\n    alive("held")\n`;
     const job = await submit(text);
-    const view = await finalizing(job.id);
+    const view = await waitForFinalizing(job.id);
     expect(view).toMatchObject({
       decision: { id: `${job.id}-succeeded`, outcome: 'succeeded' },
       items: { committed: 20 },
@@ -77,7 +29,7 @@ describe('an outcome with a hook', () => {
       problem: { code: 'JOB_FINALIZING' },
     });
     expect((await running.node(2).view(job.id)).state).toBe('finalizing');
-    await go('held');
+    await release('held');
     const ended = await running.waitForEnd(job.id);
     expect([ended.state, ended.hookFailure, ended.decision?.id]).toEqual([
       'succeeded',
@@ -124,12 +76,12 @@ describe('an outcome with a hook', () => {
     const job = await submit(text, { retries: 0 });
     const ended = await running.waitForEnd(job.id);
     expect(ended).toMatchObject({ state: 'failed', failure: { item: 7 }, decision: { id: `${job.id}-failed` } });
-    const [line, ...more] = (await readFile(join(folder, 'failure'), 'utf8')).split('\n');
+    const [line, ...more] = (await readFile(join(running.scriptFolder, 'failure'), 'utf8')).split('\n');
     const [id, error] = JSON.parse(line!) as [string, Record<string, unknown>];
     expect([id, more]).toEqual([`${job.id}-failed`, ['']]);
     expect(error).toEqual(ended.failure);
     expect(error).toMatchObject({ item: 7, itemText: '7', message: expect.stringContaining('bad luck') });
-    expect(await readdir(folder)).not.toContain('success');
+    expect(await readdir(running.scriptFolder)).not.toContain('success');
     await expect(running.node(2).results(job.id)).rejects.toMatchObject({ status: 409 });
   });
 
@@ -152,86 +104,12 @@ describe('an outcome with a hook', () => {
     const text =
       `${hookScript}\ndef on_failure(error): alive("never")\ndef on_success(results): alive("never")\n`.replace(
         'return item * 2',
-        'time.sleep(30)',
+        'time.sleep(600)',
       );
-    const job = await submit(text, { timeoutMs: 60_000 });
+    const job = await submit(text, { timeoutMs: 600_000 });
     await until('a part of the job runs', async () => (await running.node(1).liveParts(job.id)).length > 0);
     expect(await running.node(1).cancel(job.id)).toMatchObject({ state: 'cancelled' });
     expect((await running.node(1).view(job.id)).decision).toBeUndefined();
     expect(await readHookRuns('never')).toEqual([]);
-  });
-
-  /** Submits a job whose hook runs on a follower. `watcher` is the number of the leader, to which the test sends its requests. */
-  const startHook = async (name: string) => {
-    const leader = (await running.node(1).leader()).leader!;
-    const contact = ['node-1', 'node-2', 'node-3'].find((node) => node !== leader)!;
-    const watcher = parseNodeNumber(leader);
-    const job = await submit(
-      `${hookScript}\ndef on_success(results): alive("${name}")\n`,
-      {},
-      parseNodeNumber(contact),
-    );
-    await finalizing(job.id, watcher);
-    await until('the hook runs on the contact node', async () =>
-      (await readHookRuns(name)).some(({ node }) => node === contact),
-    );
-    return { job, contact, watcher };
-  };
-  const waitForSecondRun = (name: string): Promise<unknown> =>
-    until('the hook runs again', async () => (await readHookRuns(name)).length > 1);
-
-  inSlowTier('stops its hook on a suspended node before another node runs it', async () => {
-    const { job, contact, watcher } = await startHook('frozen');
-    const { pid } = running.cluster.getNode(contact);
-    process.kill(pid, 'SIGSTOP');
-    try {
-      await waitForSecondRun('frozen');
-    } finally {
-      process.kill(pid, 'SIGCONT');
-    }
-    await go('frozen');
-    expect((await running.waitForEnd(job.id, watcher)).state).toBe('succeeded');
-    const [first, second] = await readHookRuns('frozen');
-    expect([first?.node === contact, second?.node === contact]).toEqual([true, false]);
-    expect(second!.from).toBeGreaterThan(first!.to);
-  });
-
-  inSlowTier('stops its hook while the lease cannot be renewed, and then runs it again completely', async () => {
-    const { job, watcher } = await startHook('disconnected');
-    await running.cluster.nats!.kill();
-    const hasStopped = async (): Promise<boolean> => {
-      const [before] = await readHookRuns('disconnected');
-      await new Promise((done) => setTimeout(done, 500));
-      const [after] = await readHookRuns('disconnected');
-      return before!.to === after!.to;
-    };
-    await until('the hook has stopped', hasStopped);
-    await running.cluster.nats!.restart();
-    await waitForSecondRun('disconnected');
-    await go('disconnected');
-    expect((await running.waitForEnd(job.id, watcher)).state).toBe('succeeded');
-    const [first, second, ...more] = await readHookRuns('disconnected');
-    expect(more).toEqual([]);
-    expect([...first!.ids, ...second!.ids]).toEqual([`${job.id}-succeeded`, `${job.id}-succeeded`]);
-    expect(second!.from).toBeGreaterThan(first!.to);
-  });
-
-  // This test is the last one, because it kills a node.
-  it('runs its hook on another node if the first one is killed, with the same decision and without an overlap', async () => {
-    const { job, contact, watcher } = await startHook('moved');
-    await running.cluster.getNode(contact).kill('SIGKILL');
-    await waitForSecondRun('moved');
-    expect((await running.node(watcher).view(job.id)).state).toBe('finalizing');
-    await go('moved');
-    expect(await running.waitForEnd(job.id, watcher)).toMatchObject({
-      state: 'succeeded',
-      decision: { id: `${job.id}-succeeded` },
-    });
-    const [first, second, ...more] = await readHookRuns('moved');
-    expect(more).toEqual([]);
-    expect([first?.ids, second?.ids]).toEqual([[`${job.id}-succeeded`], [`${job.id}-succeeded`]]);
-    expect([first?.node === contact, second?.node === contact]).toEqual([true, false]);
-    expect(second!.from).toBeGreaterThan(first!.to);
-    expect(await running.node(watcher).results(job.id)).toBe(lines(20, (n) => n * 2));
   });
 });

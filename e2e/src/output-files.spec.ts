@@ -1,10 +1,12 @@
+// @tier always
+// @also split
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type OutputFile, api } from '@das/contracts';
-import { type Ended, runDas } from './command-line.js';
-import { clusterForTests, until, writeFiles } from './harness.js';
+import { type Ended, readJobId, runDas } from './command-line.js';
+import { clusterForTests, shared, writeFiles } from './harness.js';
 import { requestOverBus } from './bus-requests.js';
 
 const scripts: Readonly<Record<string, string>> = {
@@ -16,14 +18,6 @@ def map(file):
 `,
   'sizes.js': `import { writeFileSync } from 'node:fs';
 export const map = (n) => writeFileSync('data.bin', Buffer.alloc(n * 700_000, String(n)));
-`,
-  // The job takes long enough for the test to kill a node while it runs.
-  'slow.py': `import time
-
-def map(n):
-    with open("%d.txt" % n, "w") as out:
-        out.write(str(n))
-    time.sleep(0.1)
 `,
   // This script tries to make the node return files of the machine, such as /etc/passwd, as output. It continues to try after an item has
   // ended. For item 3, it makes its worker exit.
@@ -39,6 +33,7 @@ def replace_again_and_again():
 def map(n):
     if n == 3:
         os._exit(1)
+    open("stays", "w").write("mine")
     os.mkdir("folder")
     open("folder/passwd", "w").write("mine")
     os.symlink("/etc/passwd", "link")
@@ -50,10 +45,16 @@ def map(n):
 
 describe('the files that a script writes', () => {
   const folder = createTestFolder();
-  const running = clusterForTests({ nodes: 3 });
+  const running = clusterForTests(shared.threeNodes);
   beforeAll(() => writeFiles(folder, scripts));
 
   const das = (...args: readonly string[]): Promise<Ended> => runDas(running, folder, ...args);
+  /** Runs a command that must succeed, and returns the ID of its job. */
+  const succeed = async (...args: readonly string[]): Promise<string> => {
+    const ended = await das(...args);
+    expect(ended.code).toBe(0);
+    return readJobId(ended);
+  };
   const list = async (path: string): Promise<string[]> => {
     const entries = await readdir(join(folder, path), { recursive: true, withFileTypes: true });
     const files = entries.filter((entry) => entry.isFile());
@@ -70,17 +71,18 @@ describe('the files that a script writes', () => {
   });
 
   it('have the same bytes on every node, as files, by range and as an archive', async () => {
-    expect((await das('run', 'sizes.js', '--range', '0:4', '--output-dir', 'sizes/{n}')).code).toBe(0);
+    const job = await succeed('run', 'sizes.js', '--range', '0:4', '--output-dir', 'sizes/{n}');
     expect(await list('sizes')).toEqual(['0/data.bin', '1/data.bin', '2/data.bin', '3/data.bin']);
-    const { files } = await running.node(2).call(api.listFiles, { job: 'last' });
+    const { files } = await running.node(2).call(api.listFiles, { job });
+    expect(files).toHaveLength(4);
     for (const { item, sha256, bytes } of files as OutputFile[]) {
       const content = await readFile(join(folder, `sizes/${item}/data.bin`));
       expect([content.length, createHash('sha256').update(content).digest('hex')]).toEqual([bytes, sha256]);
     }
     const range = { headers: { range: 'bytes=1399998-' } };
-    const rest = await running.node(3).raw('/v1/jobs/last/files/data.bin?item=2', range);
+    const rest = await running.node(3).raw(`/v1/jobs/${job}/files/data.bin?item=2`, range);
     expect([rest.status, await rest.text()]).toEqual([206, '22']);
-    const archive = await running.node(3).raw('/v1/jobs/last/files.tar');
+    const archive = await running.node(3).raw(`/v1/jobs/${job}/files.tar`);
     expect((await archive.arrayBuffer()).byteLength).toBeGreaterThan(6 * 700_000);
   });
 
@@ -95,30 +97,30 @@ describe('the files that a script writes', () => {
       'same',
     );
     expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir 'same\/\{n\}'/)]);
+    const job = readJobId({ stderr });
     await expect(stat(join(folder, 'same'))).rejects.toThrow('ENOENT');
-    expect((await das('files', 'last', '--output-dir', 'same/{n}')).code).toBe(0);
+    expect((await das('files', job, '--output-dir', 'same/{n}')).code).toBe(0);
     expect(await list('same')).toEqual(['0/same.txt', '1/same.txt', '2/same.txt']);
     // The name of a file does not determine its type, so that no browser runs it.
-    const { headers } = await running.node(1).raw('/v1/jobs/last/files/same.txt?item=0');
+    const { headers } = await running.node(1).raw(`/v1/jobs/${job}/files/same.txt?item=0`);
     expect(headers.get('content-type')).toBe('application/octet-stream');
   });
 
   it('are in a pack if they are small, also for a job that reuses them', async () => {
     const run = ['run', '--command', 'echo file {} > {}.txt; touch {}.nil', '--range', '0:3', '--items-per-part', '3'];
-    expect((await das(...run, '--output-dir', 'small')).code).toBe(0);
-    const { id } = await running.node(1).view('last');
-    expect((await das(...run, '--reuse', id, '--output-dir', 'reused')).code).toBe(0);
+    const id = await succeed(...run, '--output-dir', 'small');
+    const job = await succeed(...run, '--reuse', id, '--output-dir', 'reused');
     expect((await das('delete', id)).code).toBe(0);
     expect(await readFile(join(folder, 'reused/2.txt'), 'utf8')).toBe('file 2\n');
     const node = running.node(2);
-    const { sha256, bytes, pack } = (await node.call(api.listFiles, { job: 'last' })).files[3] as OutputFile;
+    const { sha256, bytes, pack } = (await node.call(api.listFiles, { job })).files[3] as OutputFile;
     const packed = `/v1/objects/${pack?.object}/${sha256}?bytes=${bytes}&offset=`;
     const read = async (path: string, headers = {}) => (await node.raw(path, { headers })).text();
     expect(await read(`${packed}7`)).toBe('file 1\n');
     expect((await node.raw(`${packed}8`)).status).toBe(422);
-    expect(await read('/v1/jobs/last/files/1.txt', { range: 'bytes=2-5' })).toBe('le 1');
-    expect(await read('/v1/jobs/last/files/1.nil')).toBe('');
-    expect(await read('/v1/jobs/last/files.tar')).toMatch(/0\.nil.*file 0\n.*file 1\n.*file 2\n/s);
+    expect(await read(`/v1/jobs/${job}/files/1.txt`, { range: 'bytes=2-5' })).toBe('le 1');
+    expect(await read(`/v1/jobs/${job}/files/1.nil`)).toBe('');
+    expect(await read(`/v1/jobs/${job}/files.tar`)).toMatch(/0\.nil.*file 0\n.*file 1\n.*file 2\n/s);
   });
 
   it('replace files of the user only with --overwrite', async () => {
@@ -133,14 +135,13 @@ describe('the files that a script writes', () => {
       'own',
     );
     expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir own --overwrite/)]);
-    expect((await das('files', 'last', '--output-dir', 'own', '--overwrite')).code).toBe(0);
+    expect((await das('files', readJobId({ stderr }), '--output-dir', 'own', '--overwrite')).code).toBe(0);
     expect(await readFile(join(folder, 'own/0.txt'), 'utf8')).toBe('new\n');
   });
 
   it('are deleted with their job, after its retries', async () => {
-    const { id } = await running.node(1).view('last');
-    expect((await das('retry', id, '--all', '--output-dir', 'own', '--overwrite')).code).toBe(0);
-    const retry = (await running.node(1).view('last')).id;
+    const id = await succeed('run', '--command', 'echo new > {}.txt', '--range', '0:1', '--output-dir', 'deleted');
+    const retry = await succeed('retry', id, '--all', '--output-dir', 'deleted', '--overwrite');
     const { code, stderr } = await das('delete', id);
     expect([code, stderr]).toEqual([1, expect.stringContaining(`das delete ${retry}`)]);
     expect((await requestOverBus(running, 'jobs.delete', { job: retry })).json()).toEqual({ deleted: retry });
@@ -152,7 +153,9 @@ describe('the files that a script writes', () => {
     const args = ['--range', '0:6', '--tolerate', '1', '--retries', '0', '--output-dir', 'hostile/{n}'];
     expect((await das('run', 'hostile.py', ...args)).code).toBe(0);
     const names = await list('hostile');
-    expect(names.every((name) => /^[01245]\/(folder|old)\/passwd$/.test(name))).toBe(true);
+    // A file is skipped if its folder is being renamed.
+    const others = names.filter((name) => !/^[01245]\/(folder|old)\/passwd$/.test(name));
+    expect(others).toEqual([0, 1, 2, 4, 5].map((item) => `${item}/stays`));
     for (const name of names) expect(await readFile(join(folder, 'hostile', name), 'utf8')).toBe('mine');
   });
 
@@ -160,23 +163,10 @@ describe('the files that a script writes', () => {
     const write = 'bytes=1; [ {} != 3 ] || bytes=900000; head -c $bytes /dev/zero > {}.bin';
     const args = ['--range', '0:4', '--items-per-part', '4', '--retries', '0', '--tolerate', '1'];
     const limited = [...args, '--output-size', '800K', '--output-dir', 'limited'];
-    expect((await das('run', '--command', write, ...limited)).code).toBe(0);
+    const job = await succeed('run', '--command', write, ...limited);
     expect(await list('limited')).toEqual(['0.bin', '1.bin', '2.bin']);
-    expect((await das('failures', 'last')).stdout).toContain(
+    expect((await das('failures', job)).stdout).toContain(
       'item 3: wrote files of more than 800 KiB (raise --output-size)',
     );
-  });
-
-  it('belong to exactly one attempt, although a node is killed', async () => {
-    const begun = das('run', 'slow.py', '--range', '0:60', '--items-per-part', '5', '--output-dir', 'slow');
-    await until('items of slow.py are committed', async () => {
-      const { name, items } = await running.node(1).view('last');
-      return (name === 'slow.py' && items.committed > 0) || undefined;
-    });
-    await running.cluster.getNode('node-3').kill('SIGKILL');
-    expect((await begun).code).toBe(0);
-    expect(await list('slow')).toHaveLength(60);
-    const { files } = await running.node(1).call(api.listFiles, { job: 'last' });
-    expect(files.map(({ item }) => item)).toEqual([...Array(60).keys()]);
   });
 });

@@ -1,16 +1,22 @@
+// @tier always
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { readState } from '@das/supervisor';
+import { needs } from '@das/testing/run';
 import { strToU8, zipSync } from 'fflate';
+import { Gate } from './gate.js';
 import { findFreePorts } from './grpc/clients.js';
-import { repository, until, waitForEnd, writeFiles } from './harness.js';
+import { needsCluster, patientDetectors, repository, until, waitForEnd, writeFiles } from './harness.js';
 import { InstalledPackage } from './installed-package.js';
 import { OtlpReceiver } from './otlp-receiver.js';
 import { Rest } from './rest.js';
-import { TwoMachines, canLayCables } from './two-machines.js';
+import { TwoMachines } from './two-machines.js';
+
+needsCluster();
+needs('mount', 'iproute');
 
 /** Loads all chunks but the entries, among them those for MQTT and S3. We use none of the optional libraries of Nest. */
 const importChunks = `for (const name of require('node:fs').readdirSync(process.argv[2]))
@@ -22,14 +28,13 @@ const files = {
   'square.py': 'def map(n):\n    return n * n\n',
   'double.ts': 'export const map = (n: number): number => n * 2;\n',
   'peek.py': 'import os, sys\ndef map(n):\n    return [os.path.exists(os.environ["FILE"]), sys.hexversion]\n',
-  'wait.py': 'import time\ndef map(n):\n    time.sleep(1)\n    return n\n',
   'old-node.cjs': "Object.defineProperty(process.versions, 'node', { value: '18.20.4' });",
 };
 const createCertificate =
   'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=das -keyout node.key -out node.crt';
 
 /** The tests continue each other, because each start of a cluster takes seconds. */
-(canLayCables ? describe : describe.skip)('the installed package', () => {
+describe('the installed package', () => {
   const machines = new TwoMachines('k', 27);
   let installed: InstalledPackage;
   let collector: OtlpReceiver;
@@ -41,6 +46,7 @@ const createCertificate =
   beforeAll(async () => {
     await machines.make();
     [installed, collector] = [new InstalledPackage(machines.folder), await OtlpReceiver.listen()];
+    machines.env = patientDetectors;
     machines.program = [...installed.asUser, 'das'];
     await installed.install();
     await writeFiles(installed.home, files);
@@ -75,6 +81,7 @@ const createCertificate =
   it('runs a job without a cluster, and starts the gRPC server and the exporters', async () => {
     await installed.run(createCertificate);
     const results = await installed.run('das run square.py --range 0:3', {
+      ...patientDetectors,
       DAS_GRPC_PORT: String(await findFreePorts(1)),
       DAS_TLS_CERT: 'node.crt',
       DAS_TLS_KEY: 'node.key',
@@ -121,9 +128,12 @@ const createCertificate =
   });
 
   it('continues after a hangup if nohup started it', async () => {
-    const { child, stderr, ended } = installed.start('exec nohup das run wait.py --range 0:1');
+    using gate = new Gate();
+    await writeFiles(installed.home, { 'wait.py': gate.createJob().code.text });
+    const { child, stderr, ended } = installed.start(`exec nohup das run wait.py --range 0:1 --read ${gate.folder}`);
     await until('the job is submitted', async () => stderr().includes('job '));
     child.kill('SIGHUP');
+    gate.open();
     expect(await ended).toMatchObject({ code: 0, stdout: '0\n' });
   });
 

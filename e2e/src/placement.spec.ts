@@ -1,3 +1,5 @@
+// @tier slice
+// @also split
 import { type NodeView, api } from '@das/contracts';
 import { script, clusterForTests, until } from './harness.js';
 import { requestOverBus } from './bus-requests.js';

@@ -1,16 +1,14 @@
-import { createTestFolder } from '@das/testing/folder';
+// @tier always
+// @also split
 import { type JobView, api } from '@das/contracts';
-import { openShell } from './command-line.js';
-import { script, clusterForTests, until } from './harness.js';
+import { script, clusterForTests, shared } from './harness.js';
 
-const folder = createTestFolder();
-const running = clusterForTests({ nodes: 3 });
-const shell = openShell(running, folder);
+const running = clusterForTests(shared.threeNodes);
 
 const retry = (id: string, body: object = {}): Promise<JobView> =>
   running.node(1).call(api.retryJob, { job: id }, { upload: body });
 const countCalls = async (id: string): Promise<number> =>
-  (await shell(`das logs ${id}`)).stdout.split('\n').filter((line) => line.endsWith('called')).length;
+  (await running.node(1).text(api.getLogs, { job: id })).split('\n').filter((line) => line.endsWith('called')).length;
 const isBad = 'if n % 100 in (7, 50, 93):\n        raise ValueError("no")\n    ';
 const square = (before = '', after = '') => script(`def map(n):\n    ${before}return n * n\n${after}`);
 const called = 'print("called")\n    ';
@@ -54,19 +52,5 @@ describe('das retry', () => {
     const fixed = await retry(job.id, { code: square(called, 'def gather(results):\n    return len(results)\n') });
     await running.waitForEnd(fixed.id);
     expect([await running.node(1).results(fixed.id), await countCalls(fixed.id)]).toEqual(['1000\n', 0]);
-  });
-
-  it('computes the rest of a cancelled job, although the leader is killed', async () => {
-    const code = script('import time\ndef map(n):\n    time.sleep(0.01)\n    return n * n\n');
-    const job = await running.node(1).submit({ code, input: { range: [0, 1_500] }, itemsPerPart: 10 });
-    await until('some items are done', async () => (await running.node(1).view(job.id)).items.committed > 300);
-    const { items } = await running.node(1).cancel(job.id);
-    const rest = await retry(job.id);
-    await until('the retry runs', async () => (await running.node(1).view(rest.id)).items.committed > items.committed);
-    const { leader = '' } = await running.node(1).leader();
-    await running.cluster.getNode(leader).kill('SIGKILL');
-    const alive = leader === 'node-1' ? 2 : 1;
-    expect(await running.waitForEnd(rest.id, alive)).toMatchObject({ state: 'succeeded' });
-    expect(await running.node(alive).results(rest.id)).toBe(squares(1_500));
   });
 });

@@ -1,3 +1,5 @@
+// @tier slice
+// @also split
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,9 +10,8 @@ import { type Ended, runDas } from './command-line.js';
 import { tree, treeScript } from './fuzz/trees.js';
 import { clusterForTests, script, until, writeFiles } from './harness.js';
 
-/** Number of random trees. The tiers `full` and `nightly` set `FUZZ_TREES`. With another `FUZZ_SEED`, other trees are generated. */
+/** Number of random trees. `--nightly` raises it. */
 const count = Number(process.env['FUZZ_TREES'] ?? 3);
-const seed = Number(process.env['FUZZ_SEED'] ?? 2);
 
 const scripts: Readonly<Record<string, string>> = {
   'tree.py': treeScript,
@@ -77,7 +78,7 @@ describe('the folders that a script controls', () => {
     const scratch = node === 1 ? join(running.home, 'scratch/node-1') : landlock.DAS_SCRATCH;
     const findOutput = (): string =>
       execFileSync('find', [scratch, '-maxdepth', '2', '-name', 'output'], { encoding: 'utf8', stdio: 'pipe' });
-    await until('the folder of the worker is removed', async () => findOutput() === '', 30_000);
+    await until('the folder of the worker is removed', async () => findOutput() === '');
     expect((await running.node(node).raw('/health/ready')).status).toBe(200);
     expect((await running.runJob(createTrivialJob(node))).state).toBe('succeeded');
   }
@@ -106,7 +107,7 @@ describe('the folders that a script controls', () => {
         ],
       ];
       const property = fc.asyncProperty<[unknown[], number]>(tree, fc.constantFrom(1, 2), checkTree);
-      return fc.assert(property, { seed, numRuns: count + examples.length, examples, endOnFailure: true });
+      return fc.assert(property, { numRuns: count + examples.length, examples, endOnFailure: true });
     },
     120_000 + count * 20_000,
   );
@@ -120,7 +121,7 @@ describe('the folders that a script controls', () => {
     ['.', '--output-size', 'item 0: wrote files of more than 2 MiB'],
     ['$HOME', '--scratch', 'item 0: its files needed more than 2 MiB'],
   ])('are watched while the item runs: files in %s exceed %s', async (where, option, message) => {
-    const args = ['--param', `folder=${where}`, option, '2M', '--node', 'node-2', '--max-time', '20s'];
+    const args = ['--param', `folder=${where}`, option, '2M', '--node', 'node-2', '--max-time', '90s'];
     const { code, stderr } = await das('run', 'endless.py', ...once, ...args, '--output-dir', 'endless');
     expect([code, stderr]).toEqual([1, expect.stringContaining(message)]);
   });

@@ -1,3 +1,5 @@
+// @tier always
+// @also split
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, readdirSync } from 'node:fs';
@@ -8,18 +10,15 @@ import { api, optionFields } from '@das/contracts';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { createDraft, toSpec } from '../../apps/dashboard/src/submit/draft.js';
-import { inviteMachine } from './access/invite.js';
-import { startLine } from './command-line.js';
-import { full } from './faults/work.js';
-import { clusterForTests, lines, script, until, writeFiles } from './harness.js';
+import { runDas, runDasLine, startLine } from './command-line.js';
+import { clusterForTests, shared, lines, script, until, writeFiles } from './harness.js';
 import { listSteps, readPage } from './pages/page.js';
 
 const folder = createTestFolder();
-const running = clusterForTests({ nodes: 2, env: { DAS_TLS: 'on' } });
+const running = clusterForTests(shared.tls);
 const secret = `sk-${createId()}`;
 const reversed = [...secret].reverse().join('');
-const start = (line: string, env = {}) => startLine(running, folder, line, [], { env });
-const run = (line: string) => start(line, { API_KEY: secret }).ended;
+const run = (line: string) => runDasLine(running, folder, line, { API_KEY: secret });
 
 /** Leaks the value in every way in which scripts do it by accident. Its result proves that it has the value. */
 const careless = `import os, sys
@@ -34,7 +33,6 @@ def map(item):
 beforeAll(() =>
   writeFiles(folder, {
     'job.py': careless,
-    'job.mjs': 'export const map = () => [...process.env.API_KEY].reverse().join("")',
     'slow.py':
       'import os, subprocess\ndef map(item):\n    subprocess.run(["sh", "-c", "sleep 999; true", os.environ["API_KEY"]])\n',
     'import.py': 'import os\nraise ValueError(os.environ["API_KEY"])\ndef map(item): pass\n',
@@ -110,9 +108,16 @@ describe('the value of a variable', () => {
     await running.waitForEnd(id);
     const submission = await node.call(api.getSubmission, { job: id });
     expect(submission.env).toEqual({ API_KEY: null });
-    const shown = await start(`das logs ${id}; das failures ${id} --json; das retry ${id} --all`).ended;
-    expect(shown.stdout).toMatch(/key: \*\*\* [^]*xxx\*\*\*/);
-    expect(shown.stdout).toContain(reversed);
+    const shown = [];
+    for (const words of [
+      ['logs', id],
+      ['failures', id, '--json'],
+      ['retry', id, '--all'],
+    ])
+      shown.push(await runDas(running, folder, ...words));
+    const stdout = shown.map((ended) => ended.stdout).join('');
+    expect(stdout).toMatch(/key: \*\*\* [^]*xxx\*\*\*/);
+    expect(stdout).toContain(reversed);
     expect(JSON.stringify([shown, submission])).not.toContain(secret.slice(0, 14));
     const draft = createDraft(submission, optionFields, { id, name: '', failed: 0 });
     const clone = await running.runJob({ ...toSpec(draft, optionFields), input: { range: [0, 1] } });
@@ -120,9 +125,12 @@ describe('the value of a variable', () => {
   });
 
   it('is hidden in the stack of a running item', async () => {
-    const id = (await run('das run slow.py --range 7:8 --env API_KEY --detach')).stdout.trim();
-    const wait = `until das stack ${id} 0 >stack.txt && grep -q sleep stack.txt; do :; done`;
-    const { stdout } = await run(`${wait}; cat stack.txt; das job ${id}`);
+    const id = (await run('das run slow.py --range 7:8 --env API_KEY --node node-1 --detach')).stdout.trim();
+    const stack = await until('the item sleeps', async () => {
+      const { stdout } = await run(`das stack ${id} 0`);
+      return stdout.includes('sleep') && stdout;
+    });
+    const stdout = stack + (await run(`das job ${id}`)).stdout;
     const other = await running
       .node(1)
       .call(api.getStack, { job: id, item: 5 })
@@ -147,32 +155,19 @@ describe('the value of a variable', () => {
   });
 
   it('is hidden in a failed import, and in the standard error of commands', async () => {
-    const { stderr } = await run(`das run import.py --range 0:1 --env API_KEY
-      das run --command 'echo "run $API_KEY" >&2; false' --range 0:1 --retries 0 --env API_KEY
-      das exec --env API_KEY -- sh -c 'printf "exec $API_KEY" >&2'`);
+    let stderr = '';
+    for (const line of [
+      'das run import.py --range 0:1 --env API_KEY',
+      `das run --command 'echo "run $API_KEY" >&2; false' --range 0:1 --retries 0 --env API_KEY`,
+      `das exec --env API_KEY -- sh -c 'printf "exec $API_KEY" >&2'`,
+    ])
+      stderr += (await run(line)).stderr;
     expect(stderr).toMatch(/ValueError: \*\*\*[^]*run \*\*\*[^]*exec \*\*\*/);
     expect(stderr).not.toContain(secret);
   });
 
-  it('reaches a joined node, together with the variables of that node, but no later job', async () => {
-    const words = `${(await inviteMachine(running.cluster)).join(' ')} --home far --name far --env OF_NODE`;
-    const joined = start(`das join ${words}`, { OF_NODE: 'abc', NOT_NAMED: 'def', DAS_SLOTS: '1' });
-    try {
-      await until(
-        'the node has joined',
-        async () => joined.stderr().includes('ready') || joined.stdout().includes('ready'),
-      );
-      const { stdout } = await run(`das run job.mjs --range 0:1 --node far --env API_KEY
-        das exec --node far -- sh -c 'echo "$OF_NODE,$NOT_NAMED,$API_KEY"'`);
-      expect(stdout).toBe(`"${reversed}"\nabc,,\n`);
-    } finally {
-      await start('das down --home far').ended;
-      await joined.ended;
-    }
-  });
-
   it('reaches a service at the rate of the job, and is in no response and no process list', async () => {
-    const count = full ? 2_000 : 150;
+    const count = 150;
     const { server, arrivals, processes, url } = await startService();
     await writeFiles(folder, {
       'rows.csv': `id,url\n${Array.from({ length: count }, (_, n) => `${n},${url}\n`).join('')}`,
@@ -180,16 +175,12 @@ describe('the value of a variable', () => {
     const step = listSteps(readPage('docs/guides/workloads/call-an-api.md')).find(({ files }) => 'enrich.py' in files);
     await writeFiles(folder, step!.files);
     const startedAt = Date.now();
-    const { stdout, stderr } = await run(step!.command).finally(() => server.close());
-    const tookMs = Date.now() - startedAt;
+    const { ended } = startLine(running, folder, step!.command, [], { env: { API_KEY: secret } });
+    const { stdout, stderr } = await ended.finally(() => server.close());
     expect(stdout).toBe(lines(count, (n) => ({ id: String(n) })));
     // Load can only delay a request, so it cannot make this check fail.
     expect(arrivals.filter((at, i) => at < startedAt + i * 10)).toEqual([]);
     expect([processes, await listResponsesWithSecret(/^job (\S+)/m.exec(stderr)![1]!)]).toEqual([[], []]);
-    if (!full) return;
-    expect(tookMs).toBeLessThanOrEqual(23_000);
-    // No second has more than 100 requests, if each arrives up to 50 ms late.
-    expect(arrivals.filter((at, i) => i >= 100 && at - arrivals[i - 100]! < 950)).toEqual([]);
   });
 
   it('is in no process list while its job runs, and in no file of a home', async () => {

@@ -1,9 +1,11 @@
+// @tier slice
+// @also split
 import { execFileSync } from 'node:child_process';
 import { chownSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { openShell } from './command-line.js';
+import { runDasLine } from './command-line.js';
 import { clusterForTests, script, until, writeFiles } from './harness.js';
 
 // Without a mount namespace, the users of the workers need access to the real paths.
@@ -18,8 +20,13 @@ const joined = {
   DAS_ALLOW_OWN: 'false',
   DAS_ALLOW_WRITE: root,
 };
-const running = clusterForTests({ nodes: 2, slots: 1, nodeEnv: (node) => (node === 'node-2' ? joined : {}) });
-const shell = openShell(running, root);
+const running = clusterForTests({
+  nodes: 2,
+  slots: 1,
+  detectors: 'real',
+  nodeEnv: (node) => (node === 'node-2' ? joined : {}),
+});
+const shell = (line: string) => runDasLine(running, root, line);
 
 const inputs = { 'a.txt': 'one', 'sub/b.txt': 'two' };
 beforeAll(async () => {

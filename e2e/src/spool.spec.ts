@@ -1,3 +1,4 @@
+// @tier slice
 import { chmod, readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -33,6 +34,7 @@ describe('a node that is killed while its output is spooled and Postgres is unav
   const running = clusterForTests({
     nodes: 2,
     split: true,
+    detectors: 'real',
     env: { DAS_CONNECT_TIMEOUT_MS: '60000', DAS_HEARTBEAT_TIMEOUT_MS: '30000', DAS_SCRIPT_WRITE_PATHS: folder },
   });
 

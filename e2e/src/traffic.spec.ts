@@ -1,10 +1,12 @@
+// @tier slice
+// @also split
 import { once } from 'node:events';
 import { type AddressInfo, type Server, connect, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import { executorHeartbeat } from '@das/contracts';
 import { natsServer } from '@das/testing';
 import { listenToNats } from './bus-listeners.js';
-import { type TestCluster, script, testCluster, until } from './harness.js';
+import { type TestCluster, needsCluster, script, testCluster, until } from './harness.js';
 
 /*
  * The subjects without the name of the receiver to which an idle node subscribes. Every node gets these messages. Add a subject only if the
@@ -32,6 +34,7 @@ interface Connection {
   readonly received: string[];
 }
 
+needsCluster();
 const nats = natsServer();
 const connections: Connection[] = [];
 let proxy: Server;

@@ -8,10 +8,6 @@ import { dasProgram, until } from './harness.js';
 
 export const ip = (...args: string[]): void => void execFileSync('ip', args, { stdio: 'pipe' });
 
-/** Whether this process can connect network namespaces, which requires root. If it cannot, the tests are skipped with a message. */
-export const canLayCables = process.getuid?.() === 0;
-if (!canLayCables) process.stdout.write('the tests with two machines are skipped: network namespaces require root\n');
-
 /** A command that runs on a simulated machine. */
 export interface Command {
   readonly child: ChildProcess;
@@ -24,7 +20,7 @@ export interface Command {
   readonly printed: (pattern: RegExp) => Promise<RegExpExecArray>;
 }
 
-/** Two simulated machines with a connection between them. Each is a network namespace. `remove` deletes both. */
+/** Two simulated machines with a connection between them. Each is a network namespace, which requires root. `remove` deletes both. */
 export class TwoMachines {
   readonly first: string;
   readonly second: string;
@@ -45,7 +41,6 @@ export class TwoMachines {
   }
 
   async make(): Promise<void> {
-    if (!canLayCables) return;
     this.folder = await mkdtemp(join(tmpdir(), 'das-machines-'));
     for (const space of [this.first, this.second]) {
       ip('netns', 'add', space);
@@ -58,8 +53,7 @@ export class TwoMachines {
 
   /** Stops all commands of the machines, and deletes the machines. */
   async remove(): Promise<void> {
-    if (!canLayCables) return;
-    const running = this.#started.filter(({ exitCode }) => exitCode === null);
+    const running = this.#started.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     for (const child of running) child.kill('SIGTERM');
     await Promise.all(running.map((child) => new Promise((done) => child.once('close', done))));
     for (const space of [this.first, this.second]) spawnSync('ip', ['netns', 'del', space]);

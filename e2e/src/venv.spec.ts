@@ -1,20 +1,15 @@
+// @tier slice
+// @also split
 import { execFile } from 'node:child_process';
-import { chmod, mkdir, readdir, rename, writeFile } from 'node:fs/promises';
+import { chmod, mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { startLine } from './command-line.js';
 import { clusterForTests, script, until, writeFiles } from './harness.js';
-
-/** Creates a virtual environment that contains the package `colours`. */
-async function createVenv(folder: string): Promise<string> {
-  await promisify(execFile)('/usr/bin/python3', ['-m', 'venv', '--without-pip', folder]);
-  const [version = ''] = await readdir(join(folder, 'lib'));
-  const site = join(folder, 'lib', version, 'site-packages');
-  await writeFile(join(site, 'colours.py'), `NAME = 'green'\n`, { mode: 0o644 });
-  return folder;
-}
+import { createVenv } from './venv.js';
 
 const text = `import colours, sys, time
 def map(item):
@@ -39,6 +34,8 @@ describe('jobs with a virtual environment', () => {
       DAS_SCRIPT_READ_PATHS: join(folder, 'permitted'),
       DAS_ALLOW_READ: join(folder, 'project'),
       DAS_ALLOW_OWN: 'false',
+      // A new leader waits so long for further nodes before it fails a job that no node can run.
+      DAS_HEARTBEAT_TIMEOUT_MS: '5000',
     },
   });
   const job = (venv: string, items: number) => ({
@@ -73,10 +70,12 @@ describe('jobs with a virtual environment', () => {
   };
 
   it('use its interpreter and packages on every node, both in steps and in map parts', async () => {
-    const { id } = await running.node(1).submit(job(green, 100));
-    expect(await running.waitForEnd(id)).toMatchObject({ state: 'succeeded', venv: green });
-    expect(await running.node(2).results(id)).toBe(`${JSON.stringify(['green', green])}\n100\n`);
-    expect(await listNodes(id)).toEqual(['node-1', 'node-2']);
+    for (const node of ['node-1', 'node-2']) {
+      const ended = await running.runJob({ ...job(green, 10), placement: { name: [node] } });
+      expect(ended).toMatchObject({ state: 'succeeded', venv: green });
+      expect(await running.node(2).results(ended.id)).toBe(`${JSON.stringify(['green', green])}\n10\n`);
+      expect(await listNodes(ended.id)).toEqual([node]);
+    }
   });
 
   describe('on the command line', () => {
@@ -116,6 +115,7 @@ describe('jobs with a virtual environment', () => {
     });
 
     it('succeed if the user follows the hints for a module and for a package', async () => {
+      needs('venv');
       await run('cd wheel && python3 -m zipfile -c ../shades-1-py3-none-any.whl *');
       const first = 'das run job.py --retries 0';
       const second = `${first} ${/add (--include \S+)/.exec((await run(first)).stderr)?.[1]}`;
@@ -157,7 +157,7 @@ describe('jobs with a virtual environment', () => {
 
   it('wait and report the reason after the environment was deleted on all nodes', async () => {
     const gone = await createVenv(join(folder, 'permitted', 'gone'));
-    const { id } = await running.node(1).submit(job(gone, 5_000));
+    const { id } = await running.node(1).submit(job(gone, 100_000));
     // Wait until both nodes have committed a part. Their workers have then imported the package, so they do not fail with an import error
     // when the environment disappears.
     await until('both nodes run the job', async () => (await listNodes(id)).length === 2);

@@ -1,10 +1,12 @@
+// @tier always
+// @also split
 import { once } from 'node:events';
 import { type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { api } from '@das/contracts';
-import { clusterForTests } from './harness.js';
+import { clusterForTests, shared } from './harness.js';
 
-const running = clusterForTests({ nodes: 2 });
+const running = clusterForTests(shared.twoNodes);
 
 async function run(text: string, items: number, options: object) {
   const job = await running.runJob({ code: { text }, input: { range: [0, items] }, ...options });

@@ -1,3 +1,4 @@
+# @tier fast
 """Runs every example script with little data in one process: `python3 -m unittest discover examples/tests`."""
 
 import importlib.util

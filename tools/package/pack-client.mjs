@@ -8,7 +8,7 @@ import { prepareBuild } from '../prepare.mjs';
 // A new clone has these libraries only after the preparation.
 await prepareBuild();
 const { build } = await import('vite');
-const prettier = await import('prettier');
+const { formatAs } = await import('../format.mjs');
 const contracts = await import('@das/contracts');
 const { declareType } = await import('./declare-type.mjs');
 const { inlineRoutes } = await import('../../vite.config.mjs');
@@ -86,10 +86,8 @@ function copyTypes(folder, name) {
 async function writeTypes(folder) {
   mkdirSync(folder);
   const declarations = Object.entries(schemas).map(([name, schema]) => declareType(name, schema));
-  writeFileSync(
-    join(folder, 'contracts.d.ts'),
-    await prettier.format(declarations.join('\n'), { parser: 'typescript' }),
-  );
+  const file = join(folder, 'contracts.d.ts');
+  writeFileSync(file, await formatAs(file, declarations.join('\n')));
   for (const entry of ['index', 'nest']) copyTypes(folder, entry);
 }
 

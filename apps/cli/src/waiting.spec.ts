@@ -1,18 +1,21 @@
 import type { ServerResponse } from 'node:http';
-import type * as basics from '@das/platform/basics';
+import { SystemClock } from '@das/platform/basics';
+import { explainAfterMs } from './client/wait-notes.js';
 import { StubCluster, newEndedEvent, sse, view } from './testing/stub-cluster.js';
-
-// The tests need not wait for the real time before a note.
-jest.mock('@das/platform/basics', () => {
-  const real = jest.requireActual<typeof basics>('@das/platform/basics');
-  return { ...real, sleep: ((clock, _, signal) => real.sleep(clock, 1, signal)) satisfies typeof real.sleep };
-});
 
 describe('a command that waits', () => {
   const stub = StubCluster.forTests();
   const waiting = { code: 'slots', text: 'All 2 slots are busy.' };
   const items = { total: 3, final: true, committed: 0, failed: 0 };
   const ended = view('succeeded', { command: { exitCode: 0 } });
+
+  // The tests need not wait for the real time before a note.
+  beforeEach(() => {
+    const callAfter = SystemClock.prototype.callAfter.bind(new SystemClock());
+    const shorten: typeof callAfter = (ms, fire) => callAfter(ms === explainAfterMs ? 1 : ms, fire);
+    jest.spyOn(SystemClock.prototype, 'callAfter').mockImplementation(shorten);
+  });
+  afterEach(() => jest.restoreAllMocks());
 
   /**
    * Runs a command whose request `route` gets its `body` only after the command has searched for a reason five times. Returns its notes

@@ -77,7 +77,7 @@ export const electionConfig = z.object({
     ),
   DAS_ELECTION_TIMEOUT_MS: integerSetting(
     { min: 400, max: 60_000, default: defaultTimings.leaderTimeoutMs },
-    'Time without a message from the leader after which an election starts (ms). The leader sends four messages in this time. Increase it on slow machines.',
+    'Time without a message from the leader after which an election starts (ms). The leader sends at least four messages in this time. Increase it on slow machines.',
   ),
 });
 /** Injectable {@link electionConfig}. */
@@ -106,12 +106,15 @@ export function createStrategyConfig(
   return { config, warnings: checked.warnings };
 }
 
+/** The job-splitter acts as leader only for the rest of the lease that the last heartbeat named. So heartbeats must come sooner. */
+const heartbeatMsMax = 500;
+
 function toTimings(settings: ElectionSettings): Timings {
   const leaderTimeoutMs = settings.DAS_ELECTION_TIMEOUT_MS;
   return {
     ...defaultTimings,
     leaderTimeoutMs,
-    heartbeatMs: Math.floor(leaderTimeoutMs / 4),
+    heartbeatMs: Math.min(Math.floor(leaderTimeoutMs / 4), heartbeatMsMax),
     leaderFreshMs: Math.floor((leaderTimeoutMs * 3) / 4),
     raft: createRaftTimings(leaderTimeoutMs),
   };

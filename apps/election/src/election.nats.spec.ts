@@ -1,3 +1,4 @@
+// @tier always
 import { getLeader } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
@@ -11,11 +12,8 @@ import { CoordinatorLog, FakeTermStore, sendSplitterHeartbeats } from './testing
 
 const log = createTestLog();
 
-/** `npm test` starts only the default strategy, because each one takes several seconds. */
-const strategies = process.env['DAS_TEST_TIER'] === 'test' ? ['bully'] : ['bully', 'raft', 'lease'];
-
 /** Uses a real NATS server and real files. In other tests, these are simulated. */
-describe.each(strategies)('the election service over NATS with the strategy %s', (strategy) => {
+describe.each(['bully', 'raft', 'lease'])('the election service over NATS with the strategy %s', (strategy) => {
   const nats = natsServer();
   const nodes = ['node-1', 'node-2', 'node-3'].map(parseNodeId);
   const clock = new SystemClock();

@@ -61,6 +61,16 @@ describe('the election service', () => {
     expect(await askLeader(a)).toEqual({ leader: a, term: 1 });
   });
 
+  it('leads as soon and without a gap if the timeout for a leader is a minute', async () => {
+    await start(a, { DAS_ELECTION_TIMEOUT_MS: '60000' });
+    sendSplitterHeartbeats(bus, clock, [a]);
+    await clock.advanceAsync(1_400);
+    expect(await askLeader(a)).toEqual({ leader: a, term: 1 });
+    await clock.advanceAsync(10_000);
+    expect(coordinators.all.length).toBeGreaterThan(20);
+    expect(Math.min(...coordinators.all.map(({ trustMs }) => trustMs))).toBeGreaterThan(500);
+  });
+
   it('counts the lease from the moment when the claim or the renewal is sent', async () => {
     store.delayMs = 300;
     await start(a);

@@ -1,3 +1,4 @@
+// @tier always
 import { readFileSync } from 'node:fs';
 import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -24,6 +25,7 @@ import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
 import { type TypedServiceBus } from '@das/messaging';
 import { type RunningService } from '@das/platform';
 import { isRunning, natsServer } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { createAssignment, node } from './testing/fixtures.js';
 import { connectFake, startExecutor } from './testing/test-executor.js';
 import { EventRecorder } from './testing/event-recorder.js';
@@ -33,6 +35,7 @@ const identity = 'def map(item): return item\n';
 
 /** Runs only the executor, with a real NATS server. The leader and the store are fakes. */
 describe('the executor over NATS', () => {
+  needs('python', 'bubblewrap');
   const nats = natsServer();
   const store = new FakeStore();
   const { events } = store;

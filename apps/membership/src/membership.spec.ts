@@ -1,3 +1,4 @@
+// @tier always
 import { memberPresence, nodeAttributes, softwareVersion } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
 import { ConfigError } from '@das/platform';

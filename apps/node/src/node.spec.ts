@@ -1,3 +1,4 @@
+// @tier always
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { fork, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -6,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Cluster, readState, startCluster } from '@das/supervisor';
 import { until } from '@das/testing';
+import { needs } from '@das/testing/run';
 
 const program = process.env['DAS_NODE_PROGRAM'] ?? resolve(__dirname, '../dist/main.js');
 const services = ['election', 'executor', 'job-splitter', 'membership', 'results-store', 'telemetry'];
@@ -32,12 +34,14 @@ describe('a built node', () => {
   const pidFiles = () => readdirSync(join(home, 'pids')).sort();
 
   it('runs its services in one process', async () => {
+    needs('nats', 'postgres', 'python', 'bubblewrap');
     await start(false);
     expect(await ready()).toEqual({ ready: true, reasons: [] });
     expect(existsSync(join(home, 'pids'))).toBe(false);
   }, 60_000);
 
   it('starts its executor while Postgres starts, and stops if Postgres fails', async () => {
+    needs('nats', 'python', 'bubblewrap');
     const [bin, log] = [join(home, 'bin'), join(home, 'log', 'node-1.log')];
     mkdirSync(bin);
     writeFileSync(join(bin, 'postgres'), '#!/bin/sh\necho 15', { mode: 0o755 });
@@ -58,6 +62,7 @@ describe('a built node', () => {
   }, 90_000);
 
   it('runs each service in its own process, and restarts a killed one', async () => {
+    needs('nats', 'postgres', 'python', 'bubblewrap');
     await start(true);
     expect(await ready()).toEqual({ ready: true, reasons: [] });
     expect(pidFiles()).toEqual(services.map((service) => `node-1-${service}.pid`));

@@ -20,6 +20,7 @@ import { type JobId, parseNodeId } from '@das/kernel';
 import { StoreEventLog, type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, StartError, SystemClock, createId, startService } from '@das/platform';
 import { type TestPostgres, natsServer, startTestPostgres } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { createHash } from 'node:crypto';
 import { service } from './service.js';
 
@@ -28,6 +29,7 @@ const codeText = 'def map(item): return item\n';
 const quiet = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
 
 describe('the results-store as a service', () => {
+  needs('postgres');
   const nats = natsServer();
   let postgres: TestPostgres;
   let bus: TypedServiceBus;

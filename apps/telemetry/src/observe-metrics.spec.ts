@@ -2,8 +2,10 @@ import { loadSdk } from '@das/platform';
 import { type Sample, metrics } from './core/metrics.js';
 import { observeMetrics } from './observe-metrics.js';
 
+afterEach(() => jest.restoreAllMocks());
+
 it('exports the names, units and values of the samples, and sends the last ones at the shutdown', async () => {
-  process.env['OTEL_METRICS_EXPORTER'] = 'console';
+  jest.replaceProperty(process, 'env', { ...process.env, OTEL_METRICS_EXPORTER: 'console' });
   const print = jest.spyOn(console, 'dir').mockImplementation(() => undefined);
   const { meter, shutdown } = (await loadSdk()).exportMetrics({ node: 'a', service: 'telemetry' }, 60_000);
   observeMetrics(meter, (): Sample[] => [

@@ -1,16 +1,20 @@
+// @tier always
 // Servers that are not nodes of the cluster must get no token from any client.
 import { existsSync } from 'node:fs';
 import { once } from 'node:events';
-import { mkdtemp, rm, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { type RequestListener, type Server, createServer as createPlainServer } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { computePin } from '@das/platform/basics';
 import { identify, identifyMachine } from '@das/supervisor';
+import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { dasProgram, writeFiles } from '../harness.js';
 import { createCertificate, expectClients, runAsUser } from './three-clients.js';
+
+needs('python', 'cloudpickle');
 
 const token = 'das_aaaaaaaaaa_secret';
 const revoked = {
@@ -21,19 +25,17 @@ const revoked = {
   detail: 'the token was revoked',
   hint: 'run `das login` with a new one',
 };
-let folder: string;
+const folder = createTestFolder();
 let ca: string;
 let foreignCa: string;
 let server: Server;
 let tokens: Set<string>;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'das-e2e-'));
   ca = (await createCertificate(folder, 'ca')).cert;
   foreignCa = (await createCertificate(folder, 'foreign')).cert;
 });
 afterEach(() => void server.close());
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 /** Starts a server that records tokens. It has TLS with `certificate`. Returns its address. */
 async function serve(certificate?: Parameters<typeof createCertificate>[2], shownCa = ca): Promise<string> {

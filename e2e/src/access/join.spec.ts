@@ -1,3 +1,4 @@
+// @tier slice
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer as createHttpsServer } from 'node:https';
@@ -7,19 +8,18 @@ import type { MembersView, NodeCredential, NodeView } from '@das/contracts';
 import { SystemClock } from '@das/platform/basics';
 import { Relay, getJoinHome, readState, useHomeDatabase } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
-import { startProcess } from '../command-line.js';
-import { dasProgram, until, writeFiles } from '../harness.js';
+import { Gate, allowGates } from '../gate.js';
+import { needsCluster, until, writeFiles } from '../harness.js';
+import { runAtHome } from './homes.js';
 import { createCertificate } from './three-clients.js';
 
+needsCluster();
+
 const folder = createTestFolder();
-const start = (home: string, words: readonly string[], env: NodeJS.ProcessEnv = {}, input?: string) =>
-  startProcess(
-    [process.execPath, dasProgram, '--home', join(folder, home), ...words],
-    folder,
-    { ...process.env, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1', ...env },
-    input,
-  );
-const das = (home: string, ...words: string[]) => start(home, words).ended;
+const settings = { ...allowGates, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1' };
+const dasWith = (home: string, words: readonly string[], env: NodeJS.ProcessEnv = {}, input?: string) =>
+  runAtHome(join(folder, home), words, folder, { ...settings, ...env }, input);
+const das = (home: string, ...words: string[]) => dasWith(home, words);
 
 async function ask<T>(...words: string[]): Promise<T> {
   const { code, stdout, stderr } = await das('first', ...words, '--json');
@@ -63,7 +63,7 @@ async function runJobAt(node: string, printed: string): Promise<void> {
   const url = new RegExp(`^${node} {2}(https:\\S+)`).exec(printed)?.[1];
   await writeFiles(folder, { 'where.py': 'import das\ndef map(n): return das.node\n' });
   const env = { DAS_URL: url, DAS_TOKEN: await readToken(), DAS_CA_FILE: join(first, 'ca.crt') };
-  const ended = await start('client', ['run', 'where.py', '--range', '0:1', '--node', node], env).ended;
+  const ended = await dasWith('client', ['run', 'where.py', '--range', '0:1', '--node', node], env);
   expect([url, ended]).toMatchObject([expect.any(String), { code: 0, stdout: `"${node}"\n` }]);
 }
 
@@ -78,7 +78,6 @@ beforeAll(async () => {
 describe('a machine that joins', () => {
   let [url, invitation] = ['', ''];
 
-  // A hook of the file would run after the removal of the folder, which `das down` needs.
   afterAll(async () => {
     await Promise.all(['far', 'twin', 'first'].map((home) => das(home, 'down')));
     recorder.close();
@@ -87,7 +86,7 @@ describe('a machine that joins', () => {
   it('becomes a worker through a relay, which sees no secret and no item', async () => {
     [url, invitation] = await invite();
     const words = ['join', url, '-', '--name', 'far', '--via', `127.0.0.1:${await listen(recorder)}`, '--detach'];
-    expect(await start('far', words, {}, invitation).ended).toMatchObject({
+    expect(await dasWith('far', words, {}, invitation)).toMatchObject({
       code: 0,
       stderr: expect.not.stringContaining('error'),
     });
@@ -96,7 +95,7 @@ describe('a machine that joins', () => {
     const [item, variable] = ['a-private-item', 'a-private-variable'];
     await writeFiles(folder, { 'job.py': 'import os\ndef map(x): return [x, len(os.environ["API_KEY"])]\n' });
     const run = ['run', 'job.py', '--node', 'far', '--env', 'API_KEY'];
-    const { stdout } = await start('first', run, { API_KEY: variable }, `"${item}"\n`).ended;
+    const { stdout } = await dasWith('first', run, { API_KEY: variable }, `"${item}"\n`);
     expect(JSON.parse(stdout)).toEqual([item, variable.length]);
 
     const token = await readToken();
@@ -154,14 +153,16 @@ describe('a machine that joins', () => {
   });
 
   it('loses the broker and the gossip when it is removed, and its job completes', async () => {
-    const slow = 'import das, time\ndef map(n):\n    time.sleep(600 if das.node == "far" else 0.05)\n    return n\n';
+    using gate = new Gate();
+    const slow = `import das, os, time\ndef map(n):\n    ${gate.wait}\n    if das.node == "far": time.sleep(600)\n    return n\n`;
     await writeFiles(folder, { 'slow.py': slow });
-    const run = start('first', ['run', 'slow.py', '--range', '0:100']);
+    const run = das('first', 'run', 'slow.py', '--range', '0:100', '--read', gate.folder);
     await until('far has work', async () => (await waitForNode('far')).running > 0);
     const old = await readKeys(far, 'far');
     expect(await ask('node', 'remove', 'far')).toEqual({ name: 'far', role: 'worker', warnings: [] });
+    gate.open();
 
-    expect((await run.ended).stdout).toBe(Array.from({ length: 100 }, (_, n) => `${n}\n`).join(''));
+    expect((await run).stdout).toBe(Array.from({ length: 100 }, (_, n) => `${n}\n`).join(''));
     await until('far is no member', async () =>
       (await ask<MembersView>('members')).members.every(({ node, state }) => node !== 'far' || state === 'dead'),
     );
@@ -185,9 +186,8 @@ describe('a machine that joins', () => {
   it('runs the store if it has the role store and the URL of the database', async () => {
     const words = ['join', ...(await invite('--role', 'store')), '--name', 'twin', '--detach'];
     expect((await das('twin', ...words)).stderr).toMatch(/needs a connection to the database.*DAS_DATABASE_URL/s);
-    const joined = await useHomeDatabase(
-      { home: first, bin: undefined, clock },
-      (DAS_DATABASE_URL) => start('twin', words, { DAS_DATABASE_URL }).ended,
+    const joined = await useHomeDatabase({ home: first, bin: undefined, clock }, (DAS_DATABASE_URL) =>
+      dasWith('twin', words, { DAS_DATABASE_URL }),
     );
     expect(joined).toMatchObject({ code: 0 });
     await runJobAt('twin', joined.stdout);

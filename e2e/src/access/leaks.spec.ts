@@ -1,10 +1,13 @@
+// @tier slice
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../command-line.js';
-import { dasProgram, until, writeFiles } from '../harness.js';
+import { dasProgram, needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
 import { OtlpReceiver } from '../otlp-receiver.js';
+
+needsCluster();
 
 const folder = createTestFolder();
 const home = join(folder, 'home');
@@ -38,6 +41,7 @@ it('shows no secret of a secured cluster in logs, processes, events, traces or J
   await writeFiles(folder, { 'job.py': 'def map(item): return item\n', hook: `http://u:${password}@127.0.0.1:1/` });
   const env = {
     ...process.env,
+    ...patientDetectors,
     ...{ DAS_HOME: home, DAS_TLS: 'on', DAS_LOG_LEVEL: 'debug', DAS_TRACE_DETAILS: 'true' },
     ...{ DAS_ALERT_WEBHOOK_FILE: 'hook', OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url },
     ...{ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json', OTEL_BSP_SCHEDULE_DELAY: '200' },

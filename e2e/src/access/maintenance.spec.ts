@@ -1,30 +1,32 @@
+// @tier slice
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
-import { chmod, mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { readHomeRecord } from '@das/supervisor';
-import { startProcess } from '../command-line.js';
-import { dasProgram, parseLines, writeFiles } from '../harness.js';
+import { createTestFolder } from '@das/testing/folder';
+import { Gate } from '../gate.js';
+import { needsCluster, parseLines, writeFiles } from '../harness.js';
+import { runAtHome } from './homes.js';
 
-/** Items from 2 on wait for the file `go`. The second module makes the code an object. */
+needsCluster();
+
+const folder = createTestFolder();
+const gate = new Gate();
+/** Items from 2 on wait for the gate. The second module makes the code an object. */
 const files = {
   'job.py': `import os, time, factor
 def map(item):
-    while item >= 2 and not os.path.exists(os.environ['GATE']): time.sleep(0.05)
-    return item * factor.value
+    if item >= 2:
+        ${gate.wait}
+    return item * factor.value * int(os.environ['SIGN'])
 `,
   'factor.py': 'value = 3\n',
 };
-let folder: string;
 let job: string;
 
 const tryDas = (home: string, ...words: string[]) =>
-  startProcess([process.execPath, dasProgram, '--home', join(folder, home), ...words], join(folder, 'code'), {
-    ...process.env,
-    DAS_SLOTS: '1',
-    GATE: join(folder, 'gate/go'),
-  }).ended;
+  runAtHome(join(folder, home), words, join(folder, 'code'), { DAS_SLOTS: '1', ...(home === 'old' && { SIGN: '1' }) });
 async function das(home: string, ...words: string[]): Promise<string> {
   const { code, stdout, stderr } = await tryDas(home, ...words);
   if (code !== 0) throw new Error(`das ${words.join(' ')}: ${stderr}`);
@@ -37,18 +39,12 @@ async function readPorts(home: string) {
 }
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'das-e2e-'));
-  await chmod(folder, 0o755);
   await writeFiles(join(folder, 'code'), files);
-  await mkdir(join(folder, 'gate'));
   await das('old', 'up', '--nodes', '2', '--detach');
-  const gate = ['--env', 'GATE', '--read', join(folder, 'gate')];
-  job = await das('old', 'run', 'job.py', '--range', '0:6', '--include', 'factor.py', ...gate, '--detach');
+  const options = ['--include', 'factor.py', '--env', 'SIGN', '--read', gate.folder];
+  job = await das('old', 'run', 'job.py', '--range', '0:6', ...options, '--detach');
 });
-afterAll(async () => {
-  await Promise.all(['old', 'new'].map((home) => tryDas(home, 'down')));
-  await rm(folder, { recursive: true, force: true });
-});
+afterAll(() => Promise.all(['old', 'new'].map((home) => tryDas(home, 'down'))));
 
 it('restarts the nodes one by one and the leader last, and a client that follows a job continues', async () => {
   const follower = tryDas('old', 'results', job, '--follow');
@@ -56,7 +52,7 @@ it('restarts the nodes one by one and the leader last, and a client that follows
   const { restarted } = JSON.parse(await das('old', '--json', 'restart', '--rolling')) as { restarted: string[] };
   expect(restarted).toEqual([expect.any(String), leader]);
   await das('old', 'backup', '../running.tar.gz');
-  writeFileSync(join(folder, 'gate/go'), '');
+  gate.open();
   expect(parseLines((await follower).stdout)).toEqual([0, 3, 6, 9, 12, 15]);
 });
 

@@ -1,24 +1,27 @@
+// @tier slice
+// @isolated Its tests and hooks need a longer timeout.
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
+import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { limits } from '@das/contracts';
-import { canHaveNetwork } from '../faults/network/network.js';
+import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
+import { readJobId } from '../command-line.js';
 import { Site } from '../faults/network/site.js';
-import { whenFull } from '../faults/work.js';
-import { dasProgram, until, writeFiles } from '../harness.js';
+import { dasProgram, needsCluster, until, writeFiles } from '../harness.js';
 import { findProcesses } from '../processes.js';
 import type { Command } from '../two-machines.js';
 
-const canRun = canHaveNetwork && Boolean(process.env['DAS_SERVER_BIN']);
-if (!canRun) process.stdout.write('the tests of server machines are skipped: they require root and DAS_SERVER_BIN\n');
+needsCluster();
+needs('root', 'tun', 'iproute', 'patroni');
+
 const slowMs = 600_000;
 jest.setTimeout(slowMs);
 
 let site: Site;
-let folder: string;
+const folder = createTestFolder();
 const supervisors = new Map<string, Command>();
 const homes = new Map<string, string>();
 
@@ -66,27 +69,22 @@ const readSessionKey = async (host: string): Promise<string> =>
   JSON.parse(await readHome(host, 'authority.json')).sessionKey;
 
 // The tests continue each other, because it takes a minute to form a cluster.
-(canRun ? describe : describe.skip)('a cluster with jobs, files and a joined node', () => {
+describe('a cluster with jobs, files and a joined node', () => {
   const content = randomBytes(limits.pageBytesMax + 1_000);
   const runWithVariable = (host: string, ...options: string[]) =>
     das(host, 'run', '--command', 'echo $WORD', '--range', '0:1', '--env', 'WORD=secret', ...options);
   let job: string;
 
   beforeAll(async () => {
-    folder = await mkdtemp(join(tmpdir(), 'das-servers-'));
     await writeFiles(folder, { 'in/a.bin': content });
     site = await Site.of(['m1', 'm2', 'm3', 'other', 'spare'], { DAS_GOSSIP_SUSPICION_MULT: '25' });
     await serve('m1', 'up', '--bind', site.network.address('m1'));
     const [control = []] = findJoins(await das('m1', 'node', 'invite', '--role', 'control'));
     await serve('other', ...control, '--name', 'other');
     const files = ['--files', join(folder, 'in'), '--output-dir', join(folder, 'before')];
-    await das('m1', 'run', '--command', 'cp {} copy.bin', ...files);
-    job = /"id": ?"([^"]+)"/.exec(await das('m1', 'job', 'last', '--json'))![1]!;
+    job = readJobId({ stderr: await das('m1', 'run', '--command', 'cp {} copy.bin', ...files) });
   });
-  afterAll(async () => {
-    await site?.remove();
-    await rm(folder, { recursive: true, force: true });
-  });
+  afterAll(() => site?.remove());
 
   it('gets three servers, and only with invitations for servers', async () => {
     await expect(das('m1', 'node', 'invite', '--role', 'server')).rejects.toThrow('not run on a server machine');
@@ -107,7 +105,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     await expect(das('m2', 'server', 'replace', 'm3')).rejects.toThrow('still runs');
   });
 
-  whenFull('hands the database over when its first machine stops, and keeps jobs, files and keys', async () => {
+  it('hands the database over when its first machine stops, and keeps jobs, files and keys', async () => {
     await stop('m1');
     expect(findProcesses('cmdline', join(homes.get('m1')!, 'servers'))).toEqual([]);
     expect(supervisors.get('m1')!.out()).toMatch(/switched over to "m[23]"/);
@@ -119,7 +117,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     expect(await das('m2', 'backup', join(folder, 'backup.tar.gz'))).toContain('wrote');
   });
 
-  whenFull('notifies a returning machine that a node was removed', async () => {
+  it('notifies a returning machine that a node was removed', async () => {
     const before = await readSessionKey('m1');
     await das('m2', 'node', 'remove', 'other');
     const revoked = await listRevoked('m2');
@@ -132,7 +130,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     for (const host of ['m1', 'm2', 'm3']) expect(await listRevoked(host)).toEqual(revoked);
   });
 
-  whenFull('leaves no server behind after SIGKILL of a supervisor', async () => {
+  it('leaves no server behind after SIGKILL of a supervisor', async () => {
     const { child } = supervisors.get('m1')!;
     child.kill('SIGKILL');
     await once(child, 'exit');
@@ -141,7 +139,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     expect(existsSync(join(data, 'postgres/data/postmaster.pid'))).toBe(false);
   });
 
-  whenFull('replaces a machine under its name, and refuses the old one', async () => {
+  it('replaces a machine under its name, and refuses the old one', async () => {
     await stop('m3');
     const lonely = await das('m3', 'up', '--nats-port', '1234').catch(String);
     expect(lonely).toContain('cannot change');
@@ -163,7 +161,7 @@ const readSessionKey = async (host: string): Promise<string> =>
     expect(await runWithVariable('spare')).toContain('secret');
   });
 
-  whenFull('restores the backup of a server machine on a single machine', async () => {
+  it('restores the backup of a server machine on a single machine', async () => {
     const home = ['--home', join(folder, 'restored')];
     await das('other', ...home, 'restore', join(folder, 'backup.tar.gz'));
     expect(await readdir(join(folder, 'restored', 'gossip'))).toContain('node-1.keyring');

@@ -1,12 +1,11 @@
+// @tier always
 import { mkdir, readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { startProcess } from '../command-line.js';
-import { dasProgram } from '../harness.js';
+import { runAtHome } from './homes.js';
 
 const folder = createTestFolder();
-const setUp = (...words: string[]) =>
-  startProcess([process.execPath, dasProgram, '--home', 'home', 'setup', ...words], folder, process.env).ended;
+const setUp = (...words: string[]) => runAtHome(join(folder, 'home'), ['setup', ...words], folder, {});
 const read = (path: string) => readFile(join(folder, path), 'utf8');
 
 async function listFiles(root: string) {
@@ -22,9 +21,9 @@ const findAccount = (text: string) => /resolver_preload \{ (\w+): "([^"]+)"/.exe
 
 describe('das setup', () => {
   const words = ['--out', 'out', '--nodes', 'one,two.example.com'];
+  beforeAll(async () => expect(await setUp(...words)).toMatchObject({ code: 0 }));
 
   it('writes private files, and a repetition changes none', async () => {
-    expect(await setUp(...words)).toMatchObject({ code: 0 });
     const files = await listFiles('out');
     expect(files.filter(({ mode }) => (mode & 0o077) !== 0).map(({ name }) => name)).toEqual(['db/init.sql']);
     const password = (await read('out/db/das_node.password')).trim();

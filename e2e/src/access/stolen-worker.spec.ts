@@ -1,6 +1,5 @@
-import { mkdtempSync } from 'node:fs';
-import { readFile, readdir, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+// @tier always
+import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeCredential, NodeView, Operation } from '@das/contracts';
@@ -8,18 +7,20 @@ import { parseNodeId } from '@das/kernel';
 import { NatsMessageBus, TypedServiceBus } from '@das/messaging';
 import { SystemClock, createId } from '@das/platform';
 import { getJoinHome, readState } from '@das/supervisor';
+import { createTestFolder } from '@das/testing/folder';
 import { type NatsConnection, connect, jwtAuthenticator } from '@nats-io/transport-node';
-import { startProcess } from '../command-line.js';
-import { dasProgram, until, writeFiles } from '../harness.js';
+import { needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
+import { runAtHome } from './homes.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'das-e2e-'));
+needsCluster();
+
+const folder = createTestFolder();
 const [first, far] = [join(folder, 'first'), getJoinHome(join(folder, 'far'))];
 const [victim, worker] = [parseNodeId('node-1'), parseNodeId('far')];
-const env = { ...process.env, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1', DAS_TLS: 'on' };
+const env = { ...patientDetectors, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1', DAS_TLS: 'on' };
 
 async function das(home: string, ...words: string[]): Promise<string> {
-  const command = [process.execPath, dasProgram, '--home', join(folder, home), ...words];
-  const { code, stdout, stderr } = await startProcess(command, folder, env).ended;
+  const { code, stdout, stderr } = await runAtHome(join(folder, home), words, folder, env);
   if (code !== 0) throw new Error(stderr);
   return stdout;
 }
@@ -83,12 +84,12 @@ beforeAll(async () => {
 afterAll(async () => {
   await Promise.all(connections.map((nats) => nats.close()));
   await das('far', 'down').finally(() => das('first', 'down'));
-  await rm(folder, { recursive: true, force: true });
 });
 
 it('an honest worker runs all steps and a command without a refusal', async () => {
-  expect(await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s')).toMatch(/2450[^]*2500/);
-  expect(await das('first', 'logs', 'last')).toContain('a line of the log');
+  const job = (await das('first', 'run', 'steps.py', '--node', worker, '--rate', '100000/s', '--detach')).trim();
+  expect(await das('first', 'results', job, '--follow')).toMatch(/2450[^]*2500/);
+  expect(await das('first', 'logs', job)).toContain('a line of the log');
   expect(await das('first', 'exec', '--node', worker, '--', 'echo', 'hello')).toBe('hello\n');
   expect((await readLog(far)) + (await readLog(first))).not.toMatch(
     /Permissions Violation|"outcome":"refused"|BUS_FORBIDDEN/,
@@ -119,7 +120,9 @@ describe('a stolen worker credential, while another node runs a job', () => {
     );
 
   it('cannot send any message that is not declared for workers, or use the name of another node', async () => {
-    for (const message of contracts.listMessages().filter(({ access }) => access.from !== 'worker')) {
+    const forbidden = contracts.listMessages().filter(({ access }) => access.from !== 'worker');
+    expect(forbidden).not.toEqual([]);
+    for (const message of forbidden) {
       const operation = { ...message, subject: message.subject.replace('*', 'executor') } as Operation<
         unknown,
         unknown

@@ -1,11 +1,16 @@
+// @tier slice
+// @also split
 // The clients of a secured cluster: the home, logins, tokens, and certificates for gRPC.
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { findFreePorts, findMissingClient } from '../grpc/clients.js';
-import { clusterForTests, dasProgram, until, writeFiles } from '../harness.js';
-import { unless } from '../interop/gate.js';
+import { needs } from '@das/testing/run';
+import { callDas } from '../command-line.js';
+import { findFreePorts } from '../grpc/clients.js';
+import { clusterForTests, until, writeFiles } from '../harness.js';
 import { createCertificate, expectClients, runAsUser } from './three-clients.js';
+
+needs('cloudpickle');
 
 const folder = createTestFolder();
 const [admin, ada] = [join(folder, 'admin'), join(folder, 'ada')];
@@ -26,9 +31,8 @@ const running = clusterForTests(() => ({
   },
 }));
 
-const dasAsAdmin = (...words: string[]) =>
-  runAsUser([process.execPath, dasProgram, ...words], admin, { DAS_HOME: running.home });
-const dasAsAda = (...words: string[]) => runAsUser([process.execPath, dasProgram, ...words], ada);
+const dasAsAdmin = (...words: string[]) => callDas(words, admin, { HOME: admin, DAS_HOME: running.home });
+const dasAsAda = (...words: string[]) => callDas(words, ada, { HOME: ada });
 async function createToken(...words: string[]): Promise<{ id: string; url: string; token: string }> {
   const ended = await dasAsAdmin('--json', 'token', 'create', ...words);
   expect(ended).toMatchObject({ code: 0 });
@@ -60,7 +64,9 @@ it('all clients explain an expired token', async () => {
   await expectClients(folder, { DAS_URL: url, DAS_TOKEN: token }, /expired.*das /s);
 });
 
-unless(findMissingClient(), 'gRPC clients')('a certificate for gRPC', () => {
+describe('a certificate for gRPC', () => {
+  needs('grpcurl');
+
   it('has the scopes of its token, and is revoked with it', async () => {
     const { id } = await createToken('me', '--scope', 'read', '--certificate');
     const call = (method: string, body = '{}') => {

@@ -1,9 +1,10 @@
+// @tier slice
 import { once } from 'node:events';
 import { cpSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { describePage, startBrowser } from '../browser.js';
+import { browserForTests, openPage } from '../browser.js';
 import { clusterForTests, repository, until, writeFiles } from '../harness.js';
 import { endless, interrupted, required, types } from './programs.js';
 import { Project, readProgram } from './project.js';
@@ -19,7 +20,7 @@ describe('the package @das-node/client, installed in an empty folder', () => {
   beforeAll(() => once(pages.listen(0, '127.0.0.1'), 'listening'));
   afterAll(() => void pages.close());
 
-  const running = clusterForTests(() => ({ nodes: 2, env: { DAS_CORS_ORIGINS: getOrigin() } }));
+  const running = clusterForTests(() => ({ nodes: 2, detectors: 'real', env: { DAS_CORS_ORIGINS: getOrigin() } }));
   const getAccess = () => ({ DAS_URL: running.cluster.getNode('node-1').rest, DAS_TOKEN: running.cluster.token });
   const listStates = async (wanted: string) =>
     (await running.node(2).call('GET /v1/jobs', {})).jobs.flatMap(({ name, state }) => (name === wanted ? state : []));
@@ -94,7 +95,9 @@ describe('the package @das-node/client, installed in an empty folder', () => {
     expect(await listStates('interrupted')).toEqual(['cancelled', 'succeeded']);
   });
 
-  describePage('in Chromium', () => {
+  describe('in Chromium', () => {
+    const getBrowser = browserForTests();
+
     it('works on an allowed origin, and names the setting on another one', async () => {
       const { DAS_URL: url, DAS_TOKEN: token } = getAccess();
       const program = `import('/browser/browser.js').then(async ({ connect }) => {
@@ -103,8 +106,7 @@ describe('the package @das-node/client, installed in an empty folder', () => {
         for await (const square of das.map((n) => n * n, [3, 4])) results.push(square);
         return [...results, await das.job('j-missing').status().catch((error) => error.status)];
       })`;
-      await using browser = await startBrowser();
-      const page = await browser.newPage();
+      const page = await openPage(getBrowser());
       await page.goto(getOrigin());
       expect(await page.evaluate(program)).toEqual([-1, -2, 9, 16, 404]);
       await page.goto(getOrigin('localhost'));

@@ -1,17 +1,18 @@
+// @tier slice
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startProcess } from '../command-line.js';
-import { repository } from '../harness.js';
-import { full } from './work.js';
+import { needsCluster, repository } from '../harness.js';
 
-const [nodes, slots, churn] = full ? [200, 64, 100] : [12, 20, 6];
+needsCluster();
+
+const [nodes, slots, churn, seconds] = [12, 20, 6, 2];
 
 it(`${nodes} simulated executors complete their jobs under one leader, while ${churn} leave and ${churn} join`, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'das-scale-'));
   try {
-    const seconds = full ? 20 : 2;
-    const options = { nodes, slots, churn, seconds, 'event-seconds': seconds, 'item-ms': full ? 2_000 : 500 };
+    const options = { nodes, slots, churn, seconds, 'event-seconds': seconds, 'item-ms': 500 };
     const words = Object.entries({ ...options, 'idle-seconds': 0, out: 'report.json' }).map(
       ([name, value]) => `--${name}=${value}`,
     );
@@ -21,8 +22,8 @@ it(`${nodes} simulated executors complete their jobs under one leader, while ${c
     const { stderr } = await startProcess(command, folder, env).ended;
     const report = await readFile(join(folder, 'report.json'), 'utf8').catch(() => Promise.reject(new Error(stderr)));
     const { jobs } = JSON.parse(report) as { jobs: object[] };
-    // If a busy machine stalls Postgres for 3 s, the same leader begins a new term. So only the full tests forbid that.
-    const outcome = { nodes, isComplete: true, leader: 'leader', ...(full && { leaderChanges: 0 }) };
+    // If a busy machine stalls Postgres for 3 s, the same leader begins a new term. So only the benchmark forbids that.
+    const outcome = { nodes, isComplete: true, leader: 'leader' };
     expect(jobs).toMatchObject([outcome, { ...outcome, event: `${churn} replaced` }]);
     expect(await readdir(folder)).toEqual(['report.json']);
   } finally {

@@ -1,8 +1,10 @@
+// @tier slice
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ServiceName } from '@das/platform';
+import type { Gate } from '../gate.js';
 import { clusterForTests, until } from '../harness.js';
-import { expectCompleteResult, full, waitForMidway, parseNodeNumber, work } from './work.js';
+import { findRoles, parseNodeNumber, runWithFault, work } from './work.js';
 
 const services: readonly ServiceName[] = [
   'membership',
@@ -13,11 +15,8 @@ const services: readonly ServiceName[] = [
   'telemetry',
 ];
 const pausedMs = 5_000;
-/** A job that takes about 8 s on three nodes with two slots each. This is longer than the time for which a service is suspended. */
-const long = work(400, 0.12);
-const short = work(240, 0.08);
 
-const running = clusterForTests({ split: true });
+const running = clusterForTests({ split: true, detectors: 'real' });
 
 const nodes = ['node-1', 'node-2', 'node-3'];
 
@@ -33,14 +32,17 @@ const waitForReplacement = (node: string, service: ServiceName, pid: number): Pr
     return (await running.node(parseNodeNumber(node)).raw('/health/ready')).ok;
   });
 
+type Fault = (node: string, service: ServiceName, gate?: Gate) => Promise<void>;
+
 /** Functions that stop or suspend the process of a service. They resolve when the service runs again. */
-const faults: Readonly<Record<string, (node: string, service: ServiceName) => Promise<void>>> = {
+const faults: Readonly<Record<string, Fault>> = {
   SIGKILL: stopWith('SIGKILL'),
   SIGTERM: stopWith('SIGTERM'),
-  'SIGSTOP for 5 s': async (node, service) => {
+  'SIGSTOP for 5 s': async (node, service, gate) => {
     const pid = await readPid(node, service);
     process.kill(pid, 'SIGSTOP');
     try {
+      gate?.open();
       await new Promise((done) => setTimeout(done, pausedMs));
     } finally {
       process.kill(pid, 'SIGCONT');
@@ -48,61 +50,38 @@ const faults: Readonly<Record<string, (node: string, service: ServiceName) => Pr
   },
 };
 
-function stopWith(signal: NodeJS.Signals): (node: string, service: ServiceName) => Promise<void> {
-  return async (node, service) => {
+function stopWith(signal: NodeJS.Signals): Fault {
+  return async (node, service, gate) => {
     const pid = await readPid(node, service);
     process.kill(pid, signal);
+    gate?.open();
     await waitForReplacement(node, service, pid);
   };
 }
 
-/** Chooses two nodes: `victim` gets the fault, and `watcher` receives the requests of the test. */
-async function chooseNodes(onLeader: boolean): Promise<{ victim: string; watcher: number }> {
-  const leader = await until('a leader is known', async () => (await running.node(1).leader()).leader);
-  const victim = onLeader ? leader : nodes.find((node) => node !== leader)!;
-  return { victim, watcher: parseNodeNumber(nodes.find((node) => node !== victim && node !== leader)!) };
-}
-
+/** The gate opens right after the signal, so that parts end while the service is away. */
 async function testFault(fault: string, service: ServiceName, onLeader: boolean): Promise<void> {
-  const { victim, watcher } = await chooseNodes(onLeader);
-  const rest = running.node(watcher);
-  const shape = fault.startsWith('SIGSTOP') ? long : short;
-  const job = await rest.submit(shape.submission);
-  await waitForMidway(rest, job.id, shape);
-  await faults[fault]!(victim, service);
-  await running.waitForEnd(job.id, watcher);
-  await expectCompleteResult(rest, job.id, shape);
+  const { leader, others } = await findRoles(running.node(1));
+  const victim = onLeader ? leader : others[0];
+  const causeFault = (gate: Gate) => faults[fault]!(victim, service, gate);
+  await runWithFault(running.node(parseNodeNumber(others[1])), causeFault, victim);
 }
 
-type Case = readonly [string, ServiceName, 'leader' | 'other node'];
-
-/** The cases that run in CI: each kind of fault, for the services that every part of a job depends on. */
-const representative: readonly Case[] = [
-  ...(['job-splitter', 'executor', 'results-store'] as const).map((service): Case => ['SIGKILL', service, 'leader']),
-  ['SIGSTOP for 5 s', 'job-splitter', 'leader'],
-  ['SIGTERM', 'executor', 'other node'],
-];
 const matrix = Object.keys(faults).flatMap((fault) =>
-  services.flatMap((service) => (['leader', 'other node'] as const).map((where): Case => [fault, service, where])),
+  services.flatMap((service) => ['leader', 'other node'].map((where) => [fault, service, where] as const)),
 );
 
 describe('a fault of a service during a job', () => {
-  it.each(full ? matrix : representative)('%s of %s on the %s loses and repeats no result', (fault, service, where) =>
+  it.each(matrix)('%s of %s on the %s loses and repeats no result', (fault, service, where) =>
     testFault(fault, service, where === 'leader'),
   );
 });
 
 describe('a rolling restart during a job', () => {
-  it.each(full ? services : (['election'] as const))(
-    'of %s on all nodes loses and repeats no result',
-    async (service) => {
-      const rest = running.node(1);
-      const job = await rest.submit(long.submission);
-      await waitForMidway(rest, job.id, long);
+  it.each(services)('of %s on all nodes loses and repeats no result', (service) =>
+    runWithFault(running.node(1), async () => {
       for (const node of nodes) await stopWith('SIGTERM')(node, service);
-      await running.waitForEnd(job.id);
-      await expectCompleteResult(rest, job.id, long);
-    },
+    }),
   );
 });
 

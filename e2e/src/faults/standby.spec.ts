@@ -1,14 +1,15 @@
+// @tier slice
 import { ReplicatedPostgres, queryOnce } from '@das/testing';
 import { startLine } from '../command-line.js';
-import { clusterForTests, until } from '../harness.js';
-import { expectCompleteResult, waitForMidway, work } from './work.js';
+import { clusterForTests, needsCluster, until } from '../harness.js';
+import { expectCompleteResult, runWithFault, work } from './work.js';
 
-const shape = work(400, 0.08);
+needsCluster();
 
 describe('a job that only the primary has stored', () => {
   let postgres: ReplicatedPostgres;
   beforeAll(async () => void (postgres = await ReplicatedPostgres.start()));
-  const running = clusterForTests(() => ({ nodes: 1, databaseUrl: postgres.url }));
+  const running = clusterForTests(() => ({ nodes: 1, databaseUrl: postgres.url, detectors: 'real' }));
   afterAll(() => postgres?.stop());
 
   it('is not acknowledged, and das run submits it again after the failover', async () => {
@@ -33,27 +34,24 @@ describe('a job that only the primary has stored', () => {
 describe('a Postgres with a synchronous standby', () => {
   let postgres: ReplicatedPostgres;
   beforeAll(async () => void (postgres = await ReplicatedPostgres.start()));
-  const running = clusterForTests(() => ({ databaseUrl: postgres.url }));
+  const running = clusterForTests(() => ({ databaseUrl: postgres.url, detectors: 'real' }));
   afterAll(() => postgres?.stop());
 
-  const countCommitted = async (url: string, job: string): Promise<number> => {
-    const text = `select count(*)::int as parts from parts p join jobs j on j.no = p.job_no where j.id = '${job}'`;
-    return (await queryOnce<{ parts: number }>(url, text))[0]!.parts;
-  };
+  const countCommitted = async (url: string): Promise<number> =>
+    (await queryOnce<{ parts: number }>(url, 'select count(*)::int as parts from parts'))[0]!.parts;
 
   it('completes the job after the primary is killed and the standby is promoted, and loses no committed part', async () => {
     const rest = running.node(2);
-    const earlier = await rest.submit({ ...shape.submission, input: { range: [0, 20] } });
+    const earlier = await rest.submit(work(20, 0).submission);
     await running.waitForEnd(earlier.id, 2);
     const { term } = await rest.leader();
-    const job = await rest.submit(shape.submission);
-    await waitForMidway(rest, job.id, shape);
-    const before = await countCommitted(postgres.primary.url, job.id);
-    await postgres.primary.kill();
-    expect(await countCommitted(postgres.standby.url, job.id)).toBeGreaterThanOrEqual(before);
-    await postgres.promote();
-    await running.waitForEnd(job.id, 2);
-    await expectCompleteResult(rest, job.id, shape);
+    await runWithFault(rest, async (gate) => {
+      const before = await countCommitted(postgres.primary.url);
+      await postgres.primary.kill();
+      gate.open();
+      expect(await countCommitted(postgres.standby.url)).toBeGreaterThanOrEqual(before);
+      await postgres.promote();
+    });
     expect((await rest.results(earlier.id)).split('\n')).toHaveLength(21);
     const after = await until('a leader is known', async () => {
       const now = await rest.leader();

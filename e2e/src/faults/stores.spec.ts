@@ -1,10 +1,14 @@
+// @tier slice
 import { api } from '@das/contracts';
-import { lines, script, sleepy, testCluster, until } from '../harness.js';
+import { Gate, waitForHeldParts } from '../gate.js';
+import { lines, needsCluster, testCluster, until } from '../harness.js';
 import { expectCompleteResult } from './work.js';
+
+needsCluster();
 
 it('only five nodes connect to the database, and a job survives the loss of all of them', async () => {
   const env = { DAS_TLS: 'on', DAS_ELECTION_PRIORITY: 'node-1=1' };
-  await using running = await testCluster({ nodes: 6, slots: 4, env });
+  await using running = await testCluster({ nodes: 6, slots: 4, detectors: 'real', env });
   const rest = running.node(1);
   const members = await until('all members report their services', async () => {
     const { members: all } = await rest.call(api.listMembers, {});
@@ -18,9 +22,10 @@ it('only five nodes connect to the database, and a job survives the loss of all 
   await kill(3, 4, 5, 6);
   await until('the node without a store leads', async () => (await rest.leader()).leader === 'node-1');
   // The leader reads the sizes of stored items, which the store refuses to a node that has not registered.
+  using gate = new Gate();
   const work = {
     items: 200,
-    submission: { code: script(sleepy(0.05)), itemsPerPart: 4 },
+    submission: { ...gate.createJob(8), itemsPerPart: 4 },
     expected: lines(200, (n) => n * 2),
   };
   const { id } = await rest.upload(
@@ -28,7 +33,9 @@ it('only five nodes connect to the database, and a job survives the loss of all 
     lines(work.items, (n) => n),
   );
   await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
+  await waitForHeldParts(rest, id, 'node-2', 8);
   await kill(2);
+  gate.open();
   await running.cluster.getNode('node-3').restart();
   await running.waitForEnd(id, 1);
   await expectCompleteResult(rest, id, work);

@@ -1,8 +1,9 @@
-import type { JobView, PartView } from '@das/contracts';
-import { lines, script, sleepy, until } from '../harness.js';
+import type { PartView } from '@das/contracts';
+import { Gate, waitForHeldParts } from '../gate.js';
+import { type TestCluster, lines, script, sleepy, until, waitForEnd } from '../harness.js';
 import type { Rest } from '../rest.js';
 
-/** A job and its expected result. The job takes long enough for a test to cause a fault during the job. */
+/** A job and its expected result. */
 export interface Work {
   readonly items: number;
   readonly submission: object;
@@ -16,17 +17,45 @@ export const work = (items: number, seconds: number, itemsPerPart = 4): Work => 
   expected: lines(items, (index) => index * 2),
 });
 
+/** The size of a job with a gate. It has more waiting parts than any cluster has slots, so every node gets one. */
+const [itemCount, freeItemCount] = [160, 16];
+
 /**
- * Waits until a fifth of the items is committed. Fails if more than four fifths are committed, because the job could end before the test
- * causes the fault.
+ * Submits a job, and calls `causeFault` when some items are committed and `victim` (default: any node) holds parts that wait for a gate.
+ * Then opens the gate, unless the fault has done so, and checks the result. Resolves with the final state of the parts that were held.
  */
-export async function waitForMidway(rest: Rest, id: string, { items }: Work): Promise<JobView> {
-  const view = await until('a fifth is committed', async () => {
-    const now = await rest.view(id);
-    return now.items.committed >= items * 0.2 ? now : undefined;
+export async function runWithFault(
+  rest: Rest,
+  causeFault: (gate: Gate) => Promise<unknown>,
+  victim?: string,
+): Promise<PartView[]> {
+  using gate = new Gate();
+  const job = work(itemCount, 0);
+  const { id } = await rest.submit({ ...job.submission, ...gate.createJob(freeItemCount) });
+  await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
+  const held = await waitForHeldParts(rest, id, victim, freeItemCount);
+  await causeFault(gate);
+  gate.open();
+  await waitForEnd(rest, id);
+  await expectCompleteResult(rest, id, job);
+  return (await rest.parts(id)).filter(({ part }) => held.includes(part));
+}
+
+/** Kills a node that holds parts of a job. Checks the result, and that other nodes have run these parts. */
+export async function runWithKilledNode(running: TestCluster, contact: string, victim: string): Promise<void> {
+  const kill = () => running.cluster.getNode(victim).kill('SIGKILL');
+  const held = await runWithFault(running.node(parseNodeNumber(contact)), kill, victim);
+  expect(held).not.toEqual([]);
+  for (const { attempts } of held) expect(attempts.filter(({ node }) => node !== victim)).not.toEqual([]);
+}
+
+/** Waits until `rest` reports a leader of a cluster with three nodes. Resolves with it, its term, and the two other nodes. */
+export async function findRoles(rest: Rest): Promise<{ leader: string; term: number; others: [string, string] }> {
+  return until('a leader is known', async () => {
+    const { leader, term } = await rest.leader();
+    const others = ['node-1', 'node-2', 'node-3'].filter((node) => node !== leader) as [string, string];
+    return leader !== undefined && { leader, term, others };
   });
-  expect(view.items.committed).toBeLessThanOrEqual(items * 0.8);
-  return view;
 }
 
 /**
@@ -62,14 +91,5 @@ function expectTermsNeverFall(parts: readonly PartView[]): void {
   const terms = attempts.sort((one, other) => one.startedAt - other.startedAt).map(({ term }) => term);
   expect(terms).toEqual([...terms].sort((one, other) => one - other));
 }
-
-/** Whether all test cases run, as in `npm test -- --full` and `npm test -- --nightly`. */
-export const full = ['full', 'nightly'].includes(process.env['DAS_TEST_TIER'] ?? '');
-
-/** Like `it`, for tests that run only if {@link full} is true. */
-export const whenFull = full ? it : it.skip;
-
-/** Returns the limit for a measured time (ms). Only the full tests have such limits, because a busy machine exceeds any of them. */
-export const limitTime = (ms: number): number => (full ? ms : Infinity);
 
 export const parseNodeNumber = (node: string): number => Number(node.split('-')[1]);

@@ -1,17 +1,9 @@
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { type Server, createServer } from 'node:net';
 import { type Ended, startProcess } from '../command-line.js';
 
 /** Debian's interpreter, for which `python3-grpcio` is installed. */
 export const python = '/usr/bin/python3';
-
-/** Returns what the tests of gRPC lack on this machine, if anything. */
-export function findMissingClient(): string | undefined {
-  if (spawnSync('grpcurl', ['-version']).status !== 0) return 'grpcurl is not on the PATH';
-  const isInstalled = spawnSync(python, ['-c', 'import grpc, grpc_tools']).status === 0;
-  return isInstalled ? undefined : 'python3-grpcio or python3-grpc-tools is not installed';
-}
 
 /** Runs a shell command line in `folder`. */
 export const runLine = (folder: string, line: string): Promise<Ended> =>

@@ -1,16 +1,18 @@
+// @tier slice
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { chmod, copyFile, writeFile } from 'node:fs/promises';
+import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { startProcess } from '../command-line.js';
-import { full } from '../faults/work.js';
 import { clusterForTests, repository, until } from '../harness.js';
-import { unless } from '../interop/gate.js';
 import { requestOverBus } from '../bus-requests.js';
-import { followSteps, listSteps, readPage } from '../pages/page.js';
-import { findFreePorts, findMissingClient, parseMessages, python, runLine } from './clients.js';
+import { parseMessages, python, runLine } from './clients.js';
+import { GrpcGuide } from './guide.js';
+
+needs('grpcurl', 'python-grpc');
 
 type Worker = { id: string; name: string; registered: boolean };
 type Job = { id: string; done: boolean };
@@ -29,31 +31,19 @@ openssl req -x509 -key me.key -CA other-ca.crt -CAkey node.key -subj /CN=me -out
 const countScript =
   'echo one; until [ -e "${0%/*}/$1" ]; do sleep 0.1; done; echo two; sleep 0.2; echo end >&2; exit 3';
 
-unless(findMissingClient(), 'gRPC clients')('gRPC', () => {
-  const [folder, shared] = [createTestFolder(), createTestFolder()];
-  let port = 0;
-  const getSettings = () => ({
-    DAS_GRPC_PORT: String(port),
-    DAS_TLS_CERT: join(folder, 'node.crt'),
-    DAS_TLS_KEY: join(folder, 'node.key'),
-    DAS_TLS_CA: join(folder, 'ca.crt'),
-  });
-  const followDocument = (section: string): Promise<void> =>
-    followSteps(listSteps(readPage('docs/guides/integrate/grpc.md', section)), folder, (line) =>
-      runLine(folder, line.replace('7443', String(port)).replace('python3', python)),
-    );
+describe('gRPC', () => {
+  const guide = new GrpcGuide();
+  const [{ folder }, shared] = [guide, createTestFolder()];
   beforeAll(async () => {
-    port = await findFreePorts(3);
-    await followDocument('Create the certificates');
     expect(await runLine(folder, wrongCertificates)).toMatchObject({ code: 0 });
-    await copyFile(join(repository, 'apps/job-splitter/proto/das.proto'), join(folder, 'das.proto'));
     await runLine(folder, `${python} -m grpc_tools.protoc -I. --python_out=. --grpc_python_out=. das.proto`);
     await writeFile(join(shared, 'count.sh'), countScript);
     await chmod(shared, 0o755);
   });
   const running = clusterForTests(() => ({
+    detectors: 'real',
     env: {
-      ...getSettings(),
+      ...guide.getSettings(),
       DAS_SCRIPT_READ_PATHS: shared,
       DAS_LABELS: 'site=a',
       // Jobs get a trace ID even if no collector listens.
@@ -61,11 +51,11 @@ unless(findMissingClient(), 'gRPC clients')('gRPC', () => {
       OTEL_EXPORTER_ZIPKIN_ENDPOINT: 'http://127.0.0.1:1',
     },
     nodeEnv: (node) =>
-      node === 'node-3' ? Object.fromEntries(Object.keys(getSettings()).map((name) => [name, ''])) : {},
+      node === 'node-3' ? Object.fromEntries(Object.keys(guide.getSettings()).map((name) => [name, ''])) : {},
   }));
 
   const me = ['-cert', 'me.crt', '-key', 'me.key'];
-  const toAddress = (node: number): string => `localhost:${port + node - 1}`;
+  const toAddress = (node: number): string => `localhost:${guide.port + node - 1}`;
   const grpcurl = (...words: string[]) =>
     startProcess(['grpcurl', '-emit-defaults', '-cacert', 'ca.crt', ...words], folder, process.env);
   const open = (method: string, request: object, node = 1) =>
@@ -93,8 +83,6 @@ unless(findMissingClient(), 'gRPC clients')('gRPC', () => {
     await Promise.race([once(child.stdout, 'data'), lines]);
     return { lines, resume: () => child.stdin.end() };
   };
-
-  it.each(['Call it with grpcurl', 'Call it from Python'])('works as "%s" shows', followDocument);
 
   it('gives each job a trace', async () => {
     const { id } = await call('JobService/Start', { command: 'printenv', args: ['TRACEPARENT'] });
@@ -189,37 +177,33 @@ unless(findMissingClient(), 'gRPC clients')('gRPC', () => {
     const program = process.env['DAS_NODE_PROGRAM'] ?? join(repository, 'apps/node/dist/main.js');
     const { code, stderr } = await startProcess([process.execPath, program], folder, {
       ...node,
-      ...getSettings(),
+      ...guide.getSettings(),
       ...wrong,
     }).ended;
     expect(stderr).toMatch(error);
     expect(code).not.toBe(0);
   });
 
-  (full ? it : it.skip)(
-    'needs less than 50 MB for a stalled reader of 1 GB',
-    async () => {
-      const { id } = await call('JobService/Start', {
-        worker: 'node-3',
-        command: 'head',
-        args: ['-c', '1000000000', '/dev/zero'],
-      });
-      await until('the output is stored', async () => (await call('JobService/Query', { id })).done, 500_000);
-      const { pid } = (await requestOverBus(running, 'job-splitter.node-2.health', {})).json<{ pid: number }>();
-      // The other memory of a process consists of files, such as the program.
-      const readBytes = () => 1024 * Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
-      const before = readBytes();
-      const stalled = await startReader(2, id, 0, 'stall');
-      // A node without backpressure would read the whole output in the time that this reader needs.
-      const fast = await (await startReader(1, id)).lines;
-      const grown = readBytes() - before;
-      stalled.resume();
-      const [offset, size] = (await stalled.lines).at(-2)!.split(' ').map(Number);
-      expect([fast.at(-1), offset! + size!]).toEqual(['OK', 1e9]);
-      expect(grown).toBeLessThan(50e6);
-    },
-    900_000,
-  );
+  it('needs less than 50 MB for a stalled reader of 200 MB', async () => {
+    const { id } = await call('JobService/Start', {
+      worker: 'node-3',
+      command: 'head',
+      args: ['-c', '200000000', '/dev/zero'],
+    });
+    await until('the output is stored', async () => (await call('JobService/Query', { id })).done, 200_000);
+    const { pid } = (await requestOverBus(running, 'job-splitter.node-2.health', {})).json<{ pid: number }>();
+    // The other memory of a process consists of files, such as the program.
+    const readBytes = () => 1024 * Number(/RssAnon:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]);
+    const before = readBytes();
+    const stalled = await startReader(2, id, 0, 'stall');
+    // A node without backpressure would read the whole output in the time that this reader needs.
+    const fast = await (await startReader(1, id)).lines;
+    const grown = readBytes() - before;
+    stalled.resume();
+    const [offset, size] = (await stalled.lines).at(-2)!.split(' ').map(Number);
+    expect([fast.at(-1), offset! + size!]).toEqual(['OK', 2e8]);
+    expect(grown).toBeLessThan(50e6);
+  });
 
   it('continues a broken stream at another node', async () => {
     const { id } = await call('JobService/Start', count('broken'));

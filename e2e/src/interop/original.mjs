@@ -13,24 +13,6 @@ const buildMsMax = 300_000;
 const goPath = '/usr/share/gocode';
 const library = join(goPath, 'src/github.com/hashicorp/memberlist');
 
-/** Debian packages that the tests need. */
-const packages = ['serf', 'golang-go', 'golang-github-hashicorp-memberlist-dev', 'nftables', 'iproute2'];
-
-/** Returns a message with the missing programs of HashiCorp, or undefined if all are installed. */
-export function missingOriginal() {
-  const missing = ['serf', 'go'].filter((name) => findProgram(name) === undefined);
-  if (!existsSync(library)) missing.push('the Go library memberlist');
-  if (missing.length === 0) return undefined;
-  return `${missing.join(', ')} not installed: apt-get install ${packages.join(' ')}`;
-}
-
-/** Returns the reason why this process cannot create a separate network, or undefined if it can. */
-export function missingNetwork() {
-  if (process.getuid?.() !== 0) return 'a network namespace requires root';
-  const missing = ['unshare', 'nsenter', 'ip', 'nft'].filter((name) => findProgram(name) === undefined);
-  return missing.length === 0 ? undefined : `${missing.join(', ')} not installed: apt-get install nftables iproute2`;
-}
-
 /**
  * Returns the command line of a gossip member with HashiCorp's memberlist. The program is built once for each version of its source, and
  * kept in node_modules.
@@ -39,7 +21,7 @@ export function missingNetwork() {
 export async function originalPeer(repository) {
   const source = join(repository, 'e2e/interop-go');
   const go = findProgram('go');
-  if (go === undefined) throw new Error(missingOriginal());
+  if (go === undefined) throw new Error('Go is not installed');
   const { stdout: version } = await run(go, ['version'], { env: goEnv(tmpdir()) });
   const digest = await digestOf(source, version);
   const folder = join(repository, 'node_modules/.cache/das-interop');

@@ -19,7 +19,17 @@ export interface PeerOptions {
 
 export interface Told {
   readonly event:
-    'ready' | 'join' | 'leave' | 'update' | 'suspect' | 'refute' | 'conflict' | 'message' | 'merged' | 'log' | 'answer';
+    | 'ready'
+    | 'join'
+    | 'leave'
+    | 'update'
+    | 'suspect'
+    | 'refute'
+    | 'conflict'
+    | 'message'
+    | 'merged'
+    | 'log'
+    | 'answer';
   readonly node?: string;
   readonly address?: string;
   readonly data?: string;

@@ -1,20 +1,16 @@
-import { spawnSync } from 'node:child_process';
+// @tier slice
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { Network, canHaveNetwork } from '../faults/network/network.js';
-import { dasProgram, parseLines, repository, until } from '../harness.js';
+import { needs } from '@das/testing/run';
+import { Network } from '../faults/network/network.js';
+import { dasProgram, needsCluster, parseLines, repository, until } from '../harness.js';
 import { ControlPlane, namespace, readOutput } from './control-plane.js';
 import { provideDatabase } from './database.js';
 import { listKind } from './objects.js';
 import { Pods, podHosts } from './pods.js';
 
-const isInstalled =
-  spawnSync('sh', ['-c', 'for each in kube-apiserver etcd kubectl helm; do command -v $each || exit; done']).status ===
-  0;
-const canRun = canHaveNetwork && (isInstalled || process.env['DAS_REQUIRE_INTEROP'] === '1');
-if (!canRun)
-  process.stdout.write('the tests of the Helm chart are skipped: they require root and the programs of .ci/run\n');
-const describeChart = canRun ? describe : describe.skip;
+needsCluster();
+needs('mount', 'tun', 'iproute', 'kubernetes', 'helm', 'wget');
 
 const chart = `das ${join(repository, 'infra/helm/das-node')} --set image=das-node`;
 const longMs = 400_000;
@@ -23,7 +19,6 @@ let network: Network;
 let plane: ControlPlane;
 
 beforeAll(async () => {
-  if (!canRun) return;
   network = await Network.of(['api', 'db', 'keda', ...podHosts]);
   plane = new ControlPlane(network, folder);
   await plane.start();
@@ -33,7 +28,7 @@ afterAll(async () => {
   await network?.close();
 });
 
-describeChart('the API server', () => {
+describe('the API server', () => {
   const check = (values: string) =>
     plane.run(`helm template ${chart} ${values} | kubectl apply --dry-run=server --warnings-as-errors -f -`);
 
@@ -66,7 +61,7 @@ describeChart('the API server', () => {
   });
 });
 
-describeChart('the pods of the chart, as plain processes', () => {
+describe('the pods of the chart, as plain processes', () => {
   const setUp = `${process.execPath} ${dasProgram} setup --kubernetes das --out secrets | kubectl apply --server-side -f -`;
   let pods: Pods;
   let [admin, worker] = ['', ''];

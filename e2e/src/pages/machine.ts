@@ -1,17 +1,14 @@
 // The machine of a reader: an ordinary user with a home, the command `das`, and a cluster of two nodes.
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram, repository, writeFiles } from '../harness.js';
+import { dasProgram, needsCluster, patientDetectors, repository, writeFiles } from '../harness.js';
 
 /** ID of an ordinary user who has a name, because initdb requires one. */
 const uid = 65_534;
 const isRoot = process.getuid?.() === 0;
-
-/** Whether this system can run {@link machineForTests}. */
-export const hasMachine = spawnSync('bwrap', ['--dev-bind', '/', '/', 'true']).status === 0;
 
 export interface Terminal {
   /** A folder that is empty at first. */
@@ -37,6 +34,7 @@ function openTerminal(root: string, name: string): Terminal {
   const folder = join(root, 'home', name);
   createUserFolder(folder);
   const env = {
+    ...patientDetectors,
     PATH: `${root}/bin:/usr/bin:${process.env['PATH']}`,
     HOME: join(root, 'home'),
     CLONE: join(root, 'clone'),
@@ -58,6 +56,7 @@ function openTerminal(root: string, name: string): Terminal {
 
 /** Starts the machine before the tests of a `describe`, and stops it after them. Returns a function that opens a new terminal. */
 export function machineForTests(firstLine = 'das up --nodes 2 --detach'): () => Terminal {
+  needsCluster();
   const root = createTestFolder();
   let count = 0;
   const open = (): Terminal => openTerminal(root, `work-${count++}`);

@@ -1,3 +1,4 @@
+// @tier always
 import type { ProcessIo } from '../../../apps/cli/src/process-io.js';
 import { buildProgram } from '../../../apps/cli/src/program.js';
 import { listBlocks, listPages, listSteps, readPage } from './page.js';

@@ -1,11 +1,16 @@
+// @tier slice
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeView } from '@das/contracts';
+import { needs } from '@das/testing/run';
 import { type Ended, startProcess } from '../command-line.js';
-import { dasProgram, repository, until } from '../harness.js';
-import { TwoMachines, canLayCables, ip } from '../two-machines.js';
+import { dasProgram, needsCluster, repository, until } from '../harness.js';
+import { TwoMachines, ip } from '../two-machines.js';
 import { followSteps, listSteps, readPage } from './page.js';
+
+needsCluster();
+needs('mount', 'iproute');
 
 const machines = new TwoMachines('t', 11);
 const { first, second, firstAddress } = machines;
@@ -50,7 +55,7 @@ function switchOffGreen(): void {
 }
 
 // The pages are one story, so each test continues where the previous one has ended.
-(canLayCables ? describe : describe.skip)('a new user', () => {
+describe('a new user', () => {
   beforeAll(async () => {
     await machines.make();
     for (const machine of [first, second]) mkdirSync(getFolder(machine));

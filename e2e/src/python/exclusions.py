@@ -1,6 +1,7 @@
 """The tests of other projects that cannot pass with the backend `das`, each with the reason."""
 LOCAL_CORES = 'It expects the default backend to have as many workers as this machine has cores.'
 NOT_REGISTERED = 'It names the backend in a local process that has not imported das_node.joblib.'
+WALL_TIME = 'It limits its wall time to a few seconds, which a busy machine exceeds.'
 
 EXCLUDED = {
     'test_backend_hinting_and_constraints': 'It expects loky to be the default backend.',
@@ -11,4 +12,7 @@ EXCLUDED = {
     'test_nested_loop[back_compat_backend-das]': NOT_REGISTERED,
     'test_nested_loop[loky-das]': NOT_REGISTERED,
     'test_nested_loop[multiprocessing-das]': NOT_REGISTERED,
+    'test_multiple_generator_call': WALL_TIME,
+    'test_multiple_generator_call_managed': WALL_TIME,
+    'test_multiple_generator_call_separated_gc': WALL_TIME,
 }

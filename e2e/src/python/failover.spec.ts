@@ -1,16 +1,17 @@
-import { chmodSync, writeFileSync } from 'node:fs';
+// @tier slice
 import { join } from 'node:path';
 import type { NodeView } from '@das/contracts';
-import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
+import { Gate } from '../gate.js';
 import { until } from '../harness.js';
-import { pythonClusterForTests, pythons, runChecked, sdk, withModules } from './pytest.js';
+import { pythonClusterForTests, pythons, runChecked, sdk } from './pytest.js';
+
+needs('cloudpickle');
 
 for (const victim of ['contact node', 'leader'] as const) {
-  withModules(pythons.debian, 'cloudpickle')(`a Python client whose ${victim} is killed`, () => {
-    const folder = createTestFolder();
-    // Workers run as other users.
-    chmodSync(folder, 0o755);
-    const settings = { nodes: 3, slots: 3, env: { DAS_SCRIPT_READ_PATHS: folder } };
+  describe(`a Python client whose ${victim} is killed`, () => {
+    const gate = new Gate();
+    const settings = { nodes: 3, slots: 3, detectors: 'real', env: { DAS_SCRIPT_READ_PATHS: gate.folder } } as const;
     const { running, getEnv } = pythonClusterForTests(pythons.debian, settings);
 
     it('completes each of 1,000 futures once, with the right value', async () => {
@@ -26,13 +27,13 @@ for (const victim of ['contact node', 'leader'] as const) {
         'the contact knows all addresses',
         async () => (await asked.nodes()).filter(isAnnounced).length === 3,
       );
-      const env = { ...getEnv(), DAS_URL: contact.rest, GATE: join(folder, 'open') };
+      const env = { ...getEnv(), DAS_URL: contact.rest, GATE: gate.file };
       const printed = runChecked([pythons.debian, join(__dirname, 'many_calls.py')], sdk, env);
       const hasCalls = async () => (await watcher.liveParts('last', doomed.name).catch(() => [])).length > 0;
       const isMidway = async () => (await hasCalls()) && (await watcher.view('last')).items.committed > 0;
       await Promise.race([printed, until(`${doomed.name} runs calls`, isMidway)]);
       await doomed.kill('SIGKILL');
-      writeFileSync(env.GATE, '');
+      gate.open();
 
       expect(JSON.parse(await printed)).toEqual({ wrong: [], completions: 1_000, jobs: 1 });
     });

@@ -1,17 +1,22 @@
+// @tier slice
 // The first program of the README: no cluster runs, so `Cluster()` starts one with the `das` on the PATH.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { startProcess } from '../command-line.js';
-import { dasProgram } from '../harness.js';
-import { pythons, runChecked, sdk, withModules } from './pytest.js';
+import { dasProgram, needsCluster } from '../harness.js';
+import { pythons, runChecked, sdk } from './pytest.js';
+
+needsCluster();
+needs('cloudpickle');
 
 const squares = `
 from das_node import Cluster
 with Cluster() as cluster:
     print(list(cluster.map(lambda n: n * n, range(4))))`;
 
-withModules(pythons.debian, 'cloudpickle')('das_node without a running cluster', () => {
+describe('das_node without a running cluster', () => {
   it('starts one, which outlives the program without holding its pipes', async () => {
     const folder = createTestFolder();
     const das = `#!/bin/sh\nexec "${process.execPath}" "${dasProgram}" "$@"\n`;
@@ -25,7 +30,7 @@ withModules(pythons.debian, 'cloudpickle')('das_node without a running cluster',
       PYTHONDONTWRITEBYTECODE: '1',
     };
     try {
-      const ended = await startProcess(['timeout', '300', pythons.debian, '-c', squares], folder, env).ended;
+      const ended = await startProcess(['timeout', '270', pythons.debian, '-c', squares], folder, env).ended;
       expect(ended).toEqual({
         code: 0,
         stdout: '[0, 1, 4, 9]\n',

@@ -1,4 +1,4 @@
-"""Submits 1,000 calls while a test kills a node. The calls from number 500 on wait until the test creates the file GATE."""
+"""Submits 1,000 calls while a test kills a node. The calls from number 500 on wait while the file GATE exists."""
 
 import json
 import os
@@ -11,7 +11,7 @@ GATE = os.environ['GATE']
 
 def square(number):
     # A lock cannot be the gate: a part that waits for a lock is not divided, so other nodes could stay idle.
-    while number >= 500 and not os.path.exists(GATE):
+    while number >= 500 and os.path.exists(GATE):
         time.sleep(0.1)
     return number * number, worker.job
 

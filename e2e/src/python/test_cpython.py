@@ -13,6 +13,12 @@ TIMEOUT_SECONDS = 60
 class DasMixin(cpython.ExecutorMixin):
     executor_type = Executor
 
+    def setUp(self):
+        super().setUp()
+        # Some tests expect a short call to end before one of 1.5 s. The first call of an executor also waits for its job and its worker.
+        if isinstance(self, cpython.WaitTests) or self._testMethodName == 'test_map_timeout':
+            list(self.executor.map(abs, range(self.worker_count)))
+
 
 class TestExecutor(DasMixin, cpython.ExecutorTest, cpython.BaseTestCase):
     pass

@@ -1,5 +1,4 @@
-"""GridSearchCV over a large array. The tier `full` uses 100 MB and 100 candidates."""
-import os
+"""GridSearchCV over a large array. bench/python.mjs measures larger ones."""
 import sys
 
 import cloudpickle
@@ -10,7 +9,7 @@ from sklearn.base import BaseEstimator
 from sklearn.model_selection import GridSearchCV
 
 cloudpickle.register_pickle_by_value(sys.modules[__name__])
-MEGABYTES, CANDIDATES = (100, 100) if os.environ.get('DAS_TEST_TIER') in ('full', 'nightly') else (10, 12)
+MEGABYTES, CANDIDATES = 10, 12
 NODES = 2
 
 X = numpy.random.default_rng(0).normal(size=(MEGABYTES * 1250, 100))

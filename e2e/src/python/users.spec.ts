@@ -1,12 +1,15 @@
+// @tier slice
 // Uses the package as people do: in a notebook, and installed from its wheel.
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { repository } from '../harness.js';
-import { pythonClusterForTests, pythons, runChecked, withModules } from './pytest.js';
+import { pythonClusterForTests, pythons, runChecked } from './pytest.js';
+
+needs('cloudpickle', 'notebook', 'pandas', 'python-build', 'scikit-learn', 'tqdm');
 
 const python = pythons.debian;
-const modules = ['build', 'cloudpickle', 'ipykernel', 'nbclient', 'pandas', 'pip', 'sklearn', 'tqdm', 'wheel'];
 
 /** Runs a notebook in a kernel, and prints the outputs of its cells. A cell that fails raises an exception. */
 const executeNotebook = `
@@ -21,7 +24,7 @@ with das_node.Cluster() as cluster:
 print(das_node.__file__)
 print(importlib.metadata.version('das-node'), importlib.util.find_spec('das'))`;
 
-withModules(python, ...modules)('das_node', () => {
+describe('das_node', () => {
   const { getEnv } = pythonClusterForTests(python);
 
   it('runs the example notebook in a kernel', async () => {

@@ -1,13 +1,9 @@
 // A site with two compute nodes, which an ordinary user runs with Debian's Slurm.
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { findProgram } from '@das/platform/basics';
 import { freePort } from '@das/supervisor';
 import { until, writeFiles } from '../harness.js';
-import { type Terminal, hasMachine } from '../pages/machine.js';
-
-const daemons = ['munged', 'slurmctld', 'slurmd'];
-export const hasSlurm = hasMachine && [...daemons, 'sbatch'].every((name) => findProgram(name) !== undefined);
+import type { Terminal } from '../pages/machine.js';
 
 async function formatConfiguration(folder: string, user: string): Promise<string> {
   const host = hostname().split('.')[0];

@@ -1,30 +1,27 @@
-import { X509Certificate } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { NodeRole } from '@das/contracts';
-import { parseNodeId } from '@das/kernel';
+import { type NodeRole, listPermissions } from '@das/contracts';
 import { connectNats } from '@das/messaging';
 import { type NatsServer, startNatsServer } from '@das/supervisor';
+import { needs } from '@das/testing/run';
 import { type Authority, createAuthority } from './authority.js';
 import { issueBusIdentity, readStoredAccounts, renderNatsAccess } from './nats-server.js';
-import { createNodeKeys, issueNodeCredential, toNodeCredential } from './node-credentials.js';
-import { createRenewalRequest, renewNodeCredential } from './renewal.js';
 import { revokeNatsKeys } from './revoke.js';
-import { createPrivateKeyPem, createRequest } from './x509.js';
+import { enrolNode, terms } from './testing/enrol-node.js';
 
-const now = Date.now();
-const terms = { now, lifetimeMs: 600_000, like: { variablesKey: 'key', natsJwt: '' } };
+needs('nats');
+
+const { now } = terms;
 let authority: Authority;
 let dir: string;
 let server: NatsServer;
 
-async function enrol(name: string, role: NodeRole, issuer = authority) {
-  const keys = await createNodeKeys(name, ['10.0.0.5']);
-  const credential = toNodeCredential(await issueNodeCredential(issuer, { name, role, ...keys }, terms), keys);
-  const getCredential = () => ({ natsJwt: '', ...credential });
-  const connect = () => connectNats({ url: server.url, name, getCredential });
-  return { credential, connect, known: { name: parseNodeId(name), role, natsKey: keys.natsKey } };
+async function enrol(name: string, role: NodeRole, options?: Parameters<typeof enrolNode>[3], issuer = authority) {
+  const node = await enrolNode(issuer, name, role, options);
+  const getCredential = () => ({ natsJwt: '', ...node.credential });
+  const settings = { name, getCredential, sender: { node: name, isVerified: true }, timeoutMs: 20_000 };
+  return { ...node, connect: (url = server.url) => connectNats({ url, ...settings }) };
 }
 
 beforeAll(async () => {
@@ -40,36 +37,37 @@ afterAll(async () => {
   await rm(dir, { recursive: true });
 });
 
-it.each(['bus.das.internal', 'BUS.das.internal', 'bus.das.internal.', '*.example.org'])(
-  'gives no node the name %s',
-  async (host) => {
-    const certificateRequest = await createRequest(createPrivateKeyPem(), 'a', [host]);
-    const { known } = await enrol('a', 'control');
-    await expect(issueNodeCredential(authority, { ...known, certificateRequest }, terms)).rejects.toThrow(
-      'cannot contain',
-    );
-  },
-);
+it.each([
+  ['in the name of another node', (subject: string) => subject.replace('{{name()}}', 'b')],
+  ['to the system account', () => '$SYS.REQ.CLAIMS.UPDATE'],
+])('lets no node send %s', async (_, toSubject) => {
+  const own = listPermissions('worker').publish.find((subject) => !subject.includes('*'))!;
+  const bus = await (await enrol('a', 'worker')).connect();
+  const send = (subject: string) => bus.connection.request(subject, '', { timeout: 20_000 });
+  try {
+    await expect(send(own.replaceAll('{{name()}}', 'a'))).rejects.toThrow(/no responders/i);
+    await expect(send(toSubject(own))).rejects.toThrow(/permissions violation for publish/i);
+  } finally {
+    await bus.close();
+  }
+});
 
-it('refuses a name that would match every sender', () => expect(enrol('*', 'worker')).rejects.toThrow('needs a name'));
+it('refuses an expired credential', async () => {
+  const expired = await enrol('a', 'worker', { now: now - 2 * terms.lifetimeMs });
+  await expect(expired.connect()).rejects.toThrow(/authorization|authentication/i);
+});
 
-it('renews with the same hosts, and only for the known key', async () => {
-  const [a, b] = [await enrol('a', 'control'), await enrol('b', 'control')];
-  const request = createRenewalRequest(a.credential, now);
-  const renewed = new X509Certificate(
-    (await renewNodeCredential(authority, request, a.known, terms)).certificate ?? '',
-  );
-  expect([renewed.subjectAltName, renewed.keyUsage]).toEqual(['DNS:a, IP Address:10.0.0.5', ['1.3.6.1.5.5.7.3.1']]);
-  for (const known of [undefined, { ...a.known, natsKey: b.known.natsKey }])
-    await expect(renewNodeCredential(authority, request, known, terms)).rejects.toThrow('was removed');
-  const promoted = { ...a.known, role: 'authority' as const };
-  await expect(renewNodeCredential(authority, request, promoted, terms)).rejects.toThrow('as an authority');
-  const borrowed = { ...request, certificate: b.credential.tls?.certificate };
-  await expect(renewNodeCredential(authority, borrowed, a.known, terms)).rejects.toThrow('has issued to a');
+it('does not connect to a node that poses as the server', async () => {
+  const { credential, connect } = await enrol('a', 'control', { hosts: ['127.0.0.1', 'localhost'] });
+  const file = join(dir, 'impostor.pem');
+  await writeFile(file, `${credential.tls?.certificate}${credential.tls?.key}`);
+  const renderAccess = async () => `tls { cert_file: "${file}", key_file: "${file}", timeout: 10 }`;
+  const impostor = await startNatsServer({ dir: join(dir, 'impostor'), renderAccess });
+  await expect(connect(impostor.url).finally(() => impostor.stop())).rejects.toThrow(/altnames/);
 });
 
 it('does not connect to the server of another authority', async () => {
-  const foreign = await enrol('a', 'worker', await createAuthority(now));
+  const foreign = await enrol('a', 'worker', {}, await createAuthority(now));
   await expect(foreign.connect()).rejects.toThrow('certificate');
 });
 

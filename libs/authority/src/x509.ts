@@ -1,6 +1,6 @@
 // The only file that uses the certificate library. All keys are ECDSA P-256, and all texts are PEM.
 import 'reflect-metadata';
-// eslint-disable-next-line @typescript-eslint/no-restricted-imports -- `webcrypto` only converts keys here.
+// oxlint-disable-next-line das/imports -- `webcrypto` only converts keys here.
 import { createPrivateKey, createPublicKey, generateKeyPairSync, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import * as x509 from '@peculiar/x509';
@@ -29,7 +29,7 @@ const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 /** Certificates are valid before they are issued, because clocks differ (ms). */
 const backdateMs = 3_600_000;
 const caLifetimeMs = 3_653 * 86_400_000;
-// eslint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
+// oxlint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
 const toDate = (ms: number): Date => new Date(ms);
 const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;
 const usages = { server: [serverAuth], client: [clientAuth], peer: [serverAuth, clientAuth] };

@@ -9,7 +9,7 @@ export const toEpochMs = (ms: number): EpochMs => ms as EpochMs;
 export const toDurationMs = (ms: number): DurationMs => ms as DurationMs;
 
 /** Converts a time (ms since 1970) to a `Date`. */
-// eslint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
+// oxlint-disable-next-line no-restricted-globals -- With an argument, `Date` does not read the clock.
 export const toDate = (ms: number): Date => new Date(ms);
 
 /** Formats a time (ms since 1970) as UTC in ISO 8601 with milliseconds. */
@@ -37,5 +37,5 @@ export interface Clock {
 export type Rng = () => number;
 
 /** Parses a date with a time zone. Returns ms since 1970, or NaN. */
-// eslint-disable-next-line no-restricted-globals -- `Date.parse` does not read the clock.
+// oxlint-disable-next-line no-restricted-globals -- `Date.parse` does not read the clock.
 export const parseTime = (text: string): number => Date.parse(text);

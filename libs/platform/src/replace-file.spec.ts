@@ -1,6 +1,6 @@
 import { readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createTestFolder } from '@das/testing/folder';
+import { createTestFolder, listSyncs } from '@das/testing/folder';
 import { replaceFile } from './replace-file.js';
 
 describe('replaceFile', () => {
@@ -14,6 +14,11 @@ describe('replaceFile', () => {
     await replaceFile(path, 'new');
     expect([await readFile(path, 'utf8'), (await stat(path)).mode & 0o777]).toEqual(['new', 0o600]);
     expect(await readdir(folder)).toEqual(['secret']);
+  });
+
+  it('syncs the new text before it replaces the file', async () => {
+    const syncs = await listSyncs(folder, () => replaceFile(join(folder, 'secret'), 'new'));
+    expect(syncs).toContainEqual({ file: 'secret.new', bytes: 3 });
   });
 
   it('throws and leaves no file if the directory does not exist', async () => {

@@ -126,5 +126,5 @@ const hasCode = (thrown: unknown, code: string): boolean =>
   thrown instanceof ProblemError && thrown.problem.code === code;
 
 /** Creates a random key of 128 bits. `crypto.randomUUID` is missing in pages without HTTPS. */
-// eslint-disable-next-line no-restricted-globals -- `createId` needs Node.js.
+// oxlint-disable-next-line no-restricted-globals -- `createId` needs Node.js.
 const createKey = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-');

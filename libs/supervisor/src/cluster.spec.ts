@@ -1,3 +1,4 @@
+// @tier always
 import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -6,6 +7,7 @@ import { join } from 'node:path';
 import { parseNodeId } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { type Cluster, StartAbortedError, startCluster } from './cluster.js';
 import { type ClusterOptions, divideCores, divideGpus } from './cluster-options.js';
 import { HomeInUseError, readState, getStateFile } from './cluster-state.js';
@@ -316,6 +318,7 @@ describe('a local cluster', () => {
 });
 
 describe('a cluster with its own servers', () => {
+  needs('nats', 'postgres');
   it('starts, restarts and stops NATS and Postgres', async () => {
     const folder = createTestFolder();
     writeFileSync(join(folder, 'node.mjs'), program);
@@ -348,6 +351,7 @@ describe('a cluster with its own servers', () => {
 });
 
 describe('a cluster that other machines can join', () => {
+  needs('nats');
   it('keeps its NATS port after a restart, and does not start if another program uses the port', async () => {
     const folder = createTestFolder();
     writeFileSync(join(folder, 'node.mjs'), program);

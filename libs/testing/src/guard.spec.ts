@@ -1,3 +1,4 @@
+// @tier always
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, readdir } from 'node:fs/promises';
@@ -5,11 +6,13 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { identify } from '@das/supervisor';
 import { createTestFolder } from './folder.js';
+import { needs } from './run.js';
 
 const root = join(__dirname, '../../..');
 const jestBin = join(root, 'node_modules/jest/bin/jest.js');
 
 describe('guard', () => {
+  needs('nats', 'postgres');
   let dir = '';
   let child: ChildProcess | undefined;
   let pids: number[] = [];

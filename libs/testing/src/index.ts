@@ -1,6 +1,7 @@
+export { copyEmptyPostgres } from './empty-postgres.js';
 export { FakeClock, flushPromises } from './fake-clock.js';
 export { createTestLog } from './log.js';
-export { type Mosquitto, mosquittoServer, skipsMosquitto, startMosquitto } from './mosquitto.js';
+export { type Mosquitto, mosquittoServer, startMosquitto } from './mosquitto.js';
 export { natsServer } from './nats.js';
 export { isRunning } from './processes.js';
 export { type TestDatabase, type TestPostgres, databasePerTest, queryOnce, startTestPostgres } from './postgres.js';

@@ -6,13 +6,11 @@ import { tmpdir, userInfo } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { type Server, findStablePort } from '@das/supervisor';
 import { guard } from './guard.js';
+import { needs } from './run.js';
 
 const program = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']
   .map((folder) => join(folder, 'mosquitto'))
   .find((file) => existsSync(file));
-
-/** True if tests with mosquitto must be skipped, because it is not installed. With `DAS_REQUIRE_INTEROP=1`, they fail instead. */
-export const skipsMosquitto = program === undefined && process.env['DAS_REQUIRE_INTEROP'] !== '1';
 
 /** A running mosquitto. It accepts only the user `das` with the password `token`. `stop` also removes its files. */
 export interface Mosquitto extends Server {
@@ -78,6 +76,7 @@ function waitUntilRunning(child: ChildProcess): Promise<void> {
  * function can be called in tests and hooks.
  */
 export function mosquittoServer(): () => Mosquitto {
+  needs('mosquitto');
   let broker: Mosquitto | undefined;
   beforeAll(async () => void (broker = await startMosquitto()), 20_000);
   afterAll(() => broker?.stop());

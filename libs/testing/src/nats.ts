@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { guard } from './guard.js';
+import { needs } from './run.js';
 
 /**
  * Starts a NATS server on a free port before the tests of a file, and removes it after them. The server also stops if the
@@ -10,6 +11,7 @@ import { guard } from './guard.js';
  * Returns a function that returns the server. That function can be called in tests and hooks.
  */
 export function natsServer(): () => NatsServer {
+  needs('nats');
   let dir: string | undefined;
   let server: NatsServer | undefined;
   let release: (() => Promise<void>) | undefined;

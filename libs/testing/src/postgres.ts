@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type PostgresServer, startPostgres } from '@das/supervisor';
 import { Client } from 'pg';
+import { copyEmptyPostgres } from './empty-postgres.js';
 import { guard } from './guard.js';
+import { needs } from './run.js';
 
 export interface TestDatabase {
   readonly url: string;
@@ -28,6 +30,7 @@ export async function startTestPostgres(migrate?: (url: string) => Promise<void>
   const dir = await mkdtemp(join(tmpdir(), 'das-postgres-'));
   let close = () => rm(dir, { recursive: true, force: true });
   try {
+    await copyEmptyPostgres(dir);
     const server = await startPostgres({ dir, bin: process.env['DAS_PG_BIN'] });
     const release = guard(server, 'INT');
     const remove = close;
@@ -53,6 +56,7 @@ export function databasePerTest(migrate: (url: string) => Promise<void>): {
   /** Runs one statement on a new connection, and returns the rows. */
   sql<Row extends object>(text: string): Promise<Row[]>;
 } {
+  needs('postgres');
   let postgres: TestPostgres;
   let database: TestDatabase;
   beforeAll(async () => {

@@ -9,6 +9,9 @@ import pytest
 
 from das_node import Cluster
 
+# These tests need no cluster. `npm test` runs them with unittest.
+collect_ignore = ['unit']
+
 
 @pytest.fixture(scope='session')
 def cluster():

@@ -117,7 +117,6 @@ def test_the_next_map_reuses_the_session(cluster):
 
 
 def test_progress_bar(cluster, capsys):
-    pytest.importorskip('tqdm')
     list(cluster.map(abs, range(3)))
     assert capsys.readouterr().err == ''
     list(cluster.map(abs, range(3), progress=True))

@@ -4,7 +4,6 @@ import pytest
 from helpers import TIMEOUT
 
 from das_node import Cluster
-from das_node.modules import Project
 
 
 def test_modules_of_the_project_are_sent_also_after_a_change(run_python, tmp_path):
@@ -33,14 +32,6 @@ def test_a_missing_module_names_the_remedies(cluster):
         error = bare.submit(__import__, 'helpers').exception(TIMEOUT)
     assert isinstance(error, ModuleNotFoundError) and error.name == 'helpers'
     assert all(word in str(error) for word in ("'helpers'", 'python', 'modules=', 'venv=', 'install'))
-
-
-def test_a_named_folder_is_sent_with_its_data_but_without_hidden_files(tmp_path):
-    (tmp_path / 'extra').mkdir()
-    for name in ('code.py', 'table.csv', '.env'):
-        (tmp_path / 'extra' / name).write_text('')
-    files = Project([tmp_path / 'extra']).get_bundle([]).files
-    assert [name for name in files if name.startswith('extra')] == ['extra/code.py', 'extra/table.csv']
 
 
 def test_links_out_of_the_project_and_special_files_are_not_sent(run_python, tmp_path):

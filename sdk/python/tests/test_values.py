@@ -1,6 +1,7 @@
 """Large values, references, and the state of a worker."""
 
 import asyncio
+import importlib
 import itertools
 import os
 
@@ -21,7 +22,7 @@ def uploads(monkeypatch):
 
 @pytest.fixture
 def array():
-    return pytest.importorskip('numpy').random.default_rng().random((500, 400))
+    return importlib.import_module('numpy').random.default_rng().random((500, 400))
 
 
 def test_large_arguments_functions_and_results(cluster):

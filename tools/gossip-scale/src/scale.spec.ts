@@ -1,3 +1,4 @@
+// @tier always
 import { clusterConfig, createRng, lanConfig } from '@das/memberlist';
 import { measureUpdateCost, countMistakes, detectFailure, measureLoad, slowDown, spreadUpdate } from './experiments.js';
 import { Fleet, type FleetOptions } from './fleet.js';

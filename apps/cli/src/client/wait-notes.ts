@@ -3,7 +3,7 @@ import { type HttpRequest, type JobView, api, toHttpRequest } from '@das/contrac
 import { sleep } from '@das/platform/basics';
 
 /** Time before the first search for the reason of a wait, and between later ones (ms). */
-const explainAfterMs = 3_000;
+export const explainAfterMs = 3_000;
 /** Time limit of a request for the reason (ms). A node needs up to 2 s to find out that the database does not reply. */
 const askMs = 6_000;
 

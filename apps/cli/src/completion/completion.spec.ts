@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { findProgram } from '@das/platform/basics';
+import { needs } from '@das/testing/run';
 import type { ProcessIo } from '../process-io.js';
 import { buildProgram } from '../program.js';
 import { listCommands } from './command-table.js';
@@ -30,6 +30,9 @@ print(open('.line').read())
 `;
 
 describe.each(['bash', 'zsh', 'fish'] as const)('the completion in %s', (shell) => {
+  needs('python');
+  if (shell === 'zsh') needs('zsh');
+  if (shell === 'fish') needs('fish');
   const folder = createTestFolder();
   const run = (program: string, ...args: string[]): string =>
     execFileSync(program, args, {
@@ -55,7 +58,7 @@ describe.each(['bash', 'zsh', 'fish'] as const)('the completion in %s', (shell) 
     writeFileSync(join(folder, '.script'), scriptFormats[shell](listCommands(buildProgram({} as ProcessIo, '0'))));
   });
 
-  (findProgram(shell) ? it : it.skip).each([
+  it.each([
     ['das servi', 'das service'],
     ['das --home data service un', 'das --home data service uninstall'],
     ['das join --det', 'das join --detach'],

@@ -7,11 +7,11 @@ import { ClusterClient } from '@das/client';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startTestServer } from '@das/testing/http';
+import { needs } from '@das/testing/run';
 import { downloadFiles } from './download-files.js';
 
 const content = Buffer.alloc(1_000_000, 'das node');
 const sha256 = createHash('sha256').update(content).digest('hex');
-const isRoot = process.getuid?.() === 0 && process.platform === 'linux';
 
 describe('the download of output files', () => {
   let url: string;
@@ -20,19 +20,20 @@ describe('the download of output files', () => {
   let starts: number[];
   let paths: string[];
   let errors: string[];
+  let sent: Buffer;
   /** Number of bytes after which the first connection breaks. */
   let breakAfter: number;
   beforeEach(async () => {
     folder = createTestFolder();
-    [starts, breakAfter, paths, errors] = [[], content.length, ['a.bin'], []];
+    [starts, breakAfter, paths, errors, sent] = [[], content.length, ['a.bin'], [], content];
     url = await startTestServer((request, response) => {
       const files = paths.map((path, item) => ({ item, path, bytes: content.length, sha256, executable: true }));
       if (!request.url?.startsWith('/v1/objects/')) return response.end(JSON.stringify({ files }));
       const from = Number(/^bytes=(\d+)-$/.exec(request.headers.range ?? '')?.[1]);
       starts.push(from);
       response.writeHead(206, { 'content-length': content.length - from });
-      if (starts.length > 1 || breakAfter === content.length) return response.end(content.subarray(from));
-      return response.write(content.subarray(from, breakAfter), () => response.destroy());
+      if (starts.length > 1 || breakAfter === content.length) return response.end(sent.subarray(from));
+      return response.write(sent.subarray(from, breakAfter), () => response.destroy());
     });
   });
   const download = (overwrite = false) => {
@@ -58,6 +59,15 @@ describe('the download of output files', () => {
     expect([starts.length, readFileSync(join(folder, 'a.bin')).equals(content)]).toEqual([2, true]);
     await download();
     expect([starts.length, readdirSync(folder)]).toEqual([2, ['a.bin']]);
+  });
+
+  it('saves no file whose bytes have another digest, and begins again in the next download', async () => {
+    sent = Buffer.from(content).fill('!', 7, 8);
+    await expect(download()).rejects.toThrow('the download of a.bin was damaged');
+    expect(readdirSync(folder)).toEqual([]);
+    sent = content;
+    await download();
+    expect([starts, readFileSync(join(folder, 'a.bin')).equals(content)]).toEqual([[0, 0], true]);
   });
 
   it('accepts a name that begins with two dots, and no path outside of the folder', async () => {
@@ -136,7 +146,8 @@ describe('the download of output files', () => {
     expect([readdirSync(folder), starts]).toEqual([['mine'], []]);
   });
 
-  (isRoot ? it : it.skip)('leaves no part of a file if the local disk is full', async () => {
+  it('leaves no part of a file if the local disk is full', async () => {
+    needs('mount');
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=256k', 'das-download-test', folder]);
     try {
       await expect(download()).rejects.toThrow('no space left');

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { createTestFolder } from '@das/testing/folder';
-import { startTestServer } from '@das/testing/http';
+import { closeTestServers, startTestServer } from '@das/testing/http';
 import { runCli } from '../cli.js';
 import type { Terminal, ProcessIo } from '../process-io.js';
 
@@ -73,6 +73,7 @@ export class StubCluster {
       writeFileSync(join(stub.cwd, 'job.py'), 'def map(item): return item\n');
       stub.url = await startTestServer((request, response) => stub.#respond(request, response));
     });
+    afterEach(closeTestServers);
     return stub;
   }
 

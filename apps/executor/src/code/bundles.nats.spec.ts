@@ -1,3 +1,4 @@
+// @tier always
 import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -7,6 +8,7 @@ import { parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
 import type { RunningService } from '@das/platform';
 import { natsServer } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { strToU8, zipSync } from 'fflate';
 import { createAssignment, node } from '../testing/fixtures.js';
 import { connectFake, startExecutor } from '../testing/test-executor.js';
@@ -27,6 +29,7 @@ const wheel = (): Uint8Array => {
 
 /** Runs only the executor, with a real NATS server. The leader and the store are fakes. */
 describe('the executor and code bundles', () => {
+  needs('python', 'pip', 'bubblewrap');
   const nats = natsServer();
   let store: FakeStore;
   let home: string;
@@ -156,25 +159,22 @@ describe('the executor and code bundles', () => {
     expect((await inspect(bad)).fault).toMatchObject({ file: 'lib/x.py', line: 2, text: 'def (' });
   });
 
-  (process.getuid?.() === 0 ? it : it.skip)(
-    'suggest a change if the script user cannot access their folder',
-    async () => {
-      await running.close();
-      // Without a sandbox, the script user needs access to all parent folders of the code. This test removes that access. In a sandbox, the
-      // code folder is mounted, so the permissions of its parent folders have no effect.
-      running = await start({ DAS_SANDBOX: 'none' });
-      await chmod(home, 0o700);
-      const [commit] = await run(createSpec(storeBundle(bundle({ 'main.py': 'def map(n): return 8' }))));
-      await chmod(home, 0o711);
-      await running.close();
-      running = await start();
-      expect(commit?.fatal).toMatchObject({
-        message: expect.stringMatching(/the script user \(\d+\) cannot access/),
-        hint: expect.stringContaining('DAS_CODE_CACHE'),
-      });
-    },
-    30_000,
-  );
+  it('suggest a change if the script user cannot access their folder', async () => {
+    needs('root');
+    await running.close();
+    // Without a sandbox, the script user needs access to all parent folders of the code. This test removes that access. In a sandbox, the
+    // code folder is mounted, so the permissions of its parent folders have no effect.
+    running = await start({ DAS_SANDBOX: 'none' });
+    await chmod(home, 0o700);
+    const [commit] = await run(createSpec(storeBundle(bundle({ 'main.py': 'def map(n): return 8' }))));
+    await chmod(home, 0o711);
+    await running.close();
+    running = await start();
+    expect(commit?.fatal).toMatchObject({
+      message: expect.stringMatching(/the script user \(\d+\) cannot access/),
+      hint: expect.stringContaining('DAS_CODE_CACHE'),
+    });
+  }, 30_000);
 
   it('have the language of their entry', async () => {
     const text = "import { X } from './lib/x.mts';\nexport const map = (n: number): number[] => [n, X];\n";

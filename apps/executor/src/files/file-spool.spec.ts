@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createTestFolder } from '@das/testing/folder';
+import { createTestFolder, listSyncs } from '@das/testing/folder';
 import { type AttemptKey, toAttemptKey, toSpoolName } from '@das/execution';
 import { parseNodeId } from '@das/kernel';
 import { MemoryHub, TypedServiceBus } from '@das/messaging';
@@ -46,6 +46,12 @@ describe('output files while the object storage is unavailable', () => {
     return spool;
   }
   const list = (): string[] => readdirSync(join(root, 'spool'));
+
+  it('are synced before their rename, and their folder after it', async () => {
+    const [spool, folder] = [await openSpool(), join(root, 'spool', `${toSpoolName(key)}.files`)];
+    const syncs = await listSyncs(folder, () => spool.collect(part, source, new AbortController().signal));
+    expect(syncs).toEqual([{ file: expect.stringMatching(/\.new$/), bytes: 14 }, { folder: readdirSync(folder) }]);
+  });
 
   it('are copied to the disk, and stored after a restart', async () => {
     const first = await openSpool();

@@ -4,6 +4,7 @@ import { linkSync, mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import type { ExceededLimit } from '@das/workers';
 import { measureDeletedFiles } from './deleted-files.js';
 import { FolderWatch } from './folder-watch.js';
@@ -101,7 +102,8 @@ describe('the measurement of a folder', () => {
     expect(Math.round(bytes / mib)).toBe(1);
   });
 
-  (process.getuid?.() === 0 ? it : it.skip)('notices that a disk lacks bytes or inodes', async () => {
+  it('notices that a disk lacks bytes or inodes', async () => {
+    needs('mount');
     const folder = createTestFolder();
     execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m,nr_inodes=50', 'das-reserve-test', folder]);
     try {

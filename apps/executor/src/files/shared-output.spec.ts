@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import process from 'node:process';
 import type { JobId } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { SharedOutput } from './shared-output.js';
 
-const itAsRoot = process.getuid?.() === 0 ? it : it.skip;
-
-itAsRoot('keeps all hard links of a file, although the first one gives it another owner', async () => {
+it('keeps all hard links of a file, although the first one gives it another owner', async () => {
+  needs('root');
   const [path, owner] = [join(realpathSync(createTestFolder()), '.das-j'), 12_345];
   mkdirSync(path);
   let ids = 0;

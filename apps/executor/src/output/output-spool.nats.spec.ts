@@ -1,3 +1,4 @@
+// @tier always
 import { chmod, mkdir, readFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -18,6 +19,7 @@ import { parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
 import type { Logger, RunningService } from '@das/platform';
 import { natsServer } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { createAssignment, node, quietLog } from '../testing/fixtures.js';
 import { connectFake, startExecutor } from '../testing/test-executor.js';
 import { EventRecorder } from '../testing/event-recorder.js';
@@ -31,6 +33,7 @@ const writing = `${counted}\ndef map(item, params, map=map):\n    open("a.txt", 
 
 /** These tests make the store unavailable, and restart the executor with the same folder. */
 describe('an executor whose store is unavailable', () => {
+  needs('python', 'bubblewrap');
   const nats = natsServer();
   const warnings = new EventRecorder<string>();
   const log: Logger = { ...quietLog, warn: (_, message) => warnings.add(message) };

@@ -104,6 +104,7 @@ describe('access', () => {
     const [expired, revoked] = [await create('old', ['admin'], 1), await create('gone', ['admin'])];
     await as(revoked).get('/v1/tokens').expect(200);
     await api.rest.delete(`/v1/tokens/${revoked.id}`).expect(200);
+    api.clock.advance(2);
     expect((await as(expired).get('/v1/jobs').expect(401)).text).toContain('has expired');
     for (const token of [undefined, expired, revoked])
       for (const [, { http }] of operations)

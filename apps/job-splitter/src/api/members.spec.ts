@@ -55,7 +55,7 @@ describe('members and gossip keys by REST', () => {
   const outcomes = ({ nodes: all }: KeysView) => all.map(({ node, outcome }) => `${node} ${outcome}`);
 
   it('lists the members', async () => {
-    const { body } = await get('/v1/members');
+    const { body } = await api.passTimeFor(get('/v1/members'));
     expect(body).toMatchObject({
       reportedBy: 'node-1',
       members: [{ node: 'node-1', services: ['executor', 'membership'] }, { node: 'node-2' }],
@@ -141,7 +141,7 @@ describe('members and gossip keys by REST', () => {
     let present: Member[] = [...body.members, silent, foreign, gone];
     await stop.handle(listMembers, async () => ({ members: present }));
     const ask = (path: string, sent?: object) =>
-      sent === undefined ? other.rest.get(path) : other.rest.post(path).send(sent);
+      other.passTimeFor(sent === undefined ? other.rest.get(path) : other.rest.post(path).send(sent));
     try {
       const view = (await ask('/v1/gossip/keys')).body as KeysView;
       expect(view.complete).toBe(false);

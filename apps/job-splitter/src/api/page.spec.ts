@@ -70,7 +70,7 @@ describe('the requests of the web page', () => {
     const out = await request(api.url).delete('/v1/session').set(ended);
     expect([out.status, out.headers['set-cookie']?.[0]]).toEqual([204, expect.stringContaining('Max-Age=0')]);
     expect([(await get('/v1/session', ended)).status, (await get('/v1/session')).status]).toEqual([401, 200]);
-    await expect(stream.text()).rejects.toThrow('terminated');
+    await expect(api.passTimeFor(stream.text())).rejects.toThrow('terminated');
   });
 
   it('get responses that pages of other origins cannot include', async () => {
@@ -107,7 +107,9 @@ describe('the requests of the web page', () => {
 
   it('report that the database does not respond', async () => {
     api.store.fault = new Fault('STORE_UNAVAILABLE', 'away');
-    expect(await readUntil('/v1/live?watch=cluster', '"isStoreAway":true')).toContain('event: cluster');
+    expect(await api.passTimeFor(readUntil('/v1/live?watch=cluster', '"isStoreAway":true'))).toContain(
+      'event: cluster',
+    );
     api.store.fault = undefined;
   });
 

@@ -4,7 +4,8 @@ import { type JobEvent, type PartsPage, Fault, jobsWaiting } from '@das/contract
 import { parseJobId, parseNodeId } from '@das/kernel';
 import { createPart } from '@das/store';
 import type { MemoryJob } from '@das/store/memory';
-import { natsServer } from '@das/testing';
+import { sleep } from '@das/platform';
+import { natsServer, until } from '@das/testing';
 import { asText, restToken, testApi } from '../testing/test-api.js';
 import { pageRows } from '../testing/fake-store.js';
 
@@ -28,20 +29,6 @@ describe('reading a job', () => {
     return api.store.job(body.id);
   }
   const getJobId = (job: MemoryJob): string => job.spec.job;
-
-  /**
-   * Resolves when nobody has read output from the store for `ms`. If a reader does not stop, the promise stays pending and the test times
-   * out.
-   */
-  function waitForSilence(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      let timer = setTimeout(resolve, ms);
-      api.store.onRead = () => {
-        clearTimeout(timer);
-        timer = setTimeout(resolve, ms);
-      };
-    });
-  }
 
   describe('results', () => {
     it('are the committed rows in order, for any page size', async () => {
@@ -152,11 +139,11 @@ describe('reading a job', () => {
       await lines.next(1);
       const refused = new Promise<void>((resolve) => (api.store.onRefused = resolve));
       api.store.fault = new Fault('STORE_UNAVAILABLE', 'restarting');
-      await refused;
+      await api.passTimeFor(refused);
       api.store.fault = undefined;
       api.store.commit(job, 'map', 1, ['1']);
       api.store.end(job, 'succeeded');
-      expect(await lines.rest()).toBe('1\n');
+      expect(await api.passTimeFor(lines.rest())).toBe('1\n');
     });
 
     it('are no longer read from the store after the client disconnects', async () => {
@@ -170,7 +157,13 @@ describe('reading a job', () => {
       await read;
       reader.abort();
       await asking.then((response) => response.text()).catch(() => undefined);
-      await waitForSilence(3 * apiLimits.followPollMs);
+      // The server notices the disconnection a moment later. A reader that does not stop would read in every period.
+      await until(async () => {
+        let hasRead = false;
+        api.store.onRead = () => (hasRead = true);
+        await api.passTimeFor(sleep(api.clock, 3 * apiLimits.followPollMs));
+        return !hasRead;
+      });
     });
 
     it('break the connection if the store fails, so that they never look complete', async () => {

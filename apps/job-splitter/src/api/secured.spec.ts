@@ -60,6 +60,7 @@ describe('the API of a node with a credential', () => {
     const expired = await api.createUser('old', ['admin'], { validMs: 1 });
     const revoked = await api.createUser('gone', ['admin']);
     await api.rest.delete(`/v1/tokens/${revoked.id}`).expect(200);
+    api.clock.advance(2);
     for (const sender of ['me', 'abcdefghij', expired.id, revoked.id])
       await expectRefused(messages, sender, 'UNAUTHORIZED');
   });
@@ -79,7 +80,7 @@ describe('the API of a node with a credential', () => {
     const stream = await fetch(`${api.url}/v1/live?watch=jobs`, { headers: { authorization: `Bearer ${token}` } });
     await api.rest.delete(`/v1/tokens/${id}`).expect(200);
     expect([stream.status, revoked]).toEqual([200, [{ id }]]);
-    await expect(stream.text()).rejects.toMatchObject({ message: 'terminated' });
+    await expect(api.passTimeFor(stream.text())).rejects.toMatchObject({ message: 'terminated' });
   });
 
   it('names the user who drains or removes a node', async () => {
@@ -87,7 +88,7 @@ describe('the API of a node with a credential', () => {
     await api.bus.handle(expelNode, async () => ({ role: 'worker' as const, isRevoked: true }));
     const { id, rest } = await api.createUser('eve', ['admin']);
     await api.ask(`${table.drainNode.bus.subject}.${id}`, { node: 'node-1' });
-    await rest.delete('/v1/nodes/node-2');
+    await api.passTimeFor(rest.delete('/v1/nodes/node-2'));
     for (const action of ['node.drain', 'node.remove'])
       expect(api.listAudit(action)).toMatchObject([{ user: 'eve', tokenId: id }]);
   });
@@ -97,7 +98,7 @@ describe('the API of a node with a credential', () => {
     const send = () => request(api.url).post('/v1/nodes/join').send(body);
     let fault = new Fault('SERVICE_UNAVAILABLE', 'no reply');
     await api.bus.handle(issueCredential, () => Promise.reject(fault));
-    expect((await send().expect(503)).body).toMatchObject({ code: 'AUTHORITY_UNAVAILABLE' });
+    expect((await api.passTimeFor(send().expect(503))).body).toMatchObject({ code: 'AUTHORITY_UNAVAILABLE' });
     fault = new Fault('INVITATION_INVALID', 'unknown');
     for (let failures = 0; failures < 20; failures += 1) await send().expect(401);
     await send().expect(429).expect('Retry-After', /^\d+$/);

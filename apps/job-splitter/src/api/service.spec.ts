@@ -100,7 +100,7 @@ describe('the API', () => {
     expect((await request(api.url).get('/health/ready')).body).toEqual({ ready: true, reasons: [] });
     api.leader = undefined;
     const { status, body } = await until(async () => {
-      const response = await request(api.url).get('/health/ready');
+      const response = await api.passTimeFor(request(api.url).get('/health/ready'));
       return !response.ok && response;
     });
     expect([status, body]).toEqual([503, { ready: false, reasons: ['leader: unknown'] }]);
@@ -108,7 +108,7 @@ describe('the API', () => {
 
   it('counts its requests by route, not by path', async () => {
     await get('/v1/jobs/j-anything');
-    const { text, headers } = await get('/metrics');
+    const { text, headers } = await api.passTimeFor(get('/metrics'));
     expect(headers['content-type']).toContain('text/plain');
     expect(headers).not.toHaveProperty('x-powered-by');
     expect(text).toContain('das_http_requests_total{method="GET",route="/v1/jobs/:id",status="404"}');

@@ -1,8 +1,9 @@
 /// <reference types="jest" />
 import { type BodyOf, type TokenScope, nodeAttributes } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
-import { StoreEventLog, type MessageBus, TypedServiceBus, connectNats } from '@das/messaging';
+import { StoreEventLog, type MessageBus, type NatsMessageBus, TypedServiceBus, connectNats } from '@das/messaging';
 import { type RunningService, SystemClock, createId, createLogger, startService } from '@das/platform';
+import { FakeClock } from '@das/testing';
 import request from 'supertest';
 import { service } from '../service.js';
 import { FakeStore } from './fake-store.js';
@@ -24,6 +25,8 @@ type AuditLine = Readonly<Record<string, unknown>>;
 /** The API of `node-1` over a NATS server, with fakes for all other services. */
 export interface TestApi {
   readonly url: string;
+  /** The clock of the API. It advances by {@link tickMs} in each tick, so it falls behind on a busy machine and causes no timeouts. */
+  readonly clock: FakeClock;
   readonly store: FakeStore;
   readonly executor: FakeExecutor;
   readonly events: StoreEventLog;
@@ -36,6 +39,8 @@ export interface TestApi {
   readonly rest: ReturnType<typeof request.agent>;
   /** Sends JSON over NATS like a client without message envelopes, and returns the reply. */
   ask<T>(subject: string, body: object | string): Promise<T>;
+  /** Advances the clock without waiting until `work` has ended, for work that waits for a timer of the API. */
+  passTimeFor<T>(work: PromiseLike<T>): Promise<T>;
   /** Creates a token, and a client that sends it. */
   createUser(user: string, scopes: TokenScope[], more?: object): Promise<TestUser>;
   /** Returns the audit lines of an action since the start. */
@@ -45,6 +50,7 @@ export interface TestApi {
 }
 
 export const restToken = 'a-token-for-tests';
+const tickMs = 10;
 
 /**
  * Starts the API and the fakes before the tests of a file, and stops them afterwards. Use the returned object only in tests and hooks. Call
@@ -70,9 +76,12 @@ export async function startTestApi(
   const clock = new SystemClock();
   const bus = new TypedServiceBus(connection, { node: parseNodeId('node-1'), service: 'stand-in' }, clock, createId);
   api.leader = parseNodeId('node-1');
+  const apiClock = new FakeClock(Date.now());
+  const ticks = setInterval(() => apiClock.advance(tickMs), tickMs);
   let running: RunningService | undefined;
   const close = async (): Promise<void> => {
     await running?.close();
+    clearInterval(ticks);
     await bus.close();
     await connection.close();
   };
@@ -87,7 +96,7 @@ export async function startTestApi(
     const settings = { DAS_NODE: 'node-1', DAS_NATS_URL: nats.url, DAS_NATS_TOKEN: nats.token, DAS_TOKEN: restToken };
     // The server has no accounts. With this connection, a node with a credential still treats the senders as verified.
     const transport = env['DAS_CREDENTIAL_FILE'] === undefined ? {} : { transport: { bus: connection } };
-    running = await startService(service, { ...settings, ...env }, { log, ...transport });
+    running = await startService(service, { ...settings, ...env }, { log, clock: apiClock, ...transport });
     if (running.url === undefined) throw new Error('the API has no address');
     const { url } = running;
     const connect = (token: string) => request.agent(url).auth(token, { type: 'bearer' });
@@ -109,6 +118,8 @@ export async function startTestApi(
     const fakes = { store, executor, events, bus, attributes, plain: connection };
     return Object.assign(api as { leader: NodeId | undefined }, {
       url,
+      clock: apiClock,
+      passTimeFor: <T>(work: PromiseLike<T>) => passTimeFor(work, apiClock, connection),
       rest,
       ask,
       createUser,
@@ -120,6 +131,21 @@ export async function startTestApi(
     await close();
     throw error;
   }
+}
+
+/** Time by which the clock advances at once (ms). It is far below every timeout of the API. */
+const stepMs = 50;
+
+/** A round trip through NATS follows each step. So replies that are on their way arrive before their timeouts, on any machine. */
+async function passTimeFor<T>(work: PromiseLike<T>, clock: FakeClock, connection: NatsMessageBus): Promise<T> {
+  let hasEnded = false;
+  const result = Promise.resolve(work).finally(() => (hasEnded = true));
+  result.catch(() => undefined);
+  while (!hasEnded) {
+    await connection.connection.flush().catch(() => undefined);
+    await clock.advanceAsync(stepMs);
+  }
+  return result;
 }
 
 /** Returns a log that prints errors, and keeps the audit lines. */

@@ -1,3 +1,4 @@
+// @tier always
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -8,6 +9,7 @@ import { type JobId, type PartId, parseNodeId } from '@das/kernel';
 import { SystemClock, loadConfig } from '@das/platform';
 import { Scenario, createJobSpec, encodeText, none } from '@das/store/contract';
 import { ReplicatedPostgres, queryOnce, until } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { storeConfig } from '../config.js';
 import { openStore } from '../operations/open-store.js';
 import type { PostgresResultStore } from '../operations/postgres-result-store.js';
@@ -17,6 +19,7 @@ const sha256 = (text: string): string => createHash('sha256').update(text).diges
 const node = parseNodeId('node-2');
 const unavailable = { code: 'STORE_UNAVAILABLE' };
 
+needs('postgres');
 let postgres: ReplicatedPostgres;
 let store: PostgresResultStore;
 let s: Scenario;

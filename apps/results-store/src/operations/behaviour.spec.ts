@@ -1,3 +1,4 @@
+// @tier always
 import { formatFrameHeader, limits } from '@das/contracts';
 import { Scenario, createLines, none, createJobSpec } from '@das/store/contract';
 import type { PartId } from '@das/kernel';
@@ -166,7 +167,7 @@ describe('the store in Postgres', () => {
     const trips: string[][] = [];
     const pending = new Set<unknown>();
     const { query } = pg.Client.prototype as unknown as { query: (statement: unknown) => Promise<unknown> };
-    // eslint-disable-next-line @typescript-eslint/no-misused-promises -- The spy has the type of the last overload, which takes a callback.
+    // oxlint-disable-next-line typescript/no-misused-promises -- The spy has the type of the last overload, which takes a callback.
     const spy = jest.spyOn(pg.Client.prototype, 'query').mockImplementation(function (
       this: unknown,
       statement: unknown,

@@ -1,3 +1,4 @@
+// @tier always
 import { formatPartId } from '@das/contracts';
 import { Scenario, createLines, createJobSpec } from '@das/store/contract';
 import type { JobId } from '@das/kernel';

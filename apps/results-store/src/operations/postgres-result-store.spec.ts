@@ -1,9 +1,11 @@
 import { resultStoreContract } from '@das/store/contract';
 import { type TestDatabase, type TestPostgres, startTestPostgres } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { Client } from 'pg';
 import { testStore } from '../testing/test-store.js';
 import type { PostgresResultStore } from './postgres-result-store.js';
 
+needs('postgres');
 let postgres: TestPostgres;
 let database: TestDatabase;
 let stores: PostgresResultStore[];

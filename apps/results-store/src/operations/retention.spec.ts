@@ -1,3 +1,4 @@
+// @tier always
 import { limits } from '@das/contracts';
 import { Scenario, encodeText, createLines, createJobSpec } from '@das/store/contract';
 import type { JobId, PartId } from '@das/kernel';

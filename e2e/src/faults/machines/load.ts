@@ -2,6 +2,7 @@ import { mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type JobView, api } from '@das/contracts';
 import { ProblemError } from '@das/client';
+import { type Gate, waitForHeldParts } from '../../gate.js';
 import { lines, script, sleepy, until, writeFiles } from '../../harness.js';
 import { type Servers, listOthers, machines } from './servers.js';
 
@@ -82,10 +83,11 @@ export class SmallJobs {
   }
 }
 
-const files = 90;
-const countScript = `import time
+const [files, freeFiles] = [60, 12];
+const createCountScript = (gate: Gate): string => `import os, time
 def map(file):
-    time.sleep(0.7)
+    if file["name"] >= "${getName(freeFiles)}":
+        ${gate.wait}
     with open(file["name"] + ".size", "w") as out:
         out.write(str(len(file["text"])))
     return len(file["text"])
@@ -94,18 +96,19 @@ def map(file):
 const getSize = (index: number): number => index + (index % 10 === 0 ? 300_000 : 1);
 const getName = (index: number): string => `${100 + index}.txt`;
 
-/** Starts `das run` with input and output files, and resolves when the job runs. The returned function checks its end. */
-export async function startFileJob(servers: Servers, contact: string): Promise<() => Promise<void>> {
+/** Starts `das run` with input and output files, and resolves when `contact` holds a part. The returned function checks its end. */
+export async function startFileJob(servers: Servers, contact: string, gate: Gate): Promise<() => Promise<void>> {
   const folder = await mkdtemp(servers.site.getHome('job-'));
   const indexes = Array.from({ length: files }, (_, index) => index);
   const inputs = indexes.map((index) => [`in/${getName(index)}`, 'x'.repeat(getSize(index))] as const);
-  await writeFiles(folder, { 'count.py': countScript, ...Object.fromEntries(inputs) });
+  await writeFiles(folder, { 'count.py': createCountScript(gate), ...Object.fromEntries(inputs) });
   const [code, input, output] = [join(folder, 'count.py'), join(folder, 'in'), join(folder, 'out')];
-  const das = servers.das(contact, 'run', code, '--files', input, '--output-dir', output, '--items-per-part', '2');
+  const options = ['--items-per-part', '2', '--read', gate.folder, '--no-second-attempts'];
+  const das = servers.das(contact, 'run', code, '--files', input, '--output-dir', output, ...options);
   const [, job = ''] = await das.printed(/^job (j-\w+)$/m);
   await das.printed(/^[1-9]\d*\/\d+ items/m);
+  await waitForHeldParts(servers.rest(contact), job, contact, freeFiles);
   return async () => {
-    if (das.child.exitCode !== null) throw new Error(`the job was over before the fault: ${das.out()}`);
     if ((await das.ended) !== 0) throw new Error(`das run failed: ${das.out()}`);
     expect(await servers.ask(listOthers(contact)[0]!, (rest) => rest.results(job))).toBe(lines(files, getSize));
     const written = await Promise.all(indexes.map((index) => readFile(join(output, `${getName(index)}.size`), 'utf8')));

@@ -1,6 +1,7 @@
-import { full } from '../work.js';
+// @tier slice
+import { testSeed } from '@das/testing/run';
 import { type FaultName, expectSurvival } from './faults.js';
-import { canHaveServers, machines, serversForTests, testMs } from './servers.js';
+import { machines, serversForTests, testMs } from './servers.js';
 
 const rows: readonly [FaultName, 'primary' | 'standby'][] = [
   ['loses power', 'primary'],
@@ -10,11 +11,14 @@ const rows: readonly [FaultName, 'primary' | 'standby'][] = [
   ['loses one link', 'primary'],
 ];
 
-(canHaveServers && full ? describe : describe.skip)('no job is lost', () => {
+describe('no job is lost', () => {
   const withServers = serversForTests();
 
-  it.each(machines.flatMap((machine) => rows.map(([fault, role]) => ({ machine, fault, role }))))(
-    'if the $role $machine $fault',
+  // Each case takes a minute. So the seed chooses its machine, and every run affects all three.
+  it.each(
+    rows.map(([fault, role], index) => ({ machine: machines.at((testSeed + index) % machines.length)!, fault, role })),
+  )(
+    'if the $role $fault',
     ({ machine, fault, role }) =>
       withServers((servers) => expectSurvival(servers, { machine, fault, isPrimary: role === 'primary' })),
     testMs,

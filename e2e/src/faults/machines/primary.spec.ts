@@ -1,3 +1,4 @@
+// @tier always
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,9 +7,9 @@ import { api } from '@das/contracts';
 import { findServerPrograms } from '@das/supervisor';
 import { dasProgram, until } from '../../harness.js';
 import { expectSurvival } from './faults.js';
-import { canHaveServers, serversForTests, testMs } from './servers.js';
+import { serversForTests, testMs } from './servers.js';
 
-(canHaveServers ? describe : describe.skip)('three server machines', () => {
+describe('three server machines', () => {
   const withServers = serversForTests();
 
   it(

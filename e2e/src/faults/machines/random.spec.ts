@@ -1,14 +1,13 @@
-import { randomInt } from 'node:crypto';
+// @tier slice
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Rng, createRng } from '@das/kernel';
 import { checkParts, checkResult, createExpectedJob, drawShape } from '@das/reliability';
-import { full } from '../work.js';
+import { testSeed } from '@das/testing/run';
 import { type FaultName, faults } from './faults.js';
 import { SmallJobs, waitForJob } from './load.js';
-import { type Servers, canHaveServers, listOthers, machines, serversForTests, testMs } from './servers.js';
+import { type Servers, listOthers, machines, serversForTests, testMs } from './servers.js';
 
-const { DAS_RELIABILITY_SEED: givenSeed = randomInt(2 ** 30) } = process.env;
-const seeds = Array.from({ length: 10 }, (_, index) => Number(givenSeed) + index);
+const runs = Array.from({ length: Number(process.env['FAULT_RUNS'] ?? 1) }, (_, index) => index);
 /** The job needs this time on all slots without faults (s). The faults make it longer. */
 const jobSeconds = 45;
 const slots = 6;
@@ -58,12 +57,12 @@ async function performRun(servers: Servers, seed: number): Promise<void> {
   ]).toEqual([]);
 }
 
-(canHaveServers && full ? describe : describe.skip)('a job on three machines that fail at random', () => {
+describe('a job on three machines that fail at random', () => {
   const withServers = serversForTests();
 
-  it.each(seeds)(
-    'loses no result and repeats none (seed %d)',
-    (seed) => withServers((servers) => performRun(servers, seed)),
+  it.each(runs)(
+    'loses no result and repeats none (run %d)',
+    (run) => withServers((servers) => performRun(servers, testSeed + run)),
     testMs,
   );
 });

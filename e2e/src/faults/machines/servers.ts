@@ -4,18 +4,15 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type Survival, api } from '@das/contracts';
 import { findServerPrograms, getTokenFile } from '@das/supervisor';
-import { dasProgram, until } from '../../harness.js';
+import { needs } from '@das/testing/run';
+import { allowGates } from '../../gate.js';
+import { dasProgram, needsCluster, until } from '../../harness.js';
 import { listDescendants, readLines } from '../../processes.js';
 import type { Rest } from '../../rest.js';
 import type { Command } from '../../two-machines.js';
-import { canHaveNetwork } from '../network/network.js';
 import { User, firstWord, onHost } from '../network/programs.js';
 import { Site } from '../network/site.js';
 
-/** `.ci/run` sets DAS_SERVER_BIN. On other machines, `sh tools/unpack-servers.sh` prints its value. */
-export const canHaveServers = canHaveNetwork && Boolean(process.env['DAS_SERVER_BIN']);
-if (!canHaveServers)
-  process.stdout.write('the tests with three servers are skipped: they require root and DAS_SERVER_BIN\n');
 /** Timeout of a test, including the start of its cluster (ms). */
 export const testMs = 900_000;
 
@@ -42,7 +39,7 @@ export class Servers {
 
   /** Resolves when the cluster survives the loss of a machine. After an error, nothing is left. */
   static async start(): Promise<Servers> {
-    const servers = new Servers(await Site.of([...machines, client], { DAS_SLOTS: '2' }));
+    const servers = new Servers(await Site.of([...machines, client], { ...allowGates, DAS_SLOTS: '2' }));
     await servers.#form().catch(async (error: unknown) => {
       await servers.abandon(error);
     });
@@ -222,6 +219,8 @@ function attempt<T>(act: () => T): T | undefined {
 
 /** Returns a function that runs a test on a shared cluster. After a failure, it prints the logs, and the next test gets a new cluster. */
 export function serversForTests(): (test: (servers: Servers) => Promise<void>) => Promise<void> {
+  needs('root', 'tun', 'iproute', 'nftables', 'patroni');
+  needsCluster();
   let servers: Servers | undefined;
   afterAll(() => servers?.remove(), completeMs);
   return async (test) => {

@@ -5,7 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { JobView } from '@das/contracts';
 import { openLog } from '@das/supervisor';
-import { repository, until, waitForEnd } from '../../harness.js';
+import { needs } from '@das/testing/run';
+import { allowGates } from '../../gate.js';
+import { needsCluster, repository, until, waitForEnd } from '../../harness.js';
 import type { Rest } from '../../rest.js';
 import { Network } from './network.js';
 import { User, firstWord, stopProgram, onHost } from './programs.js';
@@ -126,6 +128,7 @@ export class DistantCluster {
     const log = openLog(join(this.home, `${node}.log`));
     const env = {
       ...process.env,
+      ...allowGates,
       DAS_NODE: node,
       DAS_HOME: home,
       DAS_BIND: this.network.address(node),
@@ -142,4 +145,21 @@ export class DistantCluster {
     if (rest === undefined) throw new Error(`${node} did not start: ${message ?? ''}`);
     this.#rests.set(node, rest);
   }
+}
+
+/**
+ * Starts a cluster for the tests of a file or `describe`. After each test, all faults are removed, and the cluster must recover by itself.
+ * Call the returned function only in tests and hooks.
+ */
+export function distantClusterForTests(count: number): () => DistantCluster {
+  needs('root', 'tun', 'iproute');
+  needsCluster();
+  let cluster: DistantCluster;
+  beforeAll(async () => void (cluster = await DistantCluster.start(count)));
+  afterEach(async () => {
+    await cluster.network.heal();
+    await cluster.whole();
+  });
+  afterAll(() => cluster?.stop());
+  return () => cluster;
 }

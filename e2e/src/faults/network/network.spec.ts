@@ -1,9 +1,11 @@
+// @tier slice
 import { execFileSync } from 'node:child_process';
+import { needs } from '@das/testing/run';
 import { until } from '../../harness.js';
-import { Network, canHaveNetwork } from './network.js';
+import { Network } from './network.js';
 import { firstWord, stopProgram, onHost } from './programs.js';
 
-const whenPossible = canHaveNetwork ? describe : describe.skip;
+needs('root', 'tun', 'iproute', 'python');
 
 /**
  * A program that sends ten datagrams to an echo server on the other host. It prints the number of replies and the shortest round-trip time
@@ -26,7 +28,7 @@ socket.on('message', (text, { address, port }) => socket.send(text, port, addres
 process.on('disconnect', () => process.exit());
 `;
 
-whenPossible('a test network', () => {
+describe('a test network', () => {
   it('can delay, lose and block packets, separately for each direction', async () => {
     const network = await Network.of(['a', 'b']);
     const far = onHost(network, 'b', [process.execPath, '-e', listener], process.env);

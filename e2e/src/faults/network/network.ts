@@ -1,16 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { canLayCables } from '../../two-machines.js';
 
 const switchProgram = join(__dirname, 'switch.py');
-
-/** Whether this process can create network namespaces and TUN devices. If it cannot, the tests are skipped with a message. */
-export const canHaveNetwork = canLayCables && existsSync('/dev/net/tun');
-if (!canHaveNetwork)
-  process.stdout.write('the tests with network faults are skipped: they require root and /dev/net/tun\n');
 
 /** Seed of the random numbers that determine which packets are lost. */
 const seed = 20_261_122;

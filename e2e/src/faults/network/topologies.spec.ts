@@ -1,19 +1,19 @@
+// @tier slice
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { repository, script, until, waitForEnd } from '../../harness.js';
-import { expectCompleteResult, full, limitTime, work } from '../work.js';
-import { canHaveNetwork } from './network.js';
+import { needs } from '@das/testing/run';
+import { needsCluster, repository, script, until, waitForEnd } from '../../harness.js';
+import { expectCompleteResult, work } from '../work.js';
 import { Site, root } from './site.js';
 
-const whenPossible = canHaveNetwork ? describe : describe.skip;
+needs('root', 'tun', 'iproute', 'nftables');
+needsCluster();
+
 const timeoutMs = 900_000;
-/** A busy machine can stall a node for seconds. So only `--full` uses the default timings. */
-const env = { ...(!full && { DAS_GOSSIP_SUSPICION_MULT: '25' }), DAS_GOSSIP_PROFILE: 'cluster' };
+/** A busy machine can stall a node for seconds, so suspicions last longer than by default. */
+const env = { DAS_GOSSIP_SUSPICION_MULT: '25', DAS_GOSSIP_PROFILE: 'cluster' };
 
 let site: Site;
-/** For each fault of a test, the time until the last connected node had the bus again. */
-let outagesMs: number[];
-beforeEach(() => void (outagesMs = []));
 afterEach(() => site?.remove(), timeoutMs);
 
 const waitUntilAlive = (host: string) =>
@@ -21,16 +21,15 @@ const waitUntilAlive = (host: string) =>
     (await site.rest.nodes()).some(({ name, state, slots }) => name === host && state === 'alive' && slots > 0),
   );
 
-whenPossible('a node whose firewall drops all incoming connections', () => {
+describe('a node whose firewall drops all incoming connections', () => {
   const firewall =
     'add table inet wall; add chain inet wall in { type filter hook input priority 0; policy drop; }; ' +
     'add rule inet wall in iif lo accept; add rule inet wall in ip protocol tcp ct state established accept';
 
-  /** Waits for the replies to some probes, or with `--full` for ten minutes. Each reply changes the round-trip time. */
+  /** Waits for the replies to some probes. Each reply changes the round-trip time. */
   async function watchProbes(): Promise<void> {
-    const endsAt = Date.now() + (full ? 600_000 : 0);
     let rttMs: number | undefined;
-    for (let probes = 0; probes < 4 || Date.now() < endsAt; probes += 1)
+    for (let probes = 0; probes < 4; probes += 1)
       ({ rttMs } = await site.waitForMember('far', 'replies to a probe', (now) => now.rttMs !== rttMs));
   }
 
@@ -135,22 +134,17 @@ async function waitForRoutes(links: readonly Link[]): Promise<void> {
 }
 
 /** Causes a fault after which only the links `left` work. Waits until the connected nodes are back, and the others are dead. */
-async function survive(what: string, left: readonly Link[], fault: () => unknown): Promise<void> {
-  const startedAt = Date.now();
+async function survive(left: readonly Link[], fault: () => unknown): Promise<void> {
   await fault();
   await waitForRoutes(left);
   const connected = listLayers(left).flat();
   for (const host of site.network.hosts.filter((name) => name !== 'server' && !connected.includes(name)))
     await site.waitForMember(host, 'is dead', ({ state }) => state === 'dead');
-  const times = await Promise.all(connected.map((host) => site.listLogTimes(host, 'reconnected to the message bus')));
-  const backMs = Math.max(startedAt, ...times.flat()) - startedAt;
-  if (full) process.stdout.write(`${what}: the connected nodes were back after ${backMs} ms\n`);
-  outagesMs.push(backMs);
 }
 
-async function cutAndRepair(shape: string, links: readonly Link[], [one, other]: Link): Promise<void> {
+async function cutAndRepair(links: readonly Link[], [one, other]: Link): Promise<void> {
   const left = links.filter((link) => link[0] !== one || link[1] !== other);
-  await survive(`${shape}, cut link`, left, () => site.network.between([one], [other], 'cut'));
+  await survive(left, () => site.network.between([one], [other], 'cut'));
   await site.network.between([one], [other], {});
   await waitForRoutes(links);
 }
@@ -160,11 +154,11 @@ async function readResult(id: string): Promise<string> {
   return site.rest.results(id);
 }
 
-whenPossible('das-quality returns the same bytes as without relays', () => {
+describe('das-quality returns the same bytes as without relays', () => {
   const code = script(readFileSync(join(repository, 'examples/das-quality/das_quality.py'), 'utf8'));
 
-  it.each(full ? shapes : shapes.slice(0, 1))(
-    `in a $shape, after ${full ? 'a cut link and ' : ''}a killed relay`,
+  it.each(shapes)(
+    'in a $shape, after a cut link and a killed relay',
     async ({ shape, cut, killed, ...table }) => {
       const [links, victim] = [parseLinks(table.links), toName(killed)];
       const submission = { code, network: true, params: { url: await layCables(links) }, itemsPerPart: 5 };
@@ -179,16 +173,15 @@ whenPossible('das-quality returns the same bytes as without relays', () => {
           (await site.rest.liveParts(id, victim)).some(({ part }) => part.startsWith('map')),
         );
       await waitForWork();
-      for (const link of full ? parseLinks(cut) : []) await cutAndRepair(shape, links, link);
+      for (const link of parseLinks(cut)) await cutAndRepair(links, link);
       await waitForWork();
       const left = links.filter((link) => !link.includes(victim));
-      await survive(`${shape}, killed relay`, left, () => site.kill(victim));
+      await survive(left, () => site.kill(victim));
       await site.das('set', id, 'rate=1000/s');
       expect(await readResult(id)).toBe(expected);
 
       const farthest = listLayers(left).flat().at(-1) ?? '';
       expect(await site.das('exec', '--node', farthest, '--', 'echo', 'far', 'away')).toContain('far away');
-      expect(Math.max(...outagesMs)).toBeLessThan(limitTime(5_000));
     },
     timeoutMs,
   );

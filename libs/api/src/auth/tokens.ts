@@ -1,33 +1,25 @@
 import { timingSafeEqual } from 'node:crypto';
-import { Fault, type TokenRecord, clusterToken, findToken, tokenIdSchema, tokensChanged } from '@das/contracts';
+import { Fault, clusterToken, findToken, tokenIdSchema, tokensChanged } from '@das/contracts';
 import { type Clock, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, CommonSettings, hashToken, loadTokens } from '@das/platform';
 import { Inject, Injectable, type OnModuleInit } from '@nestjs/common';
+import { type CachedToken, cacheToken, getTokenState, rateCachedToken } from '../core/token-cache.js';
 import { apiLimits } from '../shared/config.js';
 import type { Identity } from '../shared/caller.js';
 
-/** Time for which a reply of the store is used (ms), and the same while the store is unavailable. */
-const [freshMs, staleMs] = [60_000, 600_000];
 /** Time for which a request waits for the store if the cache has an older reply (ms). */
 const refreshWaitMs = 1_000;
 const cachedMax = 10_000;
 
 const admin: Identity = { user: clusterToken.user, tokenId: clusterToken.id, scopes: clusterToken.scopes };
 
-interface Entry {
-  readonly token: TokenRecord;
-  /** Monotonic times (ms). */
-  readonly readAt: number;
-  readonly validUntil: number;
-}
-
 /** Finds the identity of a token. The cluster's token needs no request to the store, and the others are cached. */
 @Injectable()
 export class Tokens implements OnModuleInit {
   readonly #clusterHash: Buffer | undefined;
   /** Replaced after a revocation, so that a reply from before it cannot enter the new cache. */
-  #cache = new Map<string, Entry>();
+  #cache = new Map<string, CachedToken>();
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
@@ -69,25 +61,27 @@ export class Tokens implements OnModuleInit {
   async #check(key: { hash: string } | { id: string }): Promise<Identity> {
     const entry = await this.#find(key);
     if (entry === undefined) throw createUnknownFault();
-    const { id: tokenId, user, scopes, state, expiresAt } = entry.token;
-    if (state === 'valid' && this.clock.monotonic() < entry.validUntil) return { user, tokenId, scopes, expiresAt };
+    const { id: tokenId, user, scopes, expiresAt } = entry.token;
+    const state = getTokenState(entry, this.clock.monotonic());
+    if (state === 'valid') return { user, tokenId, scopes, expiresAt };
     const reason = state === 'revoked' ? 'was revoked' : 'has expired';
     throw new Fault('UNAUTHORIZED', `the token ${tokenId} of "${user}" ${reason}`, {
       hint: `ask an admin to run das token create ${user}, and run the das login command that it prints`,
     });
   }
 
-  async #find(key: { hash: string } | { id: string }): Promise<Entry | undefined> {
+  async #find(key: { hash: string } | { id: string }): Promise<CachedToken | undefined> {
     const [cache, name, readAt] = [this.#cache, 'id' in key ? key.id : key.hash, this.clock.monotonic()];
     const known = cache.get(name);
-    if (known && readAt - known.readAt < freshMs) return known;
-    const stale = known && readAt - known.readAt < staleMs ? known : undefined;
+    const rating = known && rateCachedToken(known, readAt);
+    if (rating === 'fresh') return known;
+    const stale = rating === 'stale' ? known : undefined;
     try {
       const timeoutMs = stale ? refreshWaitMs : apiLimits.storeTimeoutMs;
       const { token, now } = (await this.bus.request(findToken, key, { timeoutMs })).body;
       cache.delete(name);
       if (token === undefined) return undefined;
-      const entry = { token, readAt, validUntil: readAt + (token.expiresAt ?? Infinity) - now };
+      const entry = cacheToken(token, readAt, now);
       cache.set(name, entry).set(token.id, entry);
       deleteOldest(cache, 2 * cachedMax);
       return entry;

@@ -1,3 +1,4 @@
+// @tier always
 import { randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { limits } from '@das/contracts';

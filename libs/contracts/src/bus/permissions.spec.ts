@@ -1,3 +1,4 @@
+// @isolated Jest finds a snapshot by the name of the test file.
 import * as contracts from '../index.js';
 import { nodeRoleSchema } from '../values/node-credential.js';
 import { isMessage, listMessages, listPermissions } from './permissions.js';

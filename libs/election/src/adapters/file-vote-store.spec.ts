@@ -1,5 +1,5 @@
 import type { NodeId } from '@das/kernel';
-import { createTestFolder } from '@das/testing/folder';
+import { createTestFolder, listSyncs } from '@das/testing/folder';
 import { chmod, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Vote } from '../core/raft/types.js';
@@ -34,6 +34,12 @@ describe('the vote store on disk', () => {
     await expect(next.save(vote(4, 'b'))).rejects.toThrow('round 4 cannot follow round 4');
     await expect(next.save(vote(4))).rejects.toThrow(VoteStoreError);
     expect(await store().load()).toEqual(vote(4, 'a'));
+  });
+
+  it('syncs a vote before its rename, and the directory after it', async () => {
+    const syncs = await listSyncs(join(dir, 'votes'), () => store().save(vote(1, 'a')));
+    const { length } = await readFile(join(dir, 'votes', 'vote-b'));
+    expect(syncs).toEqual([{ file: 'vote-b.new', bytes: length }, { folder: ['vote-b'] }]);
   });
 
   it('uses the other slot if one is torn', async () => {

@@ -59,9 +59,11 @@ export interface ElectorState {
   readonly live: ReadonlySet<NodeId>;
   /** The pending claim, at most one. `tries` is 1 for the first claim of a series, 2 for the next one. */
   readonly claim:
-    { readonly above: number; readonly startedAt: Mono; readonly epoch: string; readonly tries: number } | undefined;
+    | { readonly above: number; readonly startedAt: Mono; readonly epoch: string; readonly tries: number }
+    | undefined;
   readonly tenure:
-    { readonly term: number; readonly since: Mono; readonly leaseUntil: Mono; readonly epoch: string } | undefined;
+    | { readonly term: number; readonly since: Mono; readonly leaseUntil: Mono; readonly epoch: string }
+    | undefined;
   readonly renewal: { readonly term: number; readonly startedAt: Mono } | undefined;
   /** Number of consecutive failed claims and lost leaderships. Each one doubles the delay before the next campaign. */
   readonly failures: number;

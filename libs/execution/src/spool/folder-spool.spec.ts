@@ -5,12 +5,13 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
+import { listSyncs } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { toSpoolName } from './spool-files.js';
 import { headerBytes, rawBytesMax } from './file-format.js';
 import { FolderSpool, tornFilesMax } from './folder-spool.js';
 
 const run = promisify(execFile);
-const root = process.getuid?.() === 0 && process.platform === 'linux';
 const name = toSpoolName('job/1/map:0-16/1');
 
 let home: string;
@@ -47,6 +48,11 @@ describe('a spool in a folder', () => {
     const later = new FolderSpool(folder);
     expect((await later.open()).found).toEqual([{ name, head: '{"ü":1}', bytes: size }]);
     expect(await readRaw(later)).toBe('onetwo');
+  });
+
+  it('syncs an output before its rename, and the folder after it', async () => {
+    const syncs = await listSyncs(folder, () => new FolderSpool(folder).write(name, file));
+    expect(syncs).toEqual([{ file: `${name}.new`, bytes: (await stat(path())).size }, { folder: [name] }]);
   });
 
   it('stores an output without rows', async () => {
@@ -177,27 +183,25 @@ describe('a spool in a folder', () => {
     expect(await spool.write(name, file)).toBe(headerBytes + file.head.length + 5);
   });
 
-  (root ? it : it.skip)(
-    'reports a full disk, leaves no part of the output, and works again when there is space',
-    async () => {
-      await chmod(home, 0o700);
-      await run('mkdir', ['-p', folder]);
-      await run('mount', ['-t', 'tmpfs', '-o', 'size=256k,mode=0700', 'das-spool-test', folder]);
-      try {
-        const spool = new FolderSpool(folder);
-        await spool.open();
-        await writeFile(join(folder, 'other'), new Uint8Array(200 * 1024));
-        const large = { head: '{}', raw: [new Uint8Array(100 * 1024)] };
-        await expect(spool.write(name, large)).rejects.toMatchObject({ code: 'ENOSPC' });
-        expect(await readdir(folder)).toEqual(['other']);
-        await rm(join(folder, 'other'));
-        await spool.write(name, large);
-        expect(await survives()).toBe(true);
-      } finally {
-        await run('umount', [folder]);
-      }
-    },
-  );
+  it('reports a full disk, leaves no part of the output, and works again when there is space', async () => {
+    needs('mount');
+    await chmod(home, 0o700);
+    await run('mkdir', ['-p', folder]);
+    await run('mount', ['-t', 'tmpfs', '-o', 'size=256k,mode=0700', 'das-spool-test', folder]);
+    try {
+      const spool = new FolderSpool(folder);
+      await spool.open();
+      await writeFile(join(folder, 'other'), new Uint8Array(200 * 1024));
+      const large = { head: '{}', raw: [new Uint8Array(100 * 1024)] };
+      await expect(spool.write(name, large)).rejects.toMatchObject({ code: 'ENOSPC' });
+      expect(await readdir(folder)).toEqual(['other']);
+      await rm(join(folder, 'other'));
+      await spool.write(name, large);
+      expect(await survives()).toBe(true);
+    } finally {
+      await run('umount', [folder]);
+    }
+  });
 });
 
 type Damage = { at: number; flip: number } | { added: Uint8Array } | { cut: number };

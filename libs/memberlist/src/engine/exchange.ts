@@ -8,7 +8,8 @@ import type { Stream, Transport } from '../ports/transport.js';
 
 /** Result of an exchange over a stream. */
 export type ExchangeResult =
-  { readonly ok: true; readonly answer: StreamMessage | undefined } | { readonly ok: false; readonly problem: string };
+  | { readonly ok: true; readonly answer: StreamMessage | undefined }
+  | { readonly ok: false; readonly problem: string };
 
 /** The network, the clock and the wire format that an exchange uses. */
 export interface ExchangeContext {

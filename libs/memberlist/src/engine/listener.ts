@@ -5,7 +5,13 @@ import type { Address, Member } from '../core/types.js';
 /** An event for a log line. Its code can be counted in a metric. */
 export interface EngineNote {
   readonly code:
-    NoteCode | `wire.${WireFault['code']}` | 'stream' | 'transport' | 'publicPlaintext' | 'pushPull' | 'internal';
+    | NoteCode
+    | `wire.${WireFault['code']}`
+    | 'stream'
+    | 'transport'
+    | 'publicPlaintext'
+    | 'pushPull'
+    | 'internal';
   readonly detail: string;
   readonly peer?: Address;
 }

@@ -1,3 +1,5 @@
+// @tier always
+import { testSeed } from '@das/testing/run';
 import { decodePacket } from '../core/codec/packet.js';
 import { encodeStream } from '../core/codec/stream-message.js';
 import { StreamReader } from '../core/codec/stream-reader.js';
@@ -9,8 +11,6 @@ import { getNextWake, step } from '../core/protocol/step.js';
 import { encodeAscii, golden, unhex, createWire } from '../golden.fixture.js';
 import { createCorpus, measureHeap, keyring, mutate } from './mutate.fixture.js';
 
-/** Seed of the random packets. `FUZZ_SEED=7` sets another one. */
-const seed = Number(process.env['FUZZ_SEED'] ?? 42);
 /** Number of packets. `FUZZ_PACKETS=10000000` sets another number, e.g. for a nightly run. */
 const packets = Number(process.env['FUZZ_PACKETS'] ?? 200_000);
 const batch = 50_000;
@@ -29,7 +29,7 @@ const wires = [
 
 /** A node that receives a mutated packet every millisecond. */
 class Target {
-  readonly rng = createRng(seed);
+  readonly rng = createRng(testSeed);
   readonly node: Node = createNode({ ...lanConfig, name: 'b' });
   heard = 0;
   readonly #from = { addr: Uint8Array.of(10, 0, 0, 9), port: 7946 };
@@ -99,7 +99,7 @@ describe('hostile input', () => {
   it(
     `survives ${streams} mutated streams in random chunks`,
     () => {
-      const rng = createRng(seed + 1);
+      const rng = createRng(testSeed + 1);
       const forms = [
         createWire(),
         createWire({ compression: true }),

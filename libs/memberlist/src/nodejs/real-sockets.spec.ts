@@ -1,6 +1,8 @@
 import type { Delegates } from '../delegates.js';
 import type { Memberlist } from '../memberlist.js';
-import { startNode as start } from './start-node.fixture.js';
+import { startNode as start, stopNodes } from './start-node.fixture.js';
+
+afterEach(stopNodes);
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const bytes = (word: string): Uint8Array => Uint8Array.from(Buffer.from(word));

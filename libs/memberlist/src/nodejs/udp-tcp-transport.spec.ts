@@ -4,8 +4,10 @@ import os from 'node:os';
 import { formatIp, parseIp } from '../core/address.js';
 import type { Delegates } from '../delegates.js';
 import { getAdvertisedAddress, isPublic } from './interfaces.js';
-import { startNode } from './start-node.fixture.js';
+import { startNode, stopNodes } from './start-node.fixture.js';
 import { UdpTcpTransport } from './udp-tcp-transport.js';
+
+afterEach(stopNodes);
 
 /** Returns whether this host supports IPv6. Some containers do not. */
 async function hasIpv6(): Promise<boolean> {

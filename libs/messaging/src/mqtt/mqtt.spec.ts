@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { Fault, limits } from '@das/contracts';
 import { SystemClock, createId } from '@das/platform';
-import { type Mosquitto, mosquittoServer, skipsMosquitto, startMosquitto } from '@das/testing';
+import { type Mosquitto, mosquittoServer, startMosquitto } from '@das/testing';
 import { connectAsync } from 'mqtt';
 import { floodContract } from '../ports/contract/flood.contract.js';
 import { bytes, collector, decodePayload, getFaultCode, message } from '../ports/contract/tools.contract.js';
@@ -24,7 +24,7 @@ async function connect({ url, token }: Pick<Mosquitto, 'url' | 'token'>): Promis
   return bus;
 }
 
-(skipsMosquitto ? describe.skip : describe)('with mosquitto', () => {
+describe('with mosquitto', () => {
   const broker = mosquittoServer();
   const connectStockClient = async () => {
     const client = await connectAsync(broker().url, { protocolVersion: 5, username: 'das', password: broker().token });

@@ -1,10 +1,10 @@
 import { SystemClock, createId } from '@das/platform/basics';
 import { Relay } from '@das/supervisor';
-import { mosquittoServer, skipsMosquitto, until } from '@das/testing';
+import { mosquittoServer, until } from '@das/testing';
 import { messageBusContract } from '../ports/message-bus.contract.js';
 import { connectMqtt } from './mqtt-message-bus.js';
 
-(skipsMosquitto ? describe.skip : describe)('relays', () => {
+describe('relays', () => {
   const [broker, clock] = [mosquittoServer(), new SystemClock()];
   const relays: Relay[] = [];
   let url: string;

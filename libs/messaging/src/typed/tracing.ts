@@ -75,7 +75,7 @@ export async function runInSpan<T>(
  * its parent. If the system clock was set after the start of the process, returns whole milliseconds.
  */
 function readExactTime(): number {
-  // eslint-disable-next-line no-restricted-globals -- The SDK reads these clocks for all other spans.
+  // oxlint-disable-next-line no-restricted-globals -- The SDK reads these clocks for all other spans.
   const [exact, whole] = [performance.timeOrigin + performance.now(), Date.now()];
   return Math.abs(exact - whole) < 2 ? exact : whole;
 }

@@ -1,6 +1,6 @@
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createTestFolder } from '@das/testing/folder';
+import { createTestFolder, listSyncs } from '@das/testing/folder';
 import { objectStorageContract } from '../ports/object-storage.contract.js';
 import { FolderObjectStorage } from './folder-storage.js';
 
@@ -13,6 +13,13 @@ beforeAll(async () => {
 objectStorageContract('folder', () => new FolderObjectStorage(join(folder, 'objects'), 0));
 
 describe('FolderObjectStorage', () => {
+  it('syncs an object and its folder when it seals the object', async () => {
+    const own = createTestFolder();
+    const storage = new FolderObjectStorage(own, 0);
+    await storage.put('o-1', 0, Buffer.from('x'));
+    expect(await listSyncs(own, () => storage.seal('o-1'))).toEqual([{ file: 'o-1', bytes: 1 }, { folder: ['o-1'] }]);
+  });
+
   it('deletes nothing outside of its folder', async () => {
     await writeFile(join(folder, 'victim'), 'x');
     await expect(new FolderObjectStorage(join(folder, 'objects'), 0).delete('../victim')).rejects.toThrow();

@@ -14,12 +14,15 @@ const { DAS_TEST_S3_URL: real } = process.env;
 const server = new S3Server();
 let storage: S3ObjectStorage;
 beforeAll(async () => {
-  if (real === undefined)
-    Object.assign(process.env, { AWS_ACCESS_KEY_ID: 'k', AWS_SECRET_ACCESS_KEY: 's', AWS_REGION: 'us-east-1' });
+  const keys = { AWS_ACCESS_KEY_ID: 'k', AWS_SECRET_ACCESS_KEY: 's', AWS_REGION: 'us-east-1' };
+  if (real === undefined) jest.replaceProperty(process, 'env', { ...process.env, ...keys });
   const endpoint = real ?? (await server.start());
   storage = new S3ObjectStorage({ bucket: 'das-test', prefix: `run-${process.pid}`, endpoint });
 });
-afterAll(() => (real === undefined ? server.stop() : undefined));
+afterAll(async () => {
+  jest.restoreAllMocks();
+  if (real === undefined) await server.stop();
+});
 
 objectStorageContract('S3', () => storage);
 

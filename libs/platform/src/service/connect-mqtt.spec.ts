@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { findStablePort } from '@das/supervisor';
-import { type Mosquitto, skipsMosquitto, startMosquitto } from '@das/testing';
+import { type Mosquitto, startMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { SystemClock } from '../clock.js';
 import { loadCommonConfig } from '../common-config.js';
 import { type MqttConfig, connectToMqtt } from './connect-mqtt.js';
@@ -18,7 +19,8 @@ it.each([
   expect(() => loadCommonConfig({ DAS_NODE: 'n1', ...env })).toThrow(message);
 });
 
-(skipsMosquitto ? describe.skip : describe)('the connection to an MQTT broker', () => {
+describe('the connection to an MQTT broker', () => {
+  needs('mosquitto');
   const dir = createTestFolder();
   const [key, cert] = [join(dir, 'key.pem'), join(dir, 'cert.pem')];
   let broker: Mosquitto;

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { type NatsServer, findNatsServer, startNatsServer } from '@das/supervisor';
 import { SystemClock } from '../clock.js';
 import { loadCommonConfig } from '../common-config.js';
@@ -9,6 +10,7 @@ import { createLogger } from '../logging.js';
 import { connectToNats } from './connect.js';
 
 describe('the connection to NATS', () => {
+  needs('nats');
   let dir: string;
   let plain: NatsServer;
   let secure: NatsServer;

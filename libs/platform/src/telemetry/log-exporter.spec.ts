@@ -1,3 +1,4 @@
+// @isolated Tracing registers itself globally, and reads process.env.
 import { startLogExport } from './log-exporter.js';
 import { createLogger } from '../logging.js';
 import { withSpan } from './spans.js';

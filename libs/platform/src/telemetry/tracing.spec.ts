@@ -1,3 +1,4 @@
+// @isolated Tracing registers itself globally, and reads process.env.
 import { defineAnnouncement, defineOperation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { MemoryHub, TypedServiceBus } from '@das/messaging';

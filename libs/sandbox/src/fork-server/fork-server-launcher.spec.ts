@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
 import { FakeClock, flushPromises, isRunning, until } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { testNodeLimits } from '../core/node-limits.js';
 import { NotStartedError } from '../launch/errors.js';
 import { compileModules, readSandboxModules } from '../launch/program-files.js';
@@ -17,6 +18,7 @@ const loadModules = (interpreter: string) => compileModules(interpreter, readSan
 const readChildren = (pid: number): number[] =>
   readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
 describe('the fork server', () => {
+  needs('python');
   let clock: FakeClock;
   let root: string;
   let forkServer: ForkServerLauncher;

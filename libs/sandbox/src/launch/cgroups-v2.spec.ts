@@ -4,6 +4,7 @@ import { chown } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { createId } from '@das/platform';
+import { needs, needsAbility } from '@das/testing/run';
 import { reaperPath } from './program-files.js';
 
 const run = promisify(execFile);
@@ -27,7 +28,6 @@ function findMount(): { point: string; controller: string } | undefined {
   }
 }
 const found = findMount();
-const suite = found === undefined ? describe.skip : describe;
 
 /**
  * Python program: creates the cgroups of two executors in the same base cgroup, and then removes them one after the other. Prints the state
@@ -82,7 +82,9 @@ os.rmdir(locks)
 print(json.dumps(results))
 `;
 
-suite(`cgroups v2${found === undefined ? ' (cannot be created on this machine)' : ''}`, () => {
+describe('cgroups v2', () => {
+  needs('python');
+  needsAbility('a writable cgroup v2', found !== undefined);
   /** Runs a Python program in a new cgroup that the user `uid` owns, and returns the output of the program. Then deletes the cgroup. */
   const runInGroup = async (program: string, uid: number, ending: string): Promise<unknown> => {
     const { point, controller } = found!;

@@ -2,9 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
+import { needs } from '@das/testing/run';
 import { drainEventLoop } from './drain-event-loop.js';
 
 describe('drainEventLoop', () => {
+  needs('python');
   it('waits for all output that was written before the awaited message, even if there is other work', async () => {
     // The Python process writes to stderr before it writes `done` to stdout. Node.js is busy at that time, so it finds both outputs at
     // once.

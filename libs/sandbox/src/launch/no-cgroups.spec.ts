@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { reaperPath } from './program-files.js';
 
 const run = promisify(execFile);
@@ -28,6 +29,7 @@ def report(*values): print(json.dumps(values))
 const whole = { cgroupLimits: ['memory', 'processes'], reason: [] };
 
 describe('without cgroups', () => {
+  needs('python');
   let folder: string;
   beforeEach(() => void (folder = createTestFolder()));
   const runProgram = async (program: string): Promise<unknown> => {

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { reaperPath } from './program-files.js';
 import { Scratch } from './scratch.js';
 
@@ -20,6 +21,7 @@ for level in range(3000):
 `;
 
 describe('the folder of a worker', () => {
+  needs('python');
   let root: string;
   let outside: string;
   beforeEach(() => {
@@ -43,7 +45,8 @@ describe('the folder of a worker', () => {
     expect(readdirSync(root)).toEqual([]);
   });
 
-  (isRoot ? it : it.skip)('is moved aside if it cannot be deleted, and the node starts', async () => {
+  it('is moved aside if it cannot be deleted, and the node starts', async () => {
+    needs('mount');
     mkdirSync(join(root, 'w-1/busy'));
     execFileSync('mount', ['-t', 'tmpfs', 'das-scratch-test', join(root, 'w-1/busy')]);
     const faults: unknown[] = [];

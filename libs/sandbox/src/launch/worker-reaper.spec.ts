@@ -4,6 +4,7 @@ import { chmod, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { FakeClock } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { WorkerReaper, closeMs } from './worker-reaper.js';
 
 describe('the reaper, as its executor uses it', () => {
@@ -80,22 +81,20 @@ describe('the reaper, as its executor uses it', () => {
     expect(applied.match(/(?<=^\{")\w+/gm)).toEqual(['watch', 'limit']);
   });
 
-  (process.getuid?.() === 0 ? it : it.skip)(
-    'spares the worker of another node that got the same user ID while the reaper was replaced (needs root)',
-    async () => {
-      const options = { clock: new FakeClock(), onUnbounded: () => undefined };
-      const start = () => new WorkerReaper('/usr/bin/python3', 64_000, createTestFolder(), options);
-      const [other, replaced] = [start(), start()];
-      const uid = (await other.claim())!;
-      const startWorker = () => spawn('sleep', ['300'], { uid, gid: uid, detached: true, cwd: '/' });
-      const [foreign, own] = [startWorker(), startWorker()];
-      const exits = Promise.all([once(foreign, 'exit'), once(own, 'exit')]);
-      const limits = { memoryBytes: 2 ** 30, processes: 10 };
-      replaced.watch({ pid: own.pid!, uid, folder: join(folder, 'w-own'), mark: 'm', limits });
-      await replaced.close();
-      foreign.kill('SIGTERM');
-      await other.close();
-      expect((await exits).map(([, signal]) => signal as string)).toEqual(['SIGTERM', 'SIGKILL']);
-    },
-  );
+  it('spares the worker of another node that got the same user ID while the reaper was replaced (needs root)', async () => {
+    needs('python', 'root');
+    const options = { clock: new FakeClock(), onUnbounded: () => undefined };
+    const start = () => new WorkerReaper('/usr/bin/python3', 64_000, createTestFolder(), options);
+    const [other, replaced] = [start(), start()];
+    const uid = (await other.claim())!;
+    const startWorker = () => spawn('sleep', ['300'], { uid, gid: uid, detached: true, cwd: '/' });
+    const [foreign, own] = [startWorker(), startWorker()];
+    const exits = Promise.all([once(foreign, 'exit'), once(own, 'exit')]);
+    const limits = { memoryBytes: 2 ** 30, processes: 10 };
+    replaced.watch({ pid: own.pid!, uid, folder: join(folder, 'w-own'), mark: 'm', limits });
+    await replaced.close();
+    foreign.kill('SIGTERM');
+    await other.close();
+    expect((await exits).map(([, signal]) => signal as string)).toEqual(['SIGTERM', 'SIGKILL']);
+  });
 });

@@ -2,9 +2,11 @@ import { chmod, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { FakeClock } from '@das/testing';
+import { needs } from '@das/testing/run';
 import { findPython, describeLaunchError } from './find-python.js';
 
 describe('findPython', () => {
+  needs('python');
   const clock = new FakeClock();
   let folder: string;
   beforeEach(async () => {

@@ -1,9 +1,11 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+// @tier always
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { randomBytes } from 'node:crypto';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { type TestPostgres, queryOnce, startTestPostgres } from '@das/testing';
+import { needs } from '@das/testing/run';
+import { createTestFolder } from '@das/testing/folder';
 import { migrations } from '../database/migrations.js';
 import { type Entry, packEntries, readEntries } from './archive.js';
 import { checkBackup, restoreBackup } from './restore-backup.js';
@@ -21,8 +23,7 @@ const rows = `
   insert into blobs (digest, chunk, data) select 'x', n, convert_to(repeat(n::text, 2000000), 'utf8') from generate_series(1, 3) n;
   insert into user_locks values ('lock', 7, 0, null)`;
 
-const root = mkdtempSync(join(tmpdir(), 'das-backup-'));
-afterAll(() => rmSync(root, { recursive: true }));
+needs('postgres');
 let postgres: TestPostgres;
 let source: string;
 beforeAll(async () => {
@@ -33,7 +34,7 @@ beforeAll(async () => {
 afterAll(() => postgres?.close());
 
 async function backUp(allObjects = false) {
-  const folder = mkdtempSync(join(root, 'test-'));
+  const folder = createTestFolder();
   const [file, storage] = [join(folder, 'backup.tar.gz'), join(folder, 'old')];
   mkdirSync(storage);
   for (const key of ['code', 'input', 'old']) writeFileSync(join(storage, key), key === 'input' ? large : key);

@@ -44,7 +44,7 @@ describe('the primary', () => {
   const hosts = parseHosts('postgres://one,two/das');
   type Probe = readonly [server: 0 | 1, timeline?: number];
 
-  // prettier-ignore
+  // oxfmt-ignore
   it.each<[string, Probe[], string | undefined]>([
     ['is unknown while no server accepts writes', [[0], [1]], undefined],
     ['stays while it does not reply and no other server accepts writes', [[0, 1], [0], [1]], 'one:5432'],

@@ -1,4 +1,4 @@
-import { type EtcdMember, isLeftBehind, keptWalBytes, planMemberStep } from './server-plan.js';
+import { type EtcdMember, isLeftBehind, keptWalBytes, planMemberStep, planStrictCommits } from './server-plan.js';
 
 const machine = (no: number) => ({ name: `m${no}`, address: `10.0.0.${no}` });
 const voter = (no: number): EtcdMember => ({ ...machine(no), id: `id-${no}`, isLearner: false });
@@ -29,4 +29,13 @@ it.each([
 ])('decides whether a standby with %j needs a new copy', (change, expected) => {
   const standby = { name: 'm3', role: 'replica', state: 'running', lag: keptWalBytes, ...change };
   expect(isLeftBehind([standby], 'm3')).toBe(expected);
+});
+
+it.each([
+  [3, 'quorum_standby', { synchronous_mode_strict: true }],
+  [3, 'replica', undefined],
+  [2, 'quorum_standby', undefined],
+])('decides whether commits need a standby with %i machines and a %s', (machines, role, change) => {
+  const members = [1, 2, 3].slice(0, machines).map(machine);
+  expect(planStrictCommits(members, [{ name: 'm2', role, state: 'streaming', lag: 0 }])).toEqual(change);
 });

@@ -45,6 +45,18 @@ export const keptWalBytes = 4 * 2 ** 30;
 export const hasStandby = (databases: readonly DatabaseMember[]): boolean =>
   databases.some(({ role }) => role === 'quorum_standby');
 
+/** The settings of Patroni with which a failover keeps every confirmed commit. */
+export const commitSettings = {
+  synchronous_mode: 'quorum',
+  check_timeline: true,
+  // The quorum shows which standby has every commit. The default of 1 MB would also count WAL that no client has waited for.
+  maximum_lag_on_failover: Number.MAX_SAFE_INTEGER,
+} as const;
+
+/** Returns the setting with which no commit succeeds without a standby. Returns undefined while it could block every commit. */
+export const planStrictCommits = (members: readonly ServerMember[], databases: readonly DatabaseMember[]) =>
+  members.length >= limits.serverMachines && hasStandby(databases) ? { synchronous_mode_strict: true } : undefined;
+
 /** Returns whether a standby receives nothing, and needs WAL that the primary may have deleted. Patroni would let it wait forever. */
 export const isLeftBehind = (databases: readonly DatabaseMember[], standby: string): boolean =>
   databases.some(

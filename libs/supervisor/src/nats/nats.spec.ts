@@ -1,5 +1,6 @@
 import { StartError } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { connect } from '@nats-io/transport-node';
 import { once } from 'node:events';
 import { readFile, stat, writeFile } from 'node:fs/promises';
@@ -10,6 +11,7 @@ import { type NatsServer, startNatsServer } from './nats.js';
 import { findNatsServer } from './binary.js';
 
 describe('startNatsServer', () => {
+  needs('nats');
   let dir: string;
   const started: NatsServer[] = [];
   const start = async (options: Partial<Parameters<typeof startNatsServer>[0]> = {}): Promise<NatsServer> => {

@@ -1,3 +1,4 @@
+// @tier always
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
@@ -5,6 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { Client } from 'pg';
 import { type PostgresServer, startPostgres } from './postgres.js';
 import { openSocketFolder, removeSocketFolder, socketName } from './socket-folder.js';
@@ -19,6 +21,8 @@ async function ask(url: string, sql: string): Promise<unknown> {
     await client.end();
   }
 }
+
+needs('postgres');
 
 describe('startPostgres', () => {
   let dir: string;

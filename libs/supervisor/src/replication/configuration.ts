@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ServerMember, ServerRecord } from '@das/contracts';
 import { formatAddress } from '@das/kernel';
-import { keptWalBytes } from '../core/server-plan.js';
+import { commitSettings, keptWalBytes } from '../core/server-plan.js';
 import { nodeRole, superuser } from '../postgres/role.js';
 import { createServerSettings, loginSeconds } from '../postgres/settings.js';
 import { type ServerFiles, listAddresses, serverPorts } from '../server-record.js';
@@ -63,11 +63,7 @@ const createSharedSettings = (postgresVersion: number) => ({
   loop_wait: 1,
   retry_timeout: 5,
   primary_start_timeout: 10,
-  // `synchronous_mode_strict` follows with the first standby. Before that, it would block every commit.
-  synchronous_mode: 'quorum',
-  check_timeline: true,
-  // The quorum shows which standby has every commit. The default of 1 MB would also count WAL that no client has waited for.
-  maximum_lag_on_failover: Number.MAX_SAFE_INTEGER,
+  ...commitSettings,
   // Only its size limits the WAL that is kept for a machine that is away.
   member_slots_ttl: 365 * 86_400,
   postgresql: {

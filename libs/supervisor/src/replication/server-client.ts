@@ -111,9 +111,9 @@ export class ServerClient {
     await this.#askPatroni(address, 'POST', 'reinitialize', {});
   }
 
-  /** From now on, no commit succeeds without a standby. */
-  async requireStandby(address: string): Promise<void> {
-    await this.#askPatroni(address, 'PATCH', 'config', { synchronous_mode_strict: true });
+  /** Changes the settings that all machines share. */
+  async changeSettings(address: string, settings: object): Promise<void> {
+    await this.#askPatroni(address, 'PATCH', 'config', settings);
   }
 
   /** Lets Patroni choose and promote another primary. Returns its report. */

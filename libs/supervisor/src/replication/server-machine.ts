@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
-import { type ServerRecord, limits } from '@das/contracts';
+import type { ServerRecord } from '@das/contracts';
 import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
 import { CredentialError, type Env, replaceFile } from '@das/platform/basics';
-import { hasStandby, isLeftBehind, planMemberStep } from '../core/server-plan.js';
+import { hasStandby, isLeftBehind, planMemberStep, planStrictCommits } from '../core/server-plan.js';
 import { getAuthorityFile } from '../home/secured-home.js';
 import type { NatsServerOptions } from '../nats/nats.js';
 import type { WatchOptions } from '../server-watch.js';
@@ -153,8 +153,9 @@ export class ServerMachine {
     this.#behindRounds = isLeftBehind(databases, record.name) ? this.#behindRounds + 1 : 0;
     // Patroni deletes the standby before it connects. So this machine must be able to reach the primary.
     if (this.#behindRounds >= behindRoundsMax && (await client.hasPrimary(members))) await this.#copyDatabase();
-    if (this.#isStrict || members.length < limits.serverMachines || !hasStandby(databases)) return;
-    await client.requireStandby(record.address);
+    const change = planStrictCommits(members, databases);
+    if (this.#isStrict || change === undefined) return;
+    await client.changeSettings(record.address, change);
     this.#isStrict = true;
   }
 

@@ -1,13 +1,16 @@
+// @tier always
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createNatsKeys, listRevokedKeys, loadAuthority, revokeNatsKeys } from '@das/authority';
 import { SystemClock } from '@das/platform/basics';
+import { needs } from '@das/testing/run';
 import { getAuthorityFile, secureHome } from '../home/secured-home.js';
 import { startNatsServer } from '../nats/nats.js';
 import { SharedAuthority } from './shared-authority.js';
 
 it('revokes a key again if an account without it has replaced the stored one', async () => {
+  needs('nats');
   const [home, clock] = [await mkdtemp(join(tmpdir(), 'das-shared-')), new SystemClock()];
   const [authorityFile, accounts] = [getAuthorityFile(home, {}), join(home, 'nats', 'accounts')];
   const { prepareNats } = await secureHome(home, {}, clock.now());

@@ -16,7 +16,16 @@ export interface EffectiveLimits extends NodeLimits {
   readonly words: Readonly<Record<LimitKind, LimitMessage>>;
 }
 export type LimitKind =
-  'memory' | 'cpu' | 'wall' | 'processes' | 'file' | 'scratch' | 'disk' | 'itemOutput' | 'partOutput' | 'outputFiles';
+  | 'memory'
+  | 'cpu'
+  | 'wall'
+  | 'processes'
+  | 'file'
+  | 'scratch'
+  | 'disk'
+  | 'itemOutput'
+  | 'partOutput'
+  | 'outputFiles';
 export interface LimitMessage {
   readonly message: string;
   readonly hint: string;

@@ -1,8 +1,10 @@
+// @tier always
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needs, needsAbility } from '@das/testing/run';
 import { reaperPath } from '@das/sandbox';
 import { at3, startLimitedWorker, plainCommand, shellAt3 } from '../testing/limited.js';
 import { workerBench } from '../testing/worker-bench.js';
@@ -18,7 +20,6 @@ const isWritable = (path: string): boolean => {
 };
 /** Only root can create cgroups, and only if they are writable. In containers, they are usually read-only. */
 const canMake = process.getuid?.() === 0 && isWritable('/sys/fs/cgroup');
-const suite = canMake ? describe : describe.skip;
 
 /** Returns the cgroups that the reapers of a process have created. */
 const findGroups = (executor: number): string[] =>
@@ -40,7 +41,10 @@ function readLimit(pid: number, ...files: string[]): number {
   return Number.NaN;
 }
 
-suite(`cgroups${canMake ? '' : ' (cannot be created on this machine)'}`, () => {
+describe('cgroups', () => {
+  needs('python');
+  needsAbility('writable cgroups', canMake);
+
   it('can limit memory and the number of processes', async () => {
     const bench = await workerBench();
     try {

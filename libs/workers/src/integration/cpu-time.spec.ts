@@ -1,3 +1,4 @@
+// @tier always
 import type { CommandSpec } from '@das/contracts';
 import { type Limited, at3, startLimitedWorker, plainCommand, shellAt3 } from '../testing/limited.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
@@ -9,7 +10,7 @@ describe.each(['fork', 'landlock'] as const)('the CPU time limit of a worker (%s
   beforeAll(async () => {
     jobs = await startLimitedWorker(how);
   });
-  afterAll(() => jobs.close());
+  afterAll(() => jobs?.close());
 
   it('stops a script that exceeds it, and the position shows the item', async () => {
     const { end, lines } = await jobs.ran(at3('[0 for _ in iter(int, 1)]'), second);

@@ -1,4 +1,4 @@
-import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
+// @tier always
 import { type FolderWay, tryFolderEscapes } from '../testing/escapes/folder-escapes.js';
 import { type Way, escapeWays } from '../testing/escapes/scripts.js';
 import { type Escapes, tryEscapes } from '../testing/escapes/try-escapes.js';
@@ -162,9 +162,4 @@ it.each([
   'a job gets no more than the folders that it has requested: %s',
   async (how, expected) => expect(await tryFolderEscapes(how)).toEqual(expected),
   120_000,
-);
-
-testAsOrdinaryAccount(
-  'integration/escapes',
-  `1 skipped, ${layers.flatMap(([, , , , ways]) => ways).length + 2} passed`,
 );

@@ -1,8 +1,9 @@
+// @tier always
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import process from 'node:process';
 import type { WorkerGpu } from '@das/sandbox';
+import { needs, needsAbility } from '@das/testing/run';
 import type { PooledWorker } from '../pool/pooled-worker.js';
 import { runPython } from '../testing/runtime-parts.js';
 import { type WorkerBench, workerBench } from '../testing/worker-bench.js';
@@ -21,52 +22,50 @@ def map(item, params):
         "sys": [can(lambda: os.listdir(path)) for path in ("/sys/devices/system/cpu", "/sys/class", "/sys/kernel")],
     }
 `;
-const canCreateDevices = process.getuid?.() === 0 && existsSync('/sys/devices/system/cpu');
 
-(canCreateDevices ? describe : describe.skip).each(['bwrap', 'landlock'] as const)(
-  'two GPUs in %s (needs root, to create character devices)',
-  (how) => {
-    let folder: string;
-    let gpus: WorkerGpu[];
-    let bench: WorkerBench;
-    beforeAll(() => {
-      folder = mkdtempSync('/dev/das-gpus-');
-      chmodSync(folder, 0o755);
-      gpus = ['a', 'b'].map((id) => ({ id, device: join(folder, id), folders: [] }));
-      // /dev/null has the same numbers.
-      for (const { device } of gpus) execFileSync('mknod', ['-m', '666', device, 'c', '1', '3']);
-    });
-    afterAll(() => rmSync(folder, { recursive: true }));
-    beforeEach(async () => void (bench = await workerBench({ how, gpus, slots: 2 })), 60_000);
-    afterEach(() => bench.close());
+describe.each(['bwrap', 'landlock'] as const)('two GPUs in %s (needs root, to create character devices)', (how) => {
+  needs('root', 'python', 'bubblewrap');
+  needsAbility('the folder /sys', existsSync('/sys/devices/system/cpu'));
+  let folder: string;
+  let gpus: WorkerGpu[];
+  let bench: WorkerBench;
+  beforeAll(() => {
+    folder = mkdtempSync('/dev/das-gpus-');
+    chmodSync(folder, 0o755);
+    gpus = ['a', 'b'].map((id) => ({ id, device: join(folder, id), folders: [] }));
+    // /dev/null has the same numbers.
+    for (const { device } of gpus) execFileSync('mknod', ['-m', '666', device, 'c', '1', '3']);
+  });
+  afterAll(() => rmSync(folder, { recursive: true }));
+  beforeEach(async () => void (bench = await workerBench({ how, gpus, slots: 2 })), 60_000);
+  afterEach(() => bench.close());
 
-    const acquire = (job: string, count: number) => bench.pool.acquire({ job, generation: 1, gpus: count });
-    const look = (worker: PooledWorker) => runPython(worker.runtime, text, { devices: gpus.map((gpu) => gpu.device) });
+  const acquire = (job: string, count: number) => bench.pool.acquire({ job, generation: 1, gpus: count });
+  const look = (worker: PooledWorker) => runPython(worker.runtime, text, { devices: gpus.map((gpu) => gpu.device) });
 
-    it('are each visible to one worker only', async () => {
-      const workers = await Promise.all([acquire('one', 1), acquire('one', 1), acquire('one', 0)]);
-      expect(await Promise.all(workers.map(look))).toEqual([
-        { variable: 'a', devices: [true, false], created: false, sys: [true, false, false] },
-        { variable: 'b', devices: [false, true], created: false, sys: [true, false, false] },
-        { variable: null, devices: [false, false], created: false, sys: [false, false, false] },
-      ]);
-      await expect(acquire('many', 3)).rejects.toMatchObject({ failure: 'NODE_NONE_FITS' });
-    }, 60_000);
+  it('are each visible to one worker only', async () => {
+    const workers = await Promise.all([acquire('one', 1), acquire('one', 1), acquire('one', 0)]);
+    expect(await Promise.all(workers.map(look))).toEqual([
+      { variable: 'a', devices: [true, false], created: false, sys: [true, false, false] },
+      { variable: 'b', devices: [false, true], created: false, sys: [true, false, false] },
+      { variable: null, devices: [false, false], created: false, sys: [false, false, false] },
+    ]);
+    await expect(acquire('many', 3)).rejects.toMatchObject({ failure: 'NODE_NONE_FITS' });
+  }, 60_000);
 
-    it('stay with a worker until it is idle and another job needs them', async () => {
-      const [first, second] = await Promise.all([acquire('one', 1), acquire('one', 1)]);
-      const same = acquire('one', 1);
-      bench.pool.release(first);
-      expect(await same).toBe(first);
-      for (const worker of [first, second]) bench.pool.release(worker);
-      const other = await acquire('other', 1);
-      expect([first.alive, second.alive]).toEqual([false, true]);
-      const both = acquire('both', 2);
-      await second.gone;
-      expect(await look(other)).toMatchObject({ variable: 'a' });
-      bench.pool.release(other);
-      expect(await look(await both)).toMatchObject({ variable: 'a,b', devices: [true, true] });
-      expect(other.alive).toBe(false);
-    }, 60_000);
-  },
-);
+  it('stay with a worker until it is idle and another job needs them', async () => {
+    const [first, second] = await Promise.all([acquire('one', 1), acquire('one', 1)]);
+    const same = acquire('one', 1);
+    bench.pool.release(first);
+    expect(await same).toBe(first);
+    for (const worker of [first, second]) bench.pool.release(worker);
+    const other = await acquire('other', 1);
+    expect([first.alive, second.alive]).toEqual([false, true]);
+    const both = acquire('both', 2);
+    await second.gone;
+    expect(await look(other)).toMatchObject({ variable: 'a' });
+    bench.pool.release(other);
+    expect(await look(await both)).toMatchObject({ variable: 'a,b', devices: [true, true] });
+    expect(other.alive).toBe(false);
+  }, 60_000);
+});

@@ -1,8 +1,9 @@
+// @tier always
 import { readFileSync } from 'node:fs';
 import type { ResourceLimits } from '@das/contracts';
+import { needs } from '@das/testing/run';
 import { type Limited, at3, startLimitedWorker, plainCommand, shellAt3 } from '../testing/limited.js';
-import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
-import { type LaunchMode, launchModes } from '../testing/worker-bench.js';
+import { launchModes } from '../testing/worker-bench.js';
 
 const mib = 1024 * 1024;
 const memory: ResourceLimits = { memoryBytes: 128 * mib };
@@ -12,19 +13,12 @@ const memoryWords = 'item 3: needed more than 128 MiB of memory (limit of the jo
 const fileWords = 'item 3: wrote a file of more than 1 MiB (limit of the job; raise --file-size)';
 const resultWords = 'item 3: returned a result of more than 4 KiB (limit of the job; raise --item-output)';
 
-const asRoot = process.getuid?.() === 0;
-/**
- * Returns whether the limit for the number of processes can be tested. If workers have neither their own user ID nor a sandbox, the kernel
- * also counts the other processes of the user.
- */
-const countsProcesses = (how: LaunchMode): boolean => asRoot || how === 'bwrap';
-
 describe.each(launchModes)('the limits of a worker (%s)', (how) => {
   let jobs: Limited;
   beforeAll(async () => {
     jobs = await startLimitedWorker(how);
   });
-  afterAll(() => jobs.close());
+  afterAll(() => jobs?.close());
   // After each test, the next job must be able to use a worker normally.
   afterEach(async () => expect((await jobs.ran('def map(item): return item\n', {})).lines.length).toBe(6));
 
@@ -48,19 +42,17 @@ describe.each(launchModes)('the limits of a worker (%s)', (how) => {
     expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message: expect.stringContaining(message) }]);
   });
 
-  (countsProcesses(how) ? it : it.skip)(
-    'stop a script that starts too many processes, and a fork bomb',
-    async () => {
-      const many = at3('[threading.Thread(target=time.sleep, args=(60,)).start() for _ in range(200)]');
-      const { failures, lines } = await jobs.ran(many, { processes: 32 });
-      expect(lines.length).toBe(5);
-      const message = expect.stringContaining('item 3: needed more than 32 processes and threads (limit of the job');
-      expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message }]);
-      const bomb = await jobs.ran(shellAt3('b() { b | b & }; b; sleep 0.2'), { processes: 24 }, plainCommand);
-      expect(bomb.end.kind).toBe('ended');
-    },
-    30_000,
-  );
+  it('stop a script that starts too many processes, and a fork bomb', async () => {
+    // If workers have neither their own user ID nor a sandbox, the kernel also counts the other processes of the user.
+    if (how !== 'bwrap') needs('root');
+    const many = at3('[threading.Thread(target=time.sleep, args=(60,)).start() for _ in range(200)]');
+    const { failures, lines } = await jobs.ran(many, { processes: 32 });
+    expect(lines.length).toBe(5);
+    const message = expect.stringContaining('item 3: needed more than 32 processes and threads (limit of the job');
+    expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message }]);
+    const bomb = await jobs.ran(shellAt3('b() { b | b & }; b; sleep 0.2'), { processes: 24 }, plainCommand);
+    expect(bomb.end.kind).toBe('ended');
+  }, 30_000);
 
   it('make it the first process to be killed for memory, and leave it the open files of the system', async () => {
     const { lines } = await jobs.ran(
@@ -77,5 +69,3 @@ describe.each(launchModes)('the limits of a worker (%s)', (how) => {
     expect((await jobs.ran(raise, file)).lines[0]).toContain('not allowed');
   });
 });
-
-testAsOrdinaryAccount('integration/limits', '4 skipped, ');

@@ -1,3 +1,4 @@
+// @tier always
 import { statSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { once } from 'node:events';
@@ -5,6 +6,7 @@ import { chmod, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { SystemClock, createId } from '@das/platform';
 import {
   testNodeLimits,
@@ -28,6 +30,7 @@ const interpreter = '/usr/bin/python3';
 const python = { path: interpreter, version: '3', prefixes: ['/usr'] };
 
 describe('the sandbox of a node', () => {
+  needs('python', 'bubblewrap');
   const clock = new SystemClock();
   let root: string;
   let codeRoot: string;

@@ -1,9 +1,9 @@
+// @tier always
 import { chmod, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import process from 'node:process';
 import type { Language } from '@das/contracts';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
-import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
 import { plainCommand } from '../testing/limited.js';
 import { mapItems, runPart, runPython } from '../testing/runtime-parts.js';
 import { type LaunchMode, workerBench } from '../testing/worker-bench.js';
@@ -83,5 +83,3 @@ describe('the folder of a small input file', () => {
     }
   });
 });
-
-testAsOrdinaryAccount('integration/shared-folders', `1 skipped, ${cases.length + writers.length} passed`);

@@ -1,4 +1,5 @@
 import process from 'node:process';
+import { needs } from '@das/testing/run';
 import { NodeRuntime } from '../nodejs/nodejs-runtime.js';
 import { measureMemory, takeWorkerStack } from '../pool/worker-stack.js';
 import type { ScriptText } from '../ports/runtime.js';
@@ -7,6 +8,7 @@ import { plainCommand } from '../testing/limited.js';
 import { mapRange, runPart } from '../testing/runtime-parts.js';
 import { type WorkerBench, workerBench } from '../testing/worker-bench.js';
 
+needs('python', 'bubblewrap');
 let python: WorkerBench;
 let node: WorkerBench;
 beforeAll(async () => {

@@ -1,4 +1,5 @@
-import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
+// @tier always
+import { needs } from '@das/testing/run';
 import { type Limited, plainCommand, shellAt3, startLimitedWorker } from '../testing/limited.js';
 
 /** Java reads its settings through links from /usr to /etc, and ignores TMPDIR. */
@@ -9,11 +10,12 @@ const text = `convert -font DejaVu-Sans label:DAS text.png 2> errors; ! grep . e
 const oneThread = '[ "$OMP_NUM_THREADS$OPENBLAS_NUM_THREADS$MKL_NUM_THREADS" = 111 ]';
 
 describe.each(['bwrap', 'landlock'] as const)('programs of the distribution (%s)', (how) => {
+  needs('java', 'imagemagick', 'fonts');
   let jobs: Limited;
   beforeAll(async () => {
     jobs = await startLimitedWorker(how);
   });
-  afterAll(() => jobs.close());
+  afterAll(() => jobs?.close());
 
   it.each([
     ['Java runs', java],
@@ -28,5 +30,3 @@ describe.each(['bwrap', 'landlock'] as const)('programs of the distribution (%s)
     60_000,
   );
 });
-
-testAsOrdinaryAccount('integration/system-programs', '1 skipped, 6 passed');

@@ -1,7 +1,9 @@
+// @tier always
 import { chmod, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { SystemClock, createId } from '@das/platform';
 import { testNodeLimits, WorkerReaper, Scratch, NotStartedError, type Sandbox, openSandbox } from '@das/sandbox';
 import { probeWorker } from '../pool/probe-worker.js';
@@ -22,6 +24,8 @@ const interpreter = '/usr/bin/python3';
 const python = { path: interpreter, version: '3', prefixes: ['/usr'] };
 
 describe.each(['bwrap', 'landlock', 'none'] as const)('virtual environments in the sandbox %s', (choice) => {
+  needs('python');
+  if (choice === 'bwrap') needs('bubblewrap');
   let root: string;
   let venvs: VenvFolder;
   let green: string;

@@ -1,5 +1,5 @@
+// @tier always
 import { createId } from '@das/platform';
-import { testAsOrdinaryAccount } from '../testing/by-ordinary-account.js';
 import { runPython } from '../testing/runtime-parts.js';
 import { type LaunchMode, type WorkerBench, workerBench } from '../testing/worker-bench.js';
 
@@ -62,5 +62,3 @@ describe.each(modes)('workers (%s)', (how) => {
     expect(seen.map(({ path }) => path)).not.toContain('');
   });
 });
-
-testAsOrdinaryAccount('integration/worker-identity', `1 skipped, ${modes.length * 3} passed`);

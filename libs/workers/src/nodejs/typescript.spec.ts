@@ -1,3 +1,4 @@
+// @tier always
 import process from 'node:process';
 import { runtimeContract } from '../ports/runtime.contract.js';
 import { useWorkers } from '../testing/runtime-harness.js';

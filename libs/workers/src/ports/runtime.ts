@@ -208,7 +208,9 @@ export type ScriptLockReply =
 export type ScriptObjectRequest = { readonly op: 'open'; readonly sha256: string } | { readonly op: 'store' };
 
 export type ScriptObjectReply =
-  { readonly path: string } | { readonly sha256: string } | { readonly refusal: 'object'; readonly reason: string };
+  | { readonly path: string }
+  | { readonly sha256: string }
+  | { readonly refusal: 'object'; readonly reason: string };
 
 /** Lets one item start until `untilMs` (ms since 1970). A worker that is later requests another permit. */
 export interface StartPermit {

@@ -1,3 +1,4 @@
+// @tier always
 import { type UnsupportedRules, mapContract } from '../ports/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import type { MapScripts } from '../testing/runtime-scripts.js';

@@ -3,12 +3,14 @@ import { chmod, mkdir, rename, rm, symlink, unlink, utimes, writeFile } from 'no
 import { join } from 'node:path';
 import process from 'node:process';
 import { NotStartedError } from '@das/sandbox';
+import { needs } from '@das/testing/run';
 import { VenvFolder } from '../testing/venvs.js';
 import { findVenv } from './find-venv.js';
 
 const system = ['/usr'];
 
 describe('the virtual environment of a job', () => {
+  needs('python');
   let venvs: VenvFolder;
   let green: string;
   let readable: string[];

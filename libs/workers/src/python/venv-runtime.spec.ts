@@ -1,9 +1,13 @@
+// @tier always
+import { needs } from '@das/testing/run';
 import { runtimeContract } from '../ports/runtime.contract.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { pythonScripts } from '../testing/python-scripts.js';
 import { VenvFolder } from '../testing/venvs.js';
 import { findVenv } from './find-venv.js';
 import { VenvRuntime } from './venv-runtime.js';
+
+needs('python', 'bubblewrap');
 
 // The contract tests run in sandboxes, because a sandbox must also restrict the interpreter of a virtual environment.
 for (const how of ['bwrap', 'landlock'] as const)

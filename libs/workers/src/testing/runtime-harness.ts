@@ -38,7 +38,7 @@ export function useWorkers(start: () => Promise<RuntimeHarness>) {
   beforeAll(async () => {
     harness = await start();
   });
-  afterAll(() => harness.close());
+  afterAll(() => harness?.close());
   const fresh = (): Promise<WorkerHarness> => harness.fresh();
   /** Starts a worker and loads a script. The test fails if the script cannot be loaded. */
   const load = async (script: ScriptText & Partial<ScriptJob>): Promise<WorkerHarness> => {

@@ -19,6 +19,7 @@ import {
   type Launcher,
   type WorkerGpu,
 } from '@das/sandbox';
+import { needs } from '@das/testing/run';
 import type { Runtime } from '../ports/runtime.js';
 import { GpuAllocator } from '../pool/gpu-allocator.js';
 import { WorkerPool } from '../pool/worker-pool.js';
@@ -29,12 +30,8 @@ export const uidBase = 64_000;
 
 /** How workers are started: as a new interpreter, as a fork of a running one, in a bubblewrap sandbox, or restricted by Landlock. */
 export type LaunchMode = 'exec' | 'fork' | 'bwrap' | 'bwrap without /proc' | 'landlock';
-/**
- * The modes in which most tests run. `npm test` uses only the default mode of a node. `bwrap without /proc` is omitted, because it differs
- * from `bwrap` only in that workers have no folder /proc.
- */
-export const launchModes: readonly LaunchMode[] =
-  process.env['DAS_TEST_TIER'] === 'test' ? ['bwrap'] : ['exec', 'fork', 'bwrap', 'landlock'];
+/** The modes in which most tests run. `bwrap without /proc` is omitted, because it only removes the folder /proc from `bwrap`. */
+export const launchModes: readonly LaunchMode[] = ['exec', 'fork', 'bwrap', 'landlock'];
 
 /** A pool of real workers in a temporary folder, for tests. */
 export interface WorkerBench {
@@ -58,7 +55,10 @@ export interface BenchOptions {
   readonly reads?: readonly string[];
 }
 
+/** Opens a pool. Skips the current test, or the tests of the current hook, if the machine lacks a program for its workers. */
 export async function workerBench(more: BenchOptions = {}): Promise<WorkerBench> {
+  needs('python');
+  if (more.how?.startsWith('bwrap')) needs('bubblewrap');
   const clock = new SystemClock();
   const folder = await mkdtemp(join(tmpdir(), 'das-bench-'));
   await chmod(folder, 0o711);

@@ -1,3 +1,4 @@
+// @tier always
 import { findConfigProblems, getProbePeriod } from '@das/memberlist';
 import { gossipConfig } from './members.js';
 

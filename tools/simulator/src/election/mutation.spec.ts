@@ -1,3 +1,4 @@
+// @tier always
 import { type Mutant, mutants } from './mutants.js';
 import { hasAgreed, runFaults } from './run-faults.js';
 import type { StrategyName } from '@das/election';
@@ -22,9 +23,8 @@ const cases = Object.entries(mutants).flatMap(([name, mutant]) =>
   mutant.strategies.map((strategy) => [strategy, name, mutant] as const),
 );
 
-/** Each test removes one safety rule of elections, and checks that a random run detects this. The tests take too long for `npm test`. */
-const describeSlow = process.env['DAS_TEST_TIER'] === 'test' ? describe.skip : describe;
-describeSlow('the invariant checker of elections', () => {
+/** Each test removes one safety rule of elections, and checks that a random run detects this. */
+describe('the invariant checker of elections', () => {
   it.each(cases)('%s: detects that %s', (strategy, name, mutant) => {
     if (counted > 0) return count(strategy, name, mutant);
     if (mutant.directed !== undefined) {

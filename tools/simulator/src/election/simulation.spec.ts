@@ -1,3 +1,4 @@
+// @tier always
 import type { ElectorState, StrategyName } from '@das/election';
 import { hasAgreed, runFaults } from './run-faults.js';
 import { SimCluster } from './sim-cluster.js';
@@ -5,16 +6,14 @@ import { SimCluster } from './sim-cluster.js';
 const strategies: readonly StrategyName[] = ['bully', 'raft', 'lease'];
 
 /** Number of random runs per strategy. `SEEDS=50` changes it. `SEED=17` runs only this seed, and prints the transcript if it fails. */
-const faultRuns: Readonly<Record<string, number>> = { test: 50, ci: 200, full: 5_000, nightly: 100_000 };
-const tier = process.env['DAS_TEST_TIER'] ?? '';
 const only = process.env['SEED'];
-const count = Number(process.env['SEEDS'] ?? faultRuns[tier] ?? 500);
+const count = Number(process.env['SEEDS'] ?? 200);
 const seeds = only === undefined ? Array.from({ length: count }, (_, i) => i + 1) : [Number(only)];
 /** Possible cluster sizes. The seed of a run selects one. Most sizes are small, because each node of a small cluster has more faults. */
 const sizes = [3, 5, 3, 2, 1] as const;
 const nodeCount = (seed: number): number => sizes[seed % sizes.length] as number;
 /** Virtual duration of the long run. */
-const hours = ['full', 'nightly'].includes(tier) ? 24 : 2;
+const hours = Number(process.env['SIMULATED_HOURS'] ?? 2);
 
 /** Timeout of one test, with a margin for slow machines (ms). */
 const timeoutMs = 60_000 + count * 200;

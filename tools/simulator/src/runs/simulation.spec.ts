@@ -3,7 +3,7 @@ import { simulate } from './simulate.js';
 
 const strategies: readonly StrategyName[] = ['bully', 'raft', 'lease'];
 
-/* tools/simulate.spec.mjs runs most seeds, with the same command that users run. */
+/* tools/simulator/simulate.spec.mjs runs most seeds, with the same command that users run. */
 describe('a simulated cluster', () => {
   it.each(strategies)('%s: violates no invariant in a few random runs', (strategy) => {
     for (let seed = 1; seed <= 5; seed += 1) simulate(seed, { strategy });

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { findProgram } from '@das/platform/basics';
 import { getJoinHome, updateHomeRecord } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { StubCluster } from '../../testing/stub-cluster.js';
 import { type Unit, formatUnit, isUnchanged, runsHome } from './unit-text.js';
 
@@ -29,15 +29,13 @@ describe('the text of a unit', () => {
     expect([unit.home, '/srv/a'].map((home) => runsHome(text, home))).toEqual([true, false]);
   });
 
-  (findProgram('systemd-analyze') ? it : it.skip).each([{ user: 'root' }, { host: 'a' }])(
-    'is valid for %j',
-    (scope) => {
-      const file = join(createTestFolder(), 'das.service');
-      writeFileSync(file, formatUnit({ ...unit, scope }));
-      const { status, stderr } = spawnSync('systemd-analyze', ['verify', file], { encoding: 'utf8' });
-      expect([status, stderr]).toEqual([0, expect.not.stringContaining('das.service')]);
-    },
-  );
+  it.each([{ user: 'root' }, { host: 'a' }])('is valid for %j', (scope) => {
+    needs('systemd');
+    const file = join(createTestFolder(), 'das.service');
+    writeFileSync(file, formatUnit({ ...unit, scope }));
+    const { status, stderr } = spawnSync('systemd-analyze', ['verify', file], { encoding: 'utf8' });
+    expect([status, stderr]).toEqual([0, expect.not.stringContaining('das.service')]);
+  });
 });
 
 describe('das service', () => {

@@ -1,4 +1,4 @@
-import type * as Files from 'node:fs';
+import { promises, statSync } from 'node:fs';
 import { FakeClock, flushPromises } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import {
@@ -11,13 +11,11 @@ import {
   watchIdleCluster,
 } from './idle-stop.js';
 
-// The checks of the watch then need no real time.
-jest.mock('node:fs/promises', () => {
-  const fs = jest.requireActual<typeof Files>('node:fs');
-  return { ...fs.promises, stat: async (path: string) => fs.statSync(path) };
-});
-
 describe('a cluster that stops when it is idle', () => {
+  // The checks of the watch then need no real time.
+  beforeEach(() => void jest.spyOn(promises, 'stat').mockImplementation(async (path) => statSync(path)));
+  afterEach(() => jest.restoreAllMocks());
+
   async function start() {
     const [home, clock] = [createTestFolder(), new FakeClock()];
     const cluster = { open: 0, ended: 0, replies: true, isIdle: false };

@@ -1,6 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
+import { needs } from '@das/testing/run';
 import { OutputError } from '../../process-io.js';
 import { checkOutputFolder } from './output-folder.js';
 
@@ -25,7 +26,8 @@ describe('the check of the folder for output files', () => {
     await expect(checkOutputFolder({ overwrite: true }, { cwd })).rejects.toThrow('without --output-dir');
   });
 
-  (process.platform === 'linux' ? it : it.skip)('rejects a folder that cannot be created', async () => {
+  it('rejects a folder that cannot be created', async () => {
+    needs('linux');
     await expect(checkOutputFolder({ outputDir: '/proc/new' }, { cwd })).rejects.toThrow('/proc/new cannot be written');
   });
 });

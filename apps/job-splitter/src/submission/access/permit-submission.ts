@@ -1,8 +1,6 @@
 import { type Caller, type Owners, requireScope } from '@das/api';
 import { type Submission, hasScope } from '@das/contracts';
-
-/** Every sandbox shows the system folders. */
-const systemFolder = /^\/usr\//;
+import { isSystemFolder, listNeededScopes } from '../../core/submission-scopes.js';
 
 /**
  * Checks that the caller may use the options of a submission and the jobs that it names. Replaces `last` by the caller's newest job.
@@ -10,15 +8,10 @@ const systemFolder = /^\/usr\//;
  * @throws Fault SCOPE_MISSING; JOB_NOT_FOUND.
  */
 export async function permitSubmission<S extends Submission>(given: S, caller: Caller, owners: Owners): Promise<S> {
-  const { network, venv, preferredVenv, command, input, envFrom, reuse } = given;
-  if (network === true) requireScope(caller, 'network', 'a job with network access');
-  if (command?.once === true) requireScope(caller, 'operate', 'a command on a node');
-  if (given.read ?? given.write ?? given.sharedOutput)
-    requireScope(caller, 'folders', 'a job with folders of the nodes');
-  if (venv !== undefined && !systemFolder.test(venv))
-    requireScope(caller, 'folders', 'a virtual environment outside of /usr');
+  const { preferredVenv, input, envFrom, reuse } = given;
+  for (const { scope, what } of listNeededScopes(given)) requireScope(caller, scope, what);
   if (reuse !== undefined && reuse !== 'last') await owners.resolve(caller, reuse);
-  const mayPrefer = systemFolder.test(preferredVenv ?? '') || hasScope(caller.scopes, 'folders');
+  const mayPrefer = isSystemFolder(preferredVenv ?? '') || hasScope(caller.scopes, 'folders');
   return {
     ...given,
     ...(preferredVenv !== undefined && !mayPrefer && { preferredVenv: undefined }),

@@ -1,6 +1,6 @@
 import type { NodeId } from '@das/kernel';
 import { hasTurn } from '../elector/candidates.js';
-import { isEligible, isDeferring } from '../elector/eligibility.js';
+import { getLeaderWaitMs, isEligible, isDeferring } from '../elector/eligibility.js';
 import { createStrategy } from '../elector/elector.js';
 import { findHighestRanked } from '../rank.js';
 import type { StepContext, StrategyHooks } from '../elector/step-context.js';
@@ -83,10 +83,10 @@ export const bully = createStrategy<BullyState>({
   }),
   onStarted: () => undefined,
   chooseTimeoutMs: (context) => {
-    const { leaderTimeoutMs, spreadMs } = context.t;
+    const { spreadMs } = context.t;
     // A node waits longer if it is unhealthy or has often lost the leadership. The other nodes then campaign first.
     const last = isDeferring(context.state, context.now) ? spreadMs : 0;
-    return leaderTimeoutMs + last + context.random(spreadMs);
+    return getLeaderWaitMs(context) + last + context.random(spreadMs);
   },
   campaign: callElection,
   onMessage: (context, message) => {

@@ -9,10 +9,12 @@ export interface BullyState extends ElectorState {
   readonly ignored: ReadonlyMap<NodeId, Mono>;
   readonly rounds: number;
   readonly election:
-    { readonly round: string; readonly asked: ReadonlySet<NodeId>; readonly objected: ReadonlySet<NodeId> } | undefined;
+    | { readonly round: string; readonly asked: ReadonlySet<NodeId>; readonly objected: ReadonlySet<NodeId> }
+    | undefined;
   /** Time since which this node has been eligible and has followed a leader of lower rank. */
   readonly outranksSince:
-    { readonly leader: NodeId; readonly at: Mono; readonly askedAt: Mono | undefined } | undefined;
+    | { readonly leader: NodeId; readonly at: Mono; readonly askedAt: Mono | undefined }
+    | undefined;
   /** Higher-ranked nodes that requested the leadership from this node. The value is the time of the request. */
   readonly askers: ReadonlyMap<NodeId, Mono>;
 }

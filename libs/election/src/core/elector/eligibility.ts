@@ -1,3 +1,4 @@
+import { defaultTimings } from '../timings.js';
 import { replacedEpochsMax } from '../types.js';
 import type { Mono, ElectorState } from '../state.js';
 import type { StepContext } from './step-context.js';
@@ -38,9 +39,18 @@ export function describeMissingLeader(state: ElectorState, now: Mono): string {
   return 'an election is in progress; try again in a few seconds';
 }
 
+/**
+ * Returns the time for which this node waits for a leader (ms). A long timeout protects a slow leader. If no other node is known to hold a
+ * term, it would only delay the first election.
+ */
+export function getLeaderWaitMs({ state: { holder, termOver }, self, t }: StepContext): number {
+  const isVacant = holder === undefined || holder === self || termOver;
+  return isVacant ? Math.min(t.leaderTimeoutMs, defaultTimings.leaderTimeoutMs) : t.leaderTimeoutMs;
+}
+
 /** Starts an election soon if this node has just become eligible and no node leads. */
 export function campaignSoon(context: StepContext): void {
-  const quiet = context.now - context.state.quietSince >= context.t.leaderTimeoutMs;
+  const quiet = context.now - context.state.quietSince >= getLeaderWaitMs(context);
   if (quiet && context.state.phase === 'following' && isEligible(context.state, context.now))
     context.setTimer('election', context.random(context.t.spreadMs));
 }

@@ -60,7 +60,8 @@ function createFolders(root: string, canHide: boolean): JobFolders {
 
 /** Tries each way to get more than the folders of `--read` and `--write`. Returns the results. */
 export async function tryFolderEscapes(how: LaunchMode): Promise<Record<FolderWay, unknown>> {
-  const [bench, root] = await Promise.all([workerBench({ how }), createTargets()]);
+  const bench = await workerBench({ how });
+  const root = await createTargets();
   const folders = createFolders(root, how !== 'landlock');
   try {
     const found = await runJob(bench, root, ways, folders);

@@ -1,0 +1,18 @@
+// @tier always
+import { needs } from '@das/testing/run';
+import { machineForTests } from './machine.js';
+import { followSteps, listSteps, readPage } from './page.js';
+
+needs('cloudpickle');
+
+describe('each page works alone in an empty folder (needs bubblewrap)', () => {
+  const text = readPage('README.md');
+  // The first command of the page starts the cluster.
+  const openTerminal = machineForTests(/^\.\/(das run .*)/m.exec(text)![1]);
+
+  it('README.md', async () => {
+    const { folder, shell } = openTerminal();
+    await shell('ln -s $CLONE/examples');
+    await followSteps(listSteps(text), folder, shell);
+  });
+});

@@ -1,0 +1,7 @@
+// @tier slice
+import { needs } from '@das/testing/run';
+import { asksForPackages, describeGuides } from './guides.js';
+
+needs('cloudpickle', 'dask', 'genomics', 'pandas', 'pillow', 'scikit-learn');
+
+describeGuides(asksForPackages);

@@ -1,0 +1,74 @@
+import type { NodeView } from '@das/contracts';
+import { parseLines, until, writeFiles } from '../harness.js';
+import { type Terminal, machineForTests } from '../pages/machine.js';
+import { startSlurm, stopSlurm } from './slurm-site.js';
+
+/** Each item waits until the file `gate` names its node or `all`, so the test decides when the job can end. */
+const gated = `import time, das
+def map(n):
+    while not any(word in (das.node, 'all') for word in open(das.params['gate']).read().split()):
+        if das.cancelled(): return 'cut short'
+        time.sleep(0.05)
+    return {'n': n, 'node': das.node}
+`;
+
+/** A user with Slurm and a cluster without slots. The constructor adds the hooks that start and stop both. */
+export class SlurmUser {
+  terminal!: Terminal;
+
+  constructor() {
+    afterAll(() => stopSlurm(this.terminal));
+    const openTerminal = machineForTests('DAS_SLOTS=0 DAS_TLS=on das up --detach');
+    beforeAll(async () => {
+      this.terminal = openTerminal();
+      await writeFiles(this.terminal.folder, { 'gated.py': gated });
+      await this.run('mkdir shared tmp; DAS_SLOTS=0 DAS_GPUS=none');
+      await startSlurm(this.terminal);
+    });
+  }
+
+  /** Resolves with the output of a shell line. @throws Error if the line fails. */
+  readonly run = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await this.terminal.shell(line);
+    if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`);
+    return stdout.trim();
+  };
+
+  /** Runs a line that a test repeats. Without the pause, the starts of `das` would occupy a core. */
+  readonly #poll = (line: string): Promise<string> => this.run(`sleep 1; ${line}`);
+
+  readonly waitFor = (line: string, pattern: RegExp): Promise<boolean> =>
+    until(`${line} prints ${pattern}`, async () => pattern.test(await this.#poll(line)));
+
+  readonly listWorkers = async (): Promise<NodeView[]> =>
+    (JSON.parse(await this.#poll('das nodes --json')) as { nodes: NodeView[] }).nodes.slice(1);
+
+  readonly waitForBusyWorkers = (count: number): Promise<NodeView[]> =>
+    until(`${count} nodes run items`, async () => {
+      const busy = (await this.listWorkers()).filter(({ running }) => running > 0);
+      return busy.length === count && busy;
+    });
+
+  /** Resolves with the ID of the allocator. */
+  readonly addAllocator = async (words: string): Promise<string> => {
+    const setup = '--setup "export DAS_ALLOW_READ=$PWD/shared TMPDIR=$PWD/tmp DAS_LABELS=site=test"';
+    const line = `das alloc add slurm --json --time-limit 10m --idle-exit 10s ${setup} ${words}`;
+    return (JSON.parse(await this.run(line)) as { id: string }).id;
+  };
+
+  /** Submits a job whose items wait for the gate. Resolves with its ID. */
+  readonly submit = (words: string): Promise<string> =>
+    this.run(
+      `: > shared/gate; das run gated.py --detach --read shared --param gate=$PWD/shared/gate --retries 0 ${words}`,
+    );
+
+  /** Opens the gate, and resolves with the results. */
+  readonly finish = async (job: string) =>
+    parseLines<{ n: number; node: string }>(await this.run(`echo all > shared/gate; das results ${job}`));
+
+  readonly expectNothingLeft = async (): Promise<void> => {
+    await this.waitFor('squeue -h', /^$/);
+    expect(await this.listWorkers()).toEqual([]);
+    expect(await this.run('ls tmp')).toBe('');
+  };
+}

@@ -1,0 +1,122 @@
+import { chmod, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { JobView } from '@das/contracts';
+import { type Cluster, readHomeCa } from '@das/supervisor';
+import { copyEmptyPostgres, startClusterOnTestBus } from '@das/testing';
+import { explainByLogs } from './explain.js';
+import { Rest, createFetch } from './rest.js';
+import { waitForEnd } from './until.js';
+
+export interface TestClusterOptions {
+  readonly nodes?: number;
+  readonly slots?: number;
+  readonly split?: boolean;
+  /** Tests of faults need the real timeouts, with which the cluster notices a lost node in seconds. @default 'patient' */
+  readonly detectors?: 'patient' | 'real';
+  /** Creates {@link TestCluster.scriptFolder}. */
+  readonly hasScriptFolder?: boolean;
+  readonly env?: Readonly<Record<string, string>>;
+  /** Additional environment variables for one node. */
+  readonly nodeEnv?: (node: string) => Readonly<Record<string, string>>;
+  /** URLs of servers that the test started. If omitted, the cluster starts its own servers. */
+  readonly databaseUrl?: string;
+  readonly natsUrl?: string;
+}
+
+/** With `DAS_E2E_PROCESSES=split`, the clusters of all tests have one process for each service. */
+const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
+
+/** A node counts as lost only after a minute of silence. Otherwise a busy machine would cause faults that the test does not expect. */
+export const patientDetectors = {
+  DAS_ELECTION_TIMEOUT_MS: '60000',
+  DAS_ELECTION_PREEMPT: 'false',
+  DAS_HEARTBEAT_TIMEOUT_MS: '60000',
+  // A suspicion lasts for 20 probes of 3 s.
+  DAS_GOSSIP_PROBE_INTERVAL_MS: '3000',
+  DAS_GOSSIP_PROBE_PERIOD_MS: '3000',
+  DAS_GOSSIP_PROBE_TIMEOUT_MS: '1000',
+  DAS_GOSSIP_SUSPICION_MULT: '20',
+};
+
+/**
+ * Starts a cluster with its own NATS (with `DAS_TEST_BUS=mqtt`: mosquitto), Postgres and folder.
+ * `stop` also stops the servers and deletes the folder. Nodes that a test kills are not restarted automatically.
+ */
+export async function testCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  const home = await mkdtemp(join(tmpdir(), 'das-e2e-'));
+  const running = Object.assign(new TestCluster(), { home });
+  try {
+    if (options.hasScriptFolder) Object.assign(running, { scriptFolder: await createScriptFolder() });
+    if (options.databaseUrl === undefined) await copyEmptyPostgres(join(home, 'postgres'));
+    const cluster = await startClusterOnTestBus({
+      home,
+      nodes: Array.from({ length: options.nodes ?? 3 }, (_, index) => `node-${index + 1}`),
+      split: options.split ?? splitByDefault,
+      revive: false,
+      databaseUrl: options.databaseUrl,
+      natsUrl: options.natsUrl,
+      ...(options.nodeEnv && { nodeEnv: options.nodeEnv }),
+      env: createEnvironment(options, running),
+    });
+    Object.assign(running, { cluster, keepLogs: explainByLogs(cluster) });
+    const ca = await readHomeCa(home);
+    return Object.assign(running, ca && { ca, fetch: createFetch(ca) });
+  } catch (error) {
+    await running.stop();
+    throw error;
+  }
+}
+
+const createEnvironment = (options: TestClusterOptions, { scriptFolder }: TestCluster): NodeJS.ProcessEnv => ({
+  ...process.env,
+  ...(options.detectors !== 'real' && patientDetectors),
+  ...(scriptFolder && { DAS_SCRIPT_WRITE_PATHS: scriptFolder }),
+  // A cluster with an external broker permits no folders by default, but jobs must read their gates.
+  ...(process.env['DAS_TEST_BUS'] === 'mqtt' && { DAS_ALLOW_READ: tmpdir() }),
+  DAS_SLOTS: String(options.slots ?? 2),
+  ...options.env,
+});
+
+async function createScriptFolder(): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), 'das-scripts-'));
+  // Scripts run as other users.
+  await chmod(folder, 0o777);
+  return folder;
+}
+
+/** A cluster that a test has started. */
+export class TestCluster implements AsyncDisposable {
+  readonly cluster!: Cluster;
+  readonly home: string = '';
+  /** A folder in which the test and all scripts may read and write. It exists only with the option `hasScriptFolder`. */
+  readonly scriptFolder: string = '';
+  /** The certificate of the CA (PEM), if the cluster is secured: `env: { DAS_TLS: 'on' }`. */
+  readonly ca: string | undefined;
+  /** Trusts {@link ca}, and sends no token. */
+  readonly fetch: ReturnType<typeof createFetch> = (url, init) => fetch(url, init);
+  private readonly keepLogs: (() => void) | undefined;
+
+  /** Returns a client that sends requests to a node. The first node has the number 1. The default token is the cluster's. */
+  node(number: number, token = this.cluster.token): Rest {
+    const { rest } = this.cluster.getNode(`node-${number}`);
+    if (rest === undefined) throw new Error(`node-${number} has no address`);
+    return new Rest(rest, token, this.fetch);
+  }
+  /** Waits until the given node reports that the job has ended. Resolves with the job. */
+  waitForEnd(id: string, number = 1): Promise<JobView> {
+    return waitForEnd(this.node(number), id);
+  }
+  /** Submits a job to the first node, and waits until it has ended. Resolves with the job. */
+  async runJob(submission: object): Promise<JobView> {
+    return this.waitForEnd((await this.node(1).submit(submission)).id);
+  }
+  async stop(): Promise<void> {
+    this.keepLogs?.();
+    await this.cluster?.stop();
+    for (const folder of [this.home, this.scriptFolder]) await rm(folder, { recursive: true, force: true });
+  }
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop();
+  }
+}

@@ -1,0 +1,85 @@
+import { X509Certificate } from 'node:crypto';
+import { decode } from '@nats-io/jwt';
+import { type Authority, createAuthority } from './authority.js';
+import { createClientKeys, issueClientCertificate, issueNatsCredential } from './client-credentials.js';
+import { toNatsKey } from './nats-keys.js';
+import { issueNodeCredential } from './node-credentials.js';
+import { createRenewalRequest, renewNodeCredential } from './renewal.js';
+import { enrolNode, terms } from './testing/enrol-node.js';
+import { createPrivateKeyPem, createRequest } from './x509.js';
+
+const { now } = terms;
+const [serverAuth, clientAuth] = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
+let authority: Authority;
+let a: Awaited<ReturnType<typeof enrolNode>>;
+
+beforeAll(async () => {
+  authority = await createAuthority(now);
+  a = await enrolNode(authority, 'a', 'control');
+});
+
+it.each(['bus.das.internal', 'BUS.das.internal', 'bus.das.internal.', '*.example.org'])(
+  'gives no node the name %s',
+  async (host) => {
+    const certificateRequest = await createRequest(createPrivateKeyPem(), 'a', [host]);
+    const issuing = issueNodeCredential(authority, { ...a.known, certificateRequest }, terms);
+    await expect(issuing).rejects.toThrow('cannot contain');
+  },
+);
+
+it('refuses a name that would match every sender', () =>
+  expect(issueNodeCredential(authority, { ...a.known, name: '*' }, terms)).rejects.toThrow('needs a name'));
+
+it('refuses a certificate request whose sender lacks the private key', async () => {
+  const request = Buffer.from((await createClientKeys()).certificateRequest.replace(/-----.*-----/g, ''), 'base64');
+  request[request.length - 1]! ^= 1;
+  const certificateRequest = request.toString('base64');
+  await expect(issueNodeCredential(authority, { ...a.known, certificateRequest }, terms)).rejects.toThrow(
+    'signed with its key',
+  );
+});
+
+it('gives a worker only the permissions of its role, and neither a certificate nor the key of the sessions', async () => {
+  const { credential } = await enrolNode(authority, 'w', 'worker');
+  expect(decode(credential.natsJwt!)).toMatchObject({ name: 'w', iss: toNatsKey(authority.nats.roles.worker) });
+  expect([credential.tls, credential.sessionKey]).toEqual([undefined, undefined]);
+});
+
+it('gives a client credentials that name its token, expire with it, and cannot serve', async () => {
+  const token = { tokenId: 'abcdefghij', expiresAt: Math.ceil(now / 1_000) * 1_000 + 60_000 };
+  const jwt = await issueNatsCredential(authority, { ...token, natsKey: a.known.natsKey });
+  const iss = toNatsKey(authority.nats.roles.client);
+  expect(decode(jwt)).toMatchObject({ name: token.tokenId, iss, exp: token.expiresAt / 1_000 });
+  const certificateRequest = await createRequest(createPrivateKeyPem(), 'cluster', ['a']);
+  const issued = new X509Certificate(await issueClientCertificate(authority, { ...token, certificateRequest, now }));
+  expect([issued.subject, issued.subjectAltName, issued.keyUsage, issued.ca]).toEqual([
+    'CN=abcdefghij',
+    undefined,
+    [clientAuth],
+    false,
+  ]);
+  expect(Date.parse(issued.validTo)).toBe(token.expiresAt);
+});
+
+it('renews with the same hosts, and only for the known key', async () => {
+  const b = await enrolNode(authority, 'b', 'control');
+  const request = createRenewalRequest(a.credential, now);
+  const renewed = new X509Certificate(
+    (await renewNodeCredential(authority, request, a.known, terms)).certificate ?? '',
+  );
+  expect([renewed.subjectAltName, renewed.keyUsage]).toEqual(['DNS:a, IP Address:10.0.0.5', [serverAuth]]);
+  for (const known of [undefined, { ...a.known, natsKey: b.known.natsKey }])
+    await expect(renewNodeCredential(authority, request, known, terms)).rejects.toThrow('was removed');
+  const promoted = { ...a.known, role: 'authority' as const };
+  await expect(renewNodeCredential(authority, request, promoted, terms)).rejects.toThrow('as an authority');
+  const borrowed = { ...request, certificate: b.credential.tls?.certificate };
+  await expect(renewNodeCredential(authority, borrowed, a.known, terms)).rejects.toThrow('has issued to a');
+});
+
+it('renews neither for an old request nor with the certificate of another CA', async () => {
+  const old = createRenewalRequest(a.credential, now - 600_001);
+  await expect(renewNodeCredential(authority, old, a.known, terms)).rejects.toThrow('more than 10 minutes');
+  const request = createRenewalRequest(a.credential, now);
+  const other = await createAuthority(now);
+  await expect(renewNodeCredential(other, request, a.known, terms)).rejects.toThrow('has issued to a');
+});

@@ -1,0 +1,40 @@
+# @tier fast
+"""The options, headers and files of a submission."""
+
+import sys
+from types import SimpleNamespace
+from unittest import mock
+
+from support import ClientTest
+
+from das_node.modules import Project
+from das_node.options import parse_size, select_python, to_job_options
+from das_node.submission import get_trace_headers
+
+
+class Submission(ClientTest):
+    def test_the_environment_of_the_client_is_preferred_or_required(self):
+        nodes = [{'python': '3.11.2'}, {}]
+        self.assertEqual(select_python(nodes, '3.11', '/env'), {'preferredVenv': '/env'})
+        self.assertEqual(select_python(nodes, '3.12', '/env'), {'venv': '/env'})
+
+    def test_options(self):
+        given = {'memory': '1.5G', 'limits': {'cpu_ms': 1}, 'read': '/a/../b', 'labels': {'gpu': 'yes'}, 'name': None}
+        limits = {'cpuMs': 1, 'memoryBytes': 3 * 2**29}
+        self.assertEqual(to_job_options(given), {'limits': limits, 'read': ['/b'], 'placement': {'gpu': ['yes']}})
+        with self.assertRaisesRegex(ValueError, '2G'):
+            parse_size('much')
+
+    def test_the_active_span_becomes_a_header(self):
+        self.assertEqual(get_trace_headers(), {})
+        context = SimpleNamespace(is_valid=True, trace_id=10, span_id=11, trace_flags=1)
+        span = SimpleNamespace(get_span_context=lambda: context)
+        with mock.patch.dict(sys.modules, {'opentelemetry.trace': SimpleNamespace(get_current_span=lambda: span)}):
+            self.assertEqual(get_trace_headers(), {'traceparent': f'00-{"a":0>32}-{"b":0>16}-01'})
+
+    def test_a_named_folder_is_sent_with_its_data_but_without_hidden_files(self):
+        (self.folder / 'extra').mkdir()
+        for name in ('code.py', 'table.csv', '.env'):
+            (self.folder / 'extra' / name).write_text('')
+        files = Project([self.folder / 'extra']).get_bundle([]).files
+        self.assertEqual([name for name in files if name.startswith('extra')], ['extra/code.py', 'extra/table.csv'])

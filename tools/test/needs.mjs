@@ -1,0 +1,139 @@
+// The programs and abilities that tests need: how to find each one, and where to get it. As a program, this file prints those that are
+// missing. Nx uses that output as an input, so it repeats a test that was skipped as soon as its program is installed.
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+export const root = join(import.meta.dirname, '../..');
+const isRoot = process.getuid?.() === 0;
+/** The workers and servers of root run as other users, who may have no access to the clone. */
+const chooseFolder = (name) => (isRoot ? `/opt/das-test-${name}` : join(root, '.ci', name));
+const condaFolder = join(root, '.ci/programs');
+const [oldest, newest] = ['oldest', 'newest'].map((name) => join(chooseFolder('pythons'), name));
+
+/**
+ * The variables through which the tests find the installed programs. Other versions of Python and NATS are not on PATH, so that the other
+ * tests keep those of the system.
+ */
+export const programEnv = {
+  PATH: [...new Set([...(process.env.PATH ?? '').split(delimiter), join(condaFolder, 'bin')])].join(delimiter),
+  DAS_SERVER_BIN: process.env.DAS_SERVER_BIN ?? join(chooseFolder('servers'), 'bin'),
+  DAS_TEST_PYTHON_OLDEST: process.env.DAS_TEST_PYTHON_OLDEST ?? join(oldest, 'bin/python'),
+  DAS_TEST_PYTHON_NEWEST: process.env.DAS_TEST_PYTHON_NEWEST ?? join(newest, 'bin/python'),
+};
+
+const folders = [
+  ...programEnv.PATH.split(delimiter),
+  '/usr/local/sbin',
+  '/usr/sbin',
+  join(homedir(), '.local/share/das/programs/bin'),
+];
+const hasProgram = (name) => folders.some((folder) => existsSync(join(folder, name)));
+const hasPostgres = () => Boolean(process.env.DAS_PG_BIN) || hasProgram('initdb') || existsSync('/usr/lib/postgresql');
+const toModules = (...names) => names.map((name) => `/usr/lib/python3/dist-packages/${name}`);
+const fromConda = (packages, prefix = condaFolder) => ({ prefix, packages });
+
+/**
+ * A need is met if all its `programs` and `paths` exist and `isMet` agrees. `apt`, `conda` and `command` install it. A need with `ability`
+ * is a property of the machine, which nothing installs.
+ */
+export const table = {
+  nats: { programs: ['nats-server'], apt: ['nats-server'] },
+  postgres: { isMet: hasPostgres, apt: ['postgresql'] },
+  bubblewrap: { programs: ['bwrap'], apt: ['bubblewrap'] },
+  python: { programs: ['python3'], apt: ['python3'] },
+  venv: { paths: ['/usr/share/doc/python3-venv'], apt: ['python3-venv'] },
+  mosquitto: { programs: ['mosquitto', 'mosquitto_sub'], apt: ['mosquitto', 'mosquitto-clients'] },
+  chromium: { programs: ['chromium'], apt: ['chromium'] },
+  serf: { programs: ['serf'], apt: ['serf'] },
+  memberlist: {
+    programs: ['go'],
+    paths: ['/usr/share/gocode/src/github.com/hashicorp/memberlist'],
+    apt: ['golang-go', 'golang-github-hashicorp-memberlist-dev'],
+  },
+  nftables: { programs: ['nft'], apt: ['nftables'] },
+  iproute: { programs: ['ip'], apt: ['iproute2'] },
+  wget: { programs: ['wget'], apt: ['wget'] },
+  slurm: {
+    programs: ['munged', 'sbatch', 'slurmctld', 'slurmd', 'ps'],
+    apt: ['munge', 'slurm-client', 'slurmctld', 'slurmd', 'procps'],
+  },
+  zsh: { programs: ['zsh'], apt: ['zsh'] },
+  fish: { programs: ['fish'], apt: ['fish'] },
+  systemd: { programs: ['systemd-analyze'], apt: ['systemd'] },
+  imagemagick: { programs: ['convert'], apt: ['imagemagick'] },
+  java: { programs: ['javac'], apt: ['default-jdk-headless'] },
+  fonts: { paths: ['/usr/share/fonts/truetype/dejavu'], apt: ['fonts-dejavu-core'] },
+  genomics: { programs: ['minimap2', 'samtools'], apt: ['minimap2', 'samtools'] },
+  pip: { paths: toModules('pip'), apt: ['python3-pip'] },
+  pillow: { paths: toModules('PIL'), apt: ['python3-pil'] },
+  pandas: { paths: toModules('pandas'), apt: ['python3-pandas'] },
+  'scikit-learn': { paths: toModules('numpy', 'sklearn'), apt: ['python3-numpy', 'python3-sklearn'] },
+  cloudpickle: { paths: toModules('cloudpickle'), apt: ['python3-cloudpickle'] },
+  pytest: { paths: toModules('pytest'), apt: ['python3-pytest'] },
+  'python-grpc': { paths: toModules('grpc', 'grpc_tools'), apt: ['python3-grpcio', 'python3-grpc-tools'] },
+  numpy: { paths: toModules('numpy'), apt: ['python3-numpy'] },
+  tqdm: { paths: toModules('tqdm'), apt: ['python3-tqdm'] },
+  dask: { paths: toModules('dask'), apt: ['python3-dask'] },
+  notebook: { paths: toModules('ipykernel', 'nbclient'), apt: ['python3-ipykernel', 'python3-nbclient'] },
+  'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_asyncio'], apt: ['libpython3.11-testsuite'] },
+  'python-build': {
+    paths: toModules('build', 'pip', 'setuptools', 'wheel'),
+    apt: ['python3-build', 'python3-pip', 'python3-setuptools', 'python3-wheel'],
+  },
+  'python-oldest': {
+    paths: [programEnv.DAS_TEST_PYTHON_OLDEST],
+    conda: fromConda(['python=3.9', 'cloudpickle', 'pytest'], oldest),
+  },
+  'python-newest': {
+    paths: [programEnv.DAS_TEST_PYTHON_NEWEST],
+    conda: fromConda(['python=3.14', 'cloudpickle', 'joblib', 'mypy', 'numpy', 'pytest', 'tqdm'], newest),
+  },
+  minio: { programs: ['minio'], conda: fromConda(['minio-server']) },
+  jaeger: { programs: ['jaeger-all-in-one'], conda: fromConda(['jaeger-all-in-one']) },
+  grpcurl: { programs: ['grpcurl'], conda: fromConda(['grpcurl']) },
+  actionlint: { programs: ['actionlint'], conda: fromConda(['actionlint']) },
+  helm: { programs: ['helm'], conda: fromConda(['kubernetes-helm']) },
+  kubernetes: {
+    programs: ['kube-apiserver', 'etcd', 'kubectl'],
+    conda: fromConda(['kubernetes-server', 'etcd', 'kubernetes-client']),
+  },
+  // Three server machines need newer programs than Debian 12 has.
+  patroni: {
+    paths: [join(programEnv.DAS_SERVER_BIN, 'patroni')],
+    command: ['sh', join(root, 'tools/unpack-servers.sh'), chooseFolder('servers')],
+  },
+  root: { ability: true, isMet: () => isRoot },
+  // Root in a container usually may not mount.
+  mount: { ability: true, isMet: () => isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0 },
+  linux: { ability: true, isMet: () => process.platform === 'linux' },
+  tun: { ability: true, paths: ['/dev/net/tun'] },
+};
+
+/**
+ * Returns the needs that this machine does not meet.
+ * @throws Error if a name is not in the table.
+ */
+export function findMissing(names) {
+  return names.filter((name) => {
+    if (!Object.hasOwn(table, name)) throw new Error(`unknown need "${name}"; add it to tools/test/needs.mjs`);
+    const { programs = [], paths = [], isMet = () => true } = table[name];
+    return !(programs.every(hasProgram) && paths.every((path) => existsSync(path)) && isMet());
+  });
+}
+
+/** Returns the reason with which a test is skipped. {@link parseReason} reads it. */
+export const formatReason = (missing) => `needs ${missing.join(', ')}`;
+
+/** Returns the needs that the reason of a skipped test names. */
+export const parseReason = (reason) => /^needs (.+)/.exec(reason)?.[1].split(', ') ?? [];
+
+/** Returns the options for a test of `node:test`. They skip the test if a need is not met. */
+export function needs(...names) {
+  const missing = findMissing(names);
+  return { skip: missing.length > 0 && formatReason(missing) };
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) console.log(findMissing(Object.keys(table)).join(' '));

@@ -1,0 +1,26 @@
+// The results of a task: one line of JSON for each suite, written as soon as the suite ends. So a task that hangs loses only one result.
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+
+/**
+ * @typedef {object} Result
+ * @property {string} name The name of the suite.
+ * @property {number} passed
+ * @property {string[]} failures One text for each failed test.
+ * @property {string[]} skips One reason for each skipped test. It is empty if the test gave none.
+ * @property {number} cpu Seconds.
+ * @property {number} wall Seconds.
+ */
+
+/** Appends a result to the file of this task. Does nothing if Jest runs without the runner. */
+export function writeResult(result) {
+  const file = process.env.DAS_TEST_RESULTS;
+  if (file)
+    appendFileSync(file, `${JSON.stringify({ passed: 0, failures: [], skips: [], cpu: 0, wall: 0, ...result })}\n`);
+}
+
+/** @returns {Result[]} */
+export const readResults = (file) =>
+  (existsSync(file) ? readFileSync(file, 'utf8') : '')
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => JSON.parse(line));

@@ -1,0 +1,59 @@
+// The temporary folder and the environment of one run, and the check that the tests leave nothing behind.
+import { spawnSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { findLeftovers } from '../leftovers.mjs';
+import { formatFailure } from './failures.mjs';
+import { programEnv, root } from './needs.mjs';
+
+/** Returns the seed of all random tests. It comes from the commit, so a run can be repeated, and each commit tries other cases. */
+function chooseSeed() {
+  const { stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
+  return process.env.DAS_TEST_SEED ?? String(Number.parseInt(stdout?.slice(0, 7), 16) || 1);
+}
+
+export class Scratch {
+  #folder = mkdtempSync(join(tmpdir(), 'das-'));
+  #run = { run: randomUUID(), temp: join(this.#folder, 't'), since: Date.now() };
+  /** The environment of the tests. The settings of the user's own cluster are not in it. */
+  env = {
+    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^DAS_(?!PG_BIN$)/.test(name))),
+    ...programEnv,
+    DAS_TEST_RUN: this.#run.run,
+    DAS_TEST_SEED: chooseSeed(),
+    DAS_TEST_CACHE: join(this.#folder, 'cache'),
+    TMPDIR: this.#run.temp,
+    NX_DAEMON: 'false',
+    CI: '1',
+    FORCE_COLOR: process.stdout.isTTY ? '1' : '0',
+  };
+
+  constructor() {
+    // Workers and servers run as other users.
+    chmodSync(this.#folder, 0o711);
+    for (const folder of [this.env.TMPDIR, this.env.DAS_TEST_CACHE]) {
+      mkdirSync(folder);
+      chmodSync(folder, 0o1777);
+    }
+  }
+
+  /** Kills the remaining processes of the run and removes its files. Resolves with a failure for each thing that was left. */
+  async close(graceMs) {
+    const running = await findLeftovers({ ...this.#run, graceMs });
+    const files = readdirSync(this.#run.temp);
+    for (const { pid } of running) {
+      try {
+        process.kill(pid, 'SIGKILL');
+      } catch {
+        // The process has just exited.
+      }
+    }
+    rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
+    return [
+      ...running.map(({ pid, command }) => formatFailure('a process was still running', `${pid} ${command}`)),
+      ...files.map((name) => formatFailure('a temporary file was not deleted', name)),
+    ];
+  }
+}
