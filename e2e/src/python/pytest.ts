@@ -63,7 +63,6 @@ export function pythonClusterForTests(python: string, options: TestClusterOption
     const flags = ['-q', '-rfEs', '--tb=short', '-p', 'no:cacheprovider', '-o', 'faulthandler_timeout=120'];
     const pytest = [python, '-m', 'pytest', ...flags, `--basetemp=${join(running.home, 'pytest')}`, ...words];
     const report = await runChecked(pytest, sdk, getEnv());
-    require('node:fs').appendFileSync('/tmp/e-pytest.log', report); // E_DEBUG
     expect(report).not.toMatch(/^SKIPPED .*(could not import|No module named|not installed)/m);
     process.stdout.write(`${expect.getState().currentTestName}: ${report.trimEnd().split('\n').at(-1)}\n`);
   };

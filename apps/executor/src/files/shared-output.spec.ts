@@ -1,6 +1,5 @@
 import { chownSync, linkSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import process from 'node:process';
 import type { JobId } from '@das/kernel';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';

@@ -1,5 +1,4 @@
 // @tier always
-import { testSeed } from '@das/testing/run';
 import { decodePacket } from '../core/codec/packet.js';
 import { encodeStream } from '../core/codec/stream-message.js';
 import { StreamReader } from '../core/codec/stream-reader.js';
@@ -11,6 +10,8 @@ import { getNextWake, step } from '../core/protocol/step.js';
 import { encodeAscii, golden, unhex, createWire } from '../golden.fixture.js';
 import { createCorpus, measureHeap, keyring, mutate } from './mutate.fixture.js';
 
+/** The seed of the run. This package depends on no other, so it reads the variable itself. */
+const testSeed = Number(process.env['DAS_TEST_SEED'] ?? 1);
 /** Number of packets. `FUZZ_PACKETS=10000000` sets another number, e.g. for a nightly run. */
 const packets = Number(process.env['FUZZ_PACKETS'] ?? 200_000);
 const batch = 50_000;
