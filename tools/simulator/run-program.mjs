@@ -9,7 +9,7 @@ export function simulate(...args) {
       process.execPath,
       [join(import.meta.dirname, '../simulate.mjs'), ...args],
       options,
-      (error, stdout, stderr) => resolve({ code: error?.code ?? 0, output: stdout + stderr }),
+      (error, stdout, stderr) => resolve({ code: error ? (error.code ?? error.signal) : 0, output: stdout + stderr }),
     );
   });
 }

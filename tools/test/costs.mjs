@@ -33,17 +33,12 @@ export function startMeter() {
   return () => ({ cpu: Math.max(readCpuSeconds() - cpu, 0), wall: (performance.now() - wall) / 1000 });
 }
 
-/** Returns the table: `{ cpu, wall }` in seconds, by the name of the suite. */
+/** Returns the table: `{ cpu, wall }` in seconds and the number of the slice, by the name of the suite. */
 export const readCosts = () => JSON.parse(readFileSync(tableFile, 'utf8'));
 
-/** Enters the results that passed completely into the table, and removes the suites that no longer exist. */
-export function writeCosts(suites, results) {
-  const complete = results.filter(({ failures, skips }) => failures.length + skips.length === 0);
-  const costs = { ...readCosts(), ...Object.fromEntries(complete.map((result) => [result.name, result])) };
-  const lines = suites
-    .filter(({ name, project }) => project === 'e2e' && name in costs)
-    .map(
-      ({ name }) => `  "${name}": { "cpu": ${Math.round(costs[name].cpu)}, "wall": ${Math.round(costs[name].wall)} }`,
-    );
+/** Writes the table with one line for each suite, which merges well. */
+export function writeCosts(costs) {
+  const format = (entry) => JSON.stringify(entry, undefined, 1).replaceAll(/\s+/g, ' ');
+  const lines = Object.entries(costs).map(([name, entry]) => `  "${name}": ${format(entry)}`);
   writeFileSync(tableFile, `{\n${lines.join(',\n')}\n}\n`);
 }

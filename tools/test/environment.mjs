@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import { TestEnvironment } from 'jest-environment-node';
 import { startMeter } from './costs.mjs';
 import { formatFailure } from './failures.mjs';
-import { findMissing, formatReason, root } from './needs.mjs';
+import { findMissing, formatReason, otherTitle, root } from './needs.mjs';
 import { writeResult } from './results.mjs';
 
 /** `jest.setTimeout` stores its value under this key of the sandbox. */
@@ -134,7 +134,7 @@ export default class Environment extends TestEnvironment {
     if (otherErrors.length > 0) failures.push(formatFailure(`${name}, outside its tests`, formatErrors(otherErrors)));
     const toReason = (test) => {
       if (this.#reasons.has(test)) return formatReason([...new Set(this.#reasons.get(test))]);
-      return test.reason ?? (this.#state.testNamePattern ? 'another title' : '');
+      return test.reason ?? (this.#state.testNamePattern ? otherTitle : '');
     };
     const passed = tests.filter(({ status, errors }) => status === 'done' && errors.length === 0).length;
     return { passed, failures, skips: tests.filter(({ status }) => status !== 'done').map(toReason) };

@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import { startMeter } from './costs.mjs';
 import { execute } from './execute.mjs';
 import { formatFailure } from './failures.mjs';
-import { findMissing, formatReason, root } from './needs.mjs';
+import { findMissing, formatReason, otherTitle, root } from './needs.mjs';
 import { writeResult } from './results.mjs';
 import { variants } from './suites.mjs';
 
@@ -26,6 +26,8 @@ export async function runJest(suites, { args, timeout }) {
   return (await execute(process.execPath, ['node_modules/jest/bin/jest.js', ...all], { env, timeout })).problem;
 }
 
+const toReason = (skip) => (typeof skip === 'string' ? skip.replace(/^test name does not.*/, otherTitle) : '');
+
 /** Runs a file with the test runner of Node.js. */
 export async function runNodeTest([{ name, file }], { args, timeout }) {
   const stop = startMeter();
@@ -34,8 +36,7 @@ export async function runNodeTest([{ name, file }], { args, timeout }) {
   let stderr = '';
   for await (const { type, data } of run({ files: [join(root, file)], timeout, testNamePatterns })) {
     if (type === 'test:stderr') stderr += data.message;
-    if (type === 'test:pass' && (data.skip ?? data.todo))
-      result.skips.push(typeof data.skip === 'string' ? data.skip : '');
+    if (type === 'test:pass' && (data.skip ?? data.todo)) result.skips.push(toReason(data.skip));
     else if (type === 'test:pass' && data.details.type !== 'suite') result.passed += 1;
     const error = type === 'test:fail' ? data.details.error : undefined;
     if (error && error.failureType !== 'subtestsFailed')

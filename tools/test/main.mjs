@@ -9,7 +9,7 @@ import { formatFailure } from './failures.mjs';
 import { formatInstallCommands } from './install.mjs';
 import { findMissing, root } from './needs.mjs';
 import { readOptions } from './options.mjs';
-import { pack, planRun } from './plan.mjs';
+import { pack, planRun, updateCosts } from './plan.mjs';
 import { readResults } from './results.mjs';
 import { Scratch } from './scratch.mjs';
 import { listNeeds, listSuites, matchSuites } from './suites.mjs';
@@ -26,6 +26,11 @@ const hasFiles = options.files.length > 0;
 const plan = hasFiles
   ? { selected: matchSuites(suites, options.files), others: [] }
   : planRun(suites, readCosts(), options);
+const unknown = options.files.find((text) => matchSuites(suites, [text]).length === 0);
+if (unknown !== undefined) {
+  console.error(`error: no test file has "${unknown}" in its name`);
+  process.exit(2);
+}
 const missing = findMissing(listNeeds(plan.selected));
 await Promise.all([
   prepareBuild(),
@@ -77,7 +82,7 @@ async function runTests() {
   rmSync(reports, { recursive: true, force: true });
   const title = options.title === undefined ? [] : ['-t', options.title];
   const failures = await (hasFiles
-    ? runCheck('the tests', ['tools/test/task.mjs', ...options.files, ...title])
+    ? runCheck('the tests', ['tools/test/task.mjs', ...plan.selected.map(({ name }) => name), ...title])
     : runQueue());
   const results = listReports('results.jsonl').flatMap(readResults);
   const isExplained = failures.length === 0 || results.some((result) => result.failures.length > 0);
@@ -114,9 +119,9 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
 const results = hasFiles ? [] : [await checkSources()];
 const isClean = results.every(({ failures }) => failures.length === 0);
 if (isClean) results.push(...(await runTests()));
-if (isClean && options.isStrict) results.push(checkCoverage());
+if (isClean && options.isStrict && !hasFiles) results.push(checkCoverage());
 results.push(toResult('unit tests', await scratch.close()));
-if (options.shouldRecord) writeCosts(suites, results);
+if (options.shouldRecord) writeCosts(updateCosts(suites, readCosts(), results, options.tier === 'slice'));
 const commands = formatInstallCommands(listMissingPrograms(results));
 const ran = isClean
   ? plan

@@ -127,6 +127,9 @@ export function findMissing(names) {
 /** Returns the reason with which a test is skipped. {@link parseReason} reads it. */
 export const formatReason = (missing) => `needs ${missing.join(', ')}`;
 
+/** The reason of a test that `-t` leaves out. */
+export const otherTitle = 'another title';
+
 /** Returns the needs that the reason of a skipped test names. */
 export const parseReason = (reason) => /^needs (.+)/.exec(reason)?.[1].split(', ') ?? [];
 

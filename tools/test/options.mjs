@@ -56,7 +56,7 @@ export function readOptions(args) {
     const kinds = [values.ci, values.all, values.nightly, values.slice, files[0]].filter((kind) => kind !== undefined);
     if (kinds.length > 1) throw new Error('choose one of --ci, --slice, --all, --nightly and files');
     if (values.title !== undefined && files.length === 0) throw new Error('-t needs a file');
-    const run = files.length > 0 ? { isStrict: false, counts: {} } : toRun(values);
+    const run = files.length > 0 ? { isStrict: values.title === undefined, counts: {} } : toRun(values);
     return { ...run, files, title: values.title, shouldRecord: values.record };
   } catch ({ message }) {
     console.error(`error: ${message}\n${usage}`);

@@ -1,14 +1,30 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pack, packSlices, planRun, weigh } from './plan.mjs';
+import { pack, packSlices, planRun, updateCosts, weigh } from './plan.mjs';
 
 const toNames = (suites) => suites.map(({ name }) => name);
 
 /** Returns `count` suites of the tier `slice`, and a table in which each takes `cpu` seconds. */
 function createSlices(count, cpu) {
-  const suites = Array.from({ length: count }, (_, index) => ({ name: `s${index}`, tier: 'slice' }));
+  const suites = Array.from({ length: count }, (_, index) => ({ name: `s${index}`, tier: 'slice', project: 'e2e' }));
   return [suites, Object.fromEntries(suites.map(({ name }) => [name, { cpu, wall: 1 }]))];
 }
+
+/** The same with the table that `--record` writes. */
+function recordSlices(count, cpu) {
+  const [suites, costs] = createSlices(count, cpu);
+  return [suites, updateCosts(suites, costs, [], true)];
+}
+
+test('a new suite runs with each slice until it is measured, and moves no other suite', () => {
+  const [old, costs] = recordSlices(25, 100);
+  const suites = [{ name: 'new', tier: 'slice', project: 'e2e' }, ...old];
+  for (const slice of [1, 2, 3])
+    assert.equal(planRun(suites, costs, { tier: 'always', slice }).selected[0].name, 'new');
+  const result = { name: 'new', cpu: 500, wall: 1, failures: [], skips: [] };
+  assert.deepEqual(updateCosts(suites, costs, [result], false), { ...costs, new: { cpu: 500, wall: 1, slice: 4 } });
+  assert.deepEqual(updateCosts(suites, costs, [{ ...result, failures: ['●'] }], false), costs);
+});
 
 test('more tests first add slices, then minutes, and then slices again', () => {
   const counts = [0, 8, 9, 34, 78, 79].map((count) => packSlices(...createSlices(count, 100)).length);
@@ -16,7 +32,7 @@ test('more tests first add slices, then minutes, and then slices again', () => {
 });
 
 test('one turn of the counter runs each suite of a slice once, and all others every time', () => {
-  const [rotating, costs] = createSlices(25, 100);
+  const [rotating, costs] = recordSlices(25, 100);
   const suites = [{ name: 'f', tier: 'fast' }, { name: 'a', tier: 'always' }, ...rotating];
   const runs = [11, 12, 13].flatMap((slice) => toNames(planRun(suites, costs, { tier: 'always', slice }).selected));
   assert.deepEqual(runs.sort(), ['a', 'a', 'a', 'f', 'f', 'f', ...toNames(rotating)].sort());
@@ -24,7 +40,7 @@ test('one turn of the counter runs each suite of a slice once, and all others ev
 });
 
 test('a plan tells how to run each suite that it leaves out', () => {
-  const [rotating, costs] = createSlices(2, 800);
+  const [rotating, costs] = recordSlices(2, 800);
   const suites = [{ name: 'f', tier: 'fast' }, { name: 'a', tier: 'always' }, ...rotating];
   const { selected, others } = planRun(suites, costs, { tier: 'fast' });
   assert.deepEqual(toNames(selected), ['f']);

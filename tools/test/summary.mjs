@@ -1,6 +1,6 @@
 // Turns the results of a run into the text at its end. Pure functions.
 import { formatFailure, formatFailures } from './failures.mjs';
-import { parseReason, table } from './needs.mjs';
+import { otherTitle, parseReason, table } from './needs.mjs';
 import { groupBy } from './plan.mjs';
 
 /** CPU seconds for `npm test` and for CI. Two cores give about 110 per minute. */
@@ -63,11 +63,15 @@ function formatLeftOut(results, others, commands) {
 /** Returns failures for tests that did not run although they should. Only what a machine cannot do excuses a test in a strict run. */
 function findGaps(results, selected, isStrict) {
   const absent = selected.filter((suite) => !results.some(({ name }) => name === suite.name)).map(({ name }) => name);
-  const unexplained = listSkips(results).filter(({ reason }) => parseReason(reason).length === 0);
+  const skips = listSkips(results);
+  const unexplained = skips.filter(({ reason }) => parseReason(reason).length === 0 && reason !== otherTitle);
+  const files = results.filter((result) => selected.some(({ name }) => name === result.name));
+  const isEmpty = skips.length > 0 && files.every(({ passed, failures }) => passed + failures.length === 0);
   const missing = listMissingPrograms(results);
   const gaps = [
     ['files without a result', absent],
-    ['tests were skipped without `needs`', isStrict ? [...new Set(unexplained.map(({ name }) => name))] : []],
+    ['tests were skipped without `needs`', [...new Set(unexplained.map(({ name }) => name))]],
+    ['no test has run in', isEmpty ? files.map(({ name }) => name) : []],
     ['programs are missing', isStrict ? missing : []],
   ];
   return gaps.filter(([, names]) => names.length > 0).map(([title, names]) => formatFailure(title, formatNames(names)));

@@ -27,6 +27,15 @@ test('in CI, only an ability of the machine excuses a test', () => {
   assert.deepEqual(outcomes, [true, true, false, false, false]);
 });
 
+test('a focused test and a mistyped title fail each run', () => {
+  assert.equal(run([toResult('libs/a', { skips: [''] })]).isPassed, false);
+  assert.equal(run([toResult('libs/a', { skips: ['another title'] })]).isPassed, true);
+  assert.match(
+    run([toResult('libs/a', { passed: 0, skips: ['another title'] })]).text,
+    /no test has run in\n +libs\/a/,
+  );
+});
+
 test('a failed test and a file without a result each fail the run', () => {
   assert.match(run([toResult('libs/a', { failures: ['● x'] })]).text, /● x\n2 passed, 1 failed, 0 skipped$/);
   const { text, isPassed } = run([], { selected: [{ name: 'libs/lost' }] });

@@ -24,7 +24,8 @@ function selectSuites(words) {
 }
 
 function matchOrFail(suites, text) {
-  const found = matchSuites(suites, [text]);
+  const exact = suites.filter(({ name }) => name === text);
+  const found = exact.length > 0 ? exact : matchSuites(suites, [text]);
   if (found.length > 0) return found;
   console.error(`error: no test file has "${text}" in its name`);
   process.exit(2);

@@ -30,13 +30,13 @@ function onTimer(context: StepContext<BullyState>, timer: TimerKind): void {
 /**
  * Handles a report of the membership service that a node failed or left. If this node waits for an objection of that node, it stops
  * waiting.
- * The report may be wrong. So a report about the leader starts an election only if the silence of the leader has counted for two
- * heartbeat intervals.
+ * The report may be wrong. So a report about the leader starts an election only if the silence of the leader has counted for half
+ * of its timeout.
  */
 function onMemberLost(context: StepContext<BullyState>, node: NodeId): void {
   dropObjector(context, node);
   const { heard, phase, isDisconnected } = context.state;
-  const silent = heard?.node === node && context.now - heard.at >= context.t.heartbeatMs * 2;
+  const silent = heard?.node === node && context.now - heard.at >= context.t.leaderTimeoutMs / 2;
   if (silent && phase === 'following' && !isDisconnected && hasTurn(context)) callElection(context);
 }
 
