@@ -14,15 +14,18 @@ const assignment = createAssignment({ kind: 'main' });
 
 describe('the run of a command', () => {
   let folder: string;
-  beforeEach(() => (folder = createTestFolder()));
-
-  const clock = new FakeClock();
-  const setTimer = clock.callAfter.bind(clock);
-  /** Makes the pause between two pages very short. */
-  const timer = jest.spyOn(clock, 'callAfter').mockImplementation((ms, fire) => {
-    if (ms > 1_000) return setTimer(ms, fire);
-    const immediate = setImmediate(fire);
-    return () => clearImmediate(immediate);
+  let clock: FakeClock;
+  let timer: jest.SpyInstance;
+  beforeEach(() => {
+    folder = createTestFolder();
+    clock = new FakeClock();
+    const setTimer = clock.callAfter.bind(clock);
+    // Makes the pause between two pages very short.
+    timer = jest.spyOn(clock, 'callAfter').mockImplementation((ms, fire) => {
+      if (ms > 1_000) return setTimer(ms, fire);
+      const immediate = setImmediate(fire);
+      return () => clearImmediate(immediate);
+    });
   });
 
   /** Simulates a restart of the service, which uses the same folder again. `onAppend` is called for each request to the store. */
