@@ -5,16 +5,16 @@ import type { Page } from 'playwright-core';
 import { activate, browserForTests, checkState, findViolations, openPage, signIn } from './browser.js';
 import { runDas } from './command-line.js';
 import { Gate } from './gate.js';
-import { clusterForTests, script } from './harness.js';
+import { clusterForTests, script, until } from './harness.js';
 
 const items = 30;
 const gate = new Gate();
 const code = `import os, time
 def map(n):
+    print("item", n, flush=True)
     ${gate.wait}
     if n == 7:
         raise ValueError("no seven")
-    print("item", n)
     time.sleep(0.1)
     return n
 `;
@@ -39,6 +39,9 @@ describe('the page of a job', () => {
     await timeline(/on 6 slots of 3 nodes/).waitFor();
     // The button `Running 6` appears when the page knows the slots of all six running attempts.
     await page.getByRole('button', { name: 'Running 6' }).waitFor();
+    // A later test opens the logs of the first attempt, which can be a lost one.
+    const readLogs = async () => (await runDas(running, running.home, 'logs', job.id)).stdout;
+    await until('each attempt has a log', async () => (await readLogs()).match(/item \d+$/gm)?.length === 6);
     // The test does not kill the leader, because only the leader knows in which slots the attempts run.
     const { leader } = await running.node(1).leader();
     const lost = leader === 'node-3' ? 'node-2' : 'node-3';

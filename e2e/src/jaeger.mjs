@@ -21,7 +21,8 @@ export async function startJaeger(program, findFreePort) {
     ...udpServers.map((server) => `--processor.${server}.server-host-port=127.0.0.1:0`),
   ];
   // Jaeger would also trace its own queries.
-  const child = spawn(program, args, { env: { JAEGER_DISABLED: 'true' }, stdio: ['ignore', 'ignore', 'pipe'] });
+  const env = { PATH: process.env.PATH, JAEGER_DISABLED: 'true' };
+  const child = spawn(program, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
   const exited = once(child, 'exit');
   let log = '';
   await new Promise((resolve, reject) => {

@@ -31,11 +31,12 @@ describe('an outcome with a hook', () => {
   it('stops its hook on a suspended node before another node runs it', async () => {
     const { job, contact, watcher } = await startHook('frozen');
     const { pid } = running.cluster.getNode(contact);
-    process.kill(pid, 'SIGSTOP');
+    // The group has all services of the node, but not its workers.
+    process.kill(-pid, 'SIGSTOP');
     try {
       await waitForSecondRun('frozen');
     } finally {
-      process.kill(pid, 'SIGCONT');
+      process.kill(-pid, 'SIGCONT');
     }
     await release('frozen');
     expect((await running.waitForEnd(job.id, watcher)).state).toBe('succeeded');
