@@ -93,7 +93,8 @@ async function waitForOutput(
 ): Promise<RegExpExecArray> {
   const look = async (): Promise<RegExpExecArray | 'exited' | undefined> =>
     pattern.exec(out()) ?? (child.exitCode !== null || child.signalCode !== null ? 'exited' : undefined);
-  const found = await until(String(pattern), look).catch(() => 'exited' as const);
+  // A server machine starts four programs, which takes minutes on a busy machine.
+  const found = await until(String(pattern), look, 240_000).catch(() => 'exited' as const);
   if (found !== 'exited') return found;
   const folders = [...new Set([home, getJoinHome(home)])].map((folder) => join(folder, 'log')).filter(existsSync);
   const files = folders.flatMap((folder) => readdirSync(folder).map((name) => join(folder, name)));
