@@ -27,7 +27,7 @@ function readCpuSeconds() {
   return tree.reduce((sum, { ticks }) => sum + ticks, 0) / ticksPerSecond;
 }
 
-/** Starts a measurement. The returned function tells the CPU and wall seconds since then. */
+/** Starts a measurement. The returned function returns the CPU and wall seconds since then. */
 export function startMeter() {
   const [cpu, wall] = [readCpuSeconds(), performance.now()];
   return () => ({ cpu: Math.max(readCpuSeconds() - cpu, 0), wall: (performance.now() - wall) / 1000 });

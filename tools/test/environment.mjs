@@ -10,7 +10,7 @@ import { writeResult } from './results.mjs';
 /** `jest.setTimeout` stores its value under this key of the sandbox. */
 const timeoutKey = Symbol.for('TEST_TIMEOUT_SYMBOL');
 
-/** Ends a test whose needs are not met. */
+/** Stops a test whose needs are not met. */
 class Skip extends Error {}
 
 const listTests = (node) => (node.type === 'test' ? [node] : node.children.flatMap(listTests));
@@ -26,7 +26,7 @@ export default class Environment extends TestEnvironment {
   #alone;
   /** The reasons why tests and blocks are skipped. */
   #reasons = new Map();
-  /** What each file has registered, by its block. */
+  /** The registered work of each file, by its block. */
   #files = new Map();
   #running;
   #afterLastFile = [];

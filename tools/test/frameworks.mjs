@@ -12,7 +12,7 @@ import { variants } from './suites.mjs';
 /** Runs suites of one project and variant in one Jest process. `args` are further options of Jest. */
 export async function runJest(suites, { args, timeout }) {
   const [{ project, variant }] = suites;
-  // Only one shared cluster is alive at a time, and the files with a cluster of their own do not have to run beside it.
+  // Only one shared cluster is alive at a time, and the files with a cluster of their own do not have to run next to it.
   const ordered = suites.toSorted((one, other) => (one.pool ?? '').localeCompare(other.pool ?? ''));
   const listFiles = (isIsolated) => ordered.filter((suite) => suite.isIsolated === isIsolated).map(({ file }) => file);
   const paths = [...(listFiles(false).length > 0 ? ['tools/test/entry.cjs'] : []), ...listFiles(true)];

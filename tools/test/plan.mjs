@@ -66,7 +66,7 @@ export function planRun(suites, costs, { tier, slice }) {
 
 /**
  * Returns the table after a run: `{ cpu, wall, slice }` by the name of each measured end-to-end suite. Only results that passed completely
- * count. `mayMove` packs all slices anew, which is safe if all suites have just run.
+ * count. `mayMove` packs all slices again, which is safe if all suites have just run.
  */
 export function updateCosts(suites, costs, results, mayMove) {
   const complete = results.filter(({ failures, skips }) => failures.length + skips.length === 0);

@@ -23,7 +23,7 @@ export class Scratch {
     ...programEnv,
     DAS_TEST_RUN: this.#run.run,
     DAS_TEST_SEED: chooseSeed(),
-    // An input of the cache of Nx. The seed of the commit is none, or each commit would empty the cache.
+    // An input of the cache of Nx. The seed of the commit is not an input, or each commit would empty the cache.
     DAS_TEST_CHOSEN_SEED: process.env.DAS_TEST_SEED ?? '',
     DAS_TEST_CACHE: join(this.#folder, 'cache'),
     TMPDIR: this.#run.temp,

@@ -63,6 +63,6 @@ process.env.DAS_NODE_PROGRAM ??= join(root, 'dist/node.js');
 const stop = startMeter();
 const groups = groupBy(suites, ({ file, project, variant }) => (file.endsWith('.ts') ? `${project}@${variant}` : file));
 for (const group of groups.values()) await runGroup(group, argv.slice(wordCount));
-// What the task needed beside its suites, for example to load them.
+// The seconds outside the suites, for example to load them.
 const rest = stop().cpu - readResults(resultsFile).reduce((sum, { cpu }) => sum + cpu, 0);
 if (suites.length > 0) writeResult({ name: suites[0].project, cpu: Math.max(rest, 0) });
