@@ -1,7 +1,8 @@
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import process from 'node:process';
+import { S3Client } from '@aws-sdk/client-s3';
 import { objectStorageContract } from '../ports/object-storage.contract.js';
 import { S3Server } from '../testing/s3-server.js';
 import { S3ObjectStorage, parseS3Url } from './s3-storage.js';
@@ -58,15 +59,23 @@ describe('S3ObjectStorage', () => {
 });
 
 describe('a busy S3 storage', () => {
-  it('returns all objects, although most requests wait longer than the timeout', async () => {
-    const busy = createServer((_, response) => void setTimeout(() => response.end('x'), 200));
+  it('gives the SDK only requests that it can send at once, because its timeout includes the wait for a socket', async () => {
+    const send = jest.spyOn(S3Client.prototype, 'send');
+    const held: ServerResponse[] = [];
+    let received = 0;
+    // The server replies only when every request of the SDK has arrived.
+    const busy = createServer((_, response) => {
+      held.push(response);
+      if (++received === send.mock.calls.length) for (const waiting of held.splice(0)) waiting.end('x');
+    });
     await once(busy.listen(0, '127.0.0.1'), 'listening');
     const endpoint = `http://127.0.0.1:${(busy.address() as AddressInfo).port}`;
-    const storage = new S3ObjectStorage({ bucket: 'das-test', prefix: '', endpoint, timeoutMs: 1_000 });
+    const storage = new S3ObjectStorage({ bucket: 'das-test', prefix: '', endpoint });
     try {
-      const pages = await Promise.all(Array.from({ length: 400 }, (_, page) => storage.get('o-1', page)));
+      const pages = await Promise.all(Array.from({ length: 120 }, (_, page) => storage.get('o-1', page)));
       expect(pages.every((page) => page?.length === 1)).toBe(true);
     } finally {
+      send.mockRestore();
       busy.closeAllConnections();
       busy.close();
     }
