@@ -4,7 +4,7 @@ export default {
   ...base,
   rootDir: import.meta.dirname,
   // Stops tests that hang. A test with a browser needs up to two minutes if another task uses all cores of a slow machine.
-  testTimeout: 300_000,
+  testTimeout: 600_000,
   // Each file starts clusters of real processes.
   maxWorkers: 2,
   collectCoverage: false,

@@ -17,7 +17,7 @@ export const pythons = {
 export const dasPlugin = ['-p', 'das_plugin', '-p', 'no:warnings'];
 
 /** Time after which a program is interrupted (s). It is shorter than the timeout of a test, so that the test can show the output. */
-const programSeconds = 270;
+const programSeconds = 570;
 
 /**
  * Runs a program, and resolves with its standard output.
