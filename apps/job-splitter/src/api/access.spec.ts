@@ -104,6 +104,8 @@ describe('access', () => {
     const [expired, revoked] = [await create('old', ['admin'], 1), await create('gone', ['admin'])];
     await as(revoked).get('/v1/tokens').expect(200);
     await api.rest.delete(`/v1/tokens/${revoked.id}`).expect(200);
+    // The clock of the fake store stands still, so the time of a token begins when the node first reads it.
+    await as(expired).get('/v1/jobs');
     api.clock.advance(2);
     expect((await as(expired).get('/v1/jobs').expect(401)).text).toContain('has expired');
     for (const token of [undefined, expired, revoked])
