@@ -104,7 +104,7 @@ describe('access', () => {
     const [expired, revoked] = [await create('old', ['admin'], 1), await create('gone', ['admin'])];
     await as(revoked).get('/v1/tokens').expect(200);
     await api.rest.delete(`/v1/tokens/${revoked.id}`).expect(200);
-    // The clock of the fake store stands still, so the time of a token begins when the node first reads it.
+    // The clock of the fake store never advances. So the lifetime of a token begins when the node first reads the token.
     await as(expired).get('/v1/jobs');
     api.clock.advance(2);
     expect((await as(expired).get('/v1/jobs').expect(401)).text).toContain('has expired');
