@@ -16,8 +16,13 @@ const services = ['kernel', 'contracts', 'messaging', 'platform'];
 export const projects = {
   'libs/kernel': { das: [], npm: [], node: false },
   'libs/contracts': { das: ['kernel'], npm: ['zod'], node: false },
+  'libs/durable': { das: [], npm: [], node: true },
   'libs/messaging': { das: ['kernel', 'contracts'], npm: [...common, ...bus, 'mqtt', ...tracing], node: true },
-  'libs/platform': { das: ['kernel', 'contracts', 'messaging'], npm: [...common, ...tracing, 'pino'], node: true },
+  'libs/platform': {
+    das: ['kernel', 'contracts', 'messaging', 'durable'],
+    npm: [...common, ...tracing, 'pino'],
+    node: true,
+  },
   'libs/store-client': { das: ['kernel', 'contracts', 'messaging', 'platform'], npm: [], node: false },
   // This library also runs in browsers.
   'libs/client': { das: ['kernel', 'contracts'], npm: [], node: false },
@@ -29,18 +34,18 @@ export const projects = {
   },
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'ignore', 'iconv-lite'], node: true },
   'libs/input': { das: [], npm: ['lossless-json', 'csv-parse'], node: true },
-  'libs/objects': { das: ['kernel', 'contracts', 'bundles'], npm: ['@aws-sdk/client-s3'], node: true },
+  'libs/objects': { das: ['kernel', 'contracts', 'bundles', 'durable'], npm: ['@aws-sdk/client-s3'], node: true },
   'libs/authority': {
     das: ['kernel', 'contracts', 'platform', 'messaging'],
     npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
     node: true,
   },
   'libs/scheduler': { das: ['kernel', 'contracts'], npm: [], node: false },
-  'libs/store': { das: ['kernel', 'contracts'], npm: ['pg', 'pg-copy-streams', 'tar', 'zod'], node: true },
+  'libs/store': { das: ['kernel', 'contracts', 'durable'], npm: ['pg', 'pg-copy-streams', 'tar', 'zod'], node: true },
   // This library can be published separately, so it imports no other library of this repository.
   'libs/memberlist': { das: [], npm: [], node: true },
-  'libs/election': { das: ['kernel', 'contracts'], npm: [], node: true },
-  'libs/execution': { das: ['kernel', 'contracts'], npm: ['zod'], node: true },
+  'libs/election': { das: ['kernel', 'contracts', 'durable'], npm: [], node: true },
+  'libs/execution': { das: ['kernel', 'contracts', 'durable'], npm: ['zod'], node: true },
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
   'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
   'libs/api': {
@@ -49,7 +54,7 @@ export const projects = {
     node: true,
   },
   'libs/supervisor': {
-    das: ['kernel', 'contracts', 'platform', 'authority'],
+    das: ['kernel', 'contracts', 'platform', 'authority', 'durable'],
     npm: ['pg', 'zod'],
     node: true,
   },
@@ -62,7 +67,7 @@ export const projects = {
     node: true,
   },
   'apps/executor': {
-    das: [...services, 'store-client', 'execution', 'workers', 'sandbox', 'bundles', 'objects'],
+    das: [...services, 'store-client', 'execution', 'workers', 'sandbox', 'bundles', 'objects', 'durable'],
     npm: common,
     node: true,
   },
@@ -86,6 +91,7 @@ export const projects = {
       'input',
       'store',
       'authority',
+      'durable',
     ],
     npm: ['commander', 'cli-progress', 'p-map', 'tinyglobby', 'zod'],
     node: true,

@@ -1,7 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { replaceFileSync } from '@das/durable';
 import { createUuid } from '@das/platform';
 import { z } from 'zod';
-import { writeSyncedFile } from './synced-file.js';
 
 const recordSchema = z.object({ id: z.uuid(), drained: z.boolean() });
 type Identity = z.infer<typeof recordSchema>;
@@ -23,7 +24,7 @@ export class NodeRecord {
   /** Saves whether the node is drained. @throws the system error if the disk rejects the write. The state is then unchanged. */
   setDrained(drained: boolean): void {
     const next = { ...this.identity, drained };
-    writeSyncedFile(this.path, JSON.stringify(next));
+    this.#write(next);
     this.#identity = next;
   }
 
@@ -35,10 +36,15 @@ export class NodeRecord {
     }
   }
 
+  #write(identity: Identity): void {
+    mkdirSync(dirname(this.path), { recursive: true });
+    replaceFileSync(this.path, JSON.stringify(identity));
+  }
+
   #create(): Identity {
     const created = { id: createUuid(), drained: false };
     try {
-      writeSyncedFile(this.path, JSON.stringify(created));
+      this.#write(created);
     } catch (error) {
       this.onFault(error);
     }

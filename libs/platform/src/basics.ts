@@ -14,7 +14,7 @@ export { suggestInstall } from './machine/install-hint.js';
 export { type Program, programs } from './machine/programs.js';
 export { type Gpu, findGpus } from './machine/gpus.js';
 export { getUserFolder, listPrivatePlaces, recordHome } from './machine/private-places.js';
-export { replaceFile } from './replace-file.js';
+export { replaceFile } from '@das/durable';
 export { type Trust, requestHttp, startHttpRequest } from './http/request-http.js';
 export { PinMismatchError, computePin, readCertificateExpiry, fetchPinnedCa, splitPin } from './http/pinned-ca.js';
 export { sleep } from './sleep.js';

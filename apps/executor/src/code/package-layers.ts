@@ -10,6 +10,7 @@ import {
   sha256,
 } from '@das/bundles';
 import { Fault } from '@das/contracts';
+import { flushTree } from '@das/durable';
 import { type PackageSources, installPackages } from './pip.js';
 
 export interface LayerOptions extends CacheOptions {
@@ -77,7 +78,7 @@ export class PackageLayers {
     const requirements = this.check(text);
     if (requirements.length === 0) return undefined;
     const { path: python, version } = this.options.python;
-    const digest = sha256(['das-packages-1', python, version, ...requirements, ''].join('\n'));
+    const digest = sha256(['das-packages-2', python, version, ...requirements, ''].join('\n'));
     const { path: folder, release } = await this.#folders.lease(digest, this.#createInstaller(requirements));
     return { folder, release };
   }
@@ -92,6 +93,8 @@ export class PackageLayers {
       const bytes = await makeReadable(target);
       if (bytes > layerBytesMax)
         throw createInstallFault(`they have ${bytes} bytes, but at most ${layerBytesMax} are allowed`);
+      // Installed packages have no digest against which a node could verify them after a power cut.
+      await flushTree(target);
       return { path: target, bytes, facts: undefined };
     };
   }

@@ -2,8 +2,8 @@ import { mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { AttemptRef } from '@das/contracts';
+import { createFileSync } from '@das/durable';
 import { type JobId, parseJobId } from '@das/kernel';
-import { createSyncedFile } from '../synced-file.js';
 
 /**
  * Minimum age of a claim before it is deleted (ms). The leader may repeat an assignment for a few seconds after the job has ended. The
@@ -51,7 +51,7 @@ export class CommandClaims {
    * @throws the system error if the disk rejects the file. In this case, the attempt must not run.
    */
   claim(attempt: AttemptRef): boolean {
-    return createSyncedFile(this.#getPath(attempt), '');
+    return createFileSync(this.#getPath(attempt), '');
   }
 
   /**
@@ -61,7 +61,7 @@ export class CommandClaims {
    */
   preventStart(attempt: AttemptRef): boolean {
     const path = this.#getPath(attempt);
-    return createSyncedFile(path, prevented) || readFileSync(path, 'utf8') === prevented;
+    return createFileSync(path, prevented) || readFileSync(path, 'utf8') === prevented;
   }
 
   /** Returns the path of the file for the output of an attempt. */

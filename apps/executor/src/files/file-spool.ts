@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Assignment, Fault } from '@das/contracts';
+import { flushTree } from '@das/durable';
 import { type AttemptKey, type FilledRow, toAttemptKey, toSpoolName } from '@das/execution';
 import { getErrorMessage, formatBytes } from '@das/kernel';
 import { type DirectPages, ObjectClient } from '@das/objects';
@@ -133,7 +134,7 @@ export class FileSpool {
     await makeFolder().catch(failToSpool);
     const storage: FileStorage = { store: (bytes) => this.#copy(bytes, key, signal) };
     const rows = await collectFiles(source, storage);
-    await sync(folder).catch(failToSpool);
+    await flushTree(folder).catch(failToSpool);
     if (signal.aborted) throw new StoppedError();
     return rows;
   }
@@ -156,7 +157,6 @@ export class FileSpool {
         hash.update(piece);
         size += piece.length;
       }
-      await handle.sync().catch(failToSpool);
     } finally {
       await handle.close();
     }
@@ -206,10 +206,4 @@ function failToSpool(error: unknown): never {
 
 function ignoreMissing(error: unknown): undefined {
   if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-}
-
-/** Syncs a folder, so that the names of its files survive a crash of the machine. */
-async function sync(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
-  await handle.sync().finally(() => handle.close());
 }

@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { writeSyncedFile } from '../synced-file.js';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { replaceFileSync } from '@das/durable';
 
 const name = 'highest-term';
 
@@ -31,6 +31,7 @@ export class TermFile {
 
   /** Saves the term. @throws the system error if the disk rejects the write. The file then keeps the previous term. */
   write(term: number): void {
-    writeSyncedFile(this.#path, String(term));
+    mkdirSync(dirname(this.#path), { recursive: true });
+    replaceFileSync(this.#path, String(term));
   }
 }

@@ -1,8 +1,8 @@
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { MemberlistPorts } from '@das/memberlist';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CommonSettings, NEW_ID } from '@das/platform';
+import { BUS, CommonSettings, NEW_ID, replaceFile } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 import { type MembershipConfig, MembershipSettings } from '../config.js';
 import { createBusAddress } from './bus-address.js';
@@ -92,8 +92,7 @@ async function readPreviousPort(file: string): Promise<number> {
 async function savePort(file: string, port: number): Promise<void> {
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o711 });
-    await writeFile(`${file}.new`, `${port}\n`);
-    await rename(`${file}.new`, file);
+    await replaceFile(file, `${port}\n`);
   } catch {
     return;
   }

@@ -1,6 +1,7 @@
 import { getErrorMessage } from '@das/kernel';
-import { mkdir, open, readFile, rename } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '@das/durable';
 import type { Vote } from '../core/raft/types.js';
 import { type Slot, encodeSlot, mayFollow, readSlots } from '../core/raft/vote-slots.js';
 import type { VoteStore } from '../ports/vote-store.js';
@@ -16,7 +17,6 @@ export class VoteStoreError extends Error {
 /**
  * Stores votes in a directory of this node. Each write replaces the older of two files, so a crash at any moment leaves at least one file
  * intact. The newest file that can be read contains the current vote.
- * To replace a file, a write creates a temporary file, syncs it, renames it and syncs the directory.
  */
 export class FileVoteStore implements VoteStore {
   #newest: Slot | 'empty' | 'corrupt' | undefined;
@@ -56,9 +56,7 @@ export class FileVoteStore implements VoteStore {
     const path = this.#getPath(slot.n % 2);
     try {
       await mkdir(this.dir, { recursive: true, mode: 0o700 });
-      await syncAfter(`${path}.new`, 'w', (file) => file.writeFile(encodeSlot(slot)));
-      await rename(`${path}.new`, path);
-      await syncAfter(this.dir, 'r', () => Promise.resolve());
+      await replaceFile(path, encodeSlot(slot));
     } catch (error) {
       throw new VoteStoreError(`the vote cannot be stored in ${this.dir}: ${getErrorMessage(error)}`, { cause: error });
     }
@@ -66,20 +64,5 @@ export class FileVoteStore implements VoteStore {
 
   #getPath(slot: number): string {
     return join(this.dir, `vote-${slot === 0 ? 'a' : 'b'}`);
-  }
-}
-
-/** Opens a file or directory, calls `act`, and syncs the file or directory. Closes it even after an error. */
-async function syncAfter(
-  path: string,
-  flags: string,
-  act: (file: Awaited<ReturnType<typeof open>>) => Promise<unknown>,
-): Promise<void> {
-  const file = await open(path, flags, 0o600);
-  try {
-    await act(file);
-    await file.sync();
-  } finally {
-    await file.close();
   }
 }

@@ -1,5 +1,6 @@
 import { type FileHandle, chmod, mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '@das/durable';
 import { getErrorMessage } from '@das/kernel';
 import { type FoundFile, type SpoolFile, type TornFile, spoolNamePattern } from './spool-files.js';
 import {
@@ -17,6 +18,7 @@ import {
  */
 export const tornFilesMax = 16;
 const tornSuffix = '.torn';
+/** The suffix of the temporary files of {@link replaceFile}. */
 const newSuffix = '.new';
 
 /** Returns whether the spool created the file, and may therefore delete it. */
@@ -27,8 +29,6 @@ const isSpoolFile = (name: string, suffix: string): boolean =>
  * Stores outputs so that they survive a restart or a crash of the executor or the machine. Two processes must not use the same folder at
  * the same time.
  * Each output is a file. Only the user of this process can access the folder (0700) and its files (0600).
- * A file is written under a temporary name, synced and renamed. Then the folder is synced. So a crash leaves no incomplete file under the
- * final name.
  */
 export class FolderSpool {
   constructor(private readonly folder: string) {}
@@ -60,17 +60,13 @@ export class FolderSpool {
    */
   async write(name: string, file: SpoolFile): Promise<number> {
     if (!spoolNamePattern.test(name)) throw new RangeError(`not a name of the spool: ${JSON.stringify(name)}`);
-    const temporary = this.#getPath(`${name}${newSuffix}`);
     try {
       const pieces = encodeFile(file);
       await this.#makeFolder();
-      await rm(temporary, { force: true });
-      await openSynced(temporary, 'wx', (handle) => writeAll(handle, pieces));
-      await rename(temporary, this.#getPath(name));
-      await openSynced(this.folder, 'r', async () => undefined);
+      await replaceFile(this.#getPath(name), pieces);
       return pieces.reduce((sum, { length }) => sum + length, 0);
     } catch (error) {
-      for (const left of [temporary, this.#getPath(name)]) await rm(left, { force: true }).catch(() => undefined);
+      await this.remove(name).catch(() => undefined);
       throw error;
     }
   }
@@ -155,19 +151,4 @@ async function checkContent(handle: FileHandle, name: string): Promise<FoundFile
 async function readExactly(handle: FileHandle, position: number, length: number): Promise<Buffer> {
   const { buffer, bytesRead } = await handle.read({ buffer: Buffer.alloc(length), position });
   return buffer.subarray(0, bytesRead);
-}
-
-async function writeAll(handle: FileHandle, pieces: readonly Uint8Array[]): Promise<void> {
-  for (const piece of pieces) await handle.writeFile(piece);
-}
-
-/** Opens the file, runs `act`, and syncs and closes the file. The file is closed even if one of these steps fails. */
-async function openSynced(path: string, flags: string, act: (handle: FileHandle) => Promise<void>): Promise<void> {
-  const handle = await open(path, flags, 0o600);
-  try {
-    await act(handle);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
 }

@@ -1,7 +1,8 @@
-import { constants } from 'node:fs';
-import { type FileHandle, open, rm, stat, statfs } from 'node:fs/promises';
+import { type Stats, constants } from 'node:fs';
+import { type FileHandle, chmod, open, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault, limits, storageKeySchema } from '@das/contracts';
+import { flushFolder, flushTree } from '@das/durable';
 import { getErrorMessage, formatBytes } from '@das/kernel';
 import { noteSealed } from '../memory/fresh-copies.js';
 import { releasePage, takePage } from '../memory/page-pool.js';
@@ -42,13 +43,10 @@ export class FolderObjectStorage implements ObjectStorage {
   /** Flushes the file and its folder to the disk. The file becomes read-only, because other processes may have links to it. */
   seal(key: string): Promise<void> {
     return this.#run(async () => {
-      const file = await this.#ignoreMissing(open(this.#getPath(key), 'r'));
-      if (file === undefined) return;
-      await syncAndClose(file, async () => {
-        await file.chmod(0o444);
-        noteSealed(key, await file.stat());
-      });
-      await syncAndClose(await open(this.folder, 'r'));
+      const facts = await this.#ignoreMissing(sealFile(this.#getPath(key)));
+      if (facts === undefined) return;
+      noteSealed(key, facts);
+      await flushFolder(this.folder);
     });
   }
 
@@ -114,13 +112,11 @@ async function readAt(file: FileHandle, position: number): Promise<Uint8Array | 
   return copy;
 }
 
-async function syncAndClose(file: FileHandle, change: () => Promise<void> = async () => undefined): Promise<void> {
-  try {
-    await change();
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+async function sealFile(path: string): Promise<Stats> {
+  await chmod(path, 0o444);
+  const facts = await stat(path);
+  await flushTree(path);
+  return facts;
 }
 
 const isCode = (error: unknown, code: string): boolean => (error as NodeJS.ErrnoException).code === code;

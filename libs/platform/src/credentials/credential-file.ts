@@ -2,10 +2,10 @@ import { readFileSync, unwatchFile, watchFile } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
+import { replaceFile } from '@das/durable';
 import { type Cancel, type Clock, getErrorMessage, toIsoString } from '@das/kernel';
 import type { CommonConfig } from '../common-config.js';
 import { ConfigError } from '../config.js';
-import { replaceFile } from '../replace-file.js';
 import { CredentialError, StartError } from '../start-error.js';
 
 /** Interval at which the file is checked (ms). Polling also works for mounted files, which send no events. */

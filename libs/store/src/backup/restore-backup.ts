@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { replaceFile } from '@das/durable';
 import type pg from 'pg';
 import copyStreams from 'pg-copy-streams';
 import { migrations, migrationsTable } from '../database/migrations.js';
@@ -107,16 +108,16 @@ async function loadEntries(db: pg.Client, options: RestoreOptions, created: Set<
       const [path, data] = [join(options.storage, key), readGroup(dirname(name))];
       // A key names one content forever, so a file that exists is the same object.
       if (existsSync(path)) while (!(await data.next()).done);
-      else await createFile(path, data, 0o444, created);
+      else await restoreFile(path, data, 0o444, created);
     } else if (secret === undefined) throw createDamageError(options.file, `it contains ${JSON.stringify(name)}`);
-    else await createFile(join(options.home, secret), readGroup(name), 0o600, created);
+    else await restoreFile(join(options.home, secret), readGroup(name), 0o600, created);
   }
 }
 
-async function createFile(path: string, data: AsyncIterable<Buffer>, mode: number, created: Set<string>) {
+async function restoreFile(path: string, data: AsyncIterable<Buffer>, mode: number, created: Set<string>) {
   if (existsSync(path)) throw new BackupError(`${path} exists already`, { hint: 'choose another --home' });
   created.add((await mkdir(dirname(path), { recursive: true, mode: 0o700 })) ?? path);
-  await writeFile(path, data, { flag: 'wx', mode, flush: true });
+  await replaceFile(path, data, mode);
 }
 
 /** Deletes the rows of objects without bytes. Otherwise clients would never upload these objects again. */

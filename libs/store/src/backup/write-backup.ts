@@ -1,8 +1,9 @@
 import { createWriteStream, existsSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { moveIntoPlace } from '@das/durable';
 import type pg from 'pg';
 import copyStreams from 'pg-copy-streams';
 import { migrationsTable, now } from '../database/migrations.js';
@@ -40,12 +41,12 @@ export async function writeBackup(db: pg.Client, options: BackupOptions): Promis
   const counts = { included: 0, omitted: 0, missing: 0 };
   const partial = `${file}.${process.pid}.partial`;
   try {
-    const output = createWriteStream(partial, { flags: 'wx', mode: 0o600, flush: true });
+    const output = createWriteStream(partial, { flags: 'wx', mode: 0o600 });
     // Most data is compressed already, so a higher level gains little.
     const gzip = createGzip({ level: 1 });
     await pipeline(packEntries(listEntries(db, manifest, options, counts)), gzip, output, { signal });
     await db.query('commit');
-    await rename(partial, file);
+    await moveIntoPlace(partial, file);
   } finally {
     await rm(partial, { force: true });
   }

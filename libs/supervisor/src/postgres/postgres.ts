@@ -1,9 +1,10 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
-import { chmod, chown, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chown, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
+import { moveIntoPlace } from '@das/durable';
 import { getErrorMessage } from '@das/kernel';
 import { SystemClock, readEnvironment, createId, replaceFile, sleep } from '@das/platform/basics';
 import { appendLog } from '../log-file.js';
@@ -185,11 +186,10 @@ class LocalPostgres implements PostgresServer {
     checkUserName();
     this.#password = createId();
     const fresh = join(this.options.dir, 'data.new');
-    const passwordCopy = join(this.options.dir, 'password.new');
+    const passwordCopy = join(this.options.dir, 'password.initdb');
     await rm(fresh, { recursive: true, force: true });
     await mkdir(fresh, { mode: 0o700 });
-    await writeFile(this.#passwordFile, `${this.#password}\n`, { mode: 0o600 });
-    await chmod(this.#passwordFile, 0o600);
+    await replaceFile(this.#passwordFile, `${this.#password}\n`);
     await rm(passwordCopy, { force: true });
     await writeFile(passwordCopy, `${this.#password}\n`, { mode: 0o600 });
     const { owner } = this.#account;
@@ -197,7 +197,7 @@ class LocalPostgres implements PostgresServer {
     try {
       const login = ['--username', superuser, '--auth=scram-sha-256', `--pwfile=${passwordCopy}`];
       await this.#run('initdb', ['--pgdata', fresh, ...login, '--encoding=UTF8', '--locale=C', '--no-sync']);
-      await rename(fresh, this.#data);
+      await moveIntoPlace(fresh, this.#data);
     } finally {
       await rm(passwordCopy, { force: true });
       await rm(fresh, { recursive: true, force: true });

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { chown, mkdir, rename } from 'node:fs/promises';
+import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { issueServerIdentity } from '@das/authority';
 import type { ServerRecord } from '@das/contracts';
+import { moveIntoPlace } from '@das/durable';
 import { type Env, StartError, replaceFile } from '@das/platform/basics';
 import { isPortFree } from '../nats/probe.js';
 import { type PostgresAccount, findPostgresAccount } from '../postgres/account.js';
@@ -49,7 +50,7 @@ export async function prepareServers(
   await replaceFile(files.databaseUrl, formatDatabaseUrl(home, record));
   // This is the last step of `foundServers`.
   const single = join(home, 'postgres', 'data');
-  if (existsSync(single) && !existsSync(files.data)) await rename(single, files.data);
+  if (existsSync(single) && !existsSync(files.data)) await moveIntoPlace(single, files.data);
   return { programs, account };
 }
 

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { type Authority, createClientKeys, issueClientCertificate, loadAuthority } from '@das/authority';
 import type { ClusterClient } from '@das/client';
 import { type TokenRecord, api } from '@das/contracts';
+import { createFile } from '@das/durable';
 import { getAuthorityFile } from '@das/supervisor';
 import { resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
@@ -36,9 +36,9 @@ export async function prepareCertificate(
       certificateRequest,
       now: clock.now(),
     });
-    await writeFile(keyPath, key, { flag: 'wx', mode: 0o600 });
-    await writeFile(certificatePath, certificate, { flag: 'wx' });
-    if (!hasCa) await writeFile(caPath, ca, { flag: 'wx' });
+    await createFile(keyPath, key);
+    await createFile(certificatePath, certificate, 0o666);
+    if (!hasCa) await createFile(caPath, ca, 0o666);
     context.note(`wrote ${user}.crt, ${user}.key and ca.crt for gRPC`);
   };
 }

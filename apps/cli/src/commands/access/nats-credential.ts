@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createNatsKeys, formatCreds, issueNatsCredential } from '@das/authority';
 import type { ClusterClient } from '@das/client';
 import type { TokenRecord } from '@das/contracts';
+import { createFile } from '@das/durable';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { loadClusterAuthority } from './certificate.js';
@@ -20,7 +20,7 @@ export async function prepareNatsCredential(
   const { natsKey, natsSeed } = createNatsKeys();
   const write = async ({ id: tokenId, expiresAt }: TokenRecord): Promise<void> => {
     const jwt = await issueNatsCredential(authority, { tokenId, natsKey, expiresAt });
-    await writeFile(path, formatCreds(jwt, natsSeed), { flag: 'wx', mode: 0o600 });
+    await createFile(path, formatCreds(jwt, natsSeed));
     context.note(`wrote ${file}; the sender is ${tokenId}, and the inbox prefix is _INBOX.client.${tokenId}`);
   };
   return { natsKey, write };

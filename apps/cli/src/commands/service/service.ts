@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { dirname } from 'node:path';
+import { replaceFile } from '@das/durable';
 import { findSupervisor, readState, waitUntil } from '@das/supervisor';
 import { CliClient } from '../../client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/endpoint.js';
@@ -41,7 +42,7 @@ export async function installService(context: Context<ServiceOptions>): Promise<
   const home = homes[plan.command];
   if (plan.command === 'up') await checkNoJobRuns(context, home);
   await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, text, { mode: 0o644 });
+  await replaceFile(file, text, 0o644);
   await service.control('daemon-reload');
   await service.control('enable', unit);
   if (await stopSupervisor(context, home)) context.note('stopped the running nodes, so that systemd can start them');

@@ -1,7 +1,7 @@
 import { readFile, readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder, listSyncs } from '@das/testing/folder';
-import { replaceFile } from './replace-file.js';
+import { replaceFile } from './write.js';
 
 describe('replaceFile', () => {
   let folder: string;
@@ -16,9 +16,9 @@ describe('replaceFile', () => {
     expect(await readdir(folder)).toEqual(['secret']);
   });
 
-  it('syncs the new text before it replaces the file', async () => {
+  it('syncs the new text before it replaces the file, and the folder afterwards', async () => {
     const syncs = await listSyncs(folder, () => replaceFile(join(folder, 'secret'), 'new'));
-    expect(syncs).toContainEqual({ file: 'secret.new', bytes: 3 });
+    expect(syncs).toEqual([{ file: 'secret.new', bytes: 3 }, { folder: ['secret'] }]);
   });
 
   it('throws and leaves no file if the directory does not exist', async () => {

@@ -1,0 +1,50 @@
+import { open, rename, rm, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { flushFolder, flushTree } from './flush.js';
+
+type Content = string | Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
+
+/**
+ * Replaces or creates a file in an existing folder. A power cut leaves the complete old or the complete new content, and the new one once
+ * this function has resolved. Two calls for the same path must not overlap.
+ * @throws file system errors. No temporary file remains.
+ */
+export async function replaceFile(path: string, content: Content, mode = 0o600): Promise<void> {
+  const fresh = `${path}.new`;
+  // Another process may have opened a file that a crash has left, and could read the new content from it.
+  await rm(fresh, { force: true });
+  try {
+    await writeFlushed(fresh, content, mode);
+    await rename(fresh, path);
+  } catch (error) {
+    await rm(fresh, { force: true }).catch(() => undefined);
+    throw error;
+  }
+  await flushFolder(dirname(path));
+}
+
+/**
+ * Creates a file that survives a power cut once this function has resolved. An earlier cut or an error can leave a part of it.
+ * @throws file system errors; EEXIST if the file exists.
+ */
+export async function createFile(path: string, content: Content, mode = 0o600): Promise<void> {
+  await writeFlushed(path, content, mode);
+  await flushFolder(dirname(path));
+}
+
+/** Gives a finished file or folder its final name. After a power cut, whatever has that name is complete. @throws file system errors. */
+export async function moveIntoPlace(from: string, to: string): Promise<void> {
+  await flushTree(from);
+  await rename(from, to);
+  await flushFolder(dirname(to));
+}
+
+async function writeFlushed(path: string, content: Content, mode: number): Promise<void> {
+  const file = await open(path, 'wx', mode);
+  try {
+    await writeFile(file, content);
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
