@@ -1,6 +1,6 @@
 // @tier slice
 // @also split
-import { type SessionView, api } from '@das/contracts';
+import { api } from '@das/contracts';
 import type { Page } from 'playwright-core';
 import { activate, browserForTests, checkState, findViolations, openPage, signIn } from './browser.js';
 import { clusterForTests, script } from './harness.js';
@@ -32,16 +32,16 @@ describe('the web page', () => {
     await tab.goto(url);
     await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
     await tab.goto(`${url}/#ticket=old&to=/jobs`);
-    await tab.getByText('The link to this page has expired. Run das open again').waitFor();
-    const { ticket } = await running.node(2).call(api.getSession, {});
+    await tab.getByText('The link to this page has expired or was already used. Run das open again').waitFor();
+    const { ticket } = await running.node(1).call(api.createTicket, {});
     await tab.goto(`${url}/#${new URLSearchParams({ ticket, to: '/jobs' }).toString()}`);
     await tab.getByRole('heading', { name: `${jobs.length} jobs` }).waitFor();
     expect(tab.url()).toBe(`${url}/#/jobs`);
     await tab.close();
   });
 
-  it('uses a ticket once, downloads with its session, and signs out on all nodes', async () => {
-    const { ticket } = await running.node(1).call(api.getSession, {});
+  it('uses a ticket once, downloads with its session, and signs out in all tabs', async () => {
+    const { ticket } = await running.node(1).call(api.createTicket, {});
     const first = await openPage(getBrowser());
     const second = await first.context().newPage();
     await first.goto(`${running.node(1).url}/#ticket=${ticket}&to=/jobs/${job}/logs`);
@@ -49,10 +49,9 @@ describe('the web page', () => {
     expect(await download.failure()).toBeNull();
     // The browser sends the cookie of node-1 to the port of node-2 as well.
     await second.goto(`${running.node(2).url}/#ticket=${ticket}`);
-    await second.getByText('The link to this page was already used').waitFor();
-    const read = `fetch('v1/session?das-session=' + localStorage['das-session /']).then((reply) => reply.json())`;
-    await second.goto(`${running.node(2).url}/#ticket=${(await first.evaluate<SessionView>(read)).ticket}`);
-    await second.getByText('Live from node-2').waitFor();
+    await second.getByText('was already used').waitFor();
+    await second.goto(running.node(1).url);
+    await second.getByText('Live from node-1').waitFor();
     await activate(second, 'Sign out');
     for (const tab of [second, first]) await tab.getByRole('heading', { name: 'Sign in' }).waitFor();
     await first.context().close();
@@ -120,19 +119,21 @@ describe('the web page', () => {
   it('has no violation of the accessibility rules while it reconnects', async () => {
     const restore = await replaceStream(page, {}, true);
     await page.reload();
-    await page.getByRole('link', { name: 'Continue on node-2' }).waitFor();
+    await page.getByText('to continue on another node').waitFor();
     expect(await checkState(page, 'reconnecting')).toEqual([]);
     await restore();
   });
 
-  it('continues on another node if its own node is killed, and cancels the job with the keyboard', async () => {
+  it('links to no other address if its node is killed, and cancels the job on another node with the keyboard', async () => {
     const body = { name: 'score', code: script(slow), input: { range: [0, 100_000] } };
     const { id } = await running.node(1).submit(body);
     await page.goto(`${running.node(1).url}/#/jobs/${id}`);
     await page.getByText('items/s').first().waitFor();
     await running.cluster.nodes[0]!.kill('SIGKILL');
     await page.getByText('node-1 does not respond.').waitFor();
-    await page.getByRole('link', { name: /^Continue on node-/ }).click();
+    expect(await page.getByRole('region', { name: 'Connection' }).getByRole('link').count()).toBe(0);
+    const { ticket } = await running.node(2).call(api.createTicket, {});
+    await page.goto(`${running.node(2).url}/#ticket=${ticket}&to=/jobs/${id}`);
     await page.getByRole('heading', { name: 'score' }).waitFor();
     expect(page.url()).toMatch(new RegExp(`/#/jobs/${id}$`));
     await activate(page, 'Cancel');

@@ -18,7 +18,6 @@ const ofWorker = [
 ];
 const ofControlNode = [
   ...ofWorker,
-  'store.session-key-changed.*', // after an action of an operator
   'election.coordinator.*', // from the leader
   'jobs.waiting.*', // from the leader, at most twice per second
   'store.tokens-changed.*', // after an action of an operator

@@ -99,18 +99,11 @@ export const queries = new QueryClient({
   },
 });
 
-/** Interval at which the page gets a new ticket (ms). A ticket is valid for 10 min. */
-const ticketEveryMs = 300_000;
-
 /** The session: which node serves the page, and which requests this node supports. */
 export const useSession = () =>
   useQuery({
     queryKey: ['session'],
     queryFn: () => client.call('GET /v1/session', {}),
-    refetchInterval: ticketEveryMs,
-    // The ticket is also renewed while the tab is hidden. If the node stops during that time, the user needs a valid ticket to continue on
-    // another node.
-    refetchIntervalInBackground: true,
     staleTime: Infinity,
   });
 

@@ -11,6 +11,7 @@ import { createTestFolder } from '@das/testing/folder';
 import { Gate, allowGates } from '../gate.js';
 import { needsCluster, until, writeFiles } from '../harness.js';
 import { runAtHome } from './homes.js';
+import { startSession, tryHeaders } from './sessions.js';
 import { createCertificate } from './three-clients.js';
 
 needsCluster();
@@ -104,7 +105,7 @@ describe('a machine that joins', () => {
     const seen = Buffer.concat(recorded).toString('latin1');
     expect(seen).toMatch(/CONNECT api[^]*CONNECT bus/);
     expect([...secrets, ...(await readKeys(far, 'far'))].filter((secret) => seen.includes(secret))).toEqual([]);
-    expect([credential.sessionKey, credential.tls, credential.busToken]).toEqual([undefined, undefined, undefined]);
+    expect([credential.tls, credential.busToken]).toEqual([undefined, undefined]);
     await expect(readFile(join(far, 'token'))).rejects.toThrow('ENOENT');
   });
 
@@ -173,14 +174,15 @@ describe('a machine that joins', () => {
     expect(await readState(far)).toBeUndefined();
   });
 
-  it('can return as a control node, whose removal replaces the session key', async () => {
+  it('can return as a control node, whose removal ends all sessions', async () => {
     const joined = await das('far', 'join', ...(await invite('--role', 'control')), '--detach');
     expect(joined).toMatchObject({ code: 0 });
     await runJobAt('far', joined.stdout);
-    const { sessionKey } = await readCredential(far, 'far');
-    expect((await readCredential(first, 'node-1')).sessionKey).toBe(sessionKey);
+    const [{ url }, { ca }] = [await ask<{ url: string }>('whoami'), await readCredential(far, 'far')];
+    const session = await startSession(/https:\S+/.exec(joined.stdout)![0], { token: await readToken() }, ca);
+    expect(await tryHeaders(url, session, ca)).toBe(200);
     await ask('node', 'remove', 'far');
-    await until('the key differs', async () => (await readCredential(first, 'node-1')).sessionKey !== sessionKey);
+    expect(await tryHeaders(url, session, ca)).toBe(401);
   });
 
   it('runs the store if it has the role store and the URL of the database', async () => {

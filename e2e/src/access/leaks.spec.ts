@@ -27,8 +27,7 @@ const readFolder = (path: string, file = ''): string =>
 /** Returns the token, the passwords, the gossip keys, and a piece of each private key of the home. */
 function listSecrets(): string[] {
   const keys = tryRead(join(home, 'authority.json')) + readFolder(join(home, 'credentials'));
-  const privateKeys =
-    /(?<="S[OAU])[A-Z2-7]{56}|(?<=PRIVATE KEY-----\\n.{48}).{16}|(?<=(?:session|variables)Key": ?")[^"]+/g;
+  const privateKeys = /(?<="S[OAU])[A-Z2-7]{56}|(?<=PRIVATE KEY-----\\n.{48}).{16}|(?<=variablesKey": ?")[^"]+/g;
   return [
     ...['token', 'postgres/password', 'postgres/node-password'].map((name) => tryRead(join(home, name)).trim()),
     ...(readFolder(join(home, 'gossip')).match(/[\w+/]{43}=/g) ?? []),

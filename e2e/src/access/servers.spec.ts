@@ -65,8 +65,6 @@ async function listRevoked(host: string): Promise<string[]> {
   const claims = accounts.map((jwt) => Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString() || '{}');
   return claims.flatMap((text) => Object.keys(JSON.parse(text).nats?.revocations ?? {}));
 }
-const readSessionKey = async (host: string): Promise<string> =>
-  JSON.parse(await readHome(host, 'authority.json')).sessionKey;
 
 // The tests continue each other, because it takes a minute to form a cluster.
 describe('a cluster with jobs, files and a joined node', () => {
@@ -118,15 +116,11 @@ describe('a cluster with jobs, files and a joined node', () => {
   });
 
   it('notifies a returning machine that a node was removed', async () => {
-    const before = await readSessionKey('m1');
     await das('m2', 'node', 'remove', 'other');
     const revoked = await listRevoked('m2');
     expect(revoked).toHaveLength(1);
     await serve('m1', 'up');
     await waitFor('m1 has the revocation', async () => (await listRevoked('m1')).length === 1);
-    const keys = await Promise.all(['m1', 'm2', 'm3'].map(readSessionKey));
-    expect(keys).toEqual([keys[0], keys[0], keys[0]]);
-    expect(keys[0]).not.toBe(before);
     for (const host of ['m1', 'm2', 'm3']) expect(await listRevoked(host)).toEqual(revoked);
   });
 

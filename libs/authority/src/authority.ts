@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { nodeRoleSchema } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
-import { StartError, createId, createRandomKey, replaceFile } from '@das/platform/basics';
+import { StartError, createId, replaceFile } from '@das/platform/basics';
 import { z } from 'zod';
 import { createSeed } from './nats-keys.js';
 import { createCa } from './x509.js';
@@ -20,7 +20,6 @@ const authoritySchema = z.object({
     account: z.string(),
     roles: z.record(busRoleSchema, z.string()),
   }),
-  sessionKey: z.string(),
 });
 /** The content of `authority.json`. With it, one can issue every credential of the cluster. */
 export type Authority = z.infer<typeof authoritySchema>;
@@ -33,7 +32,6 @@ export async function createAuthority(now: number): Promise<Authority> {
     // With different names, a client reports the CA of another cluster as unknown, and not as a wrong signature.
     ca: await createCa(`DAS cluster ${createId().slice(0, 8)}`, now),
     nats: { operator: createSeed('operator'), system: createSeed('account'), account: createSeed('account'), roles },
-    sessionKey: Buffer.from(createRandomKey(32)).toString('base64url'),
   });
 }
 

@@ -39,10 +39,10 @@ it('refuses a certificate request whose sender lacks the private key', async () 
   );
 });
 
-it('gives a worker only the permissions of its role, and neither a certificate nor the key of the sessions', async () => {
+it('gives a worker only the permissions of its role, and no certificate', async () => {
   const { credential } = await enrolNode(authority, 'w', 'worker');
   expect(decode(credential.natsJwt!)).toMatchObject({ name: 'w', iss: toNatsKey(authority.nats.roles.worker) });
-  expect([credential.tls, credential.sessionKey]).toEqual([undefined, undefined]);
+  expect(credential.tls).toBeUndefined();
 });
 
 it('gives a client credentials that name its token, expire with it, and cannot serve', async () => {

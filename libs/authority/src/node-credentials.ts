@@ -65,7 +65,7 @@ export async function issueNodeCredential(
   const { publicKey, hosts } = await readSubject(authority, applicant);
   const content = { commonName: name, hosts: checkTlsNames([name, ...hosts]), publicKey, now, expiresAt };
   const certificate = await signCertificate(authority.ca, { usage: 'server', ...content });
-  return { ...common, ...bus, sessionKey: authority.sessionKey, certificate };
+  return { ...common, ...bus, certificate };
 }
 
 async function readSubject({ ca }: Authority, { name, role, certificateRequest, certificate }: Applicant) {

@@ -193,15 +193,13 @@ export const logLinesSchema = z.object({
 });
 export type LogLines = z.infer<typeof logLinesSchema>;
 
-/** The caller, the node that serves the web page, and a ticket. With the ticket, the page can log in to another node if this node fails. */
+/** The caller, and the node that serves the web page. */
 export const sessionViewSchema = z.object({
   node: nodeIdSchema,
-  cluster: z.string().describe('8 digits that identify the cluster'),
   user: userNameSchema,
   tokenId: tokenIdSchema,
   scopes: tokenScopesSchema,
   expiresAt: z.number().optional().describe('time at which the token expires (ms since 1970)'),
-  ticket: z.string().describe('signs a browser in once, on any node, within ten minutes'),
   requests: z
     .array(z.string())
     .describe(
@@ -211,7 +209,7 @@ export const sessionViewSchema = z.object({
 export type SessionView = z.infer<typeof sessionViewSchema>;
 export const sessionRequestSchema = z.union([
   z.strictObject({ token: z.string().min(1).max(1_000).describe('a token, with or without the pin of the CA') }),
-  z.strictObject({ ticket: z.string().min(1).max(1_000).describe('ticket of GET /v1/session') }),
+  z.strictObject({ ticket: z.string().min(1).max(1_000).describe('ticket of POST /v1/session/tickets') }),
 ]);
 /** The response to a sign-in. It also sets a cookie, which is valid only together with the secret. */
 export const signedInSchema = z.object({

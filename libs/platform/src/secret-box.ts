@@ -42,9 +42,9 @@ export class SecretBox {
   }
 }
 
-/** Derives a key (base64url) from the token of the cluster. The key reveals neither the token nor the key of another purpose. */
-export const deriveKey = (token: string, purpose: 'variables' | 'sessions'): string =>
-  Buffer.from(hkdfSync('sha256', token, '', `das key: ${purpose} 1`, keyBytes)).toString('base64url');
+/** Derives the key for the variables of jobs (base64url). The key does not reveal the token. */
+const deriveVariablesKey = (token: string): string =>
+  Buffer.from(hkdfSync('sha256', token, '', 'das key: variables 1', keyBytes)).toString('base64url');
 
 /**
  * Derives the key for the variables of jobs, or returns undefined without a token. The token of NATS has priority, because all services
@@ -54,7 +54,7 @@ export const deriveKey = (token: string, purpose: 'variables' | 'sessions'): str
 export function loadVariablesKey(config: CommonConfig): string | undefined {
   const { nats, rest } = loadTokens(config);
   const token = nats ?? rest;
-  return token === undefined ? undefined : deriveKey(token, 'variables');
+  return token === undefined ? undefined : deriveVariablesKey(token);
 }
 
 /** Returns the box of a service, or undefined if the node has neither a credential nor a token. @throws ConfigError. */

@@ -49,7 +49,7 @@ export {
   resolveOwnHome,
   resolveToken,
 } from './endpoint.js';
-export { getLoginFile, readLogin, removeLogin, writeLogin } from './home/login.js';
+export { getLoginFile, readLogin, removeLogin, writeLogin, writePrivateFile } from './home/login.js';
 export type { JoinedCluster } from './home/home-record.js';
 export { replaceKeyring } from './home/gossip-keyring.js';
 export { withApiTunnel } from './relay/cluster-relay.js';

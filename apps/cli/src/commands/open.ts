@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { api } from '@das/contracts';
+import { writePrivateFile } from '@das/supervisor';
 import type { Context } from '../context.js';
 
 /**
@@ -8,16 +9,22 @@ import type { Context } from '../context.js';
  */
 export async function open(context: Context): Promise<void> {
   const client = await context.createClient();
-  const { ticket } = await client.call(api.getSession, {});
+  const { ticket } = await client.call(api.createTicket, {});
   const url = `${client.current}/#${new URLSearchParams({ ticket, to: '/' }).toString()}`;
   await context.print({ url }, url);
   const { DISPLAY, WAYLAND_DISPLAY } = context.io.env;
-  if (DISPLAY || WAYLAND_DISPLAY) startBrowser(url);
-  context.note('this address signs in once without a token, within ten minutes; do not share it');
+  if (DISPLAY || WAYLAND_DISPLAY) await startBrowser(context, url);
+  context.note(
+    'this address signs in once, within ten minutes; paste it into a browser if no page opens, and do not share it',
+  );
 }
 
-function startBrowser(url: string): void {
-  const child = spawn('xdg-open', [url], { stdio: 'ignore', detached: true });
+/** All users of the machine can read the arguments of a process. So the browser gets a private file that leads to the address. */
+async function startBrowser({ io }: Context, url: string): Promise<void> {
+  const target = url.replace(/[&"]/g, (character) => `&#${character.charCodeAt(0)};`);
+  const page = `<!doctype html><title>DAS Node</title><meta http-equiv="refresh" content="0;url=${target}">\n`;
+  const file = await writePrivateFile(io.env, 'open.html', page);
+  const child = spawn('xdg-open', [file], { env: io.env, stdio: 'ignore', detached: true });
   // If `xdg-open` is missing, the user can open the printed address.
   child.once('error', () => undefined);
   child.unref();

@@ -3,12 +3,8 @@ import { useSession } from '../api.js';
 import { formatAge } from '../format.js';
 import { type Connection, useLive } from '../live/connection.js';
 import styles from './frame.module.css';
-import { createPageUrl } from './ticket.js';
 
-/**
- * Appears if the node, the message bus or the database does not respond. If the node does not respond, also names another node where the
- * user can continue.
- */
+/** Appears if the node, the message bus or the database does not respond. */
 export function Banner() {
   const connection = useLive('connection');
   const cluster = useLive('cluster');
@@ -26,6 +22,7 @@ export function Banner() {
   );
 }
 
+/** Has no link to another node. The page cannot check who listens at an address, and the user would enter a token there. */
 function LostBanner({ connection: { at, isBusAway = false } }: { readonly connection: Connection }) {
   const session = useSession().data;
   const cluster = useLive('cluster');
@@ -35,9 +32,6 @@ function LostBanner({ connection: { at, isBusAway = false } }: { readonly connec
     return () => window.clearInterval(timer);
   }, []);
   const own = session?.node;
-  const next = cluster?.nodes.find(
-    ({ name, state, restUrl }) => name !== own && state === 'alive' && restUrl !== undefined,
-  );
   return (
     <section className={styles.banner} aria-label="Connection">
       <span role="status">
@@ -47,8 +41,10 @@ function LostBanner({ connection: { at, isBusAway = false } }: { readonly connec
         {isBusAway && ' Running parts continue.'}
       </span>{' '}
       {cluster !== undefined && `The data on this page is ${formatAge(now - at)} old.`}{' '}
-      {!isBusAway && next?.restUrl !== undefined && session !== undefined && (
-        <a href={createPageUrl(next.restUrl, session.ticket)}>Continue on {next.name}</a>
+      {!isBusAway && (
+        <span>
+          Run <code>das open</code> to continue on another node.
+        </span>
       )}
     </section>
   );

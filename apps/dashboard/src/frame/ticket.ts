@@ -12,7 +12,3 @@ export async function takeTicket(): Promise<string | undefined> {
   window.history.replaceState(null, '', `#${to.startsWith('/') ? to : '/'}`);
   return signIn({ ticket }).then(() => undefined, describeError);
 }
-
-/** Returns the address of the current page on another node. The address contains the ticket, so that the user is signed in there. */
-export const createPageUrl = (restUrl: string, ticket: string): string =>
-  `${restUrl}/#${new URLSearchParams({ ticket, to: window.location.hash.slice(1) || '/' }).toString()}`;

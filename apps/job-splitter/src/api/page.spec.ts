@@ -9,6 +9,7 @@ describe('the requests of the web page', () => {
   const nats = natsServer();
   const api = testApi(nats);
   const signIn = (given: object) => request(api.url).post('/v1/session').send(given);
+  const createTicket = (headers: Record<string, string>) => request(api.url).post('/v1/session/tickets').set(headers);
 
   /** Signs in, and returns the headers that the page sends afterwards. */
   async function startSession(given: object = { token: restToken }) {
@@ -44,12 +45,17 @@ describe('the requests of the web page', () => {
     );
     const { body } = await get('/v1/session');
     expect(body).toMatchObject({ node: 'node-1', requests: expect.arrayContaining(['GET /v1/jobs/{id}']) });
-    expect((await signIn({ ticket: `${body.ticket}x` })).status).toBe(401);
-    const continued = await startSession({ ticket: body.ticket });
-    expect((await signIn({ ticket: body.ticket })).body.detail).toBe('the link to this page was already used');
-    expect(continued['das-session']).toBe(session['das-session']);
+    const { ticket } = (await createTicket({ authorization: `Bearer ${restToken}` })).body;
+    expect((await signIn({ ticket: `${ticket}x` })).status).toBe(401);
+    expect((await get('/v1/session', await startSession({ ticket }))).status).toBe(200);
+    expect((await signIn({ ticket })).body.detail).toContain('was already used');
     expect((await signIn({ token: 'wrong' })).body).toMatchObject({ code: 'UNAUTHORIZED' });
     expect((await signIn({})).status).toBe(400);
+  });
+
+  it('get no ticket, so the page cannot pass its session to another address', async () => {
+    expect((await get('/v1/session')).body).not.toHaveProperty('ticket');
+    expect((await createTicket(session)).status).toBe(401);
   });
 
   it('need the cookie and the secret, which only a reading request may have in its address', async () => {

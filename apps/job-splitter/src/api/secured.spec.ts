@@ -36,7 +36,7 @@ describe('the API of a node with a credential', () => {
   let api: TestApi;
   beforeAll(async () => {
     const file = join(createTestFolder(), 'node-1.json');
-    const keys = { ca: '', natsSeed: '', natsJwt: '', variablesKey: 'k', sessionKey: 'k' };
+    const keys = { ca: '', natsSeed: '', natsJwt: '', variablesKey: 'k' };
     await writeCredential(file, { name: 'node-1', role: 'authority', issuedAt: 0, expiresAt: 2 ** 45, ...keys });
     api = await startTestApi(nats(), { DAS_CREDENTIAL_FILE: file, DAS_TLS: 'off' });
   });

@@ -13,7 +13,6 @@ import {
   readEvents,
   cancelJob,
   changeJob,
-  checkCredential,
   createJob,
   currentTerm,
   getJob,
@@ -29,7 +28,10 @@ import {
   readBlob,
   readItems,
   readOutput,
-  revokeCredential,
+  startSession,
+  redeemTicket,
+  findSession,
+  endSessions,
   sealJob,
   summarizeJobs,
 } from '@das/contracts';
@@ -123,8 +125,10 @@ export class FakeStore {
     await bus.handle(readOutput, (body) => this.#read(body));
     await bus.handle(readBlob, (body) => store.readBlob(body));
     await bus.handle(readItems, (body) => store.readItems(body));
-    await bus.handle(revokeCredential, async (body) => (this.#checkFault(), store.revokeCredential(body)));
-    await bus.handle(checkCredential, async (body) => (this.#checkFault(), store.checkCredential(body)));
+    await bus.handle(startSession, async (body) => (this.#checkFault(), store.startSession(body)));
+    await bus.handle(redeemTicket, async (body) => (this.#checkFault(), store.redeemTicket(body)));
+    await bus.handle(findSession, async (body) => (this.#checkFault(), store.findSession(body)));
+    await bus.handle(endSessions, async (body) => (this.#checkFault(), store.endSessions(body)));
     await store.setClusterToken(hashToken('a-token-for-tests'));
     await bus.handle(findToken, async (body) => (this.#checkFault(), store.findToken(body)));
     await bus.handle(createToken, (body) => store.createToken(body));

@@ -8,11 +8,10 @@ import {
   issueCredential,
   renewCredential,
   revokeTokenKey,
-  sessionKeyChanged,
 } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, CommonSettings, CredentialFile, createRandomKey, hashToken, readNatsOptions } from '@das/platform';
+import { BUS, CLOCK, CommonSettings, CredentialFile, hashToken, readNatsOptions } from '@das/platform';
 import type { ResultStore } from '@das/store';
 import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
 import { RESULT_STORE } from './tokens.js';
@@ -74,12 +73,8 @@ export class Admission implements OnApplicationBootstrap {
   async #expel(path: string, request: RequestOf<typeof expelNode>): Promise<ReplyOf<typeof expelNode>> {
     const { role, revokedKeys } = await this.store.removeNode(request);
     const isRevoked = await this.#revoke(path, revokedKeys);
-    if (role !== 'worker') {
-      const { loadAuthority, saveAuthority } = await import('@das/authority');
-      const sessionKey = Buffer.from(createRandomKey(32)).toString('base64url');
-      await saveAuthority(path, { ...(await loadAuthority(path)), sessionKey });
-      this.bus.publish(sessionKeyChanged, { sessionKey });
-    }
+    // A control node has seen the sessions of its browsers.
+    if (role !== 'worker') await this.store.endSessions({ hash: 'all' });
     return { role, isRevoked };
   }
 

@@ -2,12 +2,12 @@ import { Column, Entity, PrimaryColumn } from 'typeorm';
 
 /* The tables that decide who may use the cluster. */
 
-/** A ticket that was used, or a session whose browser has signed out. */
-@Entity('revoked_credentials')
-export class RevokedCredentialEntity {
-  @PrimaryColumn('text') id!: string;
-  @Column('text') request!: string;
-  @Column('bigint') until!: number;
+/** The session of a browser, or a ticket. */
+@Entity('sessions')
+export class SessionEntity {
+  @PrimaryColumn('bytea') hash!: Buffer;
+  @Column('bytea') token_hash!: Buffer;
+  @Column('bigint') ends_at!: number;
 }
 
 /** A token of a user, or an invitation. */

@@ -1,6 +1,6 @@
 import type { JobId } from '@das/kernel';
 import { Column, Entity, PrimaryColumn } from 'typeorm';
-import { RevokedCredentialEntity, TokenEntity } from './access-entities.js';
+import { SessionEntity, TokenEntity } from './access-entities.js';
 
 /*
  * The tables as TypeORM entities. The migrations define the tables, and a test checks that the entities match. Properties have the names of
@@ -270,7 +270,7 @@ export const entities = [
   UserLockEntity,
   NodeEntity,
   FenceFloorEntity,
-  RevokedCredentialEntity,
+  SessionEntity,
   TokenEntity,
   SubmissionKeyEntity,
 ];

@@ -11,7 +11,7 @@ import * as code from './code.js';
 import { createJob } from './create-job.js';
 import type { CommitReply, CommitRequest, CommitTask } from './commit-task.js';
 import { commitBatch, commitTask } from './commits.js';
-import * as credentials from './access/credentials.js';
+import * as sessions from './access/sessions.js';
 import * as tokens from './access/tokens.js';
 import { type DatabaseFacts, readDatabaseFacts } from './reads/examine.js';
 import { GroupCommit } from './group-commit.js';
@@ -45,7 +45,7 @@ const [longPartMs, gatherMs] = [5_000, 25];
 /** The handlers that need only the database. */
 const handlers = {
   ...code,
-  ...credentials,
+  ...sessions,
   ...events,
   ...input,
   ...items,

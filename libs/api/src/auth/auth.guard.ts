@@ -4,16 +4,13 @@ import type { Clock } from '@das/kernel';
 import { CLOCK, CredentialFile, LOGGER, type Logger, writeAudit } from '@das/platform';
 import type { Request, Response } from 'express';
 import { Reflector } from '@nestjs/core';
-import type { Credential } from './session-keys.js';
-import { Sessions, getTokenId } from './sessions.js';
+import { readSession } from './session-cookie.js';
+import { type Session, Sessions } from './sessions.js';
 import { type Identity, requireScope, setCaller } from '../shared/caller.js';
 import { Logins } from '../shared/logins.js';
 import { Owners } from '../shared/owners.js';
 import { Tokens } from './tokens.js';
 import { OPERATION } from '../operations/serves.js';
-
-/** Name of the header and of the query parameter that contain the secret of a session. */
-const secretName = 'das-session';
 
 /** Interval at which the credential of a response that is still open is checked again (ms). */
 const recheckMs = 5_000;
@@ -22,7 +19,7 @@ const recheckMs = 5_000;
 const isolation = { 'Cross-Origin-Resource-Policy': 'same-origin', 'X-Content-Type-Options': 'nosniff' };
 
 /** A response with the session of its request. A request with the token has no session. */
-export type SessionResponse = Response<unknown, { session?: Credential }>;
+export type SessionResponse = Response<unknown, { session?: Session }>;
 
 /** The part of a gRPC call that this guard reads. The gRPC libraries are not loaded here. */
 interface GrpcCall {
@@ -89,7 +86,7 @@ export class AuthGuard implements CanActivate {
     const given = /^Bearer +(\S+)$/i.exec(request.headers.authorization ?? '')?.[1];
     const session = given === undefined ? await this.requireSession(request) : undefined;
     const identity = await (session
-      ? this.tokens.checkId(getTokenId(session))
+      ? this.tokens.checkId(session.tokenId)
       : this.logins.count(response, this.tokens.checkText(given ?? '')));
     if (session) response.locals.session = session;
     if (!response.destroyed) this.closeWithCredential(response, identity, session);
@@ -111,42 +108,31 @@ export class AuthGuard implements CanActivate {
     return { identity, address, carrier, fields, jobField: call ? 'id' : 'job' };
   }
 
-  /**
-   * Returns the session of a request. The cookie alone is not enough, because browsers send it to all ports of a host, and with requests of
-   * other pages. Only a page of this origin knows the secret.
-   */
-  private async requireSession(request: Request): Promise<Credential> {
+  private async requireSession(request: Request): Promise<Session & { tokenId: string }> {
     const access = request.method === 'GET' || request.method === 'HEAD' ? 'read' : 'write';
-    const secret = request.get(secretName) ?? (access === 'read' ? takeSecretFromQuery(request) : '');
-    const session = this.sessions.find(secret, request.headers.cookie ?? '');
-    if (session === undefined || !(await this.sessions.isActive(session, access))) throw createUnauthorizedFault();
-    return session;
+    const session = readSession(request, access);
+    if (session === undefined) throw createUnauthorizedFault();
+    const tokenId = await this.sessions.findTokenId(session, access);
+    if (tokenId !== undefined) return { ...session, tokenId };
+    throw new Fault('UNAUTHORIZED', 'the session has ended, or its token was revoked', { hint: 'run das open again' });
   }
 
   /** Closes a stream when its session or its token ends. */
   private closeWithCredential(
     stream: Omit<GrpcCall, 'getAuthContext'>,
     { tokenId }: Identity,
-    session?: Credential,
+    session?: Session,
   ): void {
     if (tokenId === clusterToken.id && session === undefined) return;
     const check = async (): Promise<void> => {
       await this.tokens.checkId(tokenId);
-      if (session && !(await this.sessions.isActive(session, 'read'))) stream.destroy?.();
+      if (session && !(await this.sessions.findTokenId(session, 'read'))) stream.destroy?.();
     };
     stream.once(
       'close',
       this.clock.callEvery(recheckMs, () => void check().catch(() => stream.destroy?.())),
     );
   }
-}
-
-/** Returns the secret in the query, and hides it from the routes. Event streams and links cannot send headers, so they use the query. */
-function takeSecretFromQuery(request: Request): string {
-  const { [secretName]: secret, ...query } = request.query;
-  // Express defines `query` as a getter, so an assignment would fail.
-  Object.defineProperty(request, 'query', { value: query });
-  return typeof secret === 'string' ? secret : '';
 }
 
 function createUnauthorizedFault(): Fault {

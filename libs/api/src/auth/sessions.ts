@@ -1,117 +1,126 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { Fault, checkCredential, revokeCredential } from '@das/contracts';
+import {
+  Fault,
+  type ReplyOf,
+  endSessions,
+  findSession,
+  redeemTicket,
+  sessionLimits,
+  startSession,
+} from '@das/contracts';
 import { type Clock, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, NEW_ID } from '@das/platform';
+import { BUS, CLOCK, CredentialFile, createRandomKey, hashToken } from '@das/platform';
 import { apiLimits } from '../shared/config.js';
-import { type Credential, SessionKeys } from './session-keys.js';
 
-/** Validity of a session (ms). */
-const sessionMs = 12 * 3_600_000;
-/** Validity of a ticket (ms). */
-const ticketMs = 600_000;
 /** Time for which a reading request waits for the store, if the node knows an earlier state of the session (ms). */
 const readWaitMs = 1_000;
 /** Number of sessions whose latest state a node remembers. */
 const knownMax = 1_000;
+const storeWait = { timeoutMs: apiLimits.storeTimeoutMs };
 
-/**
- * The sessions of browsers, and the tickets that open them (ADR 32). Both are signed. The store lists the used tickets and the ended
- * sessions, so all nodes reject them.
- */
+/** The two random halves of a session. */
+export interface Session {
+  readonly cookie: string;
+  readonly secret: string;
+}
+
+const createSecret = (): string => Buffer.from(createRandomKey(32)).toString('base64url');
+
+/** The sessions of browsers, and the tickets that open them (ADR 32). All methods throw the faults of the store. */
 @Injectable()
 export class Sessions {
-  /** Whether each session was active at the latest check, by its ID. */
-  readonly #known = new Map<string, boolean>();
+  /** The latest state of each session, by its hash. `until` is on the monotonic clock. */
+  readonly #known = new Map<string, { readonly tokenId: string; readonly until: number } | 'ended'>();
+  /**
+   * Without TLS, any user of the machine can open the port of a stopped node, and an open tab then sends its session there. So the hashes
+   * of a private cluster include a value that ends with this process.
+   */
+  readonly #salt: string;
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
-    @Inject(NEW_ID) private readonly createId: () => string,
-    private readonly keys: SessionKeys,
-  ) {}
-
-  /** Starts a session for a client that has shown a token. This works without the store. */
-  start(tokenId: string): Credential {
-    const session = { id: `${tokenId}-${this.createId()}`, until: this.clock.now() + sessionMs };
-    this.#remember(session, true);
-    return session;
+    credential: CredentialFile,
+  ) {
+    this.#salt = credential.current === undefined ? createSecret() : '';
   }
 
-  /** Returns a ticket for a session. The ticket contains the session, so it cannot extend it. */
-  createTicket(session: Credential): string {
-    return this.keys.sign('ticket', this.#create(ticketMs), session);
+  /** Returns a ticket for the token with the hash `proof`. @throws Fault UNAUTHORIZED if the store does not accept the token. */
+  async createTicket(proof: string): Promise<string> {
+    const ticket = createSecret();
+    const request = { hash: this.#hash('ticket', ticket), proof, validMs: sessionLimits.ticketMs };
+    const { body } = await this.bus.request(startSession, request, storeWait);
+    if (body.session === undefined) throw createTokenFault();
+    return ticket;
   }
 
-  /**
-   * Uses up a ticket, and returns its session.
-   * @throws Fault UNAUTHORIZED if the ticket is invalid or used, or if its session has ended; the faults of the store.
-   */
-  async redeem(text: string): Promise<Credential> {
-    const [ticket, session] = this.keys.read('ticket', text, this.clock.now());
-    if (ticket === undefined || session === undefined || !(await this.isActive(session, 'write')))
-      throw createTicketFault('has expired');
-    if (!(await this.#revoke(ticket))) throw createTicketFault('was already used');
-    return session;
+  /** Starts a session with the hash of a token, or uses up a ticket. @throws Fault UNAUTHORIZED if the store does not accept it. */
+  async start(given: { proof: string } | { ticket: string }): Promise<Session & { tokenId: string }> {
+    const session = { cookie: createSecret(), secret: createSecret() };
+    const hash = this.#hashSession(session);
+    const { body } = await ('ticket' in given
+      ? this.bus.request(redeemTicket, { hash, ticket: this.#hash('ticket', given.ticket) }, storeWait)
+      : this.bus.request(startSession, { hash, proof: given.proof, validMs: sessionLimits.sessionMs }, storeWait));
+    const tokenId = this.#remember(hash, body);
+    if (tokenId === undefined) throw 'ticket' in given ? createTicketFault() : createTokenFault();
+    return { ...session, tokenId };
   }
 
-  /** Terminates a session on all nodes. @throws the faults of the store. */
-  async end(session: Credential): Promise<void> {
-    await this.#revoke(session);
-    this.#remember(session, false);
-  }
-
-  /** Returns the session of a secret, if the header `Cookie` contains the other half of this session. The session may have ended. */
-  find(secret: string, cookies: string): Credential | undefined {
-    const now = this.clock.now();
-    const [session] = this.keys.read('secret', secret, now);
-    if (session === undefined) return undefined;
-    // The name of the cookie is ignored, because a proxy may send the requests of one page to several nodes.
-    const values = cookies.split(';').map((cookie) => cookie.slice(cookie.indexOf('=') + 1).trim());
-    return values.some((value) => this.keys.read('cookie', value, now)[0]?.id === session.id) ? session : undefined;
+  /** Terminates a session on all nodes. */
+  async end(session: Session): Promise<void> {
+    const hash = this.#hashSession(session);
+    await this.bus.request(endSessions, { hash }, storeWait);
+    this.#remember(hash, {});
   }
 
   /**
-   * Returns whether a session has neither expired nor ended. If the store is unavailable, its previous reply is enough to read. So an open
-   * page can still show what is wrong with the cluster.
-   * @throws the faults of the store, if no previous reply can be used.
+   * Returns the ID of the token of a valid session. If the store is unavailable, its previous reply is enough to read. So an open page can
+   * still show what is wrong with the cluster.
    */
-  async isActive(session: Credential, access: 'read' | 'write'): Promise<boolean> {
-    const known = this.#known.get(session.id);
-    if (known === false || session.until <= this.clock.now()) return false;
-    const canRelyOnKnown = known === true && access === 'read';
-    const timeoutMs = canRelyOnKnown ? readWaitMs : apiLimits.storeTimeoutMs;
+  async findTokenId(session: Session, access: 'read' | 'write'): Promise<string | undefined> {
+    const hash = this.#hashSession(session);
+    const canRelyOnKnown = access === 'read' && this.#known.has(hash);
     try {
-      const { body } = await this.bus.request(checkCredential, { id: session.id }, { timeoutMs });
-      return this.#remember(session, !body.isRevoked);
+      const wait = canRelyOnKnown ? { timeoutMs: readWaitMs } : storeWait;
+      return this.#remember(hash, (await this.bus.request(findSession, { hash }, wait)).body);
     } catch (error) {
-      if (canRelyOnKnown) return true;
+      if (canRelyOnKnown) return this.#recall(hash);
       throw error;
     }
   }
 
-  #create(validMs: number): Credential {
-    return { id: this.createId(), until: this.clock.now() + validMs };
+  #hash(kind: 'session' | 'ticket', ...secrets: string[]): string {
+    return hashToken(JSON.stringify([this.#salt, kind, ...secrets]));
   }
 
-  /** Returns false if the credential was already revoked. */
-  async #revoke(credential: Credential): Promise<boolean> {
-    const request = { ...credential, request: this.createId() };
-    const { body } = await this.bus.request(revokeCredential, request, { timeoutMs: apiLimits.storeTimeoutMs });
-    return body.isFirst;
+  #hashSession({ cookie, secret }: Session): string {
+    return this.#hash('session', cookie, secret);
   }
 
-  /** Records the state of a session, and returns it. A late reply of the store cannot make an ended session active again. */
-  #remember({ id }: Credential, isActive: boolean): boolean {
-    const state = isActive && this.#known.get(id) !== false;
-    this.#known.set(id, state);
+  /** Records a reply of the store. A late reply cannot make an ended session valid again, and a guessed session takes no place. */
+  #remember(hash: string, { session }: ReplyOf<typeof findSession>): string | undefined {
+    const known = this.#known.get(hash);
+    if (session && known !== 'ended')
+      this.#known.set(hash, { tokenId: session.tokenId, until: this.clock.monotonic() + session.leftMs });
+    else if (known) this.#known.set(hash, 'ended');
     deleteOldest(this.#known, knownMax);
-    return state;
+    return this.#recall(hash);
+  }
+
+  #recall(hash: string): string | undefined {
+    const known = this.#known.get(hash) ?? 'ended';
+    return known !== 'ended' && known.until > this.clock.monotonic() ? known.tokenId : undefined;
   }
 }
 
-/** Returns the ID of the token that opened a session. It is the first part of the session's ID, so it is signed. */
-export const getTokenId = ({ id }: Credential): string => id.split('-', 1)[0] ?? '';
+const createTicketFault = (): Fault =>
+  new Fault('UNAUTHORIZED', 'the link to this page has expired or was already used', {
+    field: 'ticket',
+    hint: 'run das open again',
+  });
 
-const createTicketFault = (what: string): Fault =>
-  new Fault('UNAUTHORIZED', `the link to this page ${what}`, { field: 'ticket', hint: 'run das open again' });
+const createTokenFault = (): Fault =>
+  new Fault('UNAUTHORIZED', 'the database does not list this token as valid', {
+    hint: 'use a token that das token list shows; the store needs the same DAS_TOKEN as this node',
+  });

@@ -1,5 +1,4 @@
 import {
-  type BodyOf,
   Fault,
   type JoinReply,
   type JoinRequest,
@@ -9,10 +8,9 @@ import {
   createToken,
   expelNode,
   issueCredential,
-  sessionKeyChanged,
 } from '@das/contracts';
 import type { Clock, NodeId } from '@das/kernel';
-import { HandlesAnnouncement, type ServiceBus } from '@das/messaging';
+import type { ServiceBus } from '@das/messaging';
 import {
   BUS,
   CLOCK,
@@ -26,7 +24,6 @@ import {
   hashToken,
   loadTokens,
   writeAudit,
-  writeCredential,
 } from '@das/platform';
 import { computePin } from '@das/platform/basics';
 import { Controller, Inject, Req } from '@nestjs/common';
@@ -111,13 +108,6 @@ export class JoiningController {
     if (!body.isRevoked)
       warnings.push(`${name} still has the password of the broker; change it, and let the other machines join again`);
     return { name, role: body.role, warnings };
-  }
-
-  @HandlesAnnouncement(sessionKeyChanged)
-  async onSessionKey({ sessionKey }: BodyOf<typeof sessionKeyChanged>): Promise<void> {
-    const { path, current, reload } = this.credential;
-    if (path !== undefined && current !== undefined)
-      await writeCredential(path, { ...current, sessionKey }).then(reload);
   }
 
   /** Returns the key that signs the invitation. A token of a user is not enough, because every node with a store can create one. */

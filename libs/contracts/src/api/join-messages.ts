@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { serverSetSchema } from '../access/servers.js';
 import { tokenIdSchema } from '../access/tokens.js';
-import { defineAnnouncement, defineOperation } from '../operation.js';
+import { defineOperation } from '../operation.js';
 import { invitedRoleSchema, removeNode } from '../store/nodes.js';
 import { nodeIdSchema } from '../values/ids.js';
 import { issuedCredentialSchema, natsKeySchema } from '../values/node-credential.js';
@@ -40,7 +40,7 @@ export type ServerSecrets = z.infer<typeof serverSecretsSchema>;
 /** Checks the invitation, the clock and the version, records the node, and issues its credential. */
 export const issueCredential = defineOperation('authority.issue', joinRequestSchema, invitedCredentialSchema);
 
-/** Records the removal of a node and revokes its credential. After a control node, it also replaces the session key. */
+/** Records the removal of a node and revokes its credential. After a control node, it also ends all sessions. */
 export const expelNode = defineOperation(
   'authority.expel',
   removeNode.request,
@@ -49,10 +49,3 @@ export const expelNode = defineOperation(
 
 /** Revokes the NATS key of a token, if the token is revoked. NATS then closes the connections of this key. */
 export const revokeTokenKey = defineOperation('authority.revoke-key', z.object({ id: tokenIdSchema }), z.object({}));
-
-/** A control node was removed. A node that misses this message gets the key with its next credential. */
-export const sessionKeyChanged = defineAnnouncement(
-  'store.session-key-changed',
-  z.object({ sessionKey: z.string().max(100) }),
-  { from: 'authority' },
-);

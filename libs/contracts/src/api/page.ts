@@ -21,8 +21,8 @@ export const getAsset = defineRoute({
 
 export const signIn = defineRoute({
   summary:
-    'Sign in with the token of the cluster or a ticket. The session consists of a cookie and a secret. It is valid on ' +
-    'every node for at most 12 hours.',
+    'Sign in with a token or a ticket. The session consists of a cookie and a secret, and lasts at most 12 hours. In a ' +
+    'private cluster, it is valid only on this node, until the node stops.',
   http: 'POST /v1/session',
   scope: 'open',
   request: sessionRequestSchema,
@@ -38,10 +38,16 @@ export const signOut = defineRoute({
   statuses: { 204: 'signed out' },
 });
 
+export const createTicket = defineRoute({
+  summary: 'Create a ticket, with which a browser signs in. A session cannot create tickets.',
+  http: 'POST /v1/session/tickets',
+  scope: 'read',
+  request: noFields,
+  reply: z.object({ ticket: z.string().describe('signs a browser in once, within ten minutes') }),
+});
+
 export const getSession = defineRoute({
-  summary:
-    'Get the name of this node, and a ticket. It continues the session of the request on another node. With the token, ' +
-    'it opens a new session.',
+  summary: 'Get the caller, its permitted requests, and the name of this node.',
   http: 'GET /v1/session',
   scope: 'read',
   request: noFields,

@@ -12,7 +12,7 @@ export {
   rangeSchema,
 } from './attempt.js';
 export * from './command-output.js';
-export * from './credentials.js';
+export * from './sessions.js';
 export * from './events.js';
 export * from './input.js';
 export * from './job-changes.js';

@@ -32,8 +32,6 @@ export const nodeCredentialSchema = z.object({
   busToken: z.string().optional(),
   /** Encrypts the variables of jobs. */
   variablesKey: z.string(),
-  /** Signs browser sessions. Workers have none. */
-  sessionKey: z.string().optional(),
   /** The identity of the REST and gRPC servers. Workers have none. */
   tls: z.object({ key: z.string(), certificate: z.string() }).optional(),
 });

@@ -127,7 +127,7 @@ const up = [
     uses_left integer, node_role text, created_by text not null, created_at bigint not null, expires_at bigint, used_at bigint,
     revoked_at bigint, nats_key text
   )`,
-  `create table revoked_credentials (id text primary key, request text not null, until bigint not null)`,
+  `create table sessions (hash bytea primary key, token_hash bytea not null, ends_at bigint not null)`,
 
   `create table nodes (
     nats_key text primary key, name text not null, role text not null, invitation text, joined_at bigint, removed_at bigint

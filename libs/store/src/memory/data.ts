@@ -112,8 +112,8 @@ export interface MemoryData {
   readonly nodes: Map<string, RegisteredNode & { invitation?: string; joinedAt?: number; isRemoved: boolean }>;
   /** Tokens by their ID. */
   readonly tokens: Map<string, { readonly hash: string; readonly token: StoredToken }>;
-  /** Revoked tickets and sessions, by their ID. */
-  readonly revoked: Map<string, { readonly request: string; readonly until: number }>;
+  /** Sessions and tickets, by their hash. `proof` is the hash of their token. */
+  readonly sessions: Map<string, { readonly proof: string; readonly expiresAt: number }>;
 }
 
 export const createEmptyData = (): MemoryData => ({
@@ -129,7 +129,7 @@ export const createEmptyData = (): MemoryData => ({
   fenceFloor: 0,
   nodes: new Map(),
   tokens: new Map(),
-  revoked: new Map(),
+  sessions: new Map(),
 });
 
 /** The tables and the clock that each operation uses. */

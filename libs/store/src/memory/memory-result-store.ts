@@ -2,7 +2,7 @@ import type { Clock } from '@das/kernel';
 import { type ResultStore, StoreAdapter } from '../ports/result-store.js';
 import { type MemoryData, type MemoryContext, createEmptyData } from './data.js';
 import { changeJob } from './change-job.js';
-import * as credentials from './credentials.js';
+import * as sessions from './sessions.js';
 import * as events from './events.js';
 import * as input from './input.js';
 import * as terms from './terms.js';
@@ -19,7 +19,7 @@ import * as work from './work.js';
 
 /** Each handler is atomic, because it checks all rules before it changes data. */
 const handlers = {
-  ...credentials,
+  ...sessions,
   ...events,
   ...input,
   ...locks,

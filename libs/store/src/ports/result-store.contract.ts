@@ -5,7 +5,7 @@ import { objectRules } from './contract/objects.contract.js';
 import { changeRules } from './contract/changes.contract.js';
 import { commandOutputRules } from './contract/command-output.contract.js';
 import { commitRules } from './contract/commits.contract.js';
-import { credentialRules } from './contract/credentials.contract.js';
+import { sessionRules } from './contract/sessions.contract.js';
 import { openJobRules } from './contract/open-jobs.contract.js';
 import { outcomeRules } from './contract/outcome.contract.js';
 import { inputRules } from './contract/input.contract.js';
@@ -58,7 +58,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       lockRules,
       startRules,
       changeRules,
-      credentialRules,
+      sessionRules,
       accessRules,
     ];
     for (const rules of all) rules(setup);

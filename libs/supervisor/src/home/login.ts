@@ -14,8 +14,10 @@ const loginSchema = z.object({
 /** The cluster that `das login` has chosen. */
 export type Login = z.infer<typeof loginSchema>;
 
+const loginName = 'login.json';
+
 /** Scripts cannot read this folder (`listPrivatePlaces`). */
-export const getLoginFile = (env: Env): string => join(getUserFolder(env), '.config', 'das', 'login.json');
+export const getLoginFile = (env: Env): string => join(getUserFolder(env), '.config', 'das', loginName);
 
 /** Returns the user's login, if there is one. @throws UsageError if it is damaged; HomeAccessError if others can change it. */
 export async function readLogin(env: Env): Promise<Login | undefined> {
@@ -32,12 +34,18 @@ export async function readLogin(env: Env): Promise<Login | undefined> {
   return login;
 }
 
-/** Replaces the login. Only the user can read it. */
+/** Replaces a file next to the login, and returns its path. Only the user can read it. @throws HomeAccessError. */
+export async function writePrivateFile(env: Env, name: string, text: string): Promise<string> {
+  const folder = dirname(getLoginFile(env));
+  await mkdir(folder, { recursive: true, mode: 0o700 });
+  checkHome(folder);
+  await replaceFile(join(folder, name), text);
+  return join(folder, name);
+}
+
+/** Replaces the login. */
 export async function writeLogin(env: Env, login: Login): Promise<void> {
-  const file = getLoginFile(env);
-  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  checkHome(dirname(file));
-  await replaceFile(file, `${JSON.stringify(login, undefined, 2)}\n`);
+  await writePrivateFile(env, loginName, `${JSON.stringify(login, undefined, 2)}\n`);
 }
 
 /** Deletes the login, if there is one. */

@@ -23,15 +23,14 @@ const membersSchema = z.object({
     }),
   ),
 });
-const rangeSchema = z.object({ kvs: z.array(z.object({ value: z.string() })).default([]) });
 const databasesSchema = z.object({
   members: z.array(
     z.object({ name: z.string(), role: z.string(), state: z.string().catch(''), lag: z.number().catch(0) }),
   ),
 });
 
-const toBase64 = (value: string): string => Buffer.from(value).toString('base64');
-const sessionKeyName = toBase64('/das/session-key');
+/** A read of any key shows whether etcd has a majority. */
+const probeKey = Buffer.from('/das').toString('base64');
 
 /** Two of the three server machines are away. */
 export class NoMajorityError extends Error {}
@@ -41,7 +40,6 @@ export interface EtcdView {
   /** The machine that has replied. It has a vote. */
   readonly source: string;
   readonly members: readonly EtcdMember[];
-  readonly sessionKey: string | undefined;
 }
 
 /** Sends requests to etcd and Patroni, with the certificate of this machine. Each method throws an Error with the reason if it fails. */
@@ -59,10 +57,9 @@ export class ServerClient {
     for (const source of addresses) {
       try {
         // Only a majority confirms this read. After it, the list of members is current too.
-        const [stored] = rangeSchema.parse(await this.#askEtcd(source, 'kv/range', { key: sessionKeyName })).kvs;
+        await this.#askEtcd(source, 'kv/range', { key: probeKey });
         const { members } = membersSchema.parse(await this.#askEtcd(source, 'cluster/member/list', {}));
-        const sessionKey = stored && Buffer.from(stored.value, 'base64').toString();
-        return { source, members: members.map(toMember), sessionKey };
+        return { source, members: members.map(toMember) };
       } catch (thrown) {
         reasons.push(`${source}: ${getErrorMessage(thrown)}`);
       }
@@ -83,10 +80,6 @@ export class ServerClient {
 
   async remove({ source }: EtcdView, { id }: EtcdMember): Promise<void> {
     await this.#askEtcd(source, 'cluster/member/remove', { ID: id });
-  }
-
-  async storeSessionKey({ source }: EtcdView, key: string): Promise<void> {
-    await this.#askEtcd(source, 'kv/put', { key: sessionKeyName, value: toBase64(key) });
   }
 
   /** Returns whether the database of a machine is the primary, or whether its Patroni runs at all. Never throws. */

@@ -131,7 +131,6 @@ export class ServerMachine {
     const step = planMemberStep(view.members, this.record, processes.hasEtcdData);
     if (step.kind === 'removed' || step.kind === 'full') return this.#refuse(step.kind);
     await this.#saveMembers(view);
-    await this.#authority.shareSessionKey(client, view);
     if (step.kind === 'add') return client.addLearner(view, this.record.address);
     if (step.kind === 'promote') return client.promote(view, step.member);
     if (step.kind === 'start') await processes.startEtcd(this.record);

@@ -58,7 +58,6 @@ export async function printCaller(context: Context): Promise<void> {
   await context.print(caller, formatCaller(caller));
 }
 
-/** Omits the ticket, which is a secret. */
 async function readCaller(client: Awaited<ReturnType<Context['createClient']>>) {
   const { user, scopes } = await client.call(api.getSession, {});
   return { user, scopes, url: client.current };

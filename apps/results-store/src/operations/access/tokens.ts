@@ -15,9 +15,10 @@ import type { StoreOperation } from '../operation.js';
 
 type Row = TokenEntity & { readonly now: number };
 
-const isValid = sql`(revoked_at is null and (expires_at is null or expires_at > ${nowMs}))`;
+/** The condition for a token that is neither revoked nor expired. */
+export const isValid = sql`(revoked_at is null and (expires_at is null or expires_at > ${nowMs}))`;
 /** Requests prove a token with its hash. The table has the hash of that hash, so a backup contains no proof. */
-const toStored = (hash: string): Sql => sql`sha256(decode(${hash}, 'hex'))`;
+export const toStored = (hash: string): Sql => sql`sha256(decode(${hash}, 'hex'))`;
 const hasHash = (hash: string): Sql => sql`hash = ${toStored(hash)}`;
 
 const toRecord = (row: Row): TokenRecord =>

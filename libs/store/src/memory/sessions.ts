@@ -1,0 +1,34 @@
+import { sessionLimits } from '@das/contracts';
+import type { MemoryOperation } from './data.js';
+import { read as readToken } from './tokens.js';
+
+export const findSession: MemoryOperation<'findSession'> = (context, { hash }) => {
+  const row = context.data.sessions.get(hash);
+  if (row === undefined) return {};
+  const [token, leftMs] = [readToken(context, { hash: row.proof }), row.expiresAt - context.clock.now()];
+  return token?.state === 'valid' && leftMs > 0 ? { session: { tokenId: token.id, leftMs } } : {};
+};
+
+export const startSession: MemoryOperation<'startSession'> = (context, { hash, proof, validMs }) => {
+  const { sessions } = context.data;
+  const others = [...sessions].filter(([key, row]) => row.proof === proof && key !== hash);
+  others.sort(([, a], [, b]) => b.expiresAt - a.expiresAt);
+  for (const [key] of others.slice(sessionLimits.perTokenMax - 1)) sessions.delete(key);
+  if (!sessions.has(hash) && readToken(context, { hash: proof }))
+    sessions.set(hash, { proof, expiresAt: context.clock.now() + validMs });
+  return findSession(context, { hash });
+};
+
+export const redeemTicket: MemoryOperation<'redeemTicket'> = (context, { ticket, hash }) => {
+  const [{ sessions }, now] = [context.data, context.clock.now()];
+  const row = sessions.get(ticket);
+  sessions.delete(ticket);
+  if (row && row.expiresAt > now) sessions.set(hash, { ...row, expiresAt: now + sessionLimits.sessionMs });
+  return findSession(context, { hash });
+};
+
+export const endSessions: MemoryOperation<'endSessions'> = ({ data }, { hash }) => {
+  if (hash === 'all') data.sessions.clear();
+  else data.sessions.delete(hash);
+  return {};
+};
