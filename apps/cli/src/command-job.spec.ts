@@ -95,7 +95,9 @@ describe('das run with a command', () => {
     [['job.py', '--per-item'], 'can only be used with commands'],
     [['--command', 'wc', '--output-format', 'xml'], 'text or json'],
     [['binary'], 'is not text'],
+    [['fit.jl'], 'the interpreter of fit.jl is unknown'],
   ])('rejects %j', async (words, reason) => {
+    writeFileSync(join(stub.cwd, 'fit.jl'), 'println(1)\n', { mode: 0o755 });
     writeFileSync(join(stub.cwd, 'binary'), Buffer.from([0x7f, 0x45, 0]));
     const { code, err } = await stub.das(['run', ...words]);
     expect([code, err]).toEqual([2, expect.stringContaining(reason)]);

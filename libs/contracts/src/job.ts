@@ -177,7 +177,11 @@ export const failureSchema = z.object({
   itemText: z.string().max(1_000).optional().describe('first characters of the item'),
   part: partIdSchema.optional(),
   node: nodeIdSchema.optional(),
-  traceback: z.string().max(limits.tracebackChars).optional(),
+  traceback: z
+    .string()
+    .max(limits.tracebackChars)
+    .optional()
+    .describe('for a command: the last 20 lines of its standard error'),
   hint: z.string().max(1_000).optional(),
 });
 export type Failure = z.infer<typeof failureSchema>;

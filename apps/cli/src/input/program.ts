@@ -34,7 +34,10 @@ export interface CommandOptions extends CodeOptions, PlacementOptions {
   readonly language?: string;
 }
 
-/** Extensions of files that always run as programs. {@link isProgram} describes the rules for other files. */
+/**
+ * Extensions of files that always run as programs. The worker knows their interpreters (`program.py`). {@link isProgram} describes the rules
+ * for other files.
+ */
 export const programs: ReadonlySet<string> = new Set(['.sh', '.bash', '.zsh', '.pl', '.rb', '.awk', '.lua', '.r']);
 
 /** Returns the script, program or command of `das run`. @throws UsageError. */
@@ -91,11 +94,13 @@ async function resolveFile(
   if (options.language === undefined && (await isProgram(path, bytes))) {
     checkSize(script, bytes, limits.codeBytesMax);
     checkText(script, bytes);
+    checkInterpreter(script, bytes);
     return { code, spec: toCommandSpec('file', more, options) };
   }
   if ((options.language ?? detectLanguage(script)) !== 'wasm') checkText(script, bytes);
   const language = resolveLanguage(script, options.language);
   checkSize(script, bytes, language === 'wasm' ? wasmBytesMax : limits.codeBytesMax);
+  if (language === 'command') checkInterpreter(script, bytes);
   if (language === 'command') return { code, spec: toCommandSpec('file', more, options) };
   if (options.language !== undefined || !hasShebang(bytes)) {
     checkScriptArguments(script, more, options);
@@ -170,6 +175,16 @@ async function isProgram(path: string, bytes: Buffer): Promise<boolean> {
   if (programs.has(extension)) return true;
   if (detectLanguage(path) !== undefined) return false;
   return hasShebang(bytes) || ((await stat(path)).mode & 0o111) !== 0;
+}
+
+/** @throws UsageError if a shell would run a file whose extension suggests another language. */
+function checkInterpreter(shown: string, bytes: Buffer): void {
+  const extension = extname(shown).toLowerCase();
+  if (hasShebang(bytes) || extension === '' || programs.has(extension)) return;
+  throw new UsageError(`the interpreter of ${shown} is unknown`, {
+    field: 'SCRIPT',
+    hint: 'name it in the first line of the file: #!/usr/bin/env PROGRAM',
+  });
 }
 
 function checkSize(shown: string, bytes: Buffer, bytesMax: number): void {

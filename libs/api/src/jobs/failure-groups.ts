@@ -14,7 +14,9 @@ export const countFailed = ({ kind, from, to }: PartView): number => (kind === '
 /** Returns the ID of the group to which a failure belongs. */
 export function toGroupId({ kind, failure }: FailedPart): string {
   const reason = findException(failure) ?? findCommandReason(failure);
-  const key = [kind, failure.code, reason, findRaisingLine(failure.traceback)].join('\n');
+  // The positions that a command prints are usually in its input, so they differ between items.
+  const line = failure.code === 'COMMAND_FAILED' ? '' : findRaisingLine(failure.traceback);
+  const key = [kind, failure.code, reason, line].join('\n');
   return createHash('sha256').update(key).digest('hex').slice(0, 12);
 }
 

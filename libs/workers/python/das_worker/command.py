@@ -4,7 +4,6 @@ job."""
 from __future__ import annotations
 
 import json
-import os
 import re
 import signal
 from contextlib import ExitStack
@@ -23,6 +22,7 @@ from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, BadItem, Program, environment, part_environment
+from .stderr import FAILURE_LINES, choose_headline, create_logger, split_lines
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -80,8 +80,9 @@ class Command:
         started."""
         argv, variables = self.program.prepare(item or b'', number or 0, path, row)
         env = self.env if number is None else {**self.env, **variables, 'DAS_ITEM_NUMBER': str(number)}
+        log = create_logger(number, item or b'')
         try:
-            return Run(self.program, argv, env, self.state, source, on_output, logger(number), self.cpu_left)
+            return Run(self.program, argv, env, self.state, source, on_output, log, self.cpu_left)
         except (OSError, ValueError) as fault:
             reason = fault.strerror if isinstance(fault, OSError) else fault
             shown = failures.short(str(argv[0]), 200)
@@ -102,10 +103,10 @@ class Command:
 
     def failure_of(self, run: Run) -> JsonObject:
         """Returns the failure of a run, with a message for the user."""
-        lines = run.last_error_lines()
-        words = lines[-1] if lines else ''
+        lines = split_lines(run.tail)
+        words = choose_headline(lines)
         message = 'the command %s%s' % (how_it_ended(run.exit), ': ' + words if words else '')
-        failure = failures.by_limit(self._limit_of(run, words), message)
+        failure = failures.by_limit(self._limit_of(run, lines[-1] if lines else ''), message)
         if failure is None:
             # The reason is unknown. For example, a process that the kernel killed for its memory use prints no message.
             # The executor then searches for the reason in the counters of the cgroup.
@@ -115,6 +116,8 @@ class Command:
             hint = explain_command(run.exit, lines)
             if hint:
                 failure['hint'] = failures.scrub(hint)
+        if len(lines) > 1:
+            failure['traceback'] = failures.scrub('\n'.join(lines[-FAILURE_LINES:]))
         return failure
 
     def _limit_of(self, run: Run, words: str) -> str | None:
@@ -269,25 +272,3 @@ class CommandMapper:
 def failed(reason: Exception | str) -> JsonObject:
     by_limit = failures.by_limit(reason.kind) if isinstance(reason, Limit) else None
     return by_limit or {'code': 'COMMAND_FAILED', 'message': failures.scrub(str(reason))}
-
-
-def logger(number: int | None) -> Callable[[bytes], None]:
-    """Returns a function that writes the command's stderr to the job's log. If the command runs for one item, each line
-    starts with the number of the item."""
-    if number is None:
-        return write_all
-    label = b'item %d: ' % number
-    is_new_line = True
-
-    def log(piece: bytes) -> None:
-        # A program can write one line in several pieces.
-        nonlocal is_new_line
-        write_all((label if is_new_line else b'') + label.join(piece.splitlines(True)))
-        is_new_line = piece.endswith((b'\n', b'\r'))
-
-    return log
-
-
-def write_all(piece: bytes) -> None:
-    while piece:
-        piece = piece[os.write(2, piece) :]

@@ -16,7 +16,8 @@ if TYPE_CHECKING:
     from .state import State
 
 PIECE = 64 * 1024
-STDERR_TAIL = 4_096
+# The end of standard error is kept for a failure. It is long enough for an exception of Java with its stack.
+STDERR_TAIL_BYTES = 32 * 1024
 NO_PIDFD_MS = 20
 READ = select.POLLIN | select.POLLHUP | select.POLLERR
 WRITE = select.POLLOUT | select.POLLERR
@@ -146,7 +147,7 @@ class Run:
         return bool(piece)
 
     def _errors(self, piece: bytes) -> None:
-        self.tail = (self.tail + piece)[-STDERR_TAIL:]
+        self.tail = (self.tail + piece)[-STDERR_TAIL_BYTES:]
         self.log(piece)
 
     def _has_ended(self) -> bool:
@@ -168,10 +169,6 @@ class Run:
         for handle in (self._in, self._out, self._err, self._pidfd):
             if handle is not None:
                 os.close(handle)
-
-    def last_error_lines(self) -> list[str]:
-        """Returns the last lines that the command wrote to stderr, except empty ones."""
-        return [line.strip()[:500] for line in self.tail.decode('utf-8', 'replace').splitlines() if line.strip()]
 
 
 def how_it_ended(exit_code: int) -> str:

@@ -23,6 +23,15 @@ if TYPE_CHECKING:
 
 BASH_PATHS = ('/bin/bash', '/usr/bin/bash', '/usr/local/bin/bash')
 FOLDER = '.das-program'
+# The interpreters of files without `#!`, by extension. Any other file is shell text, as it is for a shell.
+INTERPRETERS = {
+    '.awk': ['awk', '-f'],
+    '.lua': ['lua'],
+    '.pl': ['perl'],
+    '.r': ['Rscript'],
+    '.rb': ['ruby'],
+    '.zsh': ['zsh'],
+}
 # Maximum length of an item for a placeholder (bytes). The kernel limits an argument or a variable with its name to
 # 128 KiB (MAX_ARG_STRLEN).
 ITEM_BYTES_MAX = 127 * 1024
@@ -78,8 +87,8 @@ class Program:
         words = [''.join(map(fill, word)) for word in self.words]
         if self.path is None:
             return words, {}
-        # A file without `#!` is shell text, as it is for a shell.
-        first = [] if self.text.startswith('#!') else [self.shell]
+        extension = os.path.splitext(self.path)[1].lower()
+        first = [] if self.text.startswith('#!') else INTERPRETERS.get(extension, [self.shell])
         return [*first, self.path, *words], {}
 
     def start(self, argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float | None = None) -> int:

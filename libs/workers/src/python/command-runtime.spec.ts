@@ -239,6 +239,21 @@ describe('a command', () => {
     expect(script.prints().replace(/a+/, 'a')).toBe('item 0: a\nitem 0: b\n');
   });
 
+  it.each([
+    ['a.c:1: \\e[31merror\\e[m: no type\\n 1 | error x\\n   | ^\\n1 error generated.', 'a.c:1: error: no type'],
+    ['Traceback\\n  File "a", line 1\\nKeyError: 1', 'KeyError: 1'],
+    ['reading\\ntoo short\\n  at f', 'too short'],
+  ])('has the line that states its error in the message: %s', async (text, line) =>
+    expect(messages(await ran(`printf '${text}' >&2; exit 1`, mapRange(0, 1)))).toEqual([
+      [0, `the command ended with exit code 1: ${line}`],
+    ]),
+  );
+
+  it('has the last 20 lines of its standard error in a failure, however long they are', async () => {
+    const { failures } = await ran(`seq -f '${'😀'.repeat(300)} %g' 30 >&2; exit 1`, mapRange(0, 1));
+    expect(failures[0]?.traceback?.match(/\d+$/gm)).toEqual(Array.from({ length: 20 }, (_, n) => String(n + 11)));
+  });
+
   it('has no access to the channel between worker and executor', async () => {
     const { lines } = await ran(`ls /proc/self/fd | tr '\\n' ' '; echo`, mapRange(0, 1), { perItem: true });
     expect(lines[0]).toMatch(/^"0 1 2 3 "?/);

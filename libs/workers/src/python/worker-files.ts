@@ -35,6 +35,7 @@ const modules = [
   'plain_command',
   'program',
   'piping',
+  'stderr',
   'once',
   'items',
   'batches',
