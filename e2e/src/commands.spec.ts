@@ -12,7 +12,7 @@ describe('a job that is a command', () => {
   it('reads items as lines and writes results as lines, which every node returns in order', async () => {
     const input = lines(20_000, (n) => `line ${n}`);
     const job = await running.node(1).upload({ code: command('tr a-z A-Z'), input: { format: 'ndjson' } }, input);
-    expect(job).toMatchObject({ name: 'command' });
+    expect(job).toMatchObject({ name: 'tr' });
     expect(await running.waitForEnd(job.id)).toMatchObject({ state: 'succeeded', items: { committed: 20_000 } });
     const results = parseLines(await running.node(2).results(job.id));
     expect(results).toEqual(Array.from({ length: 20_000 }, (_, n) => `LINE ${n}`));

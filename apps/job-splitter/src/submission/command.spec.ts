@@ -40,6 +40,16 @@ describe('a submission of a command', () => {
   });
 
   it.each([
+    ['/usr/bin/gcc -c {}', 'gcc'],
+    ['set -o pipefail; zcat {} | wc -l', 'zcat'],
+    ['# small; fast\nmkdir -p out 2>&1 && A="b c" N=$(nproc --all) "$HOME"/bin/fit {}', 'fit'],
+    ['while read x; do curl $x; done', 'curl'],
+    ['{}', 'command'],
+  ])('is named after the program in %j', (text, name) =>
+    expect(createJobName({ ...parseSubmission(shell(text)).code, filename: 'command' })).toBe(name),
+  );
+
+  it.each([
     ['no text', shell(' '), 'code.text'],
     ['no program', shell('', { command: { run: 'words' } }), 'command.words'],
     ['words for a shell', shell('wc', { command: { words: ['-c'] } }), 'command.words'],

@@ -97,8 +97,23 @@ export const readsLines = (
   fileColumns === undefined &&
   !fieldUses.some(({ kind }) => kind === 'required');
 
+/** Words that can precede a program in shell text: assignments and keywords. */
+const prefix = /^(\w+=.*|[!{]|if|then|else|while|until|do|time|exec|env)$/;
+/** Commands that only prepare the work, or that end a block. */
+const preparation = /^(set|cd|export|source|\.|module|mkdir|trap|ulimit|umask|for|read|test|\[+|fi|done|\})$/;
+
+/** Returns the first program of shell text. The result is only a name for lists, so unusual syntax needs no exact parser. */
+function findProgram(text: string): string | undefined {
+  return text
+    .replace(/'[^']*'|"[^"]*"|\$\([^()]*\)|(?<!\S)#.*|>&/g, '?')
+    .split(/[\n;&|()]/)
+    .map((command) => command.split(/\s+/).find((word) => word !== '' && !prefix.test(word)) ?? '')
+    .find((word) => /(^|\/)[\w.+-]+$/.test(word) && !preparation.test(word));
+}
+
 /** Returns the name of a job that was submitted without a name. */
 export function createJobName({ language, filename, text }: CheckedCode): string {
+  if (language === 'command' && filename === 'command') return toFilename(findProgram(text));
   if (language !== 'command' || filename !== 'job.py') return filename;
   const [first = ''] = text.trim().split('\n');
   return first.length <= nameCharsMax ? first : `${first.slice(0, nameCharsMax)}…`;
