@@ -71,7 +71,17 @@ export const jobsWaiting = defineAnnouncement(
   }),
 );
 
-export const eventKindSchema = z.enum(['state', 'progress', 'note', 'log', 'alert']);
+/** The kinds by which readers select events. `stderr` selects only the `log` events of standard error. */
+export const eventKindSchema = z.enum(['state', 'progress', 'note', 'log', 'stderr', 'alert']);
+export type EventKind = z.infer<typeof eventKindSchema>;
+
+/** Returns the most specific kind of an event. */
+export const getEventKind = (event: JobEvent): EventKind =>
+  event.event === 'log' && event.stream === 'stderr' ? 'stderr' : event.event;
+
+/** Returns whether `kinds` selects an event. Undefined selects all events. */
+export const hasEventKind = (event: JobEvent, kinds: readonly EventKind[] | undefined): boolean =>
+  kinds === undefined || kinds.includes(event.event) || kinds.includes(getEventKind(event));
 
 /** Events with their positions. A page has at most 1 MiB, unless its only event is larger. */
 export const eventPageSchema = z.object({

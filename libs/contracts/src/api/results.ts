@@ -125,6 +125,7 @@ export const followEvents = defineRoute({
   scope: 'read',
   request: ofJob.extend({
     follow: z.boolean().default(true).describe('continue until the job ends; with 0, return only the events so far'),
+    stderr: z.boolean().default(false).describe('also send the `log` events of standard error'),
   }),
   headers: z.object({ 'Last-Event-ID': text.optional().describe('`id` of the last event received') }),
   download: { 'text/event-stream': jobEventSchema },

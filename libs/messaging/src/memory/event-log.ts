@@ -1,4 +1,4 @@
-import type { JobEvent } from '@das/contracts';
+import { type EventKind, type JobEvent, getEventKind, hasEventKind } from '@das/contracts';
 import type { Cancel, JobId } from '@das/kernel';
 import type { EventLog, LoggedEvent } from '../ports/event-log.js';
 
@@ -7,7 +7,7 @@ export const eventsPerSubjectMax = 4096;
 /** Maximum number of stored events. Also the maximum number of dedupe IDs that are kept to detect repeated events. */
 const eventsMax = 100_000;
 
-type Kinds = readonly JobEvent['event'][] | undefined;
+type Kinds = readonly EventKind[] | undefined;
 type Follower = { readonly job: JobId; readonly notify: () => void };
 
 /** An event log in memory, for tests. Its size is limited, and it is lost when the process exits. */
@@ -59,9 +59,7 @@ export class MemoryEventLog implements EventLog {
   }
 
   #select(job: JobId, after: number, kinds: Kinds): LoggedEvent[] {
-    return this.#events.filter(
-      ({ seq, event }) => seq > after && event.job === job && (kinds === undefined || kinds.includes(event.event)),
-    );
+    return this.#events.filter(({ seq, event }) => seq > after && event.job === job && hasEventKind(event, kinds));
   }
 
   #remember(id: string): boolean {
@@ -79,7 +77,8 @@ export class MemoryEventLog implements EventLog {
    * there are too many in total.
    */
   #trim(newest: JobEvent): void {
-    const isSameKind = ({ event }: LoggedEvent): boolean => event.job === newest.job && event.event === newest.event;
+    const isSameKind = ({ event }: LoggedEvent): boolean =>
+      event.job === newest.job && getEventKind(event) === getEventKind(newest);
     if (this.#events.filter(isSameKind).length > eventsPerSubjectMax)
       this.#events.splice(this.#events.findIndex(isSameKind), 1);
     if (this.#events.length > eventsMax) this.#events.shift();

@@ -1,4 +1,4 @@
-import type { JobEvent } from '@das/contracts';
+import type { EventKind, JobEvent } from '@das/contracts';
 import type { Cancel, JobId } from '@das/kernel';
 
 /** An event with its position in the log. */
@@ -10,7 +10,7 @@ export interface LoggedEvent {
 /** Selects the events after the position `after` (0: all stored events). Without `kinds`, it selects all kinds. */
 export interface EventQuery {
   readonly after: number;
-  readonly kinds?: readonly JobEvent['event'][];
+  readonly kinds?: readonly EventKind[];
 }
 
 /**

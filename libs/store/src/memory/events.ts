@@ -1,4 +1,4 @@
-import { type ReplyOf, type RequestOf, limits } from '@das/contracts';
+import { type ReplyOf, type RequestOf, hasEventKind, limits } from '@das/contracts';
 import type * as contracts from '@das/contracts';
 import { type MemoryContext, publishEvent } from './data.js';
 
@@ -17,7 +17,7 @@ export const appendEvents: Handler<'appendEvents'> = (context, { events }) => {
 export const readEvents: Handler<'readEvents'> = ({ data }, { job, after, kinds, limit }) => {
   const found = data.events
     .map(({ event }, index) => ({ seq: index + 1, event }))
-    .filter(({ seq, event }) => seq > after && event.job === job && (kinds?.includes(event.event) ?? true));
+    .filter(({ seq, event }) => seq > after && event.job === job && hasEventKind(event, kinds));
   let bytes = 0;
   const events = found.slice(0, limit).filter((row, index) => {
     bytes += new TextEncoder().encode(JSON.stringify(row)).length;
@@ -27,5 +27,5 @@ export const readEvents: Handler<'readEvents'> = ({ data }, { job, after, kinds,
 };
 
 export const findNewestEvent: Handler<'findNewestEvent'> = ({ data }, { job, kind }) => ({
-  seq: data.events.findLastIndex(({ event }) => event.job === job && event.event === kind) + 1,
+  seq: data.events.findLastIndex(({ event }) => event.job === job && hasEventKind(event, [kind])) + 1,
 });

@@ -1,10 +1,13 @@
-import { type JobEvent, limits } from '@das/contracts';
+import { type EventKind, type JobEvent, limits } from '@das/contracts';
 import { inline, sql } from '../../database/sql.js';
 import { createEventInsert } from '../../tables/event-rows.js';
 import type { StoreOperation } from '../operation.js';
 
 /** Size of the JSON around each event of a page (bytes). */
 const framingBytes = inline(40);
+
+/** A row has only the most specific kind of its event. */
+const toRowKinds = (kind: EventKind): EventKind[] => (kind === 'log' ? ['log', 'stderr'] : [kind]);
 
 /** Uses one transaction for each job. A transaction with the locks of several jobs could deadlock with a group commit. */
 export const appendEvents: StoreOperation<'appendEvents'> = async (db, { events }) => {
@@ -25,7 +28,7 @@ export const readEvents: StoreOperation<'readEvents'> = async (db, { job, after,
   const rows = await db.query<{ seq: number; event: string | null }>(
     sql`select seq, case when row_number() over earlier = 1
         or sum(octet_length(event) + ${framingBytes}) over earlier <= ${inline(limits.pageBytesMax)} then event end as event
-      from (select seq, event from events where job = ${job} and seq > ${after} and coalesce(kind = any(${kinds ?? null}::text[]), true)
+      from (select seq, event from events where job = ${job} and seq > ${after} and coalesce(kind = any(${kinds?.flatMap(toRowKinds) ?? null}::text[]), true)
         order by seq limit ${limit + 1}) as found
       window earlier as (order by seq) order by seq`,
   );
@@ -37,7 +40,7 @@ export const readEvents: StoreOperation<'readEvents'> = async (db, { job, after,
 
 export const findNewestEvent: StoreOperation<'findNewestEvent'> = async (db, { job, kind }) => {
   const [newest] = await db.query<{ seq: number }>(
-    sql`select seq from events where job = ${job} and kind = ${kind} order by seq desc limit 1`,
+    sql`select seq from events where job = ${job} and kind = any(${toRowKinds(kind)}::text[]) order by seq desc limit 1`,
   );
   return newest ?? { seq: 0 };
 };

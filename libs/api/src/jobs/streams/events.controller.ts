@@ -39,21 +39,22 @@ export class EventsController {
    */
   @Serves(api.followEvents)
   async followEvents(
-    { job: id, follow }: RequestOf<typeof api.followEvents>,
+    { job: id, follow, stderr }: RequestOf<typeof api.followEvents>,
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
     const after = parseLastEventId(request);
+    const kinds = stderr ? ([...eventKinds, 'stderr'] as const) : eventKinds;
     const { job } = (await this.store.readJob(id)).record.spec;
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
     if (!follow) {
-      await sendPages(response, toPages(this.stream.readStoredEvents(job, eventKinds, after), formatEvent));
+      await sendPages(response, toPages(this.stream.readStoredEvents(job, kinds, after), formatEvent));
       return;
     }
     if (!startStream(response)) return;
     const stopKeepAlive = this.clock.callEvery(apiLimits.keepAliveMs, () => response.write(': still here\n\n'));
     const isLast = (event: JobEvent): boolean => event.event === 'state' && isJobEnded(event.state);
-    const options = { after, kinds: eventKinds, isLast, graceMs: 2 * apiLimits.eventsPollMs };
+    const options = { after, kinds, isLast, graceMs: 2 * apiLimits.eventsPollMs };
     try {
       close(response, await this.stream.follow(job, options, createSink(response), formatEvent));
     } finally {

@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { Fault, type JobEvent, isJobEnded } from '@das/contracts';
+import { type EventKind, Fault, type JobEvent, isJobEnded } from '@das/contracts';
 import type { JobId, Clock } from '@das/kernel';
 import type { LoggedEvent, EventLog, EventQuery } from '@das/messaging';
 import { CLOCK, EVENT_LOG, sleep } from '@das/platform';
@@ -11,7 +11,7 @@ import { JobSignals } from '../job-end-signals.js';
 export interface FollowOptions {
   /** `seq` of the last event that the client received, or 0 for all events. */
   readonly after: number;
-  readonly kinds: readonly JobEvent['event'][];
+  readonly kinds: readonly EventKind[];
   /** Returns true for the last event of the stream. */
   readonly isLast: (event: JobEvent) => boolean;
   /**
