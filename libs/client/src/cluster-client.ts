@@ -1,5 +1,5 @@
 import { api } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import type { Cancel, Clock } from '@das/kernel';
 import { selectAddresses } from './addresses.js';
 import { type Reply, readErrorText } from './body.js';
 import { type HttpInit, Client, joinUrl } from './client.js';
@@ -25,6 +25,7 @@ interface ClusterAddress {
 export class ClusterClient extends Client<Reply> {
   readonly #urls: string[];
   #at = 0;
+  readonly #waits = new Set<{ readonly untilMs: number }>();
 
   constructor(
     private readonly cluster: ClusterAddress,
@@ -78,6 +79,16 @@ export class ClusterClient extends Client<Reply> {
         if (allTried) await this.pause(roundPauseMs);
       }
     }
+  }
+
+  /**
+   * Lets requests outlast an outage until the time `untilMs` (ms since 1970, or Infinity). A job survives a reboot, so a caller that waits for
+   * it should too. Returns a function that restores the usual limit.
+   */
+  retryUntil(untilMs: number): Cancel {
+    const wait = { untilMs };
+    this.#waits.add(wait);
+    return () => void this.#waits.delete(wait);
   }
 
   /** Sends one HTTP request, without the token and without retries. All requests of this client use it. Follows no redirects. */
@@ -134,13 +145,17 @@ export class ClusterClient extends Client<Reply> {
     // If no node has ever responded, there is probably no cluster. Retries would only delay the error.
     if (!this.#hasResponded)
       throw thrown instanceof ProblemError ? thrown : (refused ?? this.createNoClusterError(reason));
-    if (this.clock.monotonic() - began >= limitMs) {
-      const tried = `no node responded for ${limitMs / 1000} s (${this.#urls.join(', ')}: ${reason})`;
+    // Waiting does not repair a certificate.
+    const keepsWaiting = refused === undefined && [...this.#waits].some(({ untilMs }) => this.clock.now() < untilMs);
+    const waitedMs = this.clock.monotonic() - began;
+    if (waitedMs >= limitMs && !keepsWaiting) {
+      const tried = `no node responded for ${Math.floor(waitedMs / 1000)} s (${this.#urls.join(', ')}: ${reason})`;
       throw thrown instanceof ProblemError
         ? thrown
         : (refused ?? new NoClusterError(`lost the connection to the cluster: ${tried}`));
     }
-    if (!this.#searching) this.note(`no node responds (${reason}); retrying for up to ${limitMs / 1000} s`);
+    const next = keepsWaiting ? 'waiting until the cluster is back' : `retrying for up to ${limitMs / 1000} s`;
+    if (!this.#searching) this.note(`no node responds (${reason}); ${next}`);
     this.#searching = true;
   }
 

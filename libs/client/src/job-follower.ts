@@ -13,7 +13,7 @@ export const stallsMax = 10;
 
 /**
  * Calls `onEvent` once for each event of a job, until the job has ended. If a node becomes unavailable, continues on another node. Resolves
- * with the ended job.
+ * with the ended job. With `stderrUntil`, the events include standard error, until that signal aborts.
  * @throws ProblemError, NoClusterError.
  */
 export async function followJob(
@@ -21,11 +21,16 @@ export async function followJob(
   id: string,
   onEvent: (event: JobEvent) => void,
   signal?: AbortSignal,
+  stderrUntil?: AbortSignal,
 ): Promise<JobView> {
   let last: string | undefined;
   for (;;) {
-    last = await readEvents(client, id, last, onEvent, signal);
+    const until = stderrUntil?.aborted === false ? stderrUntil : undefined;
+    const stop = AbortSignal.any([signal, until].filter((given) => given !== undefined));
+    last = await readEvents(client, { job: id, ...(until && { stderr: true }) }, last, onEvent, stop);
     signal?.throwIfAborted();
+    // The other events are still needed, even if the job has ended.
+    if (until?.aborted === true) continue;
     const job = await client.call(api.getJob, { job: id }, { signal });
     if (isJobEnded(job.state)) return job;
     await client.pause(retryPauseMs);
@@ -35,7 +40,7 @@ export async function followJob(
 /** Reads the events after the ID `after` until the stream ends or is interrupted. Resolves with the ID of the last event. */
 async function readEvents(
   client: ClusterClient,
-  id: string,
+  request: { readonly job: string; readonly stderr?: boolean },
   after: string | undefined,
   onEvent: (event: JobEvent) => void,
   signal?: AbortSignal,
@@ -44,15 +49,10 @@ async function readEvents(
   const broken = new AbortController();
   try {
     const headers: Record<string, string> = after === undefined ? {} : { 'last-event-id': after };
-    const { body } = await openWatched(
-      client,
-      api.followEvents,
-      { job: id },
-      {
-        headers,
-        signal: withSignal(broken, signal),
-      },
-    );
+    const { body } = await openWatched(client, api.followEvents, request, {
+      headers,
+      signal: withSignal(broken, signal),
+    });
     // Without keep-alives, the connection is broken even if the node responds, for example because its machine has restarted.
     const watch = () => client.clock.callAfter(responseTimeoutMs, () => broken.abort());
     for await (const event of readServerEvents(withWatch(body, watch))) {
