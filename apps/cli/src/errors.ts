@@ -11,7 +11,15 @@ import { OutputClosedError, OutputError } from './process-io.js';
  * lost. `timeout` and `docker run` use the same number for their own errors. `refused` is only for service managers: the
  * credential of the node has expired or was revoked.
  */
-export const exitCodes = { succeeded: 0, failed: 1, usage: 2, refused: 77, notRun: 125, cancelled: 130 } as const;
+export const exitCodes = {
+  succeeded: 0,
+  failed: 1,
+  usage: 2,
+  refused: 77,
+  notRun: 125,
+  hungUp: 129,
+  cancelled: 130,
+} as const;
 
 const formatCommand = ({ path, named }: Home, command: string): string =>
   named ? `\`das --home ${formatShellWords([path])} ${command}\`` : `\`das ${command}\``;

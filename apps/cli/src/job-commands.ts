@@ -2,7 +2,11 @@ import { type Command, Option } from 'commander';
 import { changesHelp, suggestPause } from './core/changes.js';
 import { UsageError } from './core/parse.js';
 import type { Bind } from './context.js';
-import { outputHelp, unorderedHelp, withItemsHelp } from './job-options.js';
+import { outputHelp, quietHelp, unorderedHelp, withItemsHelp } from './job-options.js';
+
+const folderHelp =
+  'folder for the files; {n} is replaced by the number of the item. Existing files with the same content are skipped';
+const overwriteHelp = 'replace files in --output-dir that have other content';
 
 /** Defines the commands that show or change existing jobs. */
 export function addJobCommands(program: Command, bound: Bind): void {
@@ -35,7 +39,10 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .action(bound(async () => (await import('./commands/failures.js')).printFailures));
   program
     .command('results <id>')
-    .description('print the result of a job, after its end')
+    .summary('print the result of a job, after its end')
+    .description(
+      'Wait for a job and print its result. After --detach or a closed terminal, also write the --output and --output-dir of das run.',
+    )
     .option('--partial', 'print {"item":…,"value":…} for each item that is done, even if the job failed or still runs')
     .option(
       '--follow',
@@ -44,15 +51,15 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .option('--unordered', unorderedHelp)
     .option('--output <file>', outputHelp)
     .option('--with-items', withItemsHelp)
+    .option('--output-dir <dir>', folderHelp)
+    .option('--overwrite', overwriteHelp)
+    .option('--quiet', quietHelp)
     .action(bound(async () => (await import('./commands/results.js')).printResults));
   program
     .command('files <id>')
     .description('list the files that the script of a job wrote, or download them')
-    .option(
-      '--output-dir <dir>',
-      'folder for the files; {n} is replaced by the number of the item. Existing files with the same content are skipped',
-    )
-    .option('--overwrite', 'replace files in --output-dir that have other content')
+    .option('--output-dir <dir>', folderHelp)
+    .option('--overwrite', overwriteHelp)
     .action(bound(async () => (await import('./commands/files.js')).fetchFiles));
   program
     .command('events <id>')

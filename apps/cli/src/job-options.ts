@@ -54,6 +54,7 @@ export const outputHelp =
   'file for the result, created when the result is complete; a .csv or .tsv file gets a table of items and results (default: -, which is standard output)';
 export const unorderedHelp =
   'like --follow, but print {"item":…,"value":…} or {"item":…,"error":…} as soon as an item is done';
+export const quietHelp = 'do not show the standard error of the job while it runs';
 export const withItemsHelp = 'write each result as an object with the fields of its item, followed by its own fields';
 
 /** Flags for the code, the parameters and the result of a job. */
@@ -70,6 +71,7 @@ export const scriptFlags: Flags = {
     '--follow':
       'print results in order as soon as they exist; they are provisional until the job succeeds. The lines of a pipe then run while they arrive',
     '--unordered': unorderedHelp,
+    '--quiet': quietHelp,
     '--overwrite':
       'replace files in --output-dir that have other content (default: no file is downloaded if one would be replaced)',
   },

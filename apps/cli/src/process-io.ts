@@ -1,5 +1,6 @@
-import { fstatSync } from 'node:fs';
+import { closeSync, fstatSync } from 'node:fs';
 import { constants } from 'node:os';
+import { isatty } from 'node:tty';
 import { toTerminalText } from './core/terminal-text.js';
 
 /** The parts of a terminal that a full-screen command such as `das top` uses. */
@@ -39,7 +40,7 @@ export interface ProcessIo {
    * Calls the listener for each SIGINT (Ctrl-C), SIGTERM and SIGHUP, except signals that were ignored when the process started. Returns a
    * function that removes the listener. Without a listener, these signals end the process.
    */
-  readonly onInterrupt: (listener: () => void) => () => void;
+  readonly onInterrupt: (listener: (signal?: NodeJS.Signals) => void) => () => void;
 }
 
 /** The reader of the results closed the pipe (`| head`). No further output is necessary. */
@@ -108,11 +109,20 @@ export function getIgnoredSignals(env: ProcessIo['env']): NodeJS.Signals[] {
   return interrupts.filter((signal) => ((mask >> BigInt(constants.signals[signal] - 1)) & 1n) === 1n);
 }
 
+/** At its exit, Node.js restores the settings of each terminal that is still open. After a hangup, this fails and aborts the process. */
+function closeLostTerminalsAtExit(): void {
+  for (const descriptor of [0, 1, 2].filter(isatty))
+    process.once('exit', () => {
+      if (!isatty(descriptor)) closeSync(descriptor);
+    });
+}
+
 /** Returns the {@link ProcessIo} of this process. */
 export function createProcessIo(env: ProcessIo['env']): ProcessIo {
   // Each write reports its own error, so this listener does nothing. Without a listener, the error would also end the process with a stack
   // trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  closeLostTerminalsAtExit();
   // A chunk can end within a character. The decoder keeps the first bytes of that character until the next chunk arrives.
   const decoder = new TextDecoder();
   const toVisible = (data: string | Uint8Array): string =>

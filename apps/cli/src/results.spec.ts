@@ -105,12 +105,6 @@ describe('the result of a job', () => {
     expect(listening).toEqual([false]);
   });
 
-  it('cannot be written to a file with --detach', async () => {
-    const { code, err } = await stub.das(['run', 'job.py', '--range', '0:3', '--detach', '--output', 'r']);
-    expect([code, stub.uploads]).toEqual([2, []]);
-    expect(err).toContain('--output cannot be used with --detach');
-  });
-
   it('is reported without a number of items if the job has none', async () => {
     const functions = { split: false, map: false, combine: false, reduce: false, gather: false, main: true };
     const main = { functions, items: { total: 0, final: true, committed: 0, failed: 0 } };

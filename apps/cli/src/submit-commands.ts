@@ -6,6 +6,7 @@ import { addJobOptions, collect, inputFlags, scriptFlags } from './job-options.j
 const exitCodesHelp = `
 Exit codes: 0 succeeded, 1 failed, 2 invalid arguments or input, 130 cancelled.
 Ctrl-C cancels the job. After the job has ended, Ctrl-C only stops printing the result.
+If the terminal closes, das exits with 129 and the job continues. \`das results\` waits for it again.
 If the reader of the result closes the pipe (| head), das exits with 0. \`das results\` prints the whole result again.`;
 
 const execCodesHelp = `

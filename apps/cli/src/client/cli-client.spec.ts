@@ -27,7 +27,7 @@ describe('the client of a command', () => {
   });
 
   it('says that the job is not lost if no node responds', async () => {
-    const ended = withJobHint('j-1', Promise.reject(new NoClusterError('lost')), ['das files j-1 --output-dir out']);
+    const ended = withJobHint('j-1', Promise.reject(new NoClusterError('lost')), 'das files j-1 --output-dir out');
     await expect(ended).rejects.toMatchObject({
       message: 'lost',
       details: { hint: expect.stringMatching(/job j-1 is not lost.*`das files j-1 --output-dir out`/) },

@@ -51,13 +51,12 @@ export function getTrust(client: ClusterClient): Trust {
 
 /**
  * Returns the result of `work`. If no node responds, adds the hint that the job still exists, unless the error already has a hint.
- * `downloads` are the commands that fetch the output that the user has requested.
+ * `resume` is the command that fetches the output that the user has requested.
  */
-export async function withJobHint<T>(id: string, work: Promise<T>, downloads: readonly string[] = []): Promise<T> {
+export async function withJobHint<T>(id: string, work: Promise<T>, resume = `das results ${id}`): Promise<T> {
   return work.catch((thrown: unknown) => {
     if (!(thrown instanceof NoClusterError) || thrown.details.hint !== undefined) throw thrown;
-    const next = (downloads.length === 0 ? [`das results ${id}`] : downloads).join('` and `');
-    const hint = `job ${id} is not lost; when a node responds again, use \`das job ${id}\` or \`${next}\``;
+    const hint = `job ${id} is not lost; when a node responds again, use \`${resume}\``;
     throw new NoClusterError(thrown.message, { hint });
   });
 }

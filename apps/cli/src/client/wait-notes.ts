@@ -1,5 +1,5 @@
 import type { ClusterClient } from '@das/client';
-import { type HttpRequest, type JobView, api, toHttpRequest } from '@das/contracts';
+import { type HttpRequest, type JobView, api, isJobEnded, toHttpRequest } from '@das/contracts';
 import { sleep } from '@das/platform/basics';
 
 /** Time before the first search for the reason of a wait, and between later ones (ms). */
@@ -23,20 +23,29 @@ interface Reason {
 const silence: Reason = { code: 'silence', text: 'The node does not respond.' };
 
 interface Wait {
-  readonly client: Pick<ClusterClient, 'clock' | 'current' | 'headers' | 'note' | 'request'>;
+  readonly client: Pick<ClusterClient, 'clock' | 'current' | 'headers' | 'note' | 'request' | 'retryUntil'>;
   /** The job that the command waits for. Undefined during a submission. */
-  readonly job?: string;
+  readonly job?: JobView;
+  /** Aborts when the user has asked the command to end, which then must not outlast an outage. */
+  readonly interrupted?: AbortSignal;
   /** @default the function of the client */
   readonly note?: (message: string) => void;
 }
 
 /**
  * Returns the result of `work`. Meanwhile, prints one note whenever there is a new reason to wait: the cluster is not ready, or the job
- * cannot run. A job that runs causes no note.
+ * cannot run. A job that runs causes no note. While a job has not ended, the requests of the client outlast any outage, up to the
+ * deadline of the job.
  */
 export async function withWaitNotes<T>(wait: Wait, work: Promise<T>): Promise<T> {
   const stop = new AbortController();
   void new WaitNotes(wait, stop.signal).run();
+  const { client, job, interrupted } = wait;
+  const over = AbortSignal.any([stop.signal, ...(interrupted ? [interrupted] : [])]);
+  if (job !== undefined && !isJobEnded(job.state) && !over.aborted) {
+    const restoreLimit = client.retryUntil(job.deadlineAt === undefined ? Infinity : Date.parse(job.deadlineAt));
+    over.addEventListener('abort', restoreLimit);
+  }
   return work.finally(() => stop.abort());
 }
 
@@ -74,7 +83,7 @@ class WaitNotes {
 
   async #explainJob(problem?: Reason): Promise<Reason | undefined> {
     if (this.wait.job === undefined || this.#hasCommandStarted) return undefined;
-    const request = toHttpRequest(api.getJob.http, { job: this.wait.job });
+    const request = toHttpRequest(api.getJob.http, { job: this.wait.job.id });
     const { items, running = [], waiting, command } = (await this.#ask(request)) as JobView;
     const before = this.#finishedItems;
     this.#finishedItems = items.committed + items.failed;

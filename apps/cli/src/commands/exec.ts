@@ -196,8 +196,10 @@ async function execOn(context: Context<ExecOptions>, client: ClusterClient, spec
     void client.learn(interrupt.signal);
     const write = stopIfClosed(io.write, client, job.id);
     const copying = copyCommandOutput(client, job.id, { follow: true, signal: interrupt.signal }, write);
-    await withWaitNotes({ client, job: job.id, note }, interrupt.waitFor(copying));
+    await withWaitNotes({ client, job, note, interrupted: interrupt.pressed }, interrupt.waitFor(copying));
     return reportEnd(context, await interrupt.waitFor(client.call(api.getJob, { job: job.id })));
+  } catch (thrown) {
+    throw interrupt.explain(thrown);
   } finally {
     removeListener();
     interrupt.close();

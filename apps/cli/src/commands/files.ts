@@ -36,13 +36,15 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
   await io.out(`${formatTable(['item', 'path', 'bytes'], rows)}\n`);
 }
 
-/** Returns the command that downloads the files of a job, with a placeholder for the folder. */
-export const formatDownloadCommand = ({ id }: JobView): string => `das files ${id} --output-dir DIR`;
-
-/** Tells a user who gets only the result that the job also keeps files. */
-export function noteFiles(context: Pick<Context, 'note'>, job: JobView): void {
+/** Downloads the files of a job to `folder`. Without a folder, tells the user if the job keeps files. */
+export async function deliverFiles(
+  context: Context<FilesOptions>,
+  job: JobView,
+  folder: string | undefined,
+): Promise<void> {
+  if (folder !== undefined) return saveFiles(context, job, folder);
   if (job.outputFiles === true)
-    context.note(`download the files of the job, if it wrote any: ${formatDownloadCommand(job)}`);
+    context.note(`download the files of the job, if it wrote any: das files ${job.id} --output-dir DIR`);
 }
 
 /** Deletes what the nodes have left in the shared folder of a job. Call it only if no committed file is left there. */

@@ -63,9 +63,12 @@ export async function printJob(
   }
   const client = await context.createClient();
   const view = await client.call(api.getJob, { job: id });
+  const isCommand = (view.command ?? view.outputFormat) !== undefined;
+  const submission =
+    isCommand && context.options.json !== true ? await client.call(api.getSubmission, { job: view.id }) : undefined;
   const list = view.running && (await client.call(api.listRunning, { job: view.id }));
-  if (list === undefined || list.items.length === 0) return context.print(view, formatJob(view));
-  const text = `${formatJob({ ...view, running: [] })}\n\n${formatRunningItems(view.id, list)}`;
+  if (list === undefined || list.items.length === 0) return context.print(view, formatJob(view, submission));
+  const text = `${formatJob({ ...view, running: [] }, submission)}\n\n${formatRunningItems(view.id, list)}`;
   await context.print({ ...view, running: list.items }, text);
 }
 
@@ -106,7 +109,7 @@ export async function deleteJob(context: Context, given: string): Promise<void> 
 export async function printLogs(context: Context<FollowOptions>, id: string): Promise<void> {
   const client = await context.createClient();
   const [view] = await Promise.all([client.call(api.getJob, { job: id }), client.learn()]);
-  await withWaitNotes({ client, job: view.id }, copyLogs(context, client, view));
+  await withWaitNotes({ client, job: view }, copyLogs(context, client, view));
 }
 
 async function copyLogs(context: Context<FollowOptions>, client: ClusterClient, view: JobView): Promise<void> {
@@ -141,6 +144,6 @@ export async function printEvents(context: Context<FollowOptions>, id: string): 
   };
   const read = options.follow === true || isJobEnded(view.state) ? followJob : readPastEvents;
   const reading = read(client, view.id, printEvent, unread.signal);
-  await withJobHint(view.id, withWaitNotes<unknown>({ client, job: view.id }, reading));
+  await withJobHint(view.id, withWaitNotes<unknown>({ client, job: view }, reading));
   await written;
 }

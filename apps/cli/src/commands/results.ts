@@ -1,4 +1,4 @@
-import { type ClusterClient, ProblemError, followCompletedLines, followJob, readWithFailover } from '@das/client';
+import { type ClusterClient, ProblemError, followCompletedLines, readWithFailover } from '@das/client';
 import { type JobView, api, getResultKind, isJobEnded } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
@@ -8,17 +8,19 @@ import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { FollowedResult } from '../output/followed-result.js';
 import { type Destination, openDestination } from '../output/destination/destination.js';
-import { formatOutcome } from '../output/job.js';
+import { checkOutputFolder } from '../output/destination/output-folder.js';
+import { formatNextSteps, formatOutcome } from '../output/job.js';
 import { NullResults } from '../output/null-results.js';
 import { OutputError } from '../process-io.js';
-import { noteFiles } from './files.js';
+import { deliverFiles } from './files.js';
+import { type Downloads, findPendingDownloads, formatResumeCommand } from './resume.js';
+import { watchJob } from './watch-job.js';
 
-export interface ResultsOptions extends GlobalOptions {
+export interface ResultsOptions extends GlobalOptions, Downloads {
   readonly follow?: boolean;
   readonly unordered?: boolean;
   readonly partial?: boolean;
-  readonly output?: string;
-  readonly withItems?: boolean;
+  readonly quiet?: boolean;
 }
 
 type Reader = Context<Pick<ResultsOptions, 'withItems' | 'unordered' | keyof GlobalOptions>>;
@@ -35,18 +37,51 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
     throw new UsageError('--unordered cannot write a table', { field: '--unordered', hint: 'omit it' });
   if (follow === true && partial === true)
     throw new UsageError('--partial and --follow cannot be combined', { field: '--partial', expected: 'one of them' });
+  await checkOutputFolder(context.options, context.io);
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
   await client.learn();
   for (const note of listRowNotes(job, context.options)) context.note(note);
-  if (partial === true) return withJobHint(job.id, copyPartial(context, client, job, output));
-  const copying =
+  const isFollowed =
     isUnordered(job, context.options) ||
-    (follow === true && !isJobEnded(job.state) && findTableFormat(output) === undefined)
-      ? copy(context, job, output, (write, signal) => copyFollowed(context, client, job, write, signal))
-      : waitForEnd(context, client, job).then((ended) => copyResults(context, client, ended, output));
-  await withJobHint(job.id, withWaitNotes({ client, job: job.id }, copying));
-  noteFiles(context, job);
+    (follow === true && !isJobEnded(job.state) && findTableFormat(output) === undefined);
+  const resume = formatResumeCommand(job.id, context.options);
+  if (partial !== true && !isFollowed) return withJobHint(job.id, downloadAfterEnd(context, client, job), resume);
+  const copying =
+    partial === true
+      ? copyPartial(context, client, job, output)
+      : withWaitNotes(
+          { client, job },
+          copy(context, job, output, (write, signal) => copyFollowed(context, client, job, write, signal)),
+        );
+  await withJobHint(job.id, copying, resume);
+  await deliverFiles(context, job, context.options.outputDir);
+}
+
+/** Waits for a job, and writes its output where the flags say. Without flags, also completes the downloads of `das run`. */
+async function downloadAfterEnd(
+  context: Context<ResultsOptions>,
+  client: ClusterClient,
+  given: JobView,
+): Promise<void> {
+  const { io, options } = context;
+  const job = await waitForEnd(context, client, given);
+  if (job.state === 'failed' && options.json !== true) {
+    for (const line of [...formatOutcome(job), ...formatNextSteps(job)]) io.err(line);
+    throw new ExitError(exitCodes.failed);
+  }
+  const hasFlags = (options.output ?? options.outputDir ?? options.withItems) !== undefined;
+  const pending = hasFlags || job.state !== 'succeeded' ? {} : await findPendingDownloads(context, client, job);
+  if (pending.output !== undefined) {
+    await copyResults({ ...context, options: { ...options, ...pending } }, client, job, pending.output);
+    context.note(`the result is in ${pending.output}`);
+  }
+  // As with `das run`, a download replaces the printed result. But a pipe must not depend on the flags of an earlier command.
+  const isReplaced = hasFlags
+    ? (options.output ?? options.withItems) === undefined
+    : io.screen !== undefined && (pending.output ?? pending.outputDir) !== undefined;
+  if (!isReplaced || job.state !== 'succeeded') await copyResults(context, client, job, options.output);
+  await deliverFiles(context, job, options.outputDir ?? pending.outputDir);
 }
 
 /** Returns the option that `--unordered` implies. @throws UsageError if other options exclude it. */
@@ -69,10 +104,13 @@ export function checkUnordered({
 const isUnordered = ({ functions }: JobView, { unordered }: Reader['options']): boolean =>
   unordered === true && getResultKind(functions) === 'map';
 
-async function waitForEnd(context: Context, client: ClusterClient, job: JobView): Promise<JobView> {
+async function waitForEnd(context: Context<ResultsOptions>, client: ClusterClient, job: JobView): Promise<JobView> {
   if (isJobEnded(job.state)) return job;
   context.note(`job ${job.id} is ${job.state}; waiting for its end (--follow prints results as they arrive)`);
-  return followJob(client, job.id, () => undefined);
+  const stop = new AbortController();
+  // Without a listener, Ctrl-C would leave the cursor hidden by the progress bar.
+  const removeListener = context.io.onInterrupt(() => stop.abort(new ExitError(exitCodes.cancelled)));
+  return watchJob(context, client, job, { signal: stop.signal }).finally(removeListener);
 }
 
 const findTableFormat = (output = '') =>

@@ -1,4 +1,4 @@
-import type { ClusterClient } from '@das/client';
+import { type ClusterClient, NoClusterError } from '@das/client';
 import { api } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { ExitError, exitCodes } from '../errors.js';
@@ -19,10 +19,11 @@ interface Context {
 
 /**
  * Handles Ctrl-C in `das run`. The first Ctrl-C cancels the job, or aborts an incomplete upload. The second Ctrl-C terminates the command
- * immediately.
+ * immediately. A hangup ends only the command.
  */
 export class RunInterrupt {
   readonly #leaving = new AbortController();
+  readonly #pressed = new AbortController();
   #cancelling = false;
   #tries = 0;
   #sent = false;
@@ -34,6 +35,10 @@ export class RunInterrupt {
   /** Aborts when the command must end without waiting for the cluster. */
   get signal(): AbortSignal {
     return this.#leaving.signal;
+  }
+  /** Aborts with the first Ctrl-C. */
+  get pressed(): AbortSignal {
+    return this.#pressed.signal;
   }
   /** Whether the user requested the cancellation of the job. */
   get cancelled(): boolean {
@@ -68,7 +73,23 @@ export class RunInterrupt {
     if (this.#cancelling) this.#cancel(job);
   }
 
+  /** Called when the terminal has closed. `resume` is the command that waits for the job again. */
+  hangUp(resume: string): void {
+    if (this.#cancelling || (this.#job === undefined && !this.#sent)) return this.press();
+    const message =
+      this.#job === undefined ? this.#describeJob() : `job ${this.#job} continues; to wait for it: ${resume}`;
+    this.#leave(message, exitCodes.hungUp);
+  }
+
+  /** Returns the error with which the command ends. If an outage has prevented a cancellation, tells the user and stops its request. */
+  explain(thrown: unknown): unknown {
+    if (!this.pressed.aborted || this.#job === undefined || !(thrown instanceof NoClusterError)) return thrown;
+    this.#leave(`no node responds, so the job may continue; cancel it later with \`das cancel ${this.#job}\``);
+    return this.signal.reason;
+  }
+
   press(): void {
+    this.#pressed.abort();
     if (this.#cancelling || this.#tries >= cancelTriesMax) return this.#leave(this.#describeJob());
     this.#cancelling = true;
     if (this.#job !== undefined) return this.#cancel(this.#job);
@@ -99,10 +120,10 @@ export class RunInterrupt {
     return `exited without waiting for the cancellation; check the job with \`das job ${this.#job}\``;
   }
 
-  #leave(message: string): void {
+  #leave(message: string, exitCode: number = exitCodes.cancelled): void {
     if (this.signal.aborted) return;
     this.#stopWaiting();
     this.context.writeErr(message);
-    this.#leaving.abort(new ExitError(exitCodes.cancelled));
+    this.#leaving.abort(new ExitError(exitCode));
   }
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { type ClusterClient, followJob } from '@das/client';
-import { type JobEvent, type JobView, api } from '@das/contracts';
+import type { ClusterClient } from '@das/client';
+import type { JobView } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import { listFiles } from '../download/download-files.js';
 import { withWaitNotes } from '../client/wait-notes.js';
@@ -18,17 +18,17 @@ import { separateScript } from '../input/separate-script.js';
 import { readFileText } from '../input/text.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { findActiveVenv, resolveVenv } from '../input/venv.js';
-import { formatMixedResults, formatOutcome } from '../output/job.js';
+import { formatMixedResults, formatNextSteps, formatOutcome } from '../output/job.js';
 import { listVariableNotes, withLocalHint } from '../output/local-hints.js';
-import { createProgressView } from '../output/progress.js';
-import { StallWatch } from '../output/stall-watch.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder, createSharedFolder } from '../output/destination/output-folder.js';
-import { formatDownloadCommand, noteFiles, removeSharedRest, saveFiles } from './files.js';
+import { deliverFiles, removeSharedRest, saveFiles } from './files.js';
 import { checkUnordered, copyResults, listRowNotes, printFollowed } from './results.js';
+import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { runPipe } from './run-pipe.js';
 import { type InputOptions, checkFormatFlags, openRunInput, submitRun } from './submit-run.js';
+import { watchJob } from './watch-job.js';
 
 export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions, VariableOptions, FolderOptions {
   /** The script that this call sends. */
@@ -42,6 +42,7 @@ export interface RunOptions extends InputOptions, CommandOptions, PlacementOptio
   readonly overwrite?: boolean;
   readonly withItems?: boolean;
   readonly unordered?: boolean;
+  readonly quiet?: boolean;
   /** Set by `das sync`, which cancels a job in order to start a newer one. */
   readonly repeats?: boolean;
 }
@@ -88,12 +89,18 @@ export async function runJob(
   const { io, options } = context;
   const client = await context.createClient();
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
-  const removeListener = io.onInterrupt(() => interrupt.press());
+  let job: JobView | undefined;
+  const removeListener = io.onInterrupt((received) => {
+    // An open job gets its items from this process, so it cannot continue alone.
+    if (received === 'SIGHUP' && job?.open === undefined)
+      interrupt.hangUp(formatResumeCommand(job?.id ?? 'last', options));
+    else interrupt.press();
+  });
   // Progress and results are read side by side. If one reader fails, the other one must not keep this process running.
   const stop = new AbortController();
   const signal = AbortSignal.any([interrupt.signal, stop.signal]);
   try {
-    const job = await withWaitNotes({ client }, submit(client, interrupt));
+    job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
     if (job.reused !== undefined && options.json !== true)
       io.err(`${job.reused.items} of ${job.items.total} items reused from job ${job.reused.of}`);
@@ -101,34 +108,26 @@ export async function runJob(
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
     if (options.json !== true) io.err(`job ${job.id}`);
     if (job.input !== undefined) io.err(formatInput(job, options.json === true));
-    const downloads = listDownloads(job, options);
+    const resume = formatResumeCommand(job.id, options);
     const print = job.open === undefined ? printFollowed : runPipe;
     const following = options.follow === true ? print(context, client, job, signal) : undefined;
-    const watching = Promise.all([watch(context, client, job, interrupt, signal), following]);
-    const [ended, printRest] = await withJobHint(job.id, watching, downloads);
+    const watching = interrupt.waitFor(
+      Promise.all([watchJob(context, client, job, { signal, interrupted: interrupt.pressed }), following]),
+    );
+    const [ended, printRest] = await withJobHint(job.id, watching, resume);
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
     removeListener();
     if (ended.state === 'succeeded') await printRest?.(ended);
-    await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), downloads);
+    await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
     if (job.open !== undefined && interrupt.cancelled) throw new ExitError(exitCodes.cancelled);
+  } catch (thrown) {
+    throw interrupt.explain(thrown);
   } finally {
     removeListener();
     interrupt.close();
     stop.abort();
   }
-}
-
-/** Returns the commands that download the output of a job to the places that the options name. */
-function listDownloads({ id }: JobView, { output, outputDir, withItems }: RunOptions): string[] {
-  const flags = [
-    ...(output === undefined ? [] : ['--output', output]),
-    ...(withItems === true ? ['--with-items'] : []),
-  ];
-  return [
-    ...(flags.length === 0 ? [] : [formatShellWords(['das', 'results', id, ...flags])]),
-    ...(outputDir === undefined ? [] : [formatShellWords(['das', 'files', id, '--output-dir', outputDir])]),
-  ];
 }
 
 /** Returns what the user must know about a job that was just accepted. */
@@ -138,47 +137,10 @@ function listNotes(job: JobView, options: RunOptions): string[] {
     ...(job.notes ?? []),
     ...listRowNotes(job, options),
     ...(mixed === undefined ? [] : [`${mixed}; \`das retry ${job.id} --all\` runs all items again`]),
-    ...(options.detach === true
-      ? listDownloads(job, options).map(
-          (command) => `--detach downloads nothing; after the job has ended, run: ${command}`,
-        )
+    ...(options.detach === true && (options.output ?? options.outputDir ?? options.withItems) !== undefined
+      ? [`--detach downloads nothing; to wait and download, run: ${formatResumeCommand(job.id, options)}`]
       : []),
   ];
-}
-
-async function watch(
-  context: Context<RunOptions>,
-  client: ClusterClient,
-  job: JobView,
-  interrupt: RunInterrupt,
-  signal: AbortSignal,
-): Promise<JobView> {
-  const { io, options, clock } = context;
-  const view = createProgressView({
-    // A progress bar would overwrite the results.
-    terminal: io.terminal && options.follow !== true,
-    json: options.json === true,
-    writeErr: io.err,
-    clock,
-  });
-  const readJob = (): Promise<JobView> => client.call(api.getJob, { job: job.id }, { signal });
-  const stalls = new StallWatch(clock, readJob, (note) => view.showEvent(note));
-  const onEvent = (event: JobEvent): void => {
-    stalls.handleEvent(event);
-    // The results of a pipe show its progress.
-    if (job.open === undefined || event.event !== 'progress' || options.json === true) view.showEvent(event);
-  };
-  const note = (message: string): void => view.showEvent({ event: 'note', job: job.id, at: clock.now(), message });
-  const follow = async (): Promise<JobView> => {
-    await client.learn(signal);
-    return followJob(client, job.id, onEvent, signal);
-  };
-  try {
-    return await withWaitNotes({ client, job: job.id, note }, interrupt.waitFor(follow()));
-  } finally {
-    stalls.close();
-    view.close();
-  }
 }
 
 async function finish(
@@ -193,13 +155,12 @@ async function finish(
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
-    if (options.outputDir === undefined) noteFiles(context, job);
-    else await saveFiles(context, job, options.outputDir);
+    await deliverFiles(context, job, options.outputDir);
     if (options.follow === true && (options.output ?? '-') === '-') return;
     if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
     return copyResults(context, client, job, options.output);
   }
-  if (options.json !== true && job.state === 'failed') io.err(`  more: ${listNextCommands(job).join(', ')}`);
+  if (options.json !== true && job.state === 'failed') for (const line of formatNextSteps(job)) io.err(line);
   if (job.state === 'cancelled' && options.repeats !== true) await keepFinishedWork(context, job);
   // The folder of a job with committed files stays for `das retry` and `das files`.
   if (job.sharedOutput !== undefined && (await listFiles(client, job.id).next()).done === true)
@@ -221,13 +182,6 @@ async function keepFinishedWork(context: Context<RunOptions>, job: JobView): Pro
   if (outputDir !== undefined && job.items.committed > 0) await saveFiles(context, job, outputDir);
 }
 
-/** Returns the commands with which the user can examine or retry a failed job. */
-function listNextCommands(job: JobView): string[] {
-  const { id, items, outputFiles } = job;
-  const about = [...(outputFiles === true ? [formatDownloadCommand(job)] : []), `das job ${id}`, `das logs ${id}`];
-  return items.failed > 0 ? [`das failures ${id}`, `das results ${id} --partial`, `das retry ${id}`, ...about] : about;
-}
-
 /** Returns the fields of the submission that the options specify. @throws UsageError. */
 export async function createSpec({ options, io }: Context<RunOptions>): Promise<Record<string, unknown>> {
   const { input, files, range, grid, venv } = options;
@@ -236,13 +190,6 @@ export async function createSpec({ options, io }: Context<RunOptions>): Promise<
   if (sources.length > 1) {
     const names = sources.map(([name]) => name);
     throw new UsageError(`${names.join(' and ')} cannot be combined`, { field: names.at(-1), expected: 'one of them' });
-  }
-  if (options.detach === true && options.output !== undefined) {
-    const hint = 'use `das results ID --output FILE` when the job has ended';
-    throw new UsageError('--output cannot be used with --detach, because das exits before the result exists', {
-      field: '--output',
-      hint,
-    });
   }
   if (options.detach === true && options.follow === true)
     throw new UsageError('--follow cannot be used with --detach', {

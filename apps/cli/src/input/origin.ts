@@ -81,18 +81,24 @@ export async function recallOutputs(
   return isOwn(origin) && origin.withItems === true ? { ...recalled, withItems: true } : recalled;
 }
 
-/** The path comes from the cluster. So it must not lead to a hidden file such as .bashrc, or replace a file outside the current folder. */
-async function checkRecalledPath(flag: string, path: string, cwd: string): Promise<void> {
+/**
+ * Returns why the user must confirm a path that comes from the cluster, or undefined. Such a path must not lead to a hidden file such as
+ * .bashrc, or replace a file outside the current folder.
+ */
+export async function findPathRisk(path: string, cwd: string): Promise<string | undefined> {
   const short = relative(cwd, resolve(cwd, path));
-  const isHidden = short.split('/').some((name) => name.startsWith('.') && name !== '..');
-  if (!isHidden && !(isOutside(short) && (await stat(path).catch(() => undefined))?.isFile() === true)) return;
-  throw new UsageError(
-    `the old job has ${flag} ${path}, which is ${isHidden ? 'hidden' : 'a file outside this folder'}`,
-    {
-      field: flag,
-      hint: `to write there, give ${flag} with this path again`,
-    },
-  );
+  if (short.split('/').some((name) => name.startsWith('.') && name !== '..')) return 'hidden';
+  const isFile = (await stat(path).catch(() => undefined))?.isFile() === true;
+  return isFile && isOutside(short) ? 'a file outside this folder' : undefined;
+}
+
+async function checkRecalledPath(flag: string, path: string, cwd: string): Promise<void> {
+  const risk = await findPathRisk(path, cwd);
+  if (risk === undefined) return;
+  throw new UsageError(`the old job has ${flag} ${path}, which is ${risk}`, {
+    field: flag,
+    hint: `to write there, give ${flag} with this path again`,
+  });
 }
 
 const advice: Readonly<Record<Source['role'], string>> = {

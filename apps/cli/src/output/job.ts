@@ -1,7 +1,7 @@
-import { type Failure, type JobView, getOption, optionFields, optionUnits } from '@das/contracts';
+import { type Failure, type JobView, type Submission, getOption, optionFields, optionUnits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
-import { formatCount, formatDuration, formatNumber, getHookName } from '../core/format.js';
+import { formatCount, formatDuration, formatNumber, formatShellWords, getHookName } from '../core/format.js';
 import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. */
@@ -18,6 +18,15 @@ export function formatOutcome(job: JobView): string[] {
   const lost = failed > 0 ? `, ${formatNumber(failed)} failed` : '';
   const items = hasItems(job) ? `: ${formatCount(committed, 'item')}${lost}` : '';
   return [`job ${job.id} ${job.state}${took}${items}`, ...formatHookFailure(job), ...formatSandboxWarning(job)];
+}
+
+/** Returns the most likely next steps after a failed job, at most two. */
+export function formatNextSteps({ id, items }: JobView): string[] {
+  return [
+    items.failed > 1 ? `  to see all failures: das failures ${id}` : `  to see all that it printed: das logs ${id}`,
+    // A job cannot continue if it failed before all of its items were known.
+    ...(items.final ? [`  to run only what is missing: das retry ${id}`] : []),
+  ];
 }
 
 /** Returns a warning if some parts ran without the full sandbox. */
@@ -73,12 +82,13 @@ export const indentTraceback = (traceback = ''): string[] =>
     .filter((line) => line.trim() !== '')
     .map((line) => `    ${line}`);
 
-/** Returns the complete description of a job. */
-export function formatJob(job: JobView): string {
+/** Returns the complete description of a job. `submission` contains its command, if it runs one. */
+export function formatJob(job: JobView, submission?: Submission): string {
   const defined = Object.entries(job.functions).filter(([, isDefined]) => isDefined);
   const rows: readonly (readonly [string, string | undefined])[] = [
     ['job', job.id],
     ['name', job.name],
+    ['command', submission && formatCommand(submission)],
     ['retry of', job.retryOf],
     ['kept', formatMixedResults(job)],
     ['state', job.state],
@@ -91,7 +101,7 @@ export function formatJob(job: JobView): string {
     ['oldest', job.running?.[0] && describeRunningItem(job.running[0])],
     ['open parts', job.openParts > 0 ? formatNumber(job.openParts) : undefined],
     ['code', job.code && formatCode(job.code)],
-    ['command', job.command && formatCommandRun(job.command)],
+    ['process', job.command && formatCommandRun(job.command)],
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['functions', defined.map(([name]) => name).join(', ')],
@@ -110,6 +120,13 @@ export function formatJob(job: JobView): string {
   const failed = job.failure ? ['failure', ...formatFailure(job.failure)] : [];
   const hook = job.hookFailure ? ['hook failed', ...formatFailure(job.hookFailure)] : [];
   return [...lines, ...failed, ...hook].join('\n');
+}
+
+/** Returns a command as a person would type it. Further lines are indented to the column of the first one. */
+function formatCommand({ code, command }: Submission): string | undefined {
+  const { run = 'shell', words = [] } = command ?? {};
+  if (run === 'shell') return code?.text?.trim().replaceAll('\n', `\n${' '.repeat(12)}`);
+  return formatShellWords(run === 'file' ? [code?.filename ?? '', ...words] : words);
 }
 
 /** Describes the kept results of a retry that come from other code or parameters. Returns undefined if there are none. */

@@ -1,8 +1,9 @@
 import type { JobEvent } from '@das/contracts';
 import type { Clock } from '@das/kernel';
 import { SingleBar } from 'cli-progress';
-import { formatProgress } from '../core/format.js';
+import { type JobProgress, formatProgress } from '../core/format.js';
 import { toJobProgress, describeState } from './event.js';
+import { formatLogLines } from './stderr-groups.js';
 
 /** Minimum interval between two progress lines (ms). */
 const lineEveryMs = 2_000;
@@ -27,10 +28,11 @@ export function createProgressView(options: ViewOptions): ProgressView {
 }
 
 /**
- * Returns the line for a note, or for the state `finalizing`. The user must see this state, because the job continues although all items
- * are done.
+ * Returns the text for a note, for standard error, or for the state `finalizing`. The user must see this state, because the job continues
+ * although all items are done.
  */
 function formatMessage(event: JobEvent): string | undefined {
+  if (event.event === 'log') return formatLogLines(event);
   if (event.event === 'note') return `note: ${event.message}`;
   return event.event === 'state' && event.state === 'finalizing' ? describeState(event) : undefined;
 }
@@ -56,6 +58,7 @@ class LineView implements ProgressView {
 
 class BarView implements ProgressView {
   #bar: SingleBar | undefined;
+  #progress: JobProgress | undefined;
   constructor(private readonly options: ViewOptions) {}
 
   showEvent(event: JobEvent): void {
@@ -64,8 +67,10 @@ class BarView implements ProgressView {
       this.close();
       this.options.writeErr(message);
     }
-    if (event.event !== 'progress') return;
-    const progress = toJobProgress(event);
+    if (event.event === 'progress') this.#progress = toJobProgress(event);
+    // The bar returns below a message.
+    const progress = this.#progress;
+    if (progress === undefined) return;
     this.#bar ??= createBar();
     this.#bar.setTotal(Math.max(progress.total, 1));
     // While items are still being added, the bar stays at 0. Otherwise, it would move backwards whenever the total increases.

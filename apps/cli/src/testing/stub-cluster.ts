@@ -63,7 +63,7 @@ export class StubCluster {
   /** Terminal for commands that use the complete screen. */
   screen: Terminal | undefined = undefined;
   /** Simulates Ctrl-C. Undefined while no command has a listener. */
-  interrupt: (() => void) | undefined = undefined;
+  interrupt: ((signal?: NodeJS.Signals) => void) | undefined = undefined;
 
   /** Creates a stub that is reset before each test. Use it only in tests and hooks. */
   static forTests(): StubCluster {
@@ -102,8 +102,8 @@ export class StubCluster {
 
   #respond(request: IncomingMessage, response: ServerResponse): void {
     this.requests.push(request.url);
-    // A route that ends in `?*` accepts any query.
-    const key = `${request.method} ${request.url}`;
+    // A route that ends in `?*` accepts any query. The events have one route, with and without standard error.
+    const key = `${request.method} ${request.url}`.replace('?stderr=1', '');
     const route = this.routes[key] ?? this.routes[key.replace(/\?.*/, '?*')];
     if (route) return route(request, response);
     const problem = { type: 't', title: 't', status: 404, detail: `no ${request.url}`, code: 'NOT_FOUND' };

@@ -1,0 +1,61 @@
+import { existsSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import type { ClusterClient } from '@das/client';
+import { type JobView, api } from '@das/contracts';
+import type { Context } from '../context.js';
+import { formatShellWords } from '../core/format.js';
+import { findPathRisk, isOwn } from '../input/origin.js';
+
+/* `das results` completes the downloads that `das run` has left, after `--detach` or a hangup. */
+
+/** The flags that say where the result and the files of a job go. */
+export interface Downloads {
+  readonly output?: string;
+  readonly outputDir?: string;
+  readonly withItems?: boolean;
+  readonly overwrite?: boolean;
+}
+
+/** Returns the command that waits for a job and downloads its output, on any machine. */
+export const formatResumeCommand = (job: string, { output, outputDir, withItems, overwrite }: Downloads): string =>
+  formatShellWords([
+    ...['das', 'results', job],
+    ...(output === undefined ? [] : ['--output', output]),
+    ...(outputDir === undefined ? [] : ['--output-dir', outputDir]),
+    ...(withItems === true ? ['--with-items'] : []),
+    ...(overwrite === true ? ['--overwrite'] : []),
+  ]);
+
+/** Returns the downloads that this user has requested for an ended job on this machine, and that have not happened yet. */
+export async function findPendingDownloads(context: Context, client: ClusterClient, job: JobView): Promise<Downloads> {
+  const { origin } = await client.call(api.getSubmission, { job: job.id });
+  if (!isOwn(origin) || (origin.output ?? origin.outputDir) === undefined) return {};
+  // Any user can write any origin, and would so choose where an operator stores files.
+  if (job.owner !== (await client.call(api.getSession, {})).user) return {};
+  const pending: { output?: string; outputDir?: string } = {};
+  const withItems = origin.withItems === true;
+  // A file would be replaced, so any change since the submission protects it. The files in a folder are never replaced.
+  for (const [key, since] of [
+    ['output', job.createdAt],
+    ['outputDir', job.finishedAt ?? job.createdAt],
+  ] as const) {
+    const path = origin[key];
+    if (path === undefined || !(await isUnwritten(path.replaceAll('{n}', '0'), since))) continue;
+    if (key === 'output' && !existsSync(dirname(path))) continue;
+    const risk = await findPathRisk(path, context.io.cwd);
+    if (risk === undefined) pending[key] = path;
+    else
+      context.note(
+        `${path} is ${risk}; to write there, run: ${formatResumeCommand(job.id, { [key]: path, withItems })}`,
+      );
+  }
+  return { ...pending, withItems };
+}
+
+/** Returns whether a path is unchanged since `time`. Devices and pipes belonged to the earlier command. */
+async function isUnwritten(path: string, time: string): Promise<boolean> {
+  if (/^\/(dev\/(fd\/|std)|proc\/)/.test(path)) return false;
+  const found = await stat(path).catch(() => undefined);
+  return found === undefined || ((found.isFile() || found.isDirectory()) && found.ctimeMs < Date.parse(time));
+}
