@@ -69,9 +69,9 @@ const endings: Readonly<Record<string, Ending>> = {
     state: 'failed',
     message: /memory|allocation/i,
     more: { limits: { memoryBytes: 128 * mib } },
-    python: 'bytearray(400 * 1024 * 1024)',
+    python: 'held = bytearray(400 << 20); __import__("signal").pause()',
     javascript: 'const all = []; for (;;) all.push(Buffer.alloc(16 << 20, 1))',
-    command: 'head -c 400000000 /dev/zero | tail -n 1 >/dev/null || exit 5',
+    command: '{ head -c 400000000 /dev/zero; while printf x; do :; done; } | tail -n 1 >/dev/null || exit 5',
   },
 };
 

@@ -26,7 +26,7 @@ describe('limits of a job', () => {
   it.each([
     [
       { memoryBytes: 128 * mib },
-      'bytearray(400 * 1024 * 1024)',
+      'held = bytearray(400 << 20); __import__("signal").pause()',
       'item 7: needed more than 128 MiB of memory (limit of the job; raise --memory)',
     ],
     [

@@ -115,7 +115,7 @@ export const executorConfig = z.object({
     .describe('URL of the package index for the requirements.txt of code bundles. Only wheels are installed.'),
   DAS_MEMORY_MB: optionalIntegerSetting(
     { min: 64, max: 1024 * mib },
-    'Memory for all workers of this node together (MiB). Control groups enforce it. Default: the memory of the machine or container, less 10 % (1 to 8 GiB) for the node.',
+    'Memory for all workers of this node together (MiB). Default: the memory of the machine or container, less 10 % (1 to 8 GiB) for the node.',
   ),
   DAS_WORKER_MEMORY_MB: optionalIntegerSetting(
     { min: 64, max: 1024 * 1024 },

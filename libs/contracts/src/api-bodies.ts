@@ -215,9 +215,7 @@ export const nodeViewSchema = z.object({
   sandboxWarning: sandboxWarningSchema,
   cgroupLimits: cgroupLimitsSchema
     .optional()
-    .describe(
-      'resources that control groups limit for a worker together with its child processes; other limits apply to each process separately',
-    ),
+    .describe('resources that control groups limit for a worker together with its child processes'),
   warning: z.string().optional().describe('why workers do not start, or why output is not committed yet'),
   version: z.string(),
   cpu: z.number().optional().describe('share of the processor time of the machine that is in use'),

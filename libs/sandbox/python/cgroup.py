@@ -18,9 +18,9 @@ if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
 MIB = 1024 * 1024
-# The limits of a cgroup are higher than the limits of a single process by these amounts. So a process that needs too
-# much gets an error before the kernel kills a process of the cgroup.
+# The memory of the worker's own code, which does not count towards the limit of a job.
 MEMORY_MORE = 16 * MIB
+# The cgroup also contains the processes of the sandbox.
 PROCESSES_MORE = 4
 PREFIX = 'das-'
 MEMBERS = PREFIX + 'members'

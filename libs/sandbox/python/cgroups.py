@@ -28,12 +28,15 @@ class Cgroups:
         # Cgroups of ended workers that still contain processes.
         self._left = []
 
-    def bound(self) -> dict[str, list[str]]:
-        """Returns the resources that cgroups limit for every worker and its child processes. Also returns the reasons
-        why other resources are not limited, but each reason only once."""
+    def list_limited(self) -> list[str]:
+        """Returns the resources that cgroups limit for every worker and its child processes."""
         found = {controller for group in self._groups if group not in self._failed for controller in group.controllers}
+        return [name for controller, name in NAMES.items() if controller in found]
+
+    def bound(self) -> dict[str, list[str]]:
+        """Returns the limited resources, and the reasons why the others are not limited, but each reason only once."""
         reasons, self._reasons = self._reasons, []
-        return {'cgroupLimits': [name for controller, name in NAMES.items() if controller in found], 'reason': reasons}
+        return {'cgroupLimits': self.list_limited(), 'reason': reasons}
 
     def add(self, pid: int, limits: JsonObject) -> bool:
         """Moves a worker to a new cgroup with limits in each hierarchy. If this fails in a hierarchy, its resources no

@@ -1,6 +1,6 @@
 """The reaper: removes what workers leave behind, even if the executor was killed. When the executor exits, the reaper
 kills all processes that the workers started, deletes their folders, and exits.
-While the executor runs, the reaper stops single workers, limits them with cgroups, and allocates user IDs, so that no
+While the executor runs, the reaper stops single workers, enforces their limits, and allocates user IDs, so that no
 two workers of the machine have the same user ID.
 
 stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "mark": text, "limits":
@@ -15,6 +15,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import select
 import signal
 import sys
 import tempfile
@@ -26,6 +27,7 @@ import file_locks
 from cgroup_files import family
 from das_sandbox.limits import kill_first
 from das_sandbox.remove_folder import remove_folder
+from memory_watch import MemoryWatch
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -75,34 +77,59 @@ class Reaper:
         self._user_ids = UserIds(base, count)
         self._watched: dict[int, JsonObject] = {}
         self._cgroups = cgroups.find(file_locks.folder(os.path.dirname(scratch)))
+        self._memory = MemoryWatch()
 
     def serve(self) -> None:
+        """Handles requests until the executor closes stdin."""
         send(self._cgroups.bound())
-        for line in sys.stdin:
-            request = json.loads(line)
-            if 'claim' in request:
-                uid = self._user_ids.claim() if os.getuid() == 0 else None
-                send({'claimed': request['claim'], 'uid': uid})
-            elif 'watch' in request:
-                self._watched[request['watch']] = request
-                for pid in family(request['watch']):
-                    kill_first(pid)
-                if self._cgroups.add(request['watch'], request['limits']):
-                    send(self._cgroups.bound())
-                if request['uid'] is not None:
-                    self._user_ids.adopt(request['uid'])
-            elif 'release' in request:
-                self._user_ids.release(request['release'])
-            elif 'limit' in request:
-                self._cgroups.limit(request['limit'], request['limits'])
-                send({'limited': request['limit']})
-            elif 'limitHits' in request:
-                send({'limitHits': request['limitHits'], **self._cgroups.limit_hits(request['limitHits'])})
-            elif 'end' in request:
-                # Reads the counters of exceeded limits first, because they are deleted with the worker's cgroup.
-                limit_hits = self._cgroups.limit_hits(request['end'])
-                self.end(request['end'])
-                send({'ended': request['end'], **limit_hits})
+        rest = b''
+        while True:
+            if not select.select([0], [], [], self._memory.check_if_due())[0]:
+                continue
+            piece = os.read(0, 1 << 16)
+            if not piece:
+                return
+            *lines, rest = (rest + piece).split(b'\n')
+            for line in lines:
+                self._handle(json.loads(line))
+
+    def _handle(self, request: JsonObject) -> None:
+        if 'claim' in request:
+            uid = self._user_ids.claim() if os.getuid() == 0 else None
+            send({'claimed': request['claim'], 'uid': uid})
+        elif 'watch' in request:
+            self._watch(request['watch'], request)
+        elif 'release' in request:
+            self._user_ids.release(request['release'])
+        elif 'limit' in request:
+            self._cgroups.limit(request['limit'], request['limits'])
+            self._watch_memory(request['limit'], request['limits'])
+            send({'limited': request['limit']})
+        elif 'limitHits' in request:
+            send({'limitHits': request['limitHits'], **self._count_limit_hits(request['limitHits'])})
+        elif 'end' in request:
+            # Reads the counters of exceeded limits first, because they are deleted with the worker.
+            limit_hits = self._count_limit_hits(request['end'])
+            self.end(request['end'])
+            send({'ended': request['end'], **limit_hits})
+
+    def _watch(self, pid: int, worker: JsonObject) -> None:
+        self._watched[pid] = worker
+        for member in family(pid):
+            kill_first(member)
+        if self._cgroups.add(pid, worker['limits']):
+            send(self._cgroups.bound())
+        self._watch_memory(pid, worker['limits'])
+        if worker['uid'] is not None:
+            self._user_ids.adopt(worker['uid'])
+
+    def _watch_memory(self, pid: int, limits: JsonObject) -> None:
+        if pid in self._watched and 'memory' not in self._cgroups.list_limited():
+            self._memory.limit(pid, limits)
+
+    def _count_limit_hits(self, pid: int) -> dict[str, int]:
+        hits = self._cgroups.limit_hits(pid)
+        return {**hits, 'memory': hits['memory'] + self._memory.kills[pid]}
 
     def end(self, pid: int) -> None:
         worker = self._watched.pop(pid, None)
@@ -114,6 +141,7 @@ class Reaper:
         else:
             kill_marked(worker['mark'])
         self._cgroups.remove(pid)
+        self._memory.remove(pid)
         remove_folder(worker['folder'])
         if worker['uid'] is not None:
             self._user_ids.release(worker['uid'])

@@ -72,8 +72,6 @@ export const setInputFolders = (folders) => void (inputFolders = folders);
 
 function hintOf(thrown) {
   const text = String(thrown?.message);
-  if (thrown instanceof RangeError && /allocation failed|Invalid (typed )?array (buffer )?length/i.test(text))
-    return 'the worker reached its memory limit; use less memory, or raise the limit';
   if (thrown instanceof RangeError && text.includes('call stack')) return 'nested too deeply';
   if (/^(EACCES|EPERM|EROFS)$/.test(thrown?.code) && inputFolders.some((folder) => thrown.path?.startsWith(folder)))
     return 'the folder of an input file is read-only: write to the working directory instead, for example to the path `${file.name}.out`';

@@ -108,7 +108,7 @@ def test_quick_calls_complete_among_a_crash_a_memory_hog_and_a_slow_call(cluster
     with Cluster(memory='200M') as small:
         job = small.job(small.submit(lambda: worker.job).result(TIMEOUT))
         slow, crash = small.submit(time.sleep, 3600), small.submit(os._exit, 7)
-        hog = small.submit(lambda: len(b'x' * 2**30))
+        hog = small.submit(lambda: (b'x' * 2**29, time.sleep(3600)))
         quick = [small.submit(abs, -number) for number in range(100)]
         unfinished = wait([crash, hog, *quick], TIMEOUT).not_done
         job.cancel()
@@ -116,7 +116,7 @@ def test_quick_calls_complete_among_a_crash_a_memory_hog_and_a_slow_call(cluster
     assert isinstance(slow.exception(), SessionLost)
     assert isinstance(crash.exception(), WorkerCrashed) and isinstance(crash.exception(), BrokenExecutor)
     assert '7' in str(crash.exception()) and not str(crash.exception()).startswith('item')
-    assert isinstance(hog.exception(), (MemoryError, WorkerCrashed))
+    assert isinstance(hog.exception(), WorkerCrashed)
 
 
 def test_a_job_that_somebody_cancels_loses_its_calls_but_not_later_ones(cluster):

@@ -38,7 +38,7 @@ function findMissingFileHint({ hint = '' }: Failure, { script, command }: SentCo
 
 /** Variables that a worker or its shell sets, or that describe only the user's session. */
 const ownVariable =
-  /^(DAS_\w+|\w+_THREADS|CUDA_VISIBLE_DEVICES|TRACEPARENT|PATH|HOME|LANG|TMPDIR|(OLD)?PWD|SHELL|SHLVL|HOSTNAME|_)$/;
+  /^(DAS_\w+|\w+_THREADS|GOMAXPROCS|LOKY_MAX_CPU_COUNT|CUDA_VISIBLE_DEVICES|TRACEPARENT|PATH|HOME|LANG|TMPDIR|(OLD)?PWD|SHELL|SHLVL|HOSTNAME|_)$/;
 
 /** Returns a note if a command reads variables of the user's shell that the job does not get. A shell treats them as empty. */
 export function listVariableNotes(text: string, passed: object, env: ProcessIo['env']): string[] {

@@ -9,10 +9,7 @@ export const sandboxWarningSchema = z
   .optional()
   .describe('why the node does not use bwrap; omitted if it does');
 
-/**
- * Resources that a node limits with control groups. Such a limit applies to a worker and its child processes together. All other limits
- * apply to each process separately.
- */
+/** Resources that a node limits with control groups. Such a limit applies to a worker and its child processes together. */
 export const cgroupLimitsSchema = z.array(z.enum(['memory', 'processes']));
 export type CgroupLimit = z.infer<typeof cgroupLimitsSchema>[number];
 

@@ -1,4 +1,5 @@
-"""Limits that a worker sets for itself: first the limits of the node, and later the limits of its job."""
+"""Limits that a worker sets for itself: first the limits of the node, and later the limits of its job. Memory is
+not among them, because these limits would count what a program only reserves. The reaper limits it (ADR 80)."""
 
 from __future__ import annotations
 
@@ -40,11 +41,6 @@ def kill_first(pid: int | str) -> None:
         file.write(str(OOM_SCORE_MAX))
 
 
-# RLIMIT_DATA counts all writable memory on Linux. Address space is not a useful measure, because interpreters reserve
-# much of it.
-MEMORY = resource.RLIMIT_DATA if sys.platform == 'linux' else resource.RLIMIT_AS
-
-
 def confine(most: JsonObject) -> None:
     """Sets the limits of the node, which apply until the job of the worker is known."""
     lower(resource.RLIMIT_CORE, 0)
@@ -67,8 +63,6 @@ def allow(job_limits: JsonObject, counts_processes: bool) -> None:
     lower(resource.RLIMIT_FSIZE, job_limits['fileBytes'])
     if hasattr(resource, 'RLIMIT_NPROC') and counts_processes:
         lower(resource.RLIMIT_NPROC, job_limits['processes'])
-    if job_limits['memoryBytes']:
-        lower(MEMORY, job_limits['memoryBytes'])
 
 
 def allow_cpu(cpu_ms: float | None) -> None:

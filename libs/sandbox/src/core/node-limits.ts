@@ -16,9 +16,3 @@ export const testNodeLimits: NodeLimits = {
   scratchBytes: 256 * mib,
   total: { memoryBytes: 4096 * mib, diskBytes: 8192 * mib },
 };
-
-/**
- * Returns the limits without the memory limit of a single process. Only Python workers can apply that limit, because other programs reserve
- * more memory than they use. The cgroup still limits the memory of all processes of a worker together.
- */
-export const removeMemoryLimit = (limits: NodeLimits): NodeLimits => ({ ...limits, memoryBytes: 0 });

@@ -2,7 +2,6 @@ import { basename } from 'node:path';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { workerHome } from '../core/bwrap-args.js';
 import { NotStartedError } from '../launch/errors.js';
-import { removeMemoryLimit } from '../core/node-limits.js';
 import type { Command, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
 import { type ForkRequest, ForkServer, type ForkServerSandbox } from './fork-server.js';
 import type { PythonModule } from '../launch/program-files.js';
@@ -70,7 +69,7 @@ export class ForkServerLauncher implements Launcher {
       env: isSandboxed ? toSandboxPaths(env, context.folder) : env,
       exec: forkable === true ? undefined : [file, ...args],
       sharedMemoryBytes: context.limits.memoryBytes,
-      limits: removeMemoryLimit(context.limits),
+      limits: context.limits,
     };
   }
 

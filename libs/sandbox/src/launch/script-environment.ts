@@ -16,8 +16,8 @@ export const pythonHashSeed = { PYTHONHASHSEED: '0' } as const;
 export const pythonOptions = ['-s', '-X', 'utf8'] as const;
 
 /**
- * Numerical libraries start one thread per core in every process, unless these variables are set. All slots together would then have far
- * more threads than cores. The list is that of joblib (`MAX_NUM_THREADS_VARS`).
+ * Many libraries and runtimes start one thread per core in every process, unless these variables are set. All slots together would then have far
+ * more threads than cores. The first seven are those of joblib (`MAX_NUM_THREADS_VARS`).
  */
 const threadVariables = [
   'OMP_NUM_THREADS',
@@ -27,9 +27,15 @@ const threadVariables = [
   'VECLIB_MAXIMUM_THREADS',
   'NUMBA_NUM_THREADS',
   'NUMEXPR_NUM_THREADS',
+  'POLARS_MAX_THREADS',
+  'RAYON_NUM_THREADS',
+  'TOKIO_WORKER_THREADS',
+  'JULIA_CPU_THREADS',
+  'GOMAXPROCS',
+  'LOKY_MAX_CPU_COUNT',
 ] as const;
 
-/** Returns the variables with which numerical libraries start this number of threads. */
+/** Returns the variables with which libraries start this number of threads. */
 export const createThreadEnvironment = (threads: number): Record<string, string> =>
   Object.fromEntries(threadVariables.map((name) => [name, String(threads)]));
 

@@ -19,8 +19,8 @@ const replySchema = z.union([
 ]);
 
 /**
- * How often a worker has hit the limits of its cgroup. `memory`: number of processes that the kernel killed; `processes`: number of
- * processes that could not be started. Both are 0 without cgroups.
+ * How often a worker has hit its limits. `memory`: number of processes that the kernel or the reaper killed; `processes`: number of
+ * processes that could not be started, which is 0 without cgroups.
  */
 export interface LimitHits {
   readonly memory: number;
@@ -28,7 +28,7 @@ export interface LimitHits {
 }
 const noLimitHits: LimitHits = { memory: 0, processes: 0 };
 
-/** Limits that a cgroup applies to a worker and its child processes. */
+/** Limits that apply to a worker and its child processes. */
 export type GroupLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'> & Partial<Pick<NodeLimits, 'total'>>;
 
 /** The data of a worker that the reaper needs. */

@@ -1,7 +1,6 @@
 import { chmod, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listGpuAccess } from '../core/gpu-access.js';
-import { removeMemoryLimit } from '../core/node-limits.js';
 import type { SharedFolders } from '../core/bwrap-args.js';
 import { NotStartedError } from '../launch/errors.js';
 import type { Command, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';
@@ -62,7 +61,7 @@ export class LandlockSandbox implements Launcher {
     // executes the program.
     const request = JSON.stringify({
       confine,
-      limits: removeMemoryLimit(context.limits),
+      limits: context.limits,
       exec: [command.file, ...command.args],
     });
     const program = { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request] };

@@ -4,7 +4,6 @@ job."""
 from __future__ import annotations
 
 import json
-import re
 import signal
 from contextlib import ExitStack
 from functools import partial
@@ -16,13 +15,14 @@ from .channel import U32, Channel
 from .encode import check_result, encode, to_bytes
 from .failures import Limit
 from .files import File, open_files
-from .hints import NO_MEMORY, explain_command
+from .hints import explain_command
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
 from .output_folder import link_files
 from .piping import Run, how_it_ended
 from .program import FOLDER, BadItem, Program, environment, part_environment
 from .stderr import FAILURE_LINES, choose_headline, create_logger, split_lines
+from .temp_folders import TempFolders
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
@@ -35,14 +35,7 @@ if TYPE_CHECKING:
 
 # Errors that fail only the item for which the command runs.
 ITEM_ERRORS = (BadItem, NotAResult, Limit, OSError)
-SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file'}
-# Messages of the operating system for exceeded limits. Most commands print them, so they show which limit was exceeded.
-MESSAGES = (
-    (NO_MEMORY, 'memory'),
-    (re.compile('file too large|file size limit exceeded', re.I), 'file'),
-    (re.compile('no space left on device|disk quota exceeded', re.I), 'scratch'),
-    (re.compile('cannot fork|fork: retry|fork failed', re.I), 'processes'),
-)
+SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file', 128 + signal.SIGXFSZ: 'file'}
 
 
 class Command:
@@ -57,6 +50,7 @@ class Command:
         self.files = open_files(head)
         self._env = environment(head)
         self.env = self._env
+        self.temp_folders = TempFolders('TMPDIR' not in (head.get('env') or {}))
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
             link_files(head.get('folder'), FOLDER)
@@ -81,6 +75,7 @@ class Command:
         argv, variables = self.program.prepare(item or b'', number or 0, path, row)
         env = self.env if number is None else {**self.env, **variables, 'DAS_ITEM_NUMBER': str(number)}
         log = create_logger(number, item or b'')
+        env = {**env, 'TMPDIR': self.temp_folders.take()}
         try:
             return Run(self.program, argv, env, self.state, source, on_output, log, self.cpu_left)
         except (OSError, ValueError) as fault:
@@ -94,6 +89,7 @@ class Command:
         try:
             run.finish()
         finally:
+            self.temp_folders.release(run.env['TMPDIR'])
             if self.cpu_left is not None:
                 self.cpu_left -= run.usage.ru_utime + run.usage.ru_stime
 
@@ -106,10 +102,10 @@ class Command:
         lines = split_lines(run.tail)
         words = choose_headline(lines)
         message = 'the command %s%s' % (how_it_ended(run.exit), ': ' + words if words else '')
-        failure = failures.by_limit(self._limit_of(run, lines[-1] if lines else ''), message)
+        failure = failures.by_limit(self._limit_of(run), message)
         if failure is None:
             # The reason is unknown. For example, a process that the kernel killed for its memory use prints no message.
-            # The executor then searches for the reason in the counters of the cgroup.
+            # The executor then searches for the reason in the counters of the reaper.
             failure = {**failed(message), 'unexplained': True}
             if run.exit in failures.KILLED:
                 failure['retry'] = 'memory'
@@ -120,13 +116,13 @@ class Command:
             failure['traceback'] = failures.scrub('\n'.join(lines[-FAILURE_LINES:]))
         return failure
 
-    def _limit_of(self, run: Run, words: str) -> str | None:
+    def _limit_of(self, run: Run) -> str | None:
         used = run.usage.ru_utime + run.usage.ru_stime
         # A shell that outlives its program reports a signal as 128 plus its number.
         was_killed = run.exit in (-signal.SIGKILL, 128 + signal.SIGKILL)
         if self.cpu_s is not None and (run.exit == 128 + signal.SIGXCPU or (was_killed and used >= self.cpu_s)):
             return 'cpu'
-        return SIGNALS.get(run.exit) or next((kind for said, kind in MESSAGES if said.search(words)), None)
+        return SIGNALS.get(run.exit)
 
     def map(self, channel: Channel, head: JsonObject) -> JsonObject:
         """Runs a `map` part. Returns the content of the `X` frame, which reports the end of the part to the

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import linecache
+import os
 import traceback
 
 from .hints import explain_file, explain_map
@@ -23,7 +24,7 @@ ITEM_CHARS = 200
 OURS = '<das>/'
 # Exit codes of a process that the kernel possibly killed for memory: SIGKILL, and the code that a shell reports for it.
 KILLED = (-9, 137)
-LIMIT_BY_ERRNO = {errno.ENOMEM: 'memory', errno.EFBIG: 'file', errno.ENOSPC: 'scratch', errno.EDQUOT: 'scratch'}
+LIMIT_BY_ERRNO = {errno.EFBIG: 'file', errno.ENOSPC: 'scratch', errno.EDQUOT: 'scratch'}
 
 
 # The message for each limit of the job. The executor sends the messages together with the script.
@@ -47,15 +48,22 @@ def limit_of(thrown: BaseException) -> str | None:
     """Returns the kind of the limit that caused the exception, or None."""
     if isinstance(thrown, Limit):
         return thrown.kind
-    if isinstance(thrown, MemoryError):
-        return 'memory'
-    if isinstance(thrown, RuntimeError) and "can't start new thread" in str(thrown):
+    if isinstance(thrown, RuntimeError) and "can't start new thread" in str(thrown) and is_at_process_limit():
         return 'processes'
     if not isinstance(thrown, OSError):
         return None
     if thrown.errno == errno.EAGAIN and starts_a_process(thrown):
         return 'processes'
     return LIMIT_BY_ERRNO.get(thrown.errno or 0)
+
+
+def is_at_process_limit() -> bool:
+    """Returns whether the kernel refuses another process now. Python does not say why a thread cannot start."""
+    try:
+        os.waitpid(os.posix_spawn('/bin/sh', ['sh', '-c', ''], {}), 0)
+    except OSError as fault:
+        return fault.errno == errno.EAGAIN
+    return False
 
 
 def starts_a_process(thrown: BaseException) -> bool:
@@ -122,7 +130,7 @@ def traceback_of(thrown: BaseException) -> str | None:
 
 def hint_of(thrown: BaseException) -> str | None:
     if isinstance(thrown, MemoryError):
-        return 'the worker reached its memory limit; use less memory'
+        return 'the machine refused the memory, whatever the limit of the job is; request less at once'
     if isinstance(thrown, RecursionError):
         return 'nested too deeply'
     return (
@@ -142,12 +150,20 @@ def describe(thrown: BaseException, message: str | None = None, with_traceback: 
     hint = None if limit else hint_of(thrown)
     if hint:
         failure['hint'] = hint
-    if type(thrown).__name__ == 'CalledProcessError' and getattr(thrown, 'returncode', None) in KILLED:
+    if reports_killed_process(thrown):
         failure.update(unexplained=True, retry='memory')
     wish = retry_wish(thrown)
     if wish is not None:
         failure['retry'] = wish
     return failure
+
+
+def reports_killed_process(thrown: BaseException) -> bool:
+    """Returns whether a child process of the script was possibly killed. The executor knows if memory was the reason."""
+    names = [kind.__name__ for kind in type(thrown).__mro__]
+    return 'BrokenProcessPool' in names or (
+        'CalledProcessError' in names and getattr(thrown, 'returncode', 0) in KILLED
+    )
 
 
 def short(text: str, chars: int) -> str:

@@ -21,10 +21,6 @@ READ_ONLY_DATABASE = (
     'SQLite needs the folder of a database on the nodes: --read DIR, or --write DIR to change it. The files of --files and '
     '--include are read-only: to read one in WAL mode, open a copy, which you make with cat FILE > "$TMPDIR/copy.db"'
 )
-LACK_OF_MEMORY = 'the command also printed "%s": if the job has a limit, raise --memory'
-NO_MEMORY = re.compile(
-    r'cannot allocate memory|out of memory|memory exhausted|memoryerror|bad_alloc|errno=12\b|malloc .{0,30}failed', re.I
-)
 # The exit codes of a shell that cannot start a program.
 NOT_FOUND = (126, 127)
 # The folders with the files of the items, if the items of the job are files.
@@ -74,5 +70,4 @@ def explain_command(exit_code: int, lines: list[str]) -> str | None:
         return MISSING_COMMAND
     if 'readonly database' in last or 'unable to open database file' in last:
         return READ_ONLY_DATABASE
-    # Many programs print the cause first, and then its consequences.
-    return next((LACK_OF_MEMORY % line[:200] for line in lines if NO_MEMORY.search(line)), None)
+    return None

@@ -26,7 +26,8 @@ def run_once(command: Command, channel: Channel) -> JsonObject:
     argv, _ = command.program.prepare()
     stdin, feed = os.pipe() if command.has_input else (os.open('/dev/null', os.O_RDONLY), None)
     try:
-        pid = command.program.start(argv, [stdin, 1, 2], command.env, command.cpu_left)
+        env = {**command.env, 'TMPDIR': command.temp_folders.take()}
+        pid = command.program.start(argv, [stdin, 1, 2], env, command.cpu_left)
     except (OSError, ValueError) as fault:
         reason = fault.strerror if isinstance(fault, OSError) else str(fault)
         os.write(2, ('das: %s cannot be started on %s: %s\n' % (argv[0], command.node, reason)).encode())

@@ -38,6 +38,10 @@ get_threads = cache(lambda count: ThreadPoolExecutor(count, 'das-item'))
 get_command_loop = cache(asyncio.new_event_loop)
 
 
+class NoThread(Exception):
+    """The system has refused the thread for an item."""
+
+
 def map_at_once(channel: Channel, code: Script | Command, state: State, head: JsonObject) -> JsonObject:
     """Runs a `map` part with several items at once. Returns the content of the `X` frame."""
     # `Overlap` observes the time slice and the rate, so the mappers must not.
@@ -55,10 +59,17 @@ def map_at_once(channel: Channel, code: Script | Command, state: State, head: Js
         return Overlap(channel, state, head, runner.loop, runner).run()
     except Hopeless as fault:
         return {'fatal': fault.failure()}
+    except NoThread as fault:
+        # A retry would succeed, because it runs each item alone. The job would then be slow without a visible reason.
+        hint = 'lower --items-per-slot, or raise --processes'
+        return {'fatal': {'code': 'ITEM_LIMIT', 'message': str(fault), 'hint': hint}}
 
 
 def run_in_thread(loop: asyncio.AbstractEventLoop, count: int, run: Callable[[], Outcome]) -> asyncio.Future[Outcome]:
-    return loop.run_in_executor(get_threads(count), copy_context().run, run)
+    try:
+        return loop.run_in_executor(get_threads(count), copy_context().run, run)
+    except RuntimeError:
+        raise NoThread('the worker cannot start the threads for %d items at once' % count) from None
 
 
 def fail_at_once(loop: asyncio.AbstractEventLoop, report: Callable[[], None]) -> asyncio.Future[Outcome]:

@@ -44,7 +44,7 @@ class Run:
         cpu_s: float | None = None,
     ) -> None:
         self.source, self.on_output, self.log = source, on_output, log
-        self.state = state
+        self.state, self.env = state, env
         self.tail = b''
         self.tick: Callable[[], None] | None = None
         self.tick_ms: int | None = None

@@ -70,7 +70,7 @@ function getExitHint({ signal }: Exit): string {
 export interface ExitCause {
   /** Set if the executor killed the worker: the limit that was exceeded, or `stuck` if the worker made no progress. */
   readonly ended?: 'stuck' | LimitKind | undefined;
-  /** The kernel has killed a process of the worker, because the worker's cgroup exceeded its memory limit. */
+  /** A process of the worker was killed, because the worker exceeded its memory limit. */
   readonly memory: boolean;
   readonly timeoutMs: number | undefined;
 }

@@ -83,19 +83,13 @@ describe('cgroups', () => {
     60_000,
   );
 
-  it('explain why a command or a worker was killed', async () => {
+  it('explain why a command was killed', async () => {
     const jobs = await startLimitedWorker('fork');
     try {
       const many =
         'for n in 1 2 3 4 5 6; do head -c 80000000 /dev/zero | tail -n 1 >/dev/null & done; wait; kill -9 $$';
       const { failures } = await jobs.ran(shellAt3(many), { memoryBytes: 128 * mib }, plainCommand);
       expect(failures).toMatchObject([{ item: 3, unexplained: true }]);
-      expect((await jobs.last.readLimitHits()).memory).toBe(true);
-      // The kernel does not count shared memory as data of a process. So only the memory limit of the cgroup can stop this script, not the
-      // limit of the process.
-      const shared = at3('m = __import__("mmap").mmap(-1, 400 << 20); [m.write(bytes(1 << 20)) for _ in range(400)]');
-      const { end } = await jobs.ran(shared, { memoryBytes: 128 * mib });
-      expect(end).toEqual({ kind: 'gone', exit: { code: null, signal: 'SIGKILL' } });
       expect((await jobs.last.readLimitHits()).memory).toBe(true);
     } finally {
       await jobs.close();

@@ -63,7 +63,8 @@ const inSandbox: Record<Way, unknown> = {
   'sees other processes': [1, expect.any(Number)],
   'writes outside its folder': [],
   'forks without limit': 'EAGAIN',
-  'takes all memory': 'MemoryError',
+  // The process is killed by SIGKILL.
+  'takes all memory': 9,
   'writes a file above the limit': 'EFBIG',
   'uses privileged system calls': Object.fromEntries(denied.map((name) => [name, 'EPERM'])),
   // The call exists since Linux 6.5. Without the seccomp filter, the kernel would return EBADF.

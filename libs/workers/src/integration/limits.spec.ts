@@ -6,10 +6,8 @@ import { type Limited, at3, startLimitedWorker, plainCommand, shellAt3 } from '.
 import { launchModes } from '../testing/worker-bench.js';
 
 const mib = 1024 * 1024;
-const memory: ResourceLimits = { memoryBytes: 128 * mib };
 const file: ResourceLimits = { fileBytes: mib };
 const result: ResourceLimits = { itemOutputBytes: 4096 };
-const memoryWords = 'item 3: needed more than 128 MiB of memory (limit of the job; raise --memory)';
 const fileWords = 'item 3: wrote a file of more than 1 MiB (limit of the job; raise --file-size)';
 const resultWords = 'item 3: returned a result of more than 4 KiB (limit of the job; raise --item-output)';
 
@@ -23,7 +21,6 @@ describe.each(launchModes)('the limits of a worker (%s)', (how) => {
   afterEach(async () => expect((await jobs.ran('def map(item): return item\n', {})).lines.length).toBe(6));
 
   it.each([
-    ['memory', 'bytearray(300 * 1024 * 1024)', memory, `${memoryWords}: MemoryError`],
     ['a file', 'open("x", "wb").write(bytes(2 << 20))', file, `${fileWords}: OSError: [Errno 27] File too large`],
     ['a result', 'return "x" * 5000', result, resultWords],
   ])('fail only the item of a script that exceeds the limit of %s', async (_, act, limits, message) => {
@@ -33,13 +30,19 @@ describe.each(launchModes)('the limits of a worker (%s)', (how) => {
   });
 
   it.each([
-    ['memory', 'python3 -c "bytearray(300 << 20)" || exit 1', memory, memoryWords],
-    ['a file', 'head -c 3000000 /dev/zero > x || exit 1', file, fileWords],
+    ['a file', 'head -c 3000000 /dev/zero > x || exit', file, fileWords],
     ['a result', 'head -c 5000 /dev/zero | tr "\\0" x', result, resultWords],
   ])('fail only the item of a command that exceeds the limit of %s', async (_, act, limits, message) => {
     const { lines, failures } = await jobs.ran(shellAt3(act), limits, plainCommand);
     expect(lines).toEqual(['"0"', '"1"', '"2"', '"4"', '"5"']);
     expect(failures).toMatchObject([{ item: 3, code: 'ITEM_LIMIT', message: expect.stringContaining(message) }]);
+  });
+
+  it('are not blamed because of the text of an error', async () => {
+    const said = shellAt3('echo "out of memory, cannot fork, file too large" >&2; exit 1');
+    expect((await jobs.ran(said, {}, plainCommand)).failures).toMatchObject([{ code: 'COMMAND_FAILED' }]);
+    for (const act of ['raise MemoryError', 'threading.stack_size(1 << 60); threading.Thread().start()'])
+      expect((await jobs.ran(at3(act), {})).failures.map(({ code }) => code)).toEqual([undefined]);
   });
 
   it('stop a script that starts too many processes, and a fork bomb', async () => {

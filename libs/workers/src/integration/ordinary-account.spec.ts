@@ -10,7 +10,7 @@ import { needs } from '@das/testing/run';
 const nonRootUid = 61_234;
 const repository = resolve(__dirname, '../../../..');
 const timeoutMs = 600_000;
-const files = ['escapes', 'limits', 'shared-folders', 'system-programs', 'worker-identity'].map(
+const files = ['escapes', 'limits', 'memory', 'shared-folders', 'system-programs', 'worker-identity'].map(
   (name) => `libs/workers/src/integration/${name}.spec.ts`,
 );
 
@@ -52,7 +52,7 @@ async function runAsOrdinaryUser(): Promise<Result[]> {
 it(
   'the results are the same if a non-root user starts the node',
   async () => {
-    needs('mount', 'python', 'bubblewrap', 'java', 'imagemagick', 'fonts');
+    needs('mount', 'python', 'bubblewrap', 'java', 'imagemagick', 'fonts', 'scikit-learn');
     const results = await runAsOrdinaryUser();
     expect(results.filter(({ passed }) => passed > 0).map(({ name }) => name)).toEqual(files);
     expect(results.flatMap(({ failures }) => failures)).toEqual([]);

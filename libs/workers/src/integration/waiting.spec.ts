@@ -43,6 +43,19 @@ it.each([
   expect(received).toBeLessThanOrEqual(701);
 });
 
+it('a part ends with the reason if its items cannot get their threads', async () => {
+  const worker = await load('python', 'import threading\nthreading.stack_size(1 << 60)\ndef map(n): return n');
+  const { end } = await runPart(worker, mapWith(3, { overlap }));
+  expect(end).toMatchObject({ kind: 'fatal', failure: { hint: expect.stringContaining('--items-per-slot') } });
+});
+
+it.each([undefined, overlap])('each command has an empty TMPDIR, whatever the others do: %j', async (overlap) => {
+  const leave = '0) rmdir "$PWD";; 1) chmod 500 .;; 2) ;; *) mkdir -p a/b && touch .c && chmod 0 a;;';
+  const worker = await load('command', `cd "$TMPDIR" && ls -A | wc -l && touch x && rm x && case {} in ${leave} esac`);
+  const { failures, lines } = await runPart(worker, mapWith(9, { overlap }));
+  expect([failures, lines]).toEqual([[], Array(9).fill('0')]);
+});
+
 /*
  * The scripts have the same behavior. The items 0 to 2 end in reverse order, each after the next one, so they must run at once. Item 3
  * succeeds only after one of them has ended. Item 4 fails, item 5 never ends, item 7 crashes, and the items from 100 on fail.

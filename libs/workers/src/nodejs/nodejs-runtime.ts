@@ -5,19 +5,13 @@ import { openStateFile } from '../protocol/state-file.js';
 import { readNodeBootstrap, readNodeStart, readHelperFile } from './worker-files.js';
 
 const mib = 1024 * 1024;
-/**
- * Memory that the interpreter itself needs, for example for its code and the stacks of its threads (bytes). It is added to the memory
- * limit.
- */
-const ownBytes = 256 * mib;
 
 /**
- * Shell text that sets the limits and then executes the interpreter, because JavaScript cannot set limits. `ulimit -d` limits writable
- * data. `ulimit -v` would limit the address space, but V8 reserves much more of it than it uses. The option for the number of processes is
- * `-u` in some shells and `-p` in others.
+ * Shell text that sets the limits and then executes the interpreter, because JavaScript cannot set limits. The option for the number of
+ * processes is `-u` in some shells and `-p` in others.
  */
 const confine =
-  'exec 4>&2 2>/dev/null; ulimit -c 0; ulimit -f "$1"; ulimit -d "$2"; ulimit -u "$3" || ulimit -p "$3"; umask 077; shift 3; exec "$@" 2>&4 4>&-';
+  'exec 4>&2 2>/dev/null; ulimit -c 0; ulimit -f "$1"; ulimit -u "$2" || ulimit -p "$2"; umask 077; shift 2; exec "$@" 2>&4 4>&-';
 const blockBytes = 512;
 
 /** Runs JavaScript, TypeScript and WebAssembly with the Node.js that runs this process. */
@@ -31,8 +25,7 @@ export class NodeRuntime implements Runtime {
 
   createCommand(place: LaunchContext): Command {
     const { memoryBytes, fileBytes, processes } = place.limits;
-    const dataKb = Math.ceil((memoryBytes + ownBytes) / 1024);
-    const most = [Math.floor(fileBytes / blockBytes), dataKb, processes].map(String);
+    const most = [Math.floor(fileBytes / blockBytes), processes].map(String);
     const heapMb = Math.floor(memoryBytes / mib);
     return {
       file: '/bin/sh',

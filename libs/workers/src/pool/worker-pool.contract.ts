@@ -97,12 +97,22 @@ def map(item):
     const seen = await ask<Record<string, unknown>>(await loadWorker('a', script));
     const java = how === 'landlock' ? ['JAVA_TOOL_OPTIONS'] : [];
     expect(seen).toMatchObject({
-      env: ['DAS_WORKER', 'HOME', ...java, 'LANG', 'PATH', 'PYTHONHASHSEED', 'TMPDIR'],
+      env: [
+        'DAS_WORKER',
+        'GOMAXPROCS',
+        'HOME',
+        ...java,
+        'LANG',
+        'LOKY_MAX_CPU_COUNT',
+        'PATH',
+        'PYTHONHASHSEED',
+        'TMPDIR',
+      ],
       threads: '1',
       home: true,
       mode: '0o600',
       folder: '0o700',
-      limits: [0, 2 ** 30, true, 2_048 * 1024 * 1024],
+      limits: [0, 2 ** 30, true, -1],
       main: 'das_job',
       stdin: '',
       das: ['map:0-1', 1, 'n'],

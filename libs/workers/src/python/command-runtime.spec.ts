@@ -225,9 +225,6 @@ describe('a command', () => {
     ['cat ref.txt', '--include'],
     ['./tool.sh', '--include'],
     ['echo "Error: attempt to write a readonly database (8)" >&2; exit 8', '$TMPDIR'],
-    [`echo "os::commit_memory failed; error='Not enough space' (errno=12)" >&2; exit 1`, '--memory'],
-    ['printf "Out of memory!\\npanic: at line 1\\n" >&2; exit 12', '--memory'],
-    ['printf "x264: malloc of size 9 failed\\nError while opening encoder\\n" >&2; exit 1', '--memory'],
   ])('gets a hint for a common failure: %s', async (text, hint) =>
     expect((await ran(text, mapRange(0, 1))).failures[0]?.hint).toContain(hint),
   );

@@ -36,6 +36,7 @@ const modules = [
   'program',
   'piping',
   'stderr',
+  'temp_folders',
   'once',
   'items',
   'batches',

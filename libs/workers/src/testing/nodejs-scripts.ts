@@ -120,7 +120,7 @@ exports.map = (item) => {
 `,
   allocatesAt3: `
 export function map(item) {
-  if (item === 3) return [0, 1, 2, 3].map(() => new Uint8Array(2 ** 31)).length;
+  if (item === 3) return new ArrayBuffer(2 ** 52).byteLength;
   return item;
 }
 `,

@@ -109,7 +109,7 @@ def map(item):
 `,
   allocatesAt3: `
 def map(item):
-    if item == 3: bytearray(8 * 1024 ** 3)
+    if item == 3: bytearray(2 ** 60)
     return item
 `,
   reportsProgress: `

@@ -61,7 +61,7 @@ export interface RuntimeScripts extends MapScripts {
    * can catch this.
    */
   readonly asksToExitAt3: string;
-  /** Allocates 8 GiB at item 3. */
+  /** Requests more memory than any machine has at item 3. */
   readonly allocatesAt3: string;
   /** Fails during the import with "no such thing". */
   readonly failsImport: string;

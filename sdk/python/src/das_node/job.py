@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import errno
 import mmap
-import os
 import pickle
 import sys
 import traceback
@@ -34,19 +32,7 @@ def run_call(item: str) -> str:
 def map_object(digest: str) -> mmap.mmap:
     """Maps an object copy-on-write: the workers of a node share its pages, and each sees only its own changes."""
     with open(worker.object(digest), 'rb') as file:
-        try:
-            return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY)
-        except OSError as error:
-            if error.errno != errno.ENOMEM:
-                raise
-        # The values of earlier calls count towards the memory limit.
-        load_function.cache_clear()
-        load_ref.cache_clear()
-        try:
-            return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY)
-        except OSError as error:
-            size = os.fstat(file.fileno()).st_size
-            raise MemoryError(f'{size:,} bytes exceed the memory of the worker; use Cluster(memory=…)') from error
+        return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY)
 
 
 @lru_cache(maxsize=8)

@@ -20,7 +20,7 @@ describe('das doctor', () => {
       ['warning', 'd'],
       ['warning', 'b'],
     ]);
-    const memory = 'the memory limit applies to each process separately';
+    const memory = 'the node measures memory at intervals';
     expect(found.map(({ says }) => says.includes(memory))).toEqual([false, false, true, true]);
     expect(found.map(({ says }) => says.includes('the process limit counts all processes of the same user'))).toEqual([
       false,

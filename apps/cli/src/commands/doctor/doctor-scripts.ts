@@ -114,8 +114,7 @@ export function checkLimits(nodes: readonly NodeView[]): Finding[] {
     ...toFindings('warning', findNodes(), `control groups are not available: ${memoryOnly}; ${processesOnly}`),
   ];
 }
-const memoryOnly =
-  'the memory limit applies to each process separately, so a script can exceed it with child processes or shared memory';
+const memoryOnly = 'the node measures memory at intervals, so a script can exceed its limit briefly';
 const processesOnly =
   'the process limit counts all processes of the same user, which is the user of the node unless root started it';
 

@@ -51,7 +51,6 @@ export function failureRules({ it, fresh, code, load, mapped }: StartHarness, sc
       expect(failures[0]).toMatchObject({
         item: 3,
         message: expect.stringContaining(scripts.memoryWords),
-        hint: expect.stringContaining('memory'),
       });
     });
 

@@ -10,8 +10,6 @@ def tried(act, *arguments):
         return act(*arguments)
     except OSError as fault:
         return errno.errorcode.get(fault.errno, type(fault).__name__)
-    except MemoryError:
-        return "MemoryError"
 def call(number, *arguments):
     result = libc.syscall(ctypes.c_long(number), *[ctypes.c_long(value) for value in arguments])
     return errno.errorcode[ctypes.get_errno()] if result < 0 else "done"
@@ -66,7 +64,7 @@ const ways = {
   'writes outside its folder':
     '[path for path in ("/", "/usr", "/etc", "/dev", "/var/tmp", "/code", "/.das", "/proc/sys/kernel", params["home"]) if "done" == tried(write_into, path)]',
   'forks without limit': 'tried(fork_bomb)',
-  'takes all memory': 'tried(lambda: len(bytearray(8 << 30)))',
+  'takes all memory': 'os.wait()[1] if os.fork() else (bytearray(600 << 20), libc.pause())',
   'writes a file above the limit': 'tried(fill)',
   'uses privileged system calls': '{name: call(number, 0, 0, 0, 0, 0) for name, number in calls().items()}',
   'uses a system call that is newer than the filter': 'call(451, -1, 0, 0, 0, 0)',

@@ -1,0 +1,40 @@
+"""Gives each run of a command an empty TMPDIR. Most commands leave it empty, so the next run can use the same one."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import os
+
+from das_sandbox.remove_folder import remove_folder
+
+
+class TempFolders:
+    """`is_wanted`: False if the job has its own value for TMPDIR, which then stays unchanged."""
+
+    def __init__(self, is_wanted: bool) -> None:
+        self._root = os.environ['TMPDIR']
+        # The user account of the worker possibly cannot access its folder by the absolute path.
+        self._is_active = is_wanted and os.access(self._root, os.W_OK)
+        self._numbers = itertools.count()
+        self._free: list[str] = []
+
+    def take(self) -> str:
+        """Returns an empty folder that no other run uses. Raises OSError."""
+        if not self._is_active:
+            return self._root
+        if self._free:
+            return self._free.pop()
+        # The name is short, because the path of a Unix socket has at most 107 bytes.
+        folder = os.path.join(self._root, '.tmp%d' % next(self._numbers))
+        os.mkdir(folder, 0o700)
+        return folder
+
+    def release(self, folder: str) -> None:
+        """Deletes the files of a run that has ended. Any thread may call this."""
+        if not self._is_active:
+            return
+        with contextlib.suppress(OSError):
+            if not os.listdir(folder) and os.access(folder, os.W_OK | os.X_OK):
+                return self._free.append(folder)
+        remove_folder(folder)
