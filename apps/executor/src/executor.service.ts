@@ -134,6 +134,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     codeText,
     language,
     bundle,
+    pack,
     entry,
     venv,
     python,
@@ -143,7 +144,9 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
         { language: language ?? detectLanguage(filename) ?? 'python', filename, text: codeText },
         { venv, python },
       );
-    const code = await this.resources.context.code.readEntry(bundle, { entry, language, venv }).catch(throwObjectFault);
+    const code = await this.resources.context.code
+      .readEntry(bundle, { entry, language, venv, pack })
+      .catch(throwObjectFault);
     const script = { language: code.language, filename: code.entry, text: code.text };
     try {
       // Only the Python parser reads the other files of a bundle. The workers of other languages get no folder, because a worker cannot be

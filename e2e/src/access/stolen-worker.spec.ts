@@ -1,6 +1,7 @@
 // @tier always
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sha256 } from '@das/bundles';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeCredential, NodeView, Operation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
@@ -94,6 +95,26 @@ it('an honest worker runs all steps and a command without a refusal', async () =
   expect((await readLog(far)) + (await readLog(first))).not.toMatch(
     /Permissions Violation|"outcome":"refused"|BUS_FORBIDDEN/,
   );
+});
+
+it('an honest worker reads and stores the files of its job, but finds no other object', async () => {
+  await writeFiles(folder, {
+    'input.bin': Buffer.alloc(300_000, 'i'),
+    'project/model.bin': Buffer.alloc(9_000_000, 'm'),
+    'project/main.py': `import das, os
+def map(file):
+    open("copy.bin", "w").write(file["text"])
+    return [os.path.getsize(das.object(das.put(b"x" * size))) for size in (0, 2**20, 1_500_000)]
+`,
+    'foreign.bin': Buffer.alloc(300_000, 'f'),
+  });
+  const run = (file: string, node: string) =>
+    das('first', 'run', 'project', '--files', file, '--node', node, '--output-dir', `of-${node}`);
+  expect(await run('input.bin', worker)).toContain('[0,1048576,1500000]');
+  await run('foreign.bin', victim);
+  const { bus } = await connectAs(far, worker);
+  const objects = [sha256(Buffer.alloc(300_000, 'f'))];
+  await expect(bus.request(contracts.findObjects, { objects })).rejects.toMatchObject({ code: 'NOT_YOUR_ATTEMPT' });
 });
 
 describe('a stolen worker credential, while another node runs a job', () => {

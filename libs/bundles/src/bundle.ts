@@ -22,6 +22,12 @@ export interface Bundle {
 export const sha256 = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex');
 
 /**
+ * Returns the digest of a bundle. Bundles and other objects share their names, and the name of any other object is its SHA-256. With that
+ * function, a user could store the manifest as an object, and so take the name of the bundle.
+ */
+export const hashManifest = (manifest: string): string => createHash('sha3-256').update(manifest).digest('hex');
+
+/**
  * Creates a bundle. The order of the files does not change its digest. A `BundleFile` among the inputs must be an object.
  * @throws InvalidBundleError.
  */
@@ -32,7 +38,7 @@ export function createBundle(inputs: ReadonlyArray<InputFile | BundleFile>): Bun
   const files = sorted.map((input) => ('data' in input ? describeFile(input) : input));
   const manifest = formatManifest(files);
   const contents = sorted.flatMap((input) => ('data' in input ? [input.data] : []));
-  return { digest: sha256(manifest), manifest, files, contents };
+  return { digest: hashManifest(manifest), manifest, files, contents };
 }
 
 const describeFile = ({ path, executable, data }: InputFile): BundleFile => ({

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { limits } from '@das/contracts';
-import { type InputFile, packMagic, sha256 } from './bundle.js';
+import { type InputFile, hashManifest, packMagic } from './bundle.js';
 import { type BundleFile, InvalidBundleError, listPacked, manifestBytesMax, parseManifest } from './core/manifest.js';
 
 /** Reads exact numbers of bytes from a stream of chunks. */
@@ -73,7 +73,7 @@ async function readManifestText(reader: ByteReader, digest: string | undefined):
   if (head.toString('latin1', 0, 4) !== packMagic || size > manifestBytesMax)
     throw new InvalidBundleError('it does not begin like a bundle');
   const manifest = (await reader.readExactly(size)).toString('utf8');
-  if (digest !== undefined && sha256(manifest) !== digest)
+  if (digest !== undefined && hashManifest(manifest) !== digest)
     throw new InvalidBundleError('its manifest does not match the digest');
   return manifest;
 }

@@ -14,6 +14,7 @@ import {
   notesSchema,
 } from './job.js';
 import { pythonSchema, venvSchema } from './job-options.js';
+import { storedObjectSchema } from './store/objects.js';
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { machineLoadSchema } from './values/machine-load.js';
@@ -125,6 +126,7 @@ export const inspectScript = defineNodeOperation(
     filename: z.string().max(200),
     codeText: z.string().max(limits.codeBytesMax).describe('text of the script; empty for a bundle'),
     bundle: digestSchema.optional(),
+    pack: storedObjectSchema.optional().describe('stored copy of the bundle, which a worker cannot find without a job'),
     venv: venvSchema.optional(),
     python: pythonSchema.optional(),
     entry: bundlePathSchema.optional().describe('entry of the bundle (default: detected)'),

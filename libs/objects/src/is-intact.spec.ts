@@ -10,7 +10,11 @@ it.each([
   ['bundle', { sha256: bundle.digest, files: 1 }, Buffer.concat([...packChunks(bundle)])],
 ])('tells a good %s from one that is changed, short or missing', async (_, name, good) => {
   const check = (page: Uint8Array | undefined) =>
-    isIntact({ get: async () => page } as unknown as ObjectStorage, { ...name, key: 'k', bytes: good.length });
+    isIntact({ get: async (_key: string, at: number) => [page][at] } as unknown as ObjectStorage, {
+      ...name,
+      key: 'k',
+      bytes: good.length,
+    });
   const short = good.subarray(0, -1);
   const pages = [good, Buffer.concat([short, Buffer.from('y')]), short, undefined];
   expect(await Promise.all(pages.map(check))).toEqual([true, false, false, false]);

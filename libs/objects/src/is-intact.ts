@@ -9,6 +9,8 @@ const ignored = { write: () => Promise.resolve(), close: () => Promise.resolve()
 
 /** Reads a whole copy, and returns whether it has its digest, its size and its number of files. @throws the faults of the storage. */
 export async function isIntact(storage: ObjectStorage, copy: Copy): Promise<boolean> {
+  const surplus = await storage.get(copy.key, Math.ceil(copy.bytes / limits.pageBytesMax));
+  if (surplus !== undefined && surplus.length > 0) return false;
   const pages = readPages(storage, copy);
   if (copy.files !== undefined)
     return unpack(pages, copy.sha256, () => Promise.resolve(ignored)).then(

@@ -11,6 +11,7 @@ import {
   Fault,
   type JobSpec,
   type Language,
+  type StoredObject,
   bundleLanguages,
   languageExtensions,
   detectLanguage,
@@ -45,6 +46,8 @@ export interface EntryQuery {
   readonly entry: string | undefined;
   readonly language: Language | undefined;
   readonly venv: string | undefined;
+  /** The stored copy of the bundle. */
+  readonly pack?: StoredObject | undefined;
 }
 
 export interface CodeContext {
@@ -99,8 +102,9 @@ export class JobCode {
    * @throws Fault CODE_INVALID if the entry does not exist; REQUIREMENTS_UNAVAILABLE if no package source is configured; the errors of
    * {@link take}.
    */
-  async readEntry(digest: string, { entry: wanted, language: given, venv }: EntryQuery): Promise<Entry> {
-    const lease = await this.#reportIfDamaged(digest, this.context.bundles.lease(digest));
+  async readEntry(digest: string, { entry: wanted, language: given, venv, pack }: EntryQuery): Promise<Entry> {
+    const fetch = pack && (() => Promise.resolve(this.context.objects.read(pack)));
+    const lease = await this.#reportIfDamaged(pack ?? digest, this.context.bundles.lease(digest, fetch));
     return withRelease(lease, async () => {
       const { entry, language } = selectEntry(lease, wanted, given);
       this.context.layers.check(await readRequirements(lease, language, venv));
@@ -116,11 +120,11 @@ export class JobCode {
    * Returns the result of `wanted`. If the bundle is damaged, reports this to the store, so that the next submission can upload the bundle
    * again.
    */
-  async #reportIfDamaged<T>(digest: string, wanted: Promise<T>): Promise<T> {
+  async #reportIfDamaged<T>(bundle: string | StoredObject, wanted: Promise<T>): Promise<T> {
     try {
       return await wanted;
     } catch (error) {
-      if (error instanceof Fault && error.code === 'CODE_CORRUPT') await this.context.objects.doubt(digest);
+      if (error instanceof Fault && error.code === 'CODE_CORRUPT') await this.context.objects.doubt(bundle);
       throw error;
     }
   }

@@ -111,12 +111,10 @@ export class FileSpool {
     const folder = this.#getFolder(key);
     const objects = this.#connect(signal, onFailed);
     const names = await readdir(folder).catch(ignoreMissing);
-    const found = await objects.find(names ?? [], job);
-    const stored = new Set(found.filter(({ doubted }) => doubted !== true).map(({ sha256 }) => sha256));
     for (const sha256 of names ?? []) {
       const path = join(folder, sha256);
       // The file is missing if the attempt has been stopped, or if another call has stored the file.
-      if (!stored.has(sha256)) await objects.storeFile(path, { job, sha256 }).catch(ignoreMissing);
+      await objects.storeFile(path, { job, sha256 }).catch(ignoreMissing);
       await rm(path, { force: true });
     }
     await this.remove(key);

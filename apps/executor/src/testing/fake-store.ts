@@ -187,11 +187,11 @@ export class FakeStore {
       objects: objects.flatMap((sha256) => {
         const pages = this.#bundles.get(sha256);
         const bytes = pages?.reduce((sum, page) => sum + page.length, 0);
-        return bytes === undefined ? [] : [{ sha256, key: sha256, bytes, files: 1 }];
+        return bytes === undefined ? [] : [{ sha256, key: toKey(sha256), bytes, files: 1 }];
       }),
     }));
     await handle(readObjectPage, ({ key, page }) => {
-      const raw = this.#bundles.get(key)?.[page];
+      const raw = this.#bundles.get(toDigest(key))?.[page];
       return { body: { found: raw !== undefined }, raw: raw ?? new Uint8Array() };
     });
     await handle(putObjectPage, ({ key, page }, raw) => {
@@ -205,11 +205,15 @@ export class FakeStore {
       return { outcome: 'sealed' as const };
     });
     await handle(doubtObject, ({ key }) => {
-      this.doubted.add(key);
+      this.doubted.add(toDigest(key));
       return {};
     });
   }
 }
+
+/** The key of a stored object is a shorter spelling of its digest. */
+const toKey = (digest: string): string => Buffer.from(digest, 'hex').toString('base64url');
+const toDigest = (key: string): string => Buffer.from(key, 'base64url').toString('hex');
 
 function splitRows(rows: readonly OutputRow[], raw: Uint8Array): Array<OutputRow & { text: string }> {
   let at = 0;

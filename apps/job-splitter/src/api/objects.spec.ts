@@ -92,6 +92,21 @@ describe('the API of objects', () => {
     expect((await call('PUT', `/${name}`, bytes)).status).toBe(201);
   });
 
+  it('lets only its own user continue an upload', async () => {
+    const signIn = async (user: string) => {
+      const { body } = await api.rest.post('/v1/tokens').send({ user, scopes: ['submit'] });
+      return { authorization: `Bearer ${(body as { token: string }).token}` };
+    };
+    const [ann, eve] = [await signIn('ann'), await signIn('eve')];
+    const bytes = Buffer.alloc(limits.pageBytesMax * 10, 'ann');
+    const path = `/${sha256(bytes)}`;
+    jest.spyOn(store, 'sealObject').mockResolvedValueOnce({ outcome: 'incomplete' });
+    await call('PUT', path, bytes, ann);
+    const hasPages = async (user: typeof ann) =>
+      (await call('HEAD', path, undefined, user)).headers.get('das-stored') !== '0';
+    expect([await hasPages(ann), await hasPages(eve)]).toEqual([true, false]);
+  });
+
   it('continues an upload after its last stored page', async () => {
     const bytes = Buffer.alloc(limits.pageBytesMax * 10, 'xyz');
     const name = sha256(bytes);

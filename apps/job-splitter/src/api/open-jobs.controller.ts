@@ -1,5 +1,5 @@
 import { Controller, Inject, Req } from '@nestjs/common';
-import { JobLeases, Serves, parseJson, readBytes } from '@das/api';
+import { JobLeases, Serves, getCaller, parseJson, readBytes } from '@das/api';
 import { type RequestOf, api, limits } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import type { Clock } from '@das/kernel';
@@ -19,14 +19,19 @@ export class OpenJobsController {
 
   @Serves(api.addItems)
   async add(query: RequestOf<typeof api.addItems>, @Req() request: Request) {
-    return this.jobs.add(query, await readBytes(request, this.clock, limits.pageBytesMax, divideHint));
+    return this.jobs.add(
+      query,
+      await readBytes(request, this.clock, limits.pageBytesMax, divideHint),
+      getCaller(request),
+    );
   }
 
   @Serves(api.addItemsOverNats)
-  addMessage({ job, from, objects }: RequestOf<typeof api.addItemsOverNats>, { json }: CallContext) {
+  addMessage({ job, from, objects }: RequestOf<typeof api.addItemsOverNats>, message: CallContext) {
     // The message is parsed again, so that numbers keep all their digits.
-    const { items } = parseJson(Buffer.from(json).toString(), 'the message') as { items: unknown[] };
-    return this.jobs.add({ job, from, objects }, Buffer.from(items.map((item) => formatExactJson(item)).join('\n')));
+    const { items } = parseJson(Buffer.from(message.json).toString(), 'the message') as { items: unknown[] };
+    const lines = Buffer.from(items.map((item) => formatExactJson(item)).join('\n'));
+    return this.jobs.add({ job, from, objects }, lines, getCaller(message));
   }
 
   @Serves(api.sealJob)

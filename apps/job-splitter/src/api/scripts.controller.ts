@@ -1,5 +1,5 @@
 import { Controller, Res } from '@nestjs/common';
-import { Serves } from '@das/api';
+import { type Call, Serves } from '@das/api';
 import { type RequestOf, type ScriptInspection, api, optionFields } from '@das/contracts';
 import { formatExactJson } from '@das/input';
 import { getErrorMessage } from '@das/kernel';
@@ -43,7 +43,7 @@ export class ScriptsController {
   }
 
   @Serves(api.findCode)
-  async findCode({ digest }: RequestOf<typeof api.findCode>) {
-    return { digest, ...(await this.bundles.find(digest)).size };
+  async findCode({ digest }: RequestOf<typeof api.findCode>, { caller }: Call) {
+    return { digest, ...(await this.bundles.find(digest, caller)).size };
   }
 }

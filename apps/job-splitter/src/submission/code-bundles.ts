@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { ArchiveLimiter } from '@das/api';
+import { ArchiveLimiter, type Caller, UserObjects } from '@das/api';
 import {
   type Bundle,
   type BundleFile,
@@ -10,15 +10,16 @@ import {
   packChunks,
   readUploadedArchive,
 } from '@das/bundles';
-import { Fault, type JobSpec } from '@das/contracts';
+import { Fault, type JobSpec, type StoredObject } from '@das/contracts';
 import { type Clock, deleteOldest } from '@das/kernel';
-import { ObjectClient, createObjectNotFoundFault } from '@das/objects';
+import { createObjectNotFoundFault } from '@das/objects';
 import { CLOCK } from '@das/platform';
 import { createBundleNotFoundFault } from '@das/store';
 
 /** A bundle that is stored as an object. */
 export interface StoredBundle {
   readonly digest: string;
+  readonly pack: StoredObject;
   readonly size: NonNullable<JobSpec['bundle']>;
   /** The files that are separate objects. */
   readonly objects: readonly BundleFile[];
@@ -35,49 +36,52 @@ export class CodeBundles {
 
   constructor(
     @Inject(CLOCK) private readonly clock: Clock,
-    private readonly objects: ObjectClient,
+    private readonly objects: UserObjects,
   ) {}
 
   /** Returns the stored bundle with this digest. @throws Fault CODE_NOT_FOUND. */
-  async find(digest: string): Promise<StoredBundle> {
-    const bundle = await this.#find(digest);
+  async find(digest: string, caller: Caller): Promise<StoredBundle> {
+    const bundle = await this.#find(digest, caller);
     if (bundle === undefined) throw createBundleNotFoundFault(digest);
     return bundle;
   }
 
   /**
-   * Stores the content of an archive unless it is already stored.
+   * Stores the content of an archive unless the caller has stored it before.
    * @throws Fault CODE_INVALID if the archive is not valid; the store's faults.
    */
-  async accept(archive: Uint8Array): Promise<StoredBundle> {
+  async accept(archive: Uint8Array, caller: Caller): Promise<StoredBundle> {
     const bundle = await openArchive(archive, this.clock);
     const { digest, files } = bundle;
-    const stored = await this.#find(digest);
+    const stored = await this.#find(digest, caller);
     if (stored !== undefined) return stored;
-    const { bytes } = await this.objects.store(packChunks(bundle), { bundle: { digest, files: files.length } });
-    return toStoredBundle(digest, files.length, bytes, this.#remember(digest, files));
+    const objects = this.objects.open(caller);
+    await objects.store(packChunks(bundle), { bundle: { digest, files: files.length } });
+    return toStoredBundle(await objects.get(digest), files.length, this.#remember(digest, files));
   }
 
   /** @throws Fault OBJECT_NOT_FOUND if an object of the bundle is not stored. */
-  async checkObjects({ objects }: StoredBundle): Promise<void> {
-    const found = new Set((await this.objects.find(objects.map(({ digest }) => digest))).map(({ sha256 }) => sha256));
+  async checkObjects({ objects }: StoredBundle, caller: Caller): Promise<void> {
+    const found = new Set(
+      (await this.objects.open(caller).find(objects.map(({ digest }) => digest))).map(({ sha256 }) => sha256),
+    );
     const missing = objects.find(({ digest }) => !found.has(digest));
     if (missing !== undefined)
       throw createObjectNotFoundFault(missing.digest, `the file ${missing.path} of the bundle`);
   }
 
   /** Returns undefined if the bundle is missing or damaged, so that the client sends it again. */
-  async #find(digest: string): Promise<StoredBundle | undefined> {
-    const [pack] = await this.objects.find([digest]);
+  async #find(digest: string, caller: Caller): Promise<StoredBundle | undefined> {
+    const [pack] = await this.objects.open(caller).find([digest]);
     if (pack?.files === undefined || pack.doubted === true) return undefined;
     try {
       const objects =
-        this.#known.get(digest) ?? this.#remember(digest, await listPack(this.objects.read(pack), digest));
-      return toStoredBundle(digest, pack.files, pack.bytes, objects);
+        this.#known.get(digest) ?? this.#remember(digest, await listPack(this.objects.open(caller).read(pack), digest));
+      return toStoredBundle(pack, pack.files, objects);
     } catch (error) {
       if (!(error instanceof InvalidBundleError || (error instanceof Fault && error.code === 'OBJECT_NOT_FOUND')))
         throw error;
-      await this.objects.doubt(digest);
+      await this.objects.open(caller).doubt(digest);
       return undefined;
     }
   }
@@ -91,18 +95,13 @@ export class CodeBundles {
   }
 }
 
-function toStoredBundle(
-  digest: string,
-  files: number,
-  packBytes: number,
-  objects: readonly BundleFile[],
-): StoredBundle {
+function toStoredBundle(pack: StoredObject, files: number, objects: readonly BundleFile[]): StoredBundle {
   const size = {
     files,
-    bytes: packBytes + countBytes(objects),
+    bytes: pack.bytes + countBytes(objects),
     ...(objects.length > 0 && { objects: objects.length }),
   };
-  return { digest, size, objects };
+  return { digest: pack.sha256, pack, size, objects };
 }
 
 async function openArchive(archive: Uint8Array, clock: Clock): Promise<Bundle> {

@@ -1,5 +1,6 @@
 import { Injectable } from '@nestjs/common';
-import { Fault, type FieldUse, type Functions, type JobSpec } from '@das/contracts';
+import type { Caller } from '@das/api';
+import { Fault, type FieldUse, type Functions, type JobSpec, type StoredObject } from '@das/contracts';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
 import type { ParamsSchema } from './params.js';
@@ -36,12 +37,12 @@ export class CodeInspector {
   ) {}
 
   /** Returns the functions that the code of a submission defines. If the code is an archive, stores it first. */
-  async inspect(given: CheckedSubmission, archive: Uint8Array | undefined): Promise<InspectedCode> {
-    const bundle = await this.resolveBundle(given.code, archive);
-    if (bundle) await this.bundles.checkObjects(bundle);
+  async inspect(given: CheckedSubmission, archive: Uint8Array | undefined, caller: Caller): Promise<InspectedCode> {
+    const bundle = await this.resolveBundle(given.code, archive, caller);
+    if (bundle) await this.bundles.checkObjects(bundle, caller);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
-    const inspected = await this.inspectInVenv(submission);
+    const inspected = await this.inspectInVenv(submission, bundle?.pack);
     const { functions: defined, entry, language, params: schema, venv } = inspected;
     const known = { ...submission, venv, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle
@@ -60,10 +61,13 @@ export class CodeInspector {
   }
 
   /** Inspects the script in its preferred environment if a node has it, and otherwise as submitted. */
-  private async inspectInVenv(submission: CheckedSubmission): Promise<Inspected & Pick<CheckedSubmission, 'venv'>> {
+  private async inspectInVenv(
+    submission: CheckedSubmission,
+    pack: StoredObject | undefined,
+  ): Promise<Inspected & Pick<CheckedSubmission, 'venv'>> {
     const { venv, preferredVenv, code } = submission;
     const inspect = async (venv: string | undefined, note?: string) => {
-      const found = await this.scripts.inspect({ ...submission, venv });
+      const found = await this.scripts.inspect({ ...submission, venv }, pack);
       if (note === undefined) return { ...found, venv };
       // The language of a bundle is known only now.
       return found.language === 'python' ? { ...found, venv, notes: [...(found.notes ?? []), note] } : found;
@@ -84,9 +88,10 @@ export class CodeInspector {
   private async resolveBundle(
     { bundle }: CheckedCode,
     archive: Uint8Array | undefined,
+    caller: Caller,
   ): Promise<StoredBundle | undefined> {
-    if (archive !== undefined) return this.bundles.accept(archive);
-    return bundle === undefined ? undefined : this.bundles.find(bundle);
+    if (archive !== undefined) return this.bundles.accept(archive, caller);
+    return bundle === undefined ? undefined : this.bundles.find(bundle, caller);
   }
 }
 

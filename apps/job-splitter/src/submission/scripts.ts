@@ -8,6 +8,7 @@ import {
   type Language,
   type ReplyOf,
   type RequestOf,
+  type StoredObject,
   findWordFields,
   inspectScript,
   limits,
@@ -48,10 +49,10 @@ export class Scripts {
   ) {}
 
   /**
-   * Returns the functions that a script defines.
+   * Returns the functions that a script defines. `pack` is the stored copy of its bundle.
    * @throws Fault SCRIPT_SYNTAX with line and text; SERVICE_UNAVAILABLE if no executor replies.
    */
-  async inspect(submission: CheckedSubmission): Promise<Inspected> {
+  async inspect(submission: CheckedSubmission, pack?: StoredObject): Promise<Inspected> {
     const { code, command, venv, python } = submission;
     const { language, filename, text, entry } = code;
     // The bundle of a command contains only files that the command uses.
@@ -70,7 +71,16 @@ export class Scripts {
     );
     const known = this.#known.get(digest);
     if (known !== undefined) return known;
-    const reply = await this.parse({ language, filename, codeText: text, bundle, entry, venv, python });
+    const reply = await this.parse({
+      language,
+      filename,
+      codeText: text,
+      bundle,
+      pack: bundle === undefined ? undefined : pack,
+      entry,
+      venv,
+      python,
+    });
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };
     if (reply.fault !== undefined) throw createSyntaxFault(found, bundle !== undefined, reply.fault);
     if (reply.functions === undefined)

@@ -1,5 +1,5 @@
 import { Inject, Injectable } from '@nestjs/common';
-import { type Caller, Metrics, Nodes, Owners } from '@das/api';
+import { type Caller, Metrics, Nodes, Owners, UserObjects } from '@das/api';
 import {
   Fault,
   type FieldUse,
@@ -13,7 +13,6 @@ import {
 } from '@das/contracts';
 import { formatExactJson, hasExactNumber, toPlainJson } from '@das/input';
 import type { JobId, NodeId, Clock } from '@das/kernel';
-import { ObjectClient } from '@das/objects';
 import { beginJobTrace, withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
 import { type ServiceBus, requestPages } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
@@ -67,7 +66,7 @@ export class Submitter {
     private readonly uploads: Uploads,
     private readonly reuser: Reuser,
     private readonly nodes: Nodes,
-    private readonly objects: ObjectClient,
+    private readonly objects: UserObjects,
     private readonly metrics: Metrics,
     private readonly owners: Owners,
   ) {}
@@ -97,7 +96,7 @@ export class Submitter {
       const skipped = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
       await this.nodes.checkFolders(submission);
-      await checkObjects(this.objects, listObjects(submission));
+      await checkObjects(this.objects.open(options.caller), listObjects(submission));
       const notes = parsed.preferredVenv === submission.preferredVenv ? skipped : [...skipped, venvNote];
       const record = await this.accept(submission, { ...options, traceparent }, notes);
       if (record.spec.job !== options.job) return record;
@@ -116,7 +115,7 @@ export class Submitter {
   ): Promise<JobRecord> {
     const earlier = await this.readEarlierJob(given);
     const { names, sealedEnv, digest } = await this.variables.seal(options.job, given);
-    const inspected = await this.inspector.inspect({ ...given, env: names }, options.archive);
+    const inspected = await this.inspector.inspect({ ...given, env: names }, options.archive, options.caller);
     const { submission, known, defined, code, schema, notes, fieldUses } = inspected;
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
@@ -127,7 +126,9 @@ export class Submitter {
         ? undefined
         : new KeyedBody(parseKey(options.key), submission, digest, options.caller.user);
     const isNew = plan.input.kind === 'blocks' && plan.input.open === undefined && earlier === undefined;
-    const cut = isNew ? cutBlocks(submission, { ...options, fieldUses }, this.objects, this.clock) : undefined;
+    const cut = isNew
+      ? cutBlocks(submission, { ...options, fieldUses }, this.objects.open(options.caller), this.clock)
+      : undefined;
     const { blocks, fields } = await this.findFields(fieldUses, plan, cut, earlier);
     const used = resolveFields(fieldUses, fields);
     const own = {

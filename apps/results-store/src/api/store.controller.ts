@@ -29,8 +29,8 @@ function createStoreController(names: readonly StoreOperationName[]): Type {
       request: never,
       { raw, from }: CallContext,
     ): Promise<unknown> {
-      const reply = await this.guard.run<never, unknown>(operation, request, from, () =>
-        this.store[name](request, raw),
+      const reply = await this.guard.run<never, unknown>(operation, request, from, (checked) =>
+        this.store[name](checked, raw),
       );
       await this.notifier.announce(listAnnouncements(name, request, reply), raw);
       return reply;

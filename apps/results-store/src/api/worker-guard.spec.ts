@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeRole, Operation } from '@das/contracts';
 import { type JobId, parseJobId, parseNodeId } from '@das/kernel';
@@ -11,6 +12,7 @@ import { WorkerGuard } from './worker-guard.js';
 
 const database = storeDatabasePerTest();
 const [own, owner, other] = [parseNodeId('store'), parseNodeId('node-1'), parseNodeId('node-11')];
+const guessed = createHash('sha256').update('pin').digest('hex');
 const clock = new FakeClock();
 const log = { info: () => undefined } as unknown as Logger;
 let store: PostgresResultStore;
@@ -45,7 +47,7 @@ it('accepts requests about an attempt or its job only from the node of the attem
     ...(['readItems', 'listBlocks', 'readOutput', 'reserveStarts', 'getJob'] as const).map(
       (name) => [name, { job }] as const,
     ),
-    ...(['appendCommandOutput', 'sealObject', 'findObjects'] as const).map((name) => [name, { job }] as const),
+    ...(['appendCommandOutput', 'sealObject'] as const).map((name) => [name, { job }] as const),
     ...(['stageOutput', 'restartSplit', 'appendBlock'] as const).map((name) => [name, { job, attempt }] as const),
     ...(['acquireLock', 'renewLock', 'releaseLock'] as const).map((name) => [name, { holder }] as const),
     ['findObjects', { heldBy: job }] as const,
@@ -73,6 +75,12 @@ it('refuses the features of control nodes to a worker', async () => {
     [contracts.appendBlock, { job }],
     [contracts.appendBlock, { job: 'j-other', attempt }],
     [contracts.appendBlock, { job, attempt, isOpen: true }],
+    [contracts.appendBlock, { job, attempt, objects: [guessed] }],
+    [contracts.findObjects, { heldBy: job, job, objects: [guessed] }],
+    [contracts.findObjects, { heldBy: job, partial: true, objects: [guessed] }],
+    [contracts.sealObject, {}],
+    [contracts.sealObject, { job, user: 'eve' }],
+    [contracts.sealObject, { job, files: 1 }],
     [contracts.acquireLock, { holder: { kind: 'client' } }],
     [contracts.releaseLock, { holder: { kind: 'any' } }],
     [contracts.appendEvents, toEvents('state')],
@@ -118,4 +126,40 @@ it('leaves the reply about a deleted job to the store, and checks a commit witho
   expect(await isAccepted(contracts.getJob, { job: parseJobId('j-deleted') }, other)).toBe(true);
   guard = new WorkerGuard({ node: own, role: 'store' }, clock, log, {} as PostgresResultStore);
   expect(await isAccepted(contracts.commitPart, { attempt, node: other }, other)).toBe(true);
+});
+
+describe('a worker that has guessed a digest', () => {
+  const put = (key: string, text: string, page = 0) =>
+    store.putObjectPage({ key, page, confirmed: 0 }, Buffer.from(text));
+  const canFind = (sender: string) => isAccepted(contracts.findObjects, { objects: [guessed] }, sender);
+  async function seal(key: string): Promise<string> {
+    const request = { key, sha256: guessed, bytes: 3, job };
+    return (await guard.run(contracts.sealObject, request, owner, (checked) => store.sealObject(checked))).outcome;
+  }
+
+  it('reads only the scripts of its jobs', async () => {
+    const digest = (await store.getJob({ job })).job?.spec.code;
+    expect(await isAccepted(contracts.readBlob, { digest }, owner)).toBe(true);
+    expect(await isAccepted(contracts.readBlob, { digest }, other)).toBe(false);
+  });
+
+  it('cannot use it as the key of a page', () => {
+    expect(contracts.putObjectPage.request.safeParse({ key: guessed, page: 0 }).success).toBe(false);
+  });
+
+  it('finds a foreign object only after it has sent the same bytes', async () => {
+    await put('o-foreign', 'pin');
+    await store.sealObject({ key: 'o-foreign', sha256: guessed, bytes: 3 });
+    expect([await seal('o-none'), await canFind(owner)]).toEqual(['incomplete', false]);
+    await put('o-own', 'pin');
+    expect([await seal('o-own'), await canFind(owner), await canFind(other)]).toEqual(['sealed', true, false]);
+    await store.deleteOld(3_600_000);
+    expect(await seal('o-own')).toBe('sealed');
+  });
+
+  it.each([[['bad']], [['pin', 'more']]])('cannot store the pages %j under that name', async (pages) => {
+    for (const [page, text] of pages.entries()) await put('o-1', text, page);
+    expect(await seal('o-1')).toBe('incomplete');
+    expect(await store.findObjects({ objects: [guessed] })).toEqual({ objects: [] });
+  });
 });

@@ -1,4 +1,4 @@
-import { type Claim, Fault, type Operation, hasRole } from '@das/contracts';
+import { type Claim, Fault, type Operation, hasRole, sealObject } from '@das/contracts';
 import { type Clock, type NodeId, deleteOldest } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, LOGGER, type Logger, writeAudit } from '@das/platform';
@@ -32,17 +32,20 @@ export class WorkerGuard {
 
   /**
    * Calls `perform` if the sender may send the request. Every refusal is a line in the audit log, also that of a commit by `perform`.
+   * `perform` gets the request to use, because the store must verify the uploads of workers.
    * @throws Fault NOT_YOUR_ATTEMPT; the faults of the store.
    */
   async run<Request, Reply>(
     operation: Operation<Request, unknown>,
     request: Request,
     sender: string,
-    perform: () => Promise<Reply>,
+    perform: (request: Request) => Promise<Reply>,
   ): Promise<Reply> {
     try {
-      if (this.bus.role !== undefined && sender !== this.bus.node) await this.#check(operation, request, sender);
-      return await perform();
+      if (this.bus.role === undefined || sender === this.bus.node) return await perform(request);
+      await this.#check(operation, request, sender);
+      const verify = operation.name === sealObject.name && !(await this.#isControl(sender));
+      return await perform(verify ? { ...request, verify } : request);
     } catch (error) {
       if (error instanceof Fault && error.code === 'NOT_YOUR_ATTEMPT')
         writeAudit(
@@ -109,16 +112,18 @@ function remember<Value>(entries: Map<string, Value>, key: string, value: Value)
   deleteOldest(entries.set(key, value), rememberedMax);
 }
 
-const listStoredClaims = ({ attempt, runs, item, ran }: Claim): StoredClaim[] => [
+const listStoredClaims = ({ attempt, runs, item, ran, uses }: Claim): StoredClaim[] => [
   ...(attempt ? [{ attempt }] : []),
   ...(runs ? [{ runs, item }] : []),
   ...(ran ? [{ ran }] : []),
+  ...(uses ? [{ uses }] : []),
 ];
 
 /** The text identifies the claim. */
 function formatClaim(claim: StoredClaim): string {
   if ('runs' in claim) return `a live attempt of job ${claim.runs}`;
   if ('ran' in claim) return `any attempt of job ${claim.ran}`;
+  if ('uses' in claim) return `an attempt of a job that uses ${claim.uses}`;
   const { job, generation, part, attempt } = claim.attempt;
   return `attempt ${attempt} of ${part} in generation ${generation} of job ${job}`;
 }

@@ -170,6 +170,8 @@ export class ObjectEntity {
   @Column('int', { nullable: true }) files!: number | null;
   @Column('boolean') sealed!: boolean;
   @Column('boolean') doubted!: boolean;
+  /** The users who have sent these bytes. */
+  @Column('text', { array: true }) users!: string[];
 }
 
 /** A copy of an object that is being deleted. */

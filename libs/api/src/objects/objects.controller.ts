@@ -1,29 +1,26 @@
 import { Controller, Req, Res } from '@nestjs/common';
 import { Fault, type ObjectView, type RequestOf, api, limits } from '@das/contracts';
-import { ObjectClient, PackReader, createObjectNotFoundFault } from '@das/objects';
+import { PackReader, createObjectNotFoundFault } from '@das/objects';
 import type { Request, Response } from 'express';
 import { readUpload } from '../body/upload-body.js';
 import { sendContent, sendObject } from './send-object.js';
-import { Serves } from '../operations/serves.js';
+import { type Call, Serves } from '../operations/serves.js';
 import { getCaller } from '../shared/caller.js';
-import { Owners } from '../shared/owners.js';
+import { UserObjects } from './user-objects.js';
 
 /** Stores and returns objects: input files, output files and other data of jobs. */
 @Controller()
 export class ObjectsController {
-  constructor(
-    private readonly objects: ObjectClient,
-    private readonly owners: Owners,
-  ) {}
+  constructor(private readonly objects: UserObjects) {}
 
   @Serves(api.storeObject)
   store(_: object, @Req() request: Request): Promise<ObjectView> {
-    return this.objects.store(readUpload(request));
+    return this.objects.open(getCaller(request)).store(readUpload(request));
   }
 
   @Serves(api.findMissingObjects)
-  async findMissing({ sha256 }: RequestOf<typeof api.findMissingObjects>) {
-    const found = (await this.objects.find(sha256)).filter(({ doubted }) => doubted !== true);
+  async findMissing({ sha256 }: RequestOf<typeof api.findMissingObjects>, { caller }: Call) {
+    const found = (await this.objects.open(caller).find(sha256)).filter(({ doubted }) => doubted !== true);
     const stored = new Set(found.map((object) => object.sha256));
     return { sha256: [...new Set(sha256)].filter((name) => !stored.has(name)) };
   }
@@ -35,15 +32,16 @@ export class ObjectsController {
     @Req() request: Request,
     @Res({ passthrough: true }) response: Response,
   ): Promise<ObjectView> {
-    const [stored] = await this.objects.find([sha256]);
+    const objects = this.objects.open(getCaller(request));
+    const [stored] = await objects.find([sha256]);
     if (stored !== undefined && stored.doubted !== true) {
       response.status(200);
       return { sha256, bytes: stored.bytes };
     }
     response.status(201);
     const start = parseStart(request.get('content-range'));
-    if (start === 0) return this.objects.store(readUpload(request), { sha256 });
-    const partial = await this.objects.findPartial(sha256);
+    if (start === 0) return objects.store(readUpload(request), { sha256 });
+    const partial = await objects.findPartial(sha256);
     const expected = (partial?.pages ?? 0) * limits.pageBytesMax;
     // The client has asked with HEAD where to continue (`start`). Since then, another client may have stored more pages. So `start` may be
     // less than `expected`.
@@ -52,21 +50,26 @@ export class ObjectsController {
         field: 'Content-Range',
         expected: `bytes ${expected}-…, as in the header das-stored of HEAD`,
       });
-    return this.objects.store(readUpload(request), {
+    return objects.store(readUpload(request), {
       sha256,
       partial: { ...partial, pages: start / limits.pageBytesMax },
     });
   }
 
   @Serves(api.checkObject)
-  async check({ sha256 }: RequestOf<typeof api.checkObject>, @Res() response: Response): Promise<void> {
-    const [stored] = await this.objects.find([sha256]);
+  async check(
+    { sha256 }: RequestOf<typeof api.checkObject>,
+    @Req() request: Request,
+    @Res() response: Response,
+  ): Promise<void> {
+    const objects = this.objects.open(getCaller(request));
+    const [stored] = await objects.find([sha256]);
     if (stored !== undefined && stored.doubted !== true) {
       response.setHeader('Content-Length', String(stored.bytes));
       response.status(200).end();
       return;
     }
-    const partial = await this.objects.findPartial(sha256);
+    const partial = await objects.findPartial(sha256);
     response.setHeader('das-stored', String((partial?.pages ?? 0) * limits.pageBytesMax));
     throw createObjectNotFoundFault(sha256);
   }
@@ -77,8 +80,8 @@ export class ObjectsController {
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    await this.owners.checkObject(getCaller(request), pack.object);
-    await sendContent(await new PackReader(this.objects).read({ sha256, bytes, pack }), sha256, request, response);
+    const objects = this.objects.open(getCaller(request));
+    await sendContent(await new PackReader(objects).read({ sha256, bytes, pack }), sha256, request, response);
   }
 
   @Serves(api.getObject)
@@ -87,8 +90,8 @@ export class ObjectsController {
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
-    await this.owners.checkObject(getCaller(request), sha256);
-    await sendObject(this.objects, await this.objects.get(sha256), request, response);
+    const objects = this.objects.open(getCaller(request));
+    await sendObject(objects, await objects.get(sha256), request, response);
   }
 }
 

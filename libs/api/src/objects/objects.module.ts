@@ -7,6 +7,7 @@ import { StoreClient, findPageServer } from '@das/store-client';
 import { apiLimits } from '../shared/config.js';
 import { SharedModule } from '../shared/shared.module.js';
 import { ObjectsController } from './objects.controller.js';
+import { UserObjects } from './user-objects.js';
 
 /** Uploads and downloads of objects. */
 @Module({
@@ -14,9 +15,9 @@ import { ObjectsController } from './objects.controller.js';
   controllers: [ObjectsController],
   providers: [
     { provide: DirectPages, useFactory: createDirectPages, inject: [BUS, CommonSettings, CLOCK, LOGGER] },
-    { provide: ObjectClient, useFactory: createObjectClient, inject: [StoreClient, NEW_ID, DirectPages] },
+    { provide: UserObjects, useFactory: createUserObjects, inject: [StoreClient, NEW_ID, DirectPages] },
   ],
-  exports: [ObjectClient],
+  exports: [UserObjects],
 })
 export class ObjectsModule {}
 
@@ -25,12 +26,13 @@ function createDirectPages(bus: ServiceBus, settings: CommonSettings, clock: Clo
   return new DirectPages({ locate: () => findPageServer(bus, settings), clock, onFallback });
 }
 
-function createObjectClient(store: StoreClient, createId: () => string, direct: DirectPages): ObjectClient {
-  return new ObjectClient(
+function createUserObjects(store: StoreClient, createId: () => string, direct: DirectPages): UserObjects {
+  const all = new ObjectClient(
     (operation, body, raw) => {
       return store.retry(apiLimits.storeTimeoutMs, () => store.ask(operation, body, raw));
     },
     createId,
     direct,
   );
+  return new UserObjects(all);
 }

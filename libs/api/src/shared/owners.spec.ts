@@ -1,4 +1,4 @@
-import { type TokenScope, getJob } from '@das/contracts';
+import type { TokenScope } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 import { chooseOwner } from './caller.js';
@@ -8,12 +8,10 @@ const job = parseJobId('j-1');
 const createCaller = (user: string, scope: TokenScope) => ({ user, tokenId: 'abcdefghij', scopes: [scope] });
 const succeeds = (promise: Promise<unknown>) => promise.then(() => true).catch(() => false);
 
-/** Has one job of ann, which refers to every object. */
+/** Has one job of ann. */
 const store = {
   resolve: async () => job,
-  ask: async (operation: unknown, { owner }: { owner?: string }) => ({
-    body: operation === getJob ? { job: { spec: { owner: 'ann' } } } : { jobs: owner === 'ann' ? [{}] : [] },
-  }),
+  ask: async () => ({ body: { job: { spec: { owner: 'ann' } } } }),
 } as unknown as StoreClient;
 
 it.each<[string, TokenScope, boolean]>([
@@ -22,15 +20,11 @@ it.each<[string, TokenScope, boolean]>([
   ['bob', 'submit', false],
   ['bob', 'operate', true],
   ['bob', 'admin', true],
-])(
-  'decides whether %s with the scope %s sees the job, the entries and the objects of ann',
-  async (user, scope, sees) => {
-    const [owners, caller] = [new Owners(store), createCaller(user, scope)];
-    expect(await succeeds(owners.resolve(caller, job))).toBe(sees);
-    expect(await succeeds(owners.checkObject(caller, 'digest'))).toBe(sees);
-    expect(await owners.filter(caller, [{ job }, {}])).toEqual(sees ? [{ job }, {}] : [{}]);
-  },
-);
+])('decides whether %s with the scope %s sees the job and the entries of ann', async (user, scope, sees) => {
+  const [owners, caller] = [new Owners(store), createCaller(user, scope)];
+  expect(await succeeds(owners.resolve(caller, job))).toBe(sees);
+  expect(await owners.filter(caller, [{ job }, {}])).toEqual(sees ? [{ job }, {}] : [{}]);
+});
 
 it('hides the entries of a job whose owner is unknown because the store is away', async () => {
   const owners = new Owners({ ask: () => Promise.reject(new Error('away')) } as unknown as StoreClient);

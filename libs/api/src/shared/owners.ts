@@ -1,6 +1,5 @@
-import { getJob, getOwner, listJobs } from '@das/contracts';
+import { getJob, getOwner } from '@das/contracts';
 import { type JobId, deleteOldest } from '@das/kernel';
-import { createObjectNotFoundFault } from '@das/objects';
 import { StoreClient, createUnknownJobFault } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
 import { type Identity, getVisibleOwner } from './caller.js';
@@ -28,15 +27,6 @@ export class Owners {
     const jobs = [...new Set(entries.flatMap(({ job }) => job ?? []))];
     await Promise.all(jobs.map(async (job) => (await this.#canSee(caller, job).catch(() => false)) || hidden.add(job)));
     return entries.filter(({ job }) => !hidden.has(job));
-  }
-
-  /** @throws Fault OBJECT_NOT_FOUND unless a job that the caller can see refers to the object. */
-  async checkObject(caller: Identity, object: string): Promise<void> {
-    const owner = getVisibleOwner(caller);
-    if (owner === undefined) return;
-    for (const sample of [false, true])
-      if ((await this.store.ask(listJobs, { owner, object, sample, limit: 1 })).body.jobs.length > 0) return;
-    throw createObjectNotFoundFault(object);
   }
 
   async #canSee(caller: Identity, job: JobId): Promise<boolean> {

@@ -25,7 +25,7 @@ const createTar = (...entries: Buffer[]): Buffer => Buffer.concat([...entries, B
  * The three files below must have this digest in every format and on every machine. The digest was computed independently, with Python's
  * hashlib and the description of the format.
  */
-const golden = '1d11c263cdef1ce8a8ed1fea0d24880dd724387103049d3d8be8e93f123774eb';
+const golden = 'a7e316806f4628e97807a092790ca83b4c4b1da8ff66fd700a04f51e66669dc1';
 
 describe('the digest of a bundle', () => {
   let folder: string;

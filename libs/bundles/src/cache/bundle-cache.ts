@@ -64,22 +64,22 @@ export class BundleCache {
   }
 
   /**
-   * Returns a complete bundle. The cache keeps its files until the lease is released.
+   * Returns a complete bundle. The cache keeps its files until the lease is released. `fetch` replaces that of the options.
    * @throws Fault CODE_NOT_FOUND if the store does not have the bundle; Fault CODE_CORRUPT if the stored bundle is damaged; an error of
    * `fetch`; file system errors.
    */
-  async lease(digest: string): Promise<BundleLease> {
-    const { path, facts, release } = await this.#folders.lease(digest, this.#createFetcher(digest));
+  async lease(digest: string, fetch?: FetchPack): Promise<BundleLease> {
+    const { path, facts, release } = await this.#folders.lease(digest, this.#createFetcher(digest, fetch));
     const folder = getCodeFolder(path);
     return { folder, files: facts.files, readBytes: (file) => readListed(folder, facts.files, file), release };
   }
 
-  #createFetcher(digest: string): MakeFolder<Facts> {
+  #createFetcher(digest: string, fetch = this.options.fetch): MakeFolder<Facts> {
     return async (empty) => {
       for (let tries = 1; ; tries += 1) {
         try {
           const path = join(empty, String(tries));
-          const pack = await this.options.fetch(digest);
+          const pack = await fetch(digest);
           if (pack === undefined) throw createNotFoundFault(digest);
           const files = await unpackInto(path, pack, digest, this.options.placeObject);
           return {

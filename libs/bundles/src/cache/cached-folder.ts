@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { chmod, lstat, mkdir, open, readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { sha256 } from '../bundle.js';
+import { hashManifest } from '../bundle.js';
 import { hashFile } from '../hash-file.js';
 import { type BundleFile, InvalidBundleError, listPacked, parseManifest } from '../core/manifest.js';
 import { unpack } from '../unpack.js';
@@ -70,7 +70,7 @@ async function makeFolders(root: string, path: string, made: Set<string>): Promi
  */
 export async function readManifest(folder: string, digest: string): Promise<readonly BundleFile[]> {
   const text = await readFile(join(folder, manifestName), 'utf8');
-  if (sha256(text) !== digest) throw new InvalidBundleError('its manifest does not match the digest');
+  if (hashManifest(text) !== digest) throw new InvalidBundleError('its manifest does not match the digest');
   return parseManifest(text);
 }
 

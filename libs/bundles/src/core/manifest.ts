@@ -30,7 +30,7 @@ export const manifestBytesMax = 64 + limits.bundleFilesMax * (90 + 4 * limits.bu
 
 /**
  * Creates the manifest. The manifest consists of the line {@link format}, and one line `x|- <digest> <bytes> <path>` for each file, sorted
- * by path. The digest of a bundle is the SHA-256 of the manifest in UTF-8. So the digest does not depend on the archive format, times,
+ * by path. The digest of a bundle is the SHA3-256 of the manifest in UTF-8. So the digest does not depend on the archive format, times,
  * owners or compression. The digest of a file that is an object begins with `@`.
  * @throws InvalidBundleError
  */

@@ -121,9 +121,9 @@ export const appendBlock = defineOperation(
   }),
   {
     from: 'worker',
-    claims: ({ job, attempt, isOpen, startOn }) => ({
+    claims: ({ job, attempt, isOpen, startOn, objects }) => ({
       attempt,
-      needsControl: attempt?.job !== job || isOpen === true || startOn !== undefined,
+      needsControl: attempt?.job !== job || isOpen === true || (startOn ?? objects) !== undefined,
     }),
   },
 );
@@ -206,5 +206,5 @@ export const readBlob = defineOperation(
   'store.read-blob',
   z.object({ digest: digestSchema, chunk: count('page number, from 0') }),
   z.object({ found: z.boolean(), chunks: z.int() }),
-  { from: 'worker', unchecked: 'a digest is its own permission' },
+  { from: 'worker', claims: ({ digest }) => ({ uses: digest }) },
 );

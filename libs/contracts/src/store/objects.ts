@@ -9,10 +9,13 @@ import { defineOperation } from '../operation.js';
  * with its own storage key.
  */
 
+/** A key is shorter than a digest, because the table `blobs` has both the pages by key and the scripts by digest. */
 export const storageKeySchema = z
   .string()
-  .regex(/^[A-Za-z0-9_-]{1,64}$/)
+  .regex(/^[A-Za-z0-9_-]{1,63}$/)
   .describe('random name of one copy of an object in the storage');
+
+const userSchema = z.string().max(64).optional();
 
 /** A stored copy of an object. */
 export const storedObjectSchema = z.object({
@@ -41,10 +44,17 @@ export const findObjects = defineOperation(
     heldBy: jobIdSchema
       .optional()
       .describe('only return objects that this job, or an earlier job that it continues, refers to'),
+    user: userSchema.describe('only return objects that this user has stored, or that a job of this user refers to'),
     partial: z.boolean().optional(),
   }),
   z.object({ objects: z.array(storedObjectSchema), partial: partialObjectSchema.optional() }),
-  { from: 'worker', claims: ({ job, heldBy }) => [{ ran: job }, { ran: heldBy }] },
+  {
+    from: 'worker',
+    claims: ({ objects, job, heldBy, partial }) => [
+      { ran: heldBy, needsControl: job !== undefined || partial === true },
+      ...(heldBy === undefined ? objects.map((uses) => ({ uses })) : []),
+    ],
+  },
 );
 
 /**
@@ -57,7 +67,7 @@ export const putObjectPage = defineOperation(
     key: storageKeySchema,
     page: count('number of the page, from 0'),
     confirmed: count('number of pages, counted from the first one, that the store has confirmed').default(0),
-    sha256: digestSchema.optional().describe('name of the object, if it is already known'),
+    sha256: digestSchema.optional().describe('name under which the unfinished upload can be found'),
   }),
   z.object({}),
   { from: 'worker', unchecked: 'a key is its own permission' },
@@ -65,7 +75,7 @@ export const putObjectPage = defineOperation(
 
 /**
  * Completes an upload after all pages were stored and the caller has checked the digest. Idempotent. If the object is already stored,
- * deletes the new copy. `incomplete`: the upload no longer exists, and must start again.
+ * deletes the new copy. `incomplete`: the upload no longer exists or has other bytes, and must start again.
  */
 export const sealObject = defineOperation(
   'objects.seal',
@@ -75,9 +85,14 @@ export const sealObject = defineOperation(
     bytes: count('size (bytes)'),
     files: count('number of files, for a code bundle').optional(),
     job: jobIdSchema.optional().describe('job that refers to the object from now on'),
+    user: userSchema.describe('user who may use the object from now on'),
+    verify: z.boolean().optional().describe('the store checks the digest itself, as it always does for workers'),
   }),
   z.object({ outcome: z.enum(['sealed', 'incomplete']) }),
-  { from: 'worker', claims: ({ job }) => ({ ran: job }) },
+  {
+    from: 'worker',
+    claims: ({ job, user, files }) => ({ ran: job, needsControl: job === undefined || (user ?? files) !== undefined }),
+  },
 );
 
 /** Returns one page as raw bytes. `found` is false if this copy was deleted. In this case, the caller must call `findObjects` again. */

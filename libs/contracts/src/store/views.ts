@@ -27,7 +27,6 @@ export const listJobs = defineOperation(
     state: jobStateSchema.optional(),
     once: z.boolean().optional().describe('if true, only commands that run once; if false, only other jobs'),
     owner: z.string().max(64).optional().describe('only jobs of this user'),
-    object: digestSchema.optional().describe('only jobs that refer to this object'),
     code: digestSchema.optional().describe('only jobs with this script or bundle'),
     sample: z.boolean().optional().describe('only trials, which other lists omit'),
     limit: z.int().min(1).max(1000).default(50),

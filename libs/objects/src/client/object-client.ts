@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { readFileChunks } from '@das/bundles';
+import { readFileChunks, sha256 as hashText } from '@das/bundles';
 import {
   Fault,
   type Operation,
@@ -52,7 +52,13 @@ export class ObjectClient {
     private readonly ask: AskStore,
     private readonly createId: () => string,
     private readonly direct?: DirectPages,
+    private readonly user?: string,
   ) {}
+
+  /** Returns a client that finds only the objects and the unfinished uploads of this user and the user's jobs. */
+  restrictTo(user: string): ObjectClient {
+    return new ObjectClient(this.ask, this.createId, this.direct, user);
+  }
 
   /**
    * Returns the objects that are completely stored, and omits all others. If `job` is given, the store records that this job refers to the
@@ -62,7 +68,7 @@ export class ObjectClient {
     const found: StoredObject[] = [];
     for (let at = 0; at < names.length; at += limits.objectsPerRequestMax) {
       const objects = names.slice(at, at + limits.objectsPerRequestMax);
-      found.push(...(await this.ask(findObjects, { objects, job })).body.objects);
+      found.push(...(await this.ask(findObjects, { objects, job, user: this.user })).body.objects);
     }
     return found;
   }
@@ -76,7 +82,12 @@ export class ObjectClient {
 
   /** Returns the unfinished upload of an object, if there is one. */
   async findPartial(sha256: string): Promise<PartialObject | undefined> {
-    return (await this.ask(findObjects, { objects: [sha256], partial: true })).body.partial;
+    return (await this.ask(findObjects, { objects: [this.#nameUpload(sha256)], partial: true })).body.partial;
+  }
+
+  /** Each user has other names for uploads. A user who continued a foreign upload would get its pages. */
+  #nameUpload(sha256: string): string {
+    return this.user === undefined ? sha256 : hashText(`${this.user} ${sha256}`);
   }
 
   /** Stores the content of a file. Reads the file once. @throws like {@link store}; file system errors. */
@@ -107,10 +118,13 @@ export class ObjectClient {
     }
     noteHashed(key, digest);
     const sha256 = bundle?.digest ?? digest;
-    const request = { key, sha256, bytes: size, ...(bundle && { files: bundle.files }), job };
+    const request = { key, sha256, bytes: size, ...(bundle && { files: bundle.files }), job, user: this.user };
     const { outcome } = (await this.ask(sealObject, request)).body;
     if (outcome === 'sealed') return { sha256, bytes: size };
-    throw new Fault('STORE_UNAVAILABLE', 'the upload of an object was deleted before it was complete; send it again');
+    throw new Fault(
+      'STORE_UNAVAILABLE',
+      'the upload of an object was deleted or damaged before it was complete; send it again',
+    );
   }
 
   /**
@@ -138,8 +152,8 @@ export class ObjectClient {
   }
 
   /** Reports that an object is damaged, so that clients can upload it again. */
-  async doubt(sha256: string): Promise<void> {
-    const [object] = await this.find([sha256]);
+  async doubt(damaged: string | StoredObject): Promise<void> {
+    const [object] = typeof damaged === 'string' ? await this.find([damaged]) : [damaged];
     if (object !== undefined && object.doubted !== true) await this.ask(doubtObject, { key: object.key });
   }
 
@@ -170,7 +184,7 @@ export class ObjectClient {
     add: (page: Uint8Array) => void,
   ): Promise<number> {
     const sending: Promise<unknown>[] = [];
-    const name = sha256 === undefined ? {} : { sha256 };
+    const name = sha256 === undefined ? {} : { sha256: this.#nameUpload(sha256) };
     let [page, confirmed, size] = [0, 0, 0];
     const confirmNext = async (): Promise<void> => {
       await sending.shift();

@@ -84,6 +84,8 @@ export interface MemoryObject {
   /** True if no client may continue this upload, because it is damaged or a newer upload has copied its pages. */
   isDoubted: boolean;
   stored: StoredObject | undefined;
+  /** The users who have sent these bytes. */
+  users?: readonly string[];
 }
 
 interface MemoryKey {

@@ -1,4 +1,4 @@
-import { Fault, type StoredObject } from '@das/contracts';
+import { Fault, type StoredObject, getOwner } from '@das/contracts';
 import { checkPage } from '../ports/request-checks.js';
 import type { JobId } from '@das/kernel';
 import type { MemoryOperation, MemoryContext } from './data.js';
@@ -22,9 +22,18 @@ function isHeld({ data }: MemoryContext, id: JobId, sha256: string): boolean {
   return [job, job?.inputOf, ...(job?.resultsOf ?? [])].some((one) => one?.objects.has(sha256) === true);
 }
 
-export const findObjects: MemoryOperation<'findObjects'> = (context, { objects, job, heldBy, partial }) => {
+function isUsable(context: MemoryContext, user: string, { key, sha256, files }: StoredObject): boolean {
+  if (context.data.objects.get(key)?.users?.includes(user) === true) return true;
+  return [...context.data.jobs.values()]
+    .filter(({ spec }) => getOwner(spec) === user)
+    .some(({ spec }) => isHeld(context, spec.job, sha256) || (files !== undefined && spec.code === sha256));
+}
+
+export const findObjects: MemoryOperation<'findObjects'> = (context, { objects, job, heldBy, user, partial }) => {
   const allowed = heldBy === undefined ? objects : objects.filter((sha256) => isHeld(context, heldBy, sha256));
-  const found = { objects: findCopies(context, allowed) };
+  const found = {
+    objects: findCopies(context, allowed).filter((copy) => user === undefined || isUsable(context, user, copy)),
+  };
   for (const { sha256 } of found.objects) refer(context, job, sha256);
   if (partial !== true) return found;
   const open = [...context.data.objects].filter(
@@ -45,18 +54,20 @@ export const putObjectPage: MemoryOperation<'putObjectPage'> = ({ data }, { key,
   return {};
 };
 
-export const sealObject: MemoryOperation<'sealObject'> = (context, { key, sha256, bytes, files, job }) => {
+export const sealObject: MemoryOperation<'sealObject'> = (context, { key, sha256, bytes, files, job, user }) => {
   const { data } = context;
   refer(context, job, sha256);
   const others = [...data.objects].filter(([, { stored }]) => stored?.sha256 === sha256);
+  const users = [...others.flatMap(([, other]) => other.users ?? []), ...(user === undefined ? [] : [user])];
   if (others.some(([, { stored }]) => stored?.doubted !== true)) {
+    for (const [, other] of others) other.users = users;
     if (data.objects.get(key)?.stored === undefined) data.objects.delete(key);
     return { outcome: 'sealed' };
   }
   const copy = data.objects.get(key);
   if (copy === undefined || copy.stored !== undefined) return { outcome: 'incomplete' };
   for (const [other] of others) data.objects.delete(other);
-  data.objects.set(key, { ...copy, stored: { sha256, key, bytes, files } });
+  data.objects.set(key, { ...copy, users, stored: { sha256, key, bytes, files } });
   return { outcome: 'sealed' };
 };
 

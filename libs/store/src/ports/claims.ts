@@ -5,7 +5,8 @@ import type { JobId } from '@das/kernel';
 export type StoredClaim =
   | { readonly attempt: AttemptRef }
   | { readonly runs: JobId; readonly item?: number | undefined }
-  | { readonly ran: JobId };
+  | { readonly ran: JobId }
+  | { readonly uses: string };
 
 /** `obsolete`: the job or the generation no longer exists. The request cannot read or change anything, and its reply says so. */
 export type ClaimVerdict = 'true' | 'false' | 'obsolete';

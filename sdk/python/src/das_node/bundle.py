@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 from collections.abc import Mapping
-from hashlib import sha256
+from hashlib import sha3_256, sha256
 
 
 class Bundle:
@@ -14,7 +14,7 @@ class Bundle:
         self.files = dict(sorted(files.items()))
         self.entry = entry
         lines = (f'- {sha256(data).hexdigest()} {len(data)} {path}\n' for path, data in self.files.items())
-        self.digest = sha256(f'das-bundle-1\n{"".join(lines)}'.encode()).hexdigest()
+        self.digest = sha3_256(f'das-bundle-1\n{"".join(lines)}'.encode()).hexdigest()
 
     def pack(self) -> bytes:
         """Returns a zip archive of the files."""

@@ -1,8 +1,7 @@
 import { Injectable } from '@nestjs/common';
-import { apiLimits, createBodyTooLargeFault } from '@das/api';
+import { type Caller, UserObjects, apiLimits, createBodyTooLargeFault } from '@das/api';
 import { Fault, type ReplyOf, type RequestOf, type api, appendBlock, limits, sealJob } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
-import { ObjectClient } from '@das/objects';
 import { StoreClient } from '@das/store-client';
 import { JobCreator } from '../job-creator.js';
 import { sha256Hex } from '../scripts.js';
@@ -20,7 +19,7 @@ export class OpenJobs {
   constructor(
     private readonly store: StoreClient,
     private readonly creator: JobCreator,
-    private readonly objects: ObjectClient,
+    private readonly objects: UserObjects,
   ) {}
 
   /**
@@ -28,10 +27,14 @@ export class OpenJobs {
    * @throws Fault ITEMS_CONFLICT, JOB_CLOSED, JOB_NOT_FOUND, OBJECT_NOT_FOUND, PAYLOAD_TOO_LARGE;
    * the faults of {@link BlockCutter} and of the store.
    */
-  async add({ job: id, from, objects }: RequestOf<typeof api.addItems>, body: Uint8Array): Promise<Total> {
+  async add(
+    { job: id, from, objects }: RequestOf<typeof api.addItems>,
+    body: Uint8Array,
+    caller: Caller,
+  ): Promise<Total> {
     const job = await this.store.resolve(id);
     const texts = parseItems(body, from);
-    if (objects !== undefined) await checkObjects(this.objects, objects);
+    if (objects !== undefined) await checkObjects(this.objects.open(caller), objects);
     const lines = Buffer.from(`${texts.join('\n')}\n`);
     if (lines.length > limits.pageBytesMax)
       throw createBodyTooLargeFault('the text of the items', limits.pageBytesMax, divideHint);

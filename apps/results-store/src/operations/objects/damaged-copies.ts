@@ -1,14 +1,23 @@
+import type { StoredObject } from '@das/contracts';
 import { type ObjectStorage, isIntact } from '@das/objects';
 import type { Query } from '../../database/database.js';
 import type { ObjectEntity } from '../../database/entities.js';
 import { sql } from '../../database/sql.js';
 
-/** The running checks by key. A large copy takes longer than a request, so the repetitions of the request share one check. */
+/** The running checks. A large copy takes longer than a request, so the repetitions of the request share one check. */
 const checks = new Map<string, Promise<boolean>>();
+
+/** Returns whether a copy has the bytes that its name promises. @throws the faults of the storage. */
+export function checkCopy(storage: ObjectStorage, copy: StoredObject): Promise<boolean> {
+  const id = JSON.stringify(copy);
+  const check = checks.get(id) ?? isIntact(storage, copy).finally(() => checks.delete(id));
+  checks.set(id, check);
+  return check;
+}
 
 /**
  * Reads the doubted copies of an object, and returns the keys of the damaged ones. The others are no longer doubted. Each worker can doubt
- * a copy and upload any bytes, so a report alone must not cause a replacement.
+ * a copy, so a report alone must not cause a replacement.
  */
 export async function findDamaged(query: Query, storage: ObjectStorage, sha256: string): Promise<Set<string>> {
   const doubted = await query<Pick<ObjectEntity, 'key' | 'bytes' | 'files'>>(
@@ -17,9 +26,7 @@ export async function findDamaged(query: Query, storage: ObjectStorage, sha256: 
   const damaged = new Set<string>();
   for (const { key, bytes, files } of doubted) {
     const copy = { key, sha256, bytes: bytes ?? 0, files: files ?? undefined };
-    const check = checks.get(key) ?? isIntact(storage, copy).finally(() => checks.delete(key));
-    checks.set(key, check);
-    if (await check) await query(sql`update objects set doubted = false where key = ${key}`);
+    if (await checkCopy(storage, copy)) await query(sql`update objects set doubted = false where key = ${key}`);
     else damaged.add(key);
   }
   return damaged;

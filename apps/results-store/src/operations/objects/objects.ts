@@ -7,7 +7,8 @@ import { type Database, type Query, waitForStandbySql } from '../../database/dat
 import { GoneObjectEntity, type JobEntity, ObjectEntity } from '../../database/entities.js';
 import { type Sql, inline, nowMs, sql } from '../../database/sql.js';
 import type { StoreOperation, StoreReply, StoreRequest } from '../operation.js';
-import { findDamaged } from './damaged-copies.js';
+import { checkCopy, findDamaged } from './damaged-copies.js';
+import { findHeld, findUsable } from './object-access.js';
 
 /**
  * Minimum interval between two updates of the time at which an object was last used (ms). It is much shorter than `limits.objectKeptMs`, so
@@ -62,17 +63,12 @@ export async function findStored(query: Query, names: readonly string[]): Promis
   }));
 }
 
-/** Filters the given objects. The job, or an earlier job that it continues, must refer to them. */
-async function findHeld(query: Query, names: readonly string[], job: JobId): Promise<string[]> {
-  const rows = await query<{ sha256: string }>(
-    sql`select distinct o.sha256 from jobs j join job_objects o on o.job_no = any(array[j.no, j.input_of] || j.results_of)
-     where j.id = ${job} and o.sha256 = any(${names})`,
-  );
-  return rows.map(({ sha256 }) => sha256);
-}
-
-export const findObjects: StoreOperation<'findObjects'> = async (db, { objects: names, job, heldBy, partial }) => {
-  const allowed = heldBy === undefined ? names : await findHeld(db.query, names, heldBy);
+export const findObjects: StoreOperation<'findObjects'> = async (
+  db,
+  { objects: names, job, heldBy, user, partial },
+) => {
+  const held = heldBy === undefined ? names : await findHeld(db.query, names, heldBy);
+  const allowed = user === undefined ? held : await findUsable(db.query, held, user);
   const objects = await findStored(db.query, allowed);
   if (job !== undefined && objects.length > 0) {
     const found = objects.map(({ sha256 }) => sha256);
@@ -127,12 +123,26 @@ async function checkNotSealed(db: Database, key: string): Promise<void> {
   if (sealed.length > 0) throw new Fault('STORE_UNAVAILABLE', 'the upload of an object has ended; send it again');
 }
 
+/** Completes an upload. Only the right bytes prove that a worker has an object, because anybody can guess a digest. */
 export async function sealObject(
   db: Database,
   storage: ObjectStorage,
-  { key, sha256, bytes, files, job }: StoreRequest<'sealObject'>,
+  request: StoreRequest<'sealObject'>,
 ): StoreReply<'sealObject'> {
+  const { key, sha256, bytes, job, verify } = request;
   await storage.seal?.(key);
+  if (verify !== true || (await checkCopy(storage, { key, sha256, bytes }))) return sealChecked(db, storage, request);
+  // If the request is a repetition, the store may have deleted the upload as a second copy.
+  const held = job === undefined ? [] : await findStored(db.query, await findHeld(db.query, [sha256], job));
+  return { outcome: held.some(({ doubted }) => doubted !== true) ? 'sealed' : 'incomplete' };
+}
+
+async function sealChecked(
+  db: Database,
+  storage: ObjectStorage,
+  { key, sha256, bytes, files, job, user }: StoreRequest<'sealObject'>,
+): StoreReply<'sealObject'> {
+  const added = user === undefined ? [] : [user];
   const damaged = await findDamaged(db.query, storage, sha256);
   const outcome = await db.runTransaction(async (query) => {
     // Two uploads of the same object may end at the same time. With this lock, the second upload finds the copy that the first upload has
@@ -140,8 +150,9 @@ export async function sealObject(
     await query(sql`select pg_advisory_xact_lock(hashtextextended(${sha256}, 0))`);
     if (job !== undefined) await query(insertReferences(job, [sha256]));
     // Record that the existing copies are in use again, so that the retention does not delete them.
-    const copies = await query<ObjectRow>(
-      sql`update objects set touched_at = ${nowMs} where sha256 = ${sha256} and sealed returning key`,
+    const copies = await query<Pick<ObjectEntity, 'key' | 'users'>>(
+      sql`update objects set touched_at = ${nowMs}, users = array(select distinct unnest(users || ${added}::text[]))
+       where sha256 = ${sha256} and sealed returning key, users`,
     );
     if (copies.some((copy) => !damaged.has(copy.key))) {
       // The key of a stored object is no upload, so the caller cannot delete that object.
@@ -151,7 +162,7 @@ export async function sealObject(
     }
     const sealed = await query(
       sql`update objects set sealed = true, doubted = false, sha256 = ${sha256}, bytes = ${bytes}, files = ${files},
-         pages = ${Math.ceil(bytes / limits.pageBytesMax)}, touched_at = ${nowMs}
+         pages = ${Math.ceil(bytes / limits.pageBytesMax)}, users = ${copies[0]?.users ?? added}, touched_at = ${nowMs}
        where key = ${key} and not sealed returning 1`,
     );
     if (sealed.length === 0) return 'incomplete';

@@ -69,12 +69,10 @@ export const listJobs: StoreOperation<'listJobs'> = async (db, request) => {
 };
 
 function selectNewest(db: Database, request: StoreRequest<'listJobs'>) {
-  const { state, code, once, owner, object, sample = false, cursor } = request;
+  const { state, code, once, owner, sample = false, cursor } = request;
   const jobs = db.createQueryBuilder().select('*').from(JobEntity, 'job').where({ is_sample: sample });
   if (state !== undefined) jobs.andWhere({ state });
   if (owner !== undefined) jobs.andWhere({ owner });
-  if (object !== undefined)
-    jobs.andWhere('job.no in (select job_no from job_objects where sha256 = :object)', { object });
   if (code !== undefined) jobs.andWhere({ code });
   if (once !== undefined) jobs.andWhere(once ? 'job.command is not null' : 'job.command is null');
   if (cursor !== undefined) jobs.andWhere('(job.created_at, job.id) < (:createdAt, :job)', parseJobCursor(cursor));

@@ -2,12 +2,14 @@ import { basename } from 'node:path';
 import { Controller, Req, Res } from '@nestjs/common';
 import { type RequestOf, api, hasOwnObject } from '@das/contracts';
 import { toDate } from '@das/kernel';
-import { ObjectClient, PackReader } from '@das/objects';
+import { PackReader } from '@das/objects';
 import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
 import { JobFiles, createSharedFault } from './job-files.js';
 import { toTar } from './tar.js';
 import { sendContent, sendObject } from '../../objects/send-object.js';
+import { UserObjects } from '../../objects/user-objects.js';
+import { getCaller } from '../../shared/caller.js';
 import { sendPages } from '../../shared/streaming.js';
 import { Serves } from '../../operations/serves.js';
 
@@ -17,7 +19,7 @@ export class FilesController {
   constructor(
     private readonly store: StoreClient,
     private readonly files: JobFiles,
-    private readonly objects: ObjectClient,
+    private readonly objects: UserObjects,
   ) {}
 
   @Serves(api.listFiles)
@@ -31,7 +33,8 @@ export class FilesController {
     const { job, options } = spec;
     if (options.sharedOutput !== undefined) throw createSharedFault(options.sharedOutput);
     response.type('application/x-tar').attachment(`${job}.tar`);
-    await sendPages(response, toTar(this.files.list(job), this.objects, toDate(finishedAt ?? createdAt)));
+    const objects = this.objects.open(getCaller(response.req));
+    await sendPages(response, toTar(this.files.list(job), objects, toDate(finishedAt ?? createdAt)));
   }
 
   @Serves(api.getFile)
@@ -42,7 +45,8 @@ export class FilesController {
   ): Promise<void> {
     const file = await this.files.find(await this.store.resolve(job), path, item);
     response.attachment(basename(file.path));
-    if (hasOwnObject(file)) await sendObject(this.objects, await this.objects.get(file.sha256), request, response);
-    else await sendContent(await new PackReader(this.objects).read(file), file.sha256, request, response);
+    const objects = this.objects.open(getCaller(request));
+    if (hasOwnObject(file)) await sendObject(objects, await objects.get(file.sha256), request, response);
+    else await sendContent(await new PackReader(objects).read(file), file.sha256, request, response);
   }
 }

@@ -101,6 +101,24 @@ export function objectRules(given: NewScenario): void {
       expect(await list(retry.job)).toEqual([0, 1, 2]);
     });
 
+    it('are found only for the users who have stored them, or whose jobs hold them', async () => {
+      const { store } = await given();
+      // The script of each job has this digest too, which must not reveal the object.
+      const objects = [sha256(code)];
+      for (const user of ['ann', 'bob']) {
+        await store.putObjectPage({ key: user, page: 0, confirmed: 0 }, encodeText(code));
+        await store.sealObject({ key: user, sha256: sha256(code), bytes: code.length, user });
+      }
+      const job = { codeText: code, items: 10 };
+      const spec = createJobSpec({ owner: 'holder' });
+      await store.createJob({ ...job, spec, objects }, none);
+      await store.cancelJob({ job: spec.job, reason: 'enough' });
+      for (const other of [{ owner: 'retrier', retry: { of: spec.job, items: 'all' as const } }, { owner: 'eve' }])
+        await store.createJob({ ...job, spec: createJobSpec(other) }, none);
+      const count = async (user: string) => (await store.findObjects({ objects, user })).objects.length;
+      expect(await Promise.all(['ann', 'bob', 'holder', 'retrier', 'eve'].map(count))).toEqual([1, 1, 1, 1, 0]);
+    });
+
     it('have pages of a limited size', async () => {
       const { store } = await given();
       const large = new Uint8Array(limits.pageBytesMax + 1);
