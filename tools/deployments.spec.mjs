@@ -19,3 +19,8 @@ it('Postgres in Kubernetes confirms no commit without a standby, and promotes on
   const chart = read('infra/helm/das-node/templates/database.yaml');
   assert.match(chart, /synchronous: \{.*number: 1, dataDurability: required, failoverQuorum: true\}/);
 });
+
+it('workers in Kubernetes get only their own variables, because those of control nodes contain the keys of the storage', () => {
+  const used = read('infra/helm/das-node/templates/worker.yaml').match(/\.Values[\w.]*\.env\w*/g);
+  assert.equal(used.join(' '), '.Values.worker.envFrom .Values.worker.env');
+});

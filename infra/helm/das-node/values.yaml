@@ -8,10 +8,6 @@ imagePullSecrets: []
 # { type: Localhost, localhostProfile: das-seccomp.json }.
 seccompProfile: { type: RuntimeDefault }
 
-# Further variables and Secrets for all nodes, in the format of a container: docs/reference/settings.md.
-env: []
-envFrom: []
-
 # Control nodes serve the API, elect the leader and hold the authority.
 control:
   replicas: 3
@@ -25,6 +21,9 @@ control:
     limits: { memory: 2Gi }
   nodeSelector: {}
   tolerations: []
+  # Further variables and Secrets, in the format of a container: docs/reference/settings.md.
+  env: []
+  envFrom: []
 
 worker:
   # Has no effect with autoscaling.
@@ -37,7 +36,9 @@ worker:
     limits: { memory: 4Gi }
   nodeSelector: {}
   tolerations: []
+  # As for control nodes. Workers do not need the keys of the storage.
   env: []
+  envFrom: []
   volumes: []
   volumeMounts: []
 

@@ -28,6 +28,6 @@ export { UnknownRouteModule } from './operations/unknown-route.module.js';
 export { apiConfig, apiLimits } from './shared/config.js';
 export { Metrics } from './shared/metrics.js';
 export { prefersText, sendLines, waitForDrain } from './shared/streaming.js';
-export { type Caller, getCaller, requireScope } from './shared/caller.js';
+export { type Caller, getCaller, permitPriority, requireScope } from './shared/caller.js';
 export { UserObjects } from './objects/user-objects.js';
 export { Owners } from './shared/owners.js';

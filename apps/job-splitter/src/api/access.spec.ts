@@ -87,6 +87,30 @@ describe('access', () => {
     },
   );
 
+  it('needs the scope operate for a priority above the default, also in a change', async () => {
+    const [ann, eve] = [as(await create('ann', ['submit'])), as(await create('eve', ['operate']))];
+    const submit = (priority: number) => ann.post('/v1/jobs').send({ ...script, priority });
+    const { id } = (await submit(100).expect(202)).body as { id: string };
+    await submit(101).expect(403);
+    await ann.patch(`/v1/jobs/${id}`).send({ priority: 101 }).expect(403);
+    await eve.patch(`/v1/jobs/${id}`).send({ priority: 101 }).expect(200);
+    await ann.patch(`/v1/jobs/${id}`).send({ priority: null }).expect(200);
+  });
+
+  it('lets only the owner and admins run code with the variables of a job', async () => {
+    const [ann, eve] = [as(await create('ann', ['submit'])), as(await create('eve', ['operate']))];
+    const open = { ...script, input: { open: {} }, env: { A: 'secret' } };
+    const { id } = (await ann.post('/v1/jobs').send(open).expect(202)).body as { id: string };
+    const use = async (user: Pick<typeof ann, 'post'>, value: string | null = null) => [
+      (await user.post('/v1/jobs').send({ ...script, envFrom: id, env: { A: value } })).status,
+      (await user.post(`/v1/jobs/${id}/items?from=0`).type('application/x-ndjson').send('1')).status,
+    ];
+    expect(await use(eve)).toEqual([403, 403]);
+    expect(await use(eve, 'own')).toEqual([202, 403]);
+    for (const user of [ann, api.rest]) expect(await use(user)).toEqual([202, 200]);
+    await eve.post(`/v1/jobs/${id}/retry`).send({}).expect(403);
+  });
+
   it('closes a session with its token', async () => {
     const { id, token } = await create('ann', ['read']);
     const browser = request.agent(api.url);

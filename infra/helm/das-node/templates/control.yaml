@@ -23,7 +23,7 @@ spec:
         - name: node
           image: {{ include "das.image" . }}
           command: [node, /usr/local/lib/node_modules/das-node/dist/node.js]
-          envFrom: {{ toJson .Values.envFrom }}
+          envFrom: {{ toJson .Values.control.envFrom }}
           env:
             {{- include "das.nodeEnv" .Values.control | nindent 12 }}
             - {name: DAS_NODE, value: $(POD_NAME)}
@@ -39,7 +39,7 @@ spec:
             - {name: DAS_AUTHORITY, value: /setup/nodes/authority.json}
             - {name: DAS_TOKEN_FILE, value: /setup/admin/token}
             - {name: DAS_DATABASE_URL_FILE, value: /setup/db/url}
-            {{- range .Values.env }}
+            {{- range .Values.control.env }}
             - {{ toJson . }}
             {{- end }}
           ports:

@@ -20,14 +20,14 @@ spec:
         - name: node
           image: {{ include "das.image" . }}
           command: [das, join, "https://{{ $name }}:8080", --invitation-file, /setup/worker/invitation, --bind, 0.0.0.0]
-          envFrom: {{ toJson .Values.envFrom }}
+          envFrom: {{ toJson .Values.worker.envFrom }}
           env:
             {{- include "das.nodeEnv" .Values.worker | nindent 12 }}
             # A node with the label `temporary` leaves `das nodes` when it stops.
             - name: DAS_LABELS
               value: "temporary=kubernetes{{ range $key, $value := .Values.worker.labels }},{{ $key }}={{ $value }}{{ end }}"
             - {name: DAS_HEALTH_PORT, value: "8081"}
-            {{- range concat .Values.env .Values.worker.env }}
+            {{- range .Values.worker.env }}
             - {{ toJson . }}
             {{- end }}
           ports:

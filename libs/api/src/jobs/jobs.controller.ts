@@ -6,7 +6,7 @@ import { type Call, Serves } from '../operations/serves.js';
 import { Failures } from './failures.js';
 import { readItemPage } from './item-texts.js';
 import { Jobs } from './jobs.js';
-import { chooseOwner } from '../shared/caller.js';
+import { chooseOwner, permitPriority } from '../shared/caller.js';
 
 /** Existing jobs, with their parts, items and failures. */
 @Controller()
@@ -28,7 +28,8 @@ export class JobsController {
   }
 
   @Serves(api.setJobOptions)
-  set({ job, ...changes }: RequestOf<typeof api.setJobOptions>) {
+  set({ job, ...changes }: RequestOf<typeof api.setJobOptions>, { caller }: Call) {
+    permitPriority(caller, changes.priority);
     return this.jobs.change(job, changes);
   }
 

@@ -1,4 +1,4 @@
-import { Fault, type TokenScope, hasScope } from '@das/contracts';
+import { Fault, type TokenScope, hasScope, jobDefaults } from '@das/contracts';
 import type { AuditEntry } from '@das/platform';
 
 /** The facts about a valid token. */
@@ -44,6 +44,12 @@ export function requireScope({ user, tokenId, scopes }: Identity, needed: TokenS
       hint: `ask an admin to run das token create ${user} --scope ${wanted}`,
     },
   );
+}
+
+/** A higher priority takes slots from the jobs of other users. @throws Fault SCOPE_MISSING. */
+export function permitPriority(caller: Identity, priority: number | null | undefined): void {
+  if ((priority ?? 0) > jobDefaults.priority)
+    requireScope(caller, 'operate', `a priority above ${jobDefaults.priority}`);
 }
 
 /** Returns the proof that the store requires to change tokens. @throws Fault UNAUTHORIZED for a session. */

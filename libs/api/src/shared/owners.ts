@@ -1,8 +1,8 @@
-import { getJob, getOwner } from '@das/contracts';
+import { getJob, getOwner, hasScope } from '@das/contracts';
 import { type JobId, deleteOldest } from '@das/kernel';
 import { StoreClient, createUnknownJobFault } from '@das/store-client';
 import { Injectable } from '@nestjs/common';
-import { type Identity, getVisibleOwner } from './caller.js';
+import { type Identity, getVisibleOwner, requireScope } from './caller.js';
 
 const ownersMax = 10_000;
 
@@ -29,8 +29,16 @@ export class Owners {
     return entries.filter(({ job }) => !hidden.has(job));
   }
 
+  /** Guards an action that can reveal the secrets of a job. `what` names it. @throws Fault SCOPE_MISSING unless the caller is its owner or an admin. */
+  async requireOwner(caller: Identity, job: JobId, what: string): Promise<void> {
+    if (!hasScope(caller.scopes, 'admin') && !(await this.#isOwner(caller, job))) requireScope(caller, 'admin', what);
+  }
+
   async #canSee(caller: Identity, job: JobId): Promise<boolean> {
-    if (getVisibleOwner(caller) === undefined) return true;
+    return getVisibleOwner(caller) === undefined || this.#isOwner(caller, job);
+  }
+
+  async #isOwner(caller: Identity, job: JobId): Promise<boolean> {
     if (!this.#owners.has(job)) {
       const found = (await this.store.ask(getJob, { job })).body.job;
       if (found !== undefined) this.#owners.set(job, getOwner(found.spec));

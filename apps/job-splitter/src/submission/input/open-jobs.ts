@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import { type Caller, UserObjects, apiLimits, createBodyTooLargeFault } from '@das/api';
+import { type Caller, Owners, UserObjects, apiLimits, createBodyTooLargeFault } from '@das/api';
 import { Fault, type ReplyOf, type RequestOf, type api, appendBlock, limits, sealJob } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
@@ -20,11 +20,12 @@ export class OpenJobs {
     private readonly store: StoreClient,
     private readonly creator: JobCreator,
     private readonly objects: UserObjects,
+    private readonly owners: Owners,
   ) {}
 
   /**
    * Stores the lines of `body` as one block, so a request adds all of its items or none.
-   * @throws Fault ITEMS_CONFLICT, JOB_CLOSED, JOB_NOT_FOUND, OBJECT_NOT_FOUND, PAYLOAD_TOO_LARGE;
+   * @throws Fault ITEMS_CONFLICT, JOB_CLOSED, JOB_NOT_FOUND, OBJECT_NOT_FOUND, PAYLOAD_TOO_LARGE, SCOPE_MISSING;
    * the faults of {@link BlockCutter} and of the store.
    */
   async add(
@@ -33,6 +34,8 @@ export class OpenJobs {
     caller: Caller,
   ): Promise<Total> {
     const job = await this.store.resolve(id);
+    // An item can be code, such as a call of the Python client. It runs with the variables and folders of the job.
+    await this.owners.requireOwner(caller, job, "adding items to another user's job");
     const texts = parseItems(body, from);
     if (objects !== undefined) await checkObjects(this.objects.open(caller), objects);
     const lines = Buffer.from(`${texts.join('\n')}\n`);
