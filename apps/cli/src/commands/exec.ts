@@ -92,9 +92,7 @@ async function openFiles(
   { options, io }: Context<ExecOptions>,
   [program = '']: readonly string[],
 ): Promise<Code | undefined> {
-  return options.include === undefined
-    ? undefined
-    : withIncludedFiles({ filename: basename(program) }, io.cwd, options);
+  return options.include === undefined ? undefined : withIncludedFiles({ filename: basename(program) }, io, options);
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 import { type ClusterClient, ProblemError } from '@das/client';
 import { type Language, api, bundleLanguages, detectLanguage, languageExtensions, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
+import { getUserFolder } from '@das/platform/basics';
 import type { CodeUpload } from '../client/multipart.js';
 import { sendObjects } from '../client/send-objects.js';
 import { formatCount } from '../core/format.js';
@@ -21,6 +22,7 @@ import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { findIncludedFiles } from './include.js';
 import { findPackageFiles } from './npm/packages.js';
+import { checkSentFiles, followLinks } from './private-files.js';
 import { readFileBytes, createUnreadableFileError } from './text.js';
 
 export interface CodeOptions {
@@ -49,7 +51,7 @@ export const isArchive = (path: string): boolean => /\.(zip|tar|tgz|tar\.gz)$/i.
 export async function openBundle(
   given: string,
   options: CodeOptions,
-  { cwd }: Pick<ProcessIo, 'cwd'>,
+  { cwd, env }: Pick<ProcessIo, 'cwd' | 'env'>,
   language?: Language,
 ): Promise<Code> {
   const path = resolve(cwd, given);
@@ -62,7 +64,7 @@ export async function openBundle(
     if (!whole && isArchive(path)) return { ...(await readArchive(await readArchiveBytes(path, given))), objects: [] };
     const files = whole ? await listFolder(path) : await withScript(path, given, include, note);
     const script = findScript(files, entry, language);
-    return readBundle(script === undefined ? files : await withPackages(files, script, language), script?.path);
+    return readBundle(await listSentFiles(files, script, env, language), script?.path);
   });
   for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
@@ -89,23 +91,31 @@ function findScript(
   }
 }
 
-/** Adds the npm packages that a script imports, if its language is JavaScript. */
-async function withPackages(
+/** Adds the npm packages that a script in JavaScript imports. @throws UsageError if one of all files may not be sent. */
+async function listSentFiles(
   files: readonly FoundFile[],
-  script: FoundFile,
+  script: FoundFile | undefined,
+  env: ProcessIo['env'],
   language?: Language,
 ): Promise<readonly FoundFile[]> {
-  if ((language ?? detectLanguage(script.path)) !== 'javascript') return files;
-  return [...(await findPackageFiles(script, files)), ...files];
+  const hasPackages = script !== undefined && (language ?? detectLanguage(script.path)) === 'javascript';
+  const packages = hasPackages ? await findPackageFiles(script, files, followLinks(getUserFolder(env))) : [];
+  const sent = [...packages, ...files];
+  await checkSentFiles(
+    sent.map(({ full }) => full),
+    env,
+    script === undefined ? '--include' : 'SCRIPT',
+  );
+  return sent;
 }
 
 /**
- * Adds the files of `--include` to a command or a program. All files must be below `folder`. `program` is the file of a program.
+ * Adds the files of `--include` to a command or a program. All files must be below `cwd`. `program` is the file of a program.
  * @throws UsageError.
  */
 export async function withIncludedFiles(
   code: Code,
-  folder: string,
+  { cwd: folder, env }: Pick<ProcessIo, 'cwd' | 'env'>,
   { include }: CodeOptions,
   program?: FoundFile,
 ): Promise<Code> {
@@ -113,7 +123,7 @@ export async function withIncludedFiles(
   const remarks: string[] = [];
   const read = async (): Promise<LocalBundle> => {
     const files = await findIncludedFiles(folder, include ?? [], (text) => remarks.push(text));
-    return readBundle(program === undefined ? files : await withPackages(files, program));
+    return readBundle(await listSentFiles(files, program, env));
   };
   return { ...code, bundle: await withUsageError('--include', read, '--include'), language: 'command', remarks };
 }

@@ -24,7 +24,8 @@ describe('input from files', () => {
   });
 
   const stdin = Readable.from([]) as never;
-  const open = (...paths: string[]) => openInput(paths, undefined, { cwd, stdin: Readable.from([Buffer.from('1\n')]) });
+  const open = (...paths: string[]) =>
+    openInput(paths, undefined, { cwd, env: {}, stdin: Readable.from([Buffer.from('1\n')]) });
   const readParts = async ({ parts, files }: Upload) => {
     const storesAll = { call: async () => ({ sha256: [] }) } as unknown as ClusterClient;
     await files?.send(storesAll, new AbortController().signal);
@@ -32,7 +33,7 @@ describe('input from files', () => {
     for (const part of parts) texts.push([part.name, (await buffer(Readable.from(part.open()))).toString()]);
     return texts;
   };
-  const readFileItems = async (...paths: string[]) => parseItems(await openFiles(paths, { cwd, stdin }));
+  const readFileItems = async (...paths: string[]) => parseItems(await openFiles(paths, { cwd, env: {}, stdin }));
   const listNames = async (upload: Upload) => (await parseItems(upload)).map(({ name }) => name);
   const parseItems = async (upload: Upload) => {
     const [[, text] = ['', '']] = await readParts(upload);
@@ -51,7 +52,9 @@ describe('input from files', () => {
       { name: 'sub/c.bin', bytes: 3, pack: { offset: 21 } },
     ];
     expect(await readFileItems('data')).toMatchObject(items);
-    expect(await readParts(await open('data'))).toEqual(await readParts(await openFiles(['data'], { cwd, stdin })));
+    expect(await readParts(await open('data'))).toEqual(
+      await readParts(await openFiles(['data'], { cwd, env: {}, stdin })),
+    );
   });
 
   it('contains the files that match a pattern, with names relative to its fixed part', async () =>
@@ -97,7 +100,7 @@ describe('input from files', () => {
 
   it('has complete paths as names if two files would have the same name', async () => {
     writeFileSync(join(cwd, 'data/one.txt'), '');
-    const upload = await openFiles(['one.txt', '../one.txt'], { cwd: join(cwd, 'data'), stdin });
+    const upload = await openFiles(['one.txt', '../one.txt'], { cwd: join(cwd, 'data'), env: {}, stdin });
     expect(await listNames(upload)).toEqual([`${cwd.slice(1)}/data/one.txt`, `${cwd.slice(1)}/one.txt`]);
   });
 
@@ -107,7 +110,7 @@ describe('input from files', () => {
   ])(
     'has the files of a folder from standard input only if the list does not select them: %j',
     async (list, expected) => {
-      const upload = await openFiles(['-', 'one.txt'], { cwd, stdin: Readable.from([Buffer.from(list)]) });
+      const upload = await openFiles(['-', 'one.txt'], { cwd, env: {}, stdin: Readable.from([Buffer.from(list)]) });
       expect(await listNames(upload)).toEqual(expected);
     },
   );
@@ -120,7 +123,7 @@ describe('input from files', () => {
   });
 
   it('contains the content of the files in a folder if it has a format', async () =>
-    expect(await readParts(await openInput(['data/sub'], { format: 'csv' }, { cwd, stdin }))).toEqual([
+    expect(await readParts(await openInput(['data/sub'], { format: 'csv' }, { cwd, env: {}, stdin }))).toEqual([
       ['data/sub/c.bin', expect.any(String)],
     ]));
 
@@ -131,10 +134,10 @@ describe('input from files', () => {
   });
 
   it('says how to use hidden files, and does not report those that another argument names', async () => {
-    expect(formatSkipped((await listFiles(['data'], cwd, '--files')).skipped)).toContain("'FOLDER/**/.*'");
+    expect(formatSkipped((await listFiles(['data'], { cwd, env: {} }, '--files')).skipped)).toContain("'FOLDER/**/.*'");
     expect(formatSkipped(['pipe (not a regular file)'])).not.toContain('hidden');
     for (const folder of ['data', './data', join(cwd, 'data')]) {
-      const { files, skipped } = await listFiles([folder, `${folder}/**/.*`], cwd, '--files');
+      const { files, skipped } = await listFiles([folder, `${folder}/**/.*`], { cwd, env: {} }, '--files');
       expect([files.length, skipped]).toEqual([4, []]);
     }
   });
@@ -185,7 +188,7 @@ describe('input from files', () => {
     async (given) => {
       mkdirSync(join(cwd, 'n'));
       for (const name of ['\xe8', '\xe9', '\xef\xbf\xbd']) writeFileSync(Buffer.from(`${cwd}/n/${name}`, 'latin1'), '');
-      const { files, skipped } = await listFiles(given, cwd, '--files');
+      const { files, skipped } = await listFiles(given, { cwd, env: {} }, '--files');
       expect([files.length, skipped]).toEqual([3, []]);
     },
   );
@@ -197,7 +200,7 @@ describe('input from files', () => {
   it('can be a list of paths from standard input, and a leading slash or .. is removed from the names of items', async () => {
     for (const end of ['\0', '\n']) {
       const names = Readable.from([Buffer.from([join(cwd, 'one.txt'), './data/../data/a.txt', ''].join(end))]) as never;
-      const [[, text] = ['', '']] = await readParts(await openFiles(['-'], { cwd, stdin: names }));
+      const [[, text] = ['', '']] = await readParts(await openFiles(['-'], { cwd, env: {}, stdin: names }));
       expect(text).toContain(`"name":"${cwd.slice(1)}/one.txt"`);
       expect(text).toContain('"name":"data/a.txt"');
     }
@@ -210,8 +213,10 @@ describe('input from files', () => {
 
   it('leads to errors that name the option that was used', async () => {
     await expect(open('data/*.nix')).rejects.toMatchObject({ details: { field: '--input' } });
-    await expect(openFiles(['data/*.nix'], { cwd, stdin })).rejects.toMatchObject({ details: { field: '--files' } });
-    const uploads = { '--input': await open('data'), '--files': await openFiles(['data'], { cwd, stdin }) };
+    await expect(openFiles(['data/*.nix'], { cwd, env: {}, stdin })).rejects.toMatchObject({
+      details: { field: '--files' },
+    });
+    const uploads = { '--input': await open('data'), '--files': await openFiles(['data'], { cwd, env: {}, stdin }) };
     rmSync(join(cwd, 'data/a.txt'));
     for (const [field, upload] of Object.entries(uploads))
       await expect(readParts(upload)).rejects.toMatchObject({ details: { field } });

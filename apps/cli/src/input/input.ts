@@ -62,14 +62,14 @@ function parseFormatName(text = 'auto'): InputFormat | 'auto' {
 export async function openInput(
   given: readonly string[],
   format: FormatOptions | undefined,
-  io: Pick<ProcessIo, 'cwd' | 'stdin'>,
+  io: Pick<ProcessIo, 'cwd' | 'env' | 'stdin'>,
   isShared = false,
 ): Promise<Upload> {
   if (given.includes('-')) {
     if (given.length === 1) return openStdin(io.stdin as unknown as Readable, format);
     throw new UsageError('standard input and files cannot be combined', { field: '--input', expected: 'one of them' });
   }
-  const list = await listFiles(given, io.cwd, '--input');
+  const list = await listFiles(given, io, '--input');
   if (list.hasFolder && format === undefined) return toFileItems(list, '--input', isShared);
   const parts = list.files.map(({ path }) => toPart(path, io.cwd));
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
@@ -90,13 +90,13 @@ function toPart(path: FileItem['path'], cwd: string): InputPart {
 /** Finds the files of `--files`. Each file is one item. `-` stands for the names on standard input. @throws UsageError if no file is found. */
 export async function openFiles(
   given: readonly string[],
-  { cwd, stdin }: Pick<ProcessIo, 'cwd' | 'stdin'>,
+  { cwd, env, stdin }: Pick<ProcessIo, 'cwd' | 'env' | 'stdin'>,
   isShared = false,
 ): Promise<Upload> {
-  if (!given.includes('-')) return toFileItems(await listFiles(given, cwd, '--files'), '--files', isShared);
+  if (!given.includes('-')) return toFileItems(await listFiles(given, { cwd, env }, '--files'), '--files', isShared);
   const piped = await removeListedFolders(await readNames(stdin as unknown as Readable), cwd);
   const paths = given.flatMap((path) => (path === '-' ? piped : path));
-  return toFileItems(await listFiles(paths, cwd, '--files', false), '--files', isShared);
+  return toFileItems(await listFiles(paths, { cwd, env }, '--files', false), '--files', isShared);
 }
 
 function toFileItems({ files: listed, skipped }: FileList, option: FileOption, isShared: boolean): Upload {

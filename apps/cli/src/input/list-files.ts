@@ -1,7 +1,9 @@
 import { stat } from 'node:fs/promises';
 import { dirname, posix, resolve } from 'node:path';
 import { UsageError } from '../core/parse.js';
+import type { ProcessIo } from '../process-io.js';
 import { type FileItem, type FileOption, type FoundFiles, findFiles } from './find-files.js';
+import { checkSentFiles } from './private-files.js';
 import { nameFile } from './raw-path.js';
 
 /** Maximum number of files in an input, because their list is kept in memory. */
@@ -15,11 +17,11 @@ export interface FileList extends Omit<FoundFiles, 'base' | 'kind'> {
 /**
  * Returns each file of the arguments once. A name is the path as given. For a single folder or pattern, it is relative to the folder or to
  * the fixed part of the pattern. If two files would have the same name, all names are complete paths.
- * @throws UsageError if an argument matches no file, or if there are too many files.
+ * @throws UsageError if an argument matches no file, if a file may not be sent, or if there are too many files.
  */
 export async function listFiles(
   given: readonly string[],
-  cwd: string,
+  { cwd, env }: Pick<ProcessIo, 'cwd' | 'env'>,
   option: FileOption,
   isSingle = given.length === 1,
 ): Promise<FileList> {
@@ -43,6 +45,11 @@ export async function listFiles(
   }
   // One argument can name a hidden file that another one skips.
   const found = [...files.values()];
+  await checkSentFiles(
+    found.map(({ path }) => path),
+    env,
+    option,
+  );
   const named = new Set(found.map(({ name }) => `${name} (hidden)`));
   return { files: withDistinctNames(found), skipped: skipped.filter((note) => !named.has(toName(note))), hasFolder };
 }

@@ -16,6 +16,7 @@ import {
   withIncludedFiles,
 } from './code.js';
 import { importsPackages } from './npm/packages.js';
+import { checkSentFiles } from './private-files.js';
 import { readFileBytes } from './text.js';
 import type { ProcessIo } from '../process-io.js';
 
@@ -51,12 +52,13 @@ export async function resolveProgram(
     if (options.language !== undefined)
       throw new UsageError('--language cannot be used with --command', { field: '--language', expected: 'a script' });
     const command = resolveCommand(options.command, words, options);
-    return { ...command, code: await withIncludedFiles(command.code, io.cwd, options) };
+    return { ...command, code: await withIncludedFiles(command.code, io, options) };
   }
   const [script, ...more] = words;
   if (script === undefined)
     throw new UsageError('no script or command specified', { field: 'SCRIPT', expected: 'a script, or --command' });
   const path = resolve(io.cwd, script);
+  await checkSentFiles([path], io.env, 'SCRIPT');
   const isWhole = isArchive(path) || (await isFolder(path));
   checkCodeOptions(options, isWhole);
   if (isWhole) checkScriptArguments(script, more, options);
@@ -65,7 +67,7 @@ export async function resolveProgram(
   if (single !== undefined && options.include === undefined && !(await needsPackages(single, file))) return single;
   const asCommand = async (program: Program): Promise<Program> => ({
     spec: program.spec,
-    code: await withIncludedFiles(program.code, dirname(path), options, file),
+    code: await withIncludedFiles(program.code, { cwd: dirname(path), env: io.env }, options, file),
   });
   if (single !== undefined && isCommand(single)) return asCommand(single);
   const language = options.language === undefined ? undefined : resolveLanguage(script, options.language);

@@ -22,7 +22,7 @@ const install = (folder: string, needs: readonly string[] = []): void =>
 async function findLayout(sources: Record<string, string>): Promise<Record<string, string>> {
   for (const [path, text] of Object.entries(sources)) write(`app/${path}`, text);
   const files = Object.keys(sources).map((path) => ({ path, full: join(root, 'app', path) }));
-  const found = await findPackageFiles(files[0]!, files);
+  const found = await findPackageFiles(files[0]!, files, root);
   return Object.fromEntries(
     found.map(({ path, full }) => [dirname(path), JSON.parse(readFileSync(full, 'utf8')).folder]),
   );
@@ -62,7 +62,7 @@ describe('the npm packages of a script', () => {
   it('may be links, as with pnpm', async () => {
     install('store/a/node_modules/a', ['b']);
     install('store/b');
-    write('store/b/.env', 'secret');
+    for (const name of ['.env', '.das/token', '.git/config']) write(`store/b/${name}`, 'secret');
     mkdirSync(join(root, 'node_modules'));
     symlinkSync(join(root, 'store/a/node_modules/a'), join(root, 'node_modules/a'));
     symlinkSync(join(root, 'store/b'), join(root, 'store/a/node_modules/b'));

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readFile, realpath } from 'node:fs/promises';
-import { dirname, join, posix } from 'node:path';
-import { type FoundFile, InvalidBundleError } from '@das/bundles';
+import { dirname, join, posix, relative } from 'node:path';
+import { type FoundFile, InvalidBundleError, defaultRules, isOutside } from '@das/bundles';
 import { limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { glob } from 'tinyglobby';
@@ -10,22 +10,34 @@ import { findImports } from './imports.js';
 /** The packages of a bundle: the real folder on disk for each path in the bundle. */
 type Layout = Map<string, string>;
 
-/** Dependencies are placed separately. A linked package of a workspace can contain the other two. */
-const ignore = ['node_modules/**', '**/.git/**', '**/.env'];
+/** Dependencies are placed separately. A linked package is a project, so it can contain the hidden files that the default rules exclude. */
+const ignore = [
+  'node_modules/**',
+  ...defaultRules.filter((name) => name.startsWith('.')).map((name) => `**/${name}/**`),
+];
 
 /** Returns whether a script imports a package that is installed on this machine. @throws file system errors. */
 export const importsPackages = async (script: FoundFile): Promise<boolean> => (await placeImports(script, [])).size > 0;
 
 /**
  * Returns the files of the packages that a script imports, with their dependencies. `files` are the other files of its bundle. A package
- * that is not installed is omitted, because it can be optional. Otherwise the worker reports it.
+ * that is not installed is omitted, because it can be optional. Otherwise the worker reports it. `home` is the real path of the user's folder.
  * @throws InvalidBundleError; file system errors.
  */
-export async function findPackageFiles(script: FoundFile, files: readonly FoundFile[]): Promise<FoundFile[]> {
+export async function findPackageFiles(
+  script: FoundFile,
+  files: readonly FoundFile[],
+  home: string,
+): Promise<FoundFile[]> {
   const layout = await placeImports(script, files);
   const found: FoundFile[] = [];
   // The loop also visits the packages that it adds.
   for (const [path, real] of layout) {
+    if (!isOutside(relative(real, home)))
+      throw new InvalidBundleError(
+        `${path} leads to ${real}, but your whole home folder is never sent`,
+        'a package with a folder of its own',
+      );
     for (const name of await listDependencies(real)) await placeDependency(layout, name, path, real);
     for (const file of await glob('**', { cwd: real, dot: true, followSymbolicLinks: false, ignore }))
       found.push({ path: `${path}/${file}`, full: join(real, file) });
