@@ -134,7 +134,7 @@ function toCase({ flag, path, unit, choices, placeholder, needs }: OptionField):
   const given = ['switch', 'toggle'].includes(unit) && placeholder === undefined ? [flag] : [flag, text];
   const refusals = { python: commands, command: scripts, lines: scripts, reduce: ['script', ...commands] };
   return {
-    words: needs === 'outputFiles' ? [...given, '--output-dir', 'out'] : given,
+    words: needs === 'storedFiles' ? [...given, '--output-dir', 'out'] : given,
     check: (stored) => expect(getOption(stored, path)).toEqual(value),
     refusedBy: (refusals as Record<string, readonly Kind[]>)[needs ?? ''],
   };

@@ -12,6 +12,11 @@ const read = async (bytes: AsyncIterable<Uint8Array>): Promise<string> =>
   (await buffer(Readable.from(bytes))).toString();
 
 describe('an opened input', () => {
+  it('is refused if a small gzip file unpacks to a huge size', async () => {
+    const { bytes } = await openInput('x.tar', chunks(gzipSync(Buffer.alloc(60 * 2 ** 20, '1\n')), 10_000));
+    await expect(read(bytes).then(({ length }) => length)).rejects.toThrow('more than 200 times its size');
+  });
+
   it.each([
     ['plain', Buffer.from(text)],
     ['with a byte order mark', Buffer.from(`\ufeff${text}`)],

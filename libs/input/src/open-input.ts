@@ -62,12 +62,27 @@ function unpack(name: string, { head, bytes }: Peeked): Bytes {
   });
 }
 
+/** Limits how much gzip data may grow. Ordinary text grows about 10 times, and data that is made to fill a disk 1,000 times. */
+const growthMax = 200;
+/** Each file may grow by this size in addition (bytes), because small generated files can be very uniform. */
+const freeGrowthBytes = 2 ** 20;
+
+const createGrowthError = (name: string): InputError =>
+  new InputError(`${name} unpacks to more than ${growthMax} times its size`, {
+    hint: `unpack it first: gzip -dc < ${name === standardInputName ? 'FILE' : name} | das run …`,
+  });
+
 async function* gunzip(name: string, source: Bytes): AsyncGenerator<Uint8Array, void> {
   const unzip = createGunzip();
   // If reading `source` fails, the loop below throws the error. So ignore it here.
   pipeline(source, unzip).catch(() => undefined);
+  let bytes = 0;
   try {
-    for await (const chunk of unzip) yield chunk as Uint8Array;
+    for await (const chunk of unzip as Bytes) {
+      bytes += chunk.length;
+      if (bytes > freeGrowthBytes + growthMax * unzip.bytesWritten) throw createGrowthError(name);
+      yield chunk;
+    }
   } catch (error) {
     // Error codes of zlib are names such as Z_DATA_ERROR. Any other error comes from the source.
     if (!String((error as { code?: unknown }).code).startsWith('Z_')) throw error;

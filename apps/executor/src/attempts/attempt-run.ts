@@ -69,7 +69,10 @@ export class AttemptRun {
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
     const open = (sha256: string): Promise<OpenedObject> => this.#openObject(sha256);
-    const objects = new ScriptObjects(assignment.job, context.objects, open, context.clock, this.#input.signal);
+    const objects = new ScriptObjects(assignment.job, context.objects, open, context.clock, this.#input.signal, {
+      items: assignment.kind === 'map' ? assignment.to - assignment.from : 1,
+      bytesPerItem: this.#bounds.outputFileBytes,
+    });
     const attempt = new PartAttempt(context, spec, assignment, {
       node,
       run: createId(),

@@ -1,11 +1,11 @@
-import { Fault } from '@das/contracts';
+import { Fault, limits } from '@das/contracts';
 import { parseJobId } from '@das/kernel';
 import { FakeClock, flushPromises } from '@das/testing';
 import { NodeIncompatibleError } from '@das/workers';
 import type { FileStorage } from './file-writer.js';
 import { ScriptObjects } from './script-objects.js';
 
-function setUp() {
+function setUp(items = 2) {
   const stored: string[] = [];
   const removed: string[] = [];
   const clock = new FakeClock();
@@ -26,7 +26,7 @@ function setUp() {
     if (sha256 === 'late' && failures-- > 0) throw new NodeIncompatibleError('OBJECTS_UNAVAILABLE', 'away', 'wait');
     return { path: `/files/${sha256}`, remove: async () => void removed.push(sha256) };
   };
-  const objects = new ScriptObjects(parseJobId('j'), storage, open, clock, stop.signal);
+  const objects = new ScriptObjects(parseJobId('j'), storage, open, clock, stop.signal, { items, bytesPerItem: 5 });
   const add = (text: string): Promise<void> => objects.add(Buffer.from(text));
   return { objects, add, stored, removed, stop, clock, countTries: () => tries };
 }
@@ -52,6 +52,21 @@ describe('the objects of a script', () => {
       reason: 'the disk is full (OBJECTS_FULL)',
     });
     expect(await objects.ask({ op: 'open', sha256: 'missing' })).toMatchObject({ refusal: 'object' });
+  });
+
+  it('are refused completely if they exceed the size for all items of the attempt', async () => {
+    const { objects, add, stored } = setUp();
+    await add('12345678');
+    await objects.ask({ op: 'store' });
+    for (const text of ['90', '1']) await add(text);
+    expect(await objects.ask({ op: 'store' })).toMatchObject({ reason: expect.stringContaining('--output-size') });
+    expect(stored).toEqual(['12345678']);
+  });
+
+  it('are limited in number', async () => {
+    const { objects, stored } = setUp(1);
+    for (let count = 0; count <= limits.filesPerItemMax; count += 1) await objects.ask({ op: 'store' });
+    expect(stored.length).toBe(limits.filesPerItemMax);
   });
 
   it('are opened when the object storage is available again', async () => {

@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
-import { Fault } from '@das/contracts';
-import type { Clock, JobId } from '@das/kernel';
+import { Fault, limits } from '@das/contracts';
+import { type Clock, type JobId, formatBytes } from '@das/kernel';
 import { retry } from '@das/store-client';
 import type { ScriptObjectReply, ScriptObjectRequest } from '@das/workers';
 import { throwObjectFault } from '../inspection-error.js';
@@ -12,10 +12,18 @@ export interface OpenedObject {
   readonly remove: () => Promise<void>;
 }
 
+/** The limit of an attempt. Its items share their amounts, because the executor does not know which item stores an object. */
+interface ObjectAllowance {
+  readonly items: number;
+  readonly bytesPerItem: number;
+}
+
 /** Reads and stores objects for the script of one attempt. */
 export class ScriptObjects {
   readonly #opened = new Map<string, Promise<OpenedObject>>();
   #upload: Upload | undefined;
+  /** Includes refused objects, because their pages stay in the storage for some time. */
+  readonly #used = { bytes: 0, objects: 0 };
 
   /** `open`: copies an object to the folder of the worker. `stop` is aborted when the worker no longer waits for replies. */
   constructor(
@@ -24,12 +32,15 @@ export class ScriptObjects {
     private readonly open: (sha256: string) => Promise<OpenedObject>,
     private readonly clock: Clock,
     private readonly stop: AbortSignal,
+    private readonly allowance: ObjectAllowance,
   ) {
     stop.addEventListener('abort', () => void this.#close());
   }
 
   /** Receives the next bytes of an object. Resolves when more bytes can be sent. */
   add(bytes: Uint8Array): Promise<void> {
+    this.#used.bytes += bytes.length;
+    if (this.#findExcess() !== undefined) return Promise.resolve();
     return (this.#upload ??= new Upload(this.storage, this.job)).write(bytes);
   }
 
@@ -56,9 +67,21 @@ export class ScriptObjects {
   }
 
   #store(): Promise<string> {
-    const upload = this.#upload ?? new Upload(this.storage, this.job);
+    const [upload, excess] = [this.#upload, this.#findExcess()];
     this.#upload = undefined;
-    return upload.end();
+    this.#used.objects += 1;
+    if (excess === undefined) return (upload ?? new Upload(this.storage, this.job)).end();
+    upload?.cancel();
+    throw new Fault('PAYLOAD_TOO_LARGE', `das.put cannot store more than ${excess}`);
+  }
+
+  /** Describes the limit that the current object exceeds. */
+  #findExcess(): string | undefined {
+    const { items, bytesPerItem } = this.allowance;
+    if (this.#used.bytes > items * bytesPerItem) return `${formatBytes(bytesPerItem)} per item; raise --output-size`;
+    if (this.#used.objects >= items * limits.filesPerItemMax)
+      return `${limits.filesPerItemMax} objects per item; combine them`;
+    return undefined;
   }
 
   async #close(): Promise<void> {
@@ -89,6 +112,6 @@ class Upload {
   }
 
   cancel(): void {
-    this.#bytes.destroy(new Error('the attempt has ended'));
+    this.#bytes.destroy(new Error('the upload was cancelled'));
   }
 }

@@ -59,7 +59,7 @@ describe('an idle body', () => {
     const request = new FakeRequest();
     const part = (name: string) => `--x\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n`;
     request.write(`${part('code')}def map(item): pass\r\n${part('input')}1\n2\n`);
-    const { input } = await readMultipart(request.asRequest, new ArchiveLimiter(), new FakeClock());
+    const { input } = await readMultipart(request.asRequest, () => () => undefined, new FakeClock());
     expect(request.idleMs).toBe(limits.uploadIdleMs);
     request.rest();
     const read = async () => {
@@ -76,15 +76,15 @@ describe('an idle body', () => {
     ['continues too slowly', Array(40).fill(10_000), apiLimits.codeMs, 'were not complete after 300 s'],
   ])('releases the slot of its archive if the part `code` %s', async (_, pauses: number[], ms, reason) => {
     const [request, limiter, clock] = [new FakeRequest(), new ArchiveLimiter(), new FakeClock()];
-    const before = Array.from({ length: apiLimits.archivesMax - 1 }, () => limiter.enter());
-    const read = readMultipart(request.asRequest, limiter, clock);
+    const before = Array.from({ length: apiLimits.archivesMax - 1 }, (_, at) => limiter.enter(`user-${at}`));
+    const read = readMultipart(request.asRequest, () => limiter.enter('ann'), clock);
     const refused = expect(read).rejects.toMatchObject({
       code: 'BODY_TIMEOUT',
       message: expect.stringContaining(reason),
     });
     request.write(`--x\r\nContent-Disposition: form-data; name="code"\r\n\r\nPK\x03\x04${'.'.repeat(600)}`);
     await clock.advanceAsync(0);
-    expect(() => limiter.enter()).toThrow('is already receiving');
+    expect(() => limiter.enter('ann')).toThrow('is already receiving');
     for (const pauseMs of pauses) {
       await clock.advanceAsync(pauseMs);
       request.write('.'.repeat(100));
@@ -92,7 +92,7 @@ describe('an idle body', () => {
     await clock.advanceAsync(apiLimits.codeIdleMs);
     await refused;
     expect(clock.monotonic()).toBeGreaterThanOrEqual(ms);
-    limiter.enter();
+    limiter.enter('ann');
     expect([before.length, clock.pending]).toEqual([apiLimits.archivesMax - 1, 0]);
   });
 

@@ -47,7 +47,7 @@ describe('the checks of a submission', () => {
     ['strictJson', { ...command, strictJson: true }],
     ['tolerate', { ...main, tolerate: 1 }],
     ['itemsPerPart', { ...main, itemsPerPart: 1 }],
-    ['limits.outputFileBytes', { ...map, limits: { outputFileBytes: 1 } }],
+    ['limits.outputFileBytes', { ...command, limits: { outputFileBytes: 1 } }],
     ['outputFiles', { ...wasm, outputFiles: true }],
     ['retires', { ...map, retires: 1 }],
     ['job', { ...map, job: 'j-1' }],

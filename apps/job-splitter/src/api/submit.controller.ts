@@ -165,7 +165,8 @@ export class SubmitController {
     const key = request.get('idempotency-key');
     if (key !== undefined) parseKey(key);
     if (request.is('multipart/form-data') !== false) {
-      const { submission, input, archive, release } = await readMultipart(request, this.bundles.limiter, this.clock);
+      const enter = () => this.bundles.limiter.enter(caller.user);
+      const { submission, input, archive, release } = await readMultipart(request, enter, this.clock);
       try {
         return await submit(submission, { job, caller, traceparent, key, upload: input, summary, archive });
       } finally {

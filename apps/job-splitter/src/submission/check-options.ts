@@ -40,7 +40,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
     // Node.js cannot lower the limits of its own process, and a worker starts before its job is known.
     processLimits: language !== 'javascript' && language !== 'wasm',
     repeatable: submission.command?.once !== true,
-    outputFiles: submission.outputFiles === true,
+    storedFiles: submission.outputFiles === true || language === 'python' || language === 'javascript',
   };
   const isRetry = submission.input !== undefined && 'job' in submission.input;
   const given = formatOptions(optionFields, submission);
@@ -51,11 +51,15 @@ export function checkOptions(submission: Submission, { language, functions, inpu
       hint: `submit the job without this option${isRetry ? retryHint : ''}`,
     });
   }
-  if (submission.sharedOutput !== undefined && !has.outputFiles)
-    throw new Fault('REQUEST_INVALID', `sharedOutput: this option applies only to ${optionNeeds.outputFiles}`, {
-      field: 'sharedOutput',
-      hint: 'add "outputFiles": true',
-    });
+  if (submission.sharedOutput !== undefined && submission.outputFiles !== true)
+    throw new Fault(
+      'REQUEST_INVALID',
+      'sharedOutput: this option applies only to jobs that keep their files (--output-dir)',
+      {
+        field: 'sharedOutput',
+        hint: 'add "outputFiles": true',
+      },
+    );
   checkItemsPerSlot(submission, isCommand);
   if (getOpenInput({ input }) !== undefined) checkOpenJob(submission);
 }

@@ -36,11 +36,13 @@ describe('the part `code`', () => {
 
   it('is rejected with a retryable error while the node receives the maximum number of archives', () => {
     const limiter = new ArchiveLimiter();
-    const leave = Array.from({ length: apiLimits.archivesMax }, () => limiter.enter());
-    expect(() => limiter.enter()).toThrow(expect.objectContaining({ code: 'SERVICE_UNAVAILABLE', retryable: true }));
+    const leave = Array.from({ length: apiLimits.archivesMax }, (_, at) => limiter.enter(`user-${at}`));
+    expect(() => limiter.enter('ann')).toThrow(
+      expect.objectContaining({ code: 'SERVICE_UNAVAILABLE', retryable: true }),
+    );
     leave[0]?.();
     leave[0]?.();
-    limiter.enter();
-    expect(() => limiter.enter()).toThrow('is already receiving');
+    limiter.enter('ann');
+    expect(() => limiter.enter('ann')).toThrow('is already receiving');
   });
 });

@@ -8,31 +8,29 @@ export type CodePart = { readonly source: Buffer } | { readonly archive: Uint8Ar
 
 /**
  * Limits the number of concurrent archive uploads, because an archive stays in memory until it is unpacked and stored. Further uploads are
- * rejected, and the client can retry.
+ * rejected, and the client can retry. The last place is only for a user who has none, so that one user cannot block the others.
  */
 export class ArchiveLimiter {
-  #taken = 0;
+  readonly #uploads = new Set<{ readonly user: string }>();
 
   /**
    * Starts an archive upload. Returns a function that the caller must call when it no longer needs the archive. The returned function can
    * be called twice.
    * @throws Fault SERVICE_UNAVAILABLE if the maximum number of archive uploads is active.
    */
-  enter(): () => void {
-    if (this.#taken >= apiLimits.archivesMax)
+  enter(user: string): () => void {
+    const reserved = [...this.#uploads].some((upload) => upload.user === user) ? 1 : 0;
+    if (this.#uploads.size + reserved >= apiLimits.archivesMax)
       throw new Fault(
         'SERVICE_UNAVAILABLE',
-        `this node is already receiving ${this.#taken} code bundles, which is the maximum`,
+        `this node is already receiving ${this.#uploads.size} code bundles, which is the maximum`,
         {
           hint: 'try again in a few seconds, or use another node',
         },
       );
-    this.#taken += 1;
-    let inside = true;
-    return () => {
-      if (inside) this.#taken -= 1;
-      inside = false;
-    };
+    const upload = { user };
+    this.#uploads.add(upload);
+    return () => void this.#uploads.delete(upload);
   }
 }
 

@@ -5,7 +5,7 @@ import type { InputFile } from '@das/input';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import type { Request } from 'express';
 import { collect, parseJson } from './body.js';
-import { type ArchiveLimiter, type CodePart, decodeCode, readCode } from './code-part.js';
+import { type CodePart, decodeCode, readCode } from './code-part.js';
 import { onIdleBody, createUploadIdleFault } from './idle-body.js';
 import { TransferDeadline } from './transfer-deadline.js';
 
@@ -32,15 +32,16 @@ const partsOrder = 'the parts in the order spec, code, input';
 
 /**
  * Reads `spec` and `code`. Resolves when `input` starts, or at the end of the body if there is no input. Items are not buffered.
+ * `enterLimiter` takes a place for an archive, and returns the function that frees it.
  * @throws Fault REQUEST_INVALID if a part is unknown, sent twice or sent after `input`; BODY_TIMEOUT if `spec` or `code` takes too long
  * to arrive; PAYLOAD_TOO_LARGE if `spec` or `code` is too large.
  */
 export async function readMultipart(
   request: Request,
-  limiter: ArchiveLimiter,
+  enterLimiter: () => () => void,
   clock: Clock,
 ): Promise<MultipartSubmission> {
-  const reader = new MultipartReader(request, limiter, clock);
+  const reader = new MultipartReader(request, enterLimiter, clock);
   try {
     const input = await reader.begun;
     const submission = await reader.readSubmission(input !== undefined);
@@ -89,7 +90,7 @@ class MultipartReader {
 
   constructor(
     request: Request,
-    private readonly limiter: ArchiveLimiter,
+    private readonly enterLimiter: () => () => void,
     clock: Clock,
   ) {
     const busboy = createParser(request);
@@ -202,7 +203,7 @@ class MultipartReader {
   async #read(name: string, file: BusboyFileStream): Promise<{ text: string } | CodePart> {
     const chunks = this.#watchChunks(file);
     if (name === 'spec') return { text: (await collect(chunks, limits.specBytesMax, name)).toString('utf8') };
-    return readCode(chunks, () => (this.#leave = this.limiter.enter()));
+    return readCode(chunks, () => (this.#leave = this.enterLimiter()));
   }
 
   async *#watchChunks(file: BusboyFileStream): AsyncGenerator<Uint8Array, void> {

@@ -65,7 +65,7 @@ export const apiLimits = {
    * Maximum number of code bundles that this node receives and unpacks at the same time. Each bundle is in memory, and for a short time
    * even twice.
    */
-  archivesMax: 2,
+  archivesMax: 3,
   /** Maximum number of other nodes that are asked to parse a script if this node cannot parse it. */
   inspectNodesMax: 3,
   /** Maximum number of other nodes that are checked for a virtual environment. */

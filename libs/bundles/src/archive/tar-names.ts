@@ -7,19 +7,26 @@ const blockBytes = 512;
 const metaBytesMax = 1024 * 1024;
 const metaTypes = /^(NextFileHasLong|OldGnuLongPath|(Old|Global)?ExtendedHeader)/;
 
+/** The first bytes of gzip and zstd, in hexadecimal. */
+const compressedStart = /^(1f8b|28b52ffd)/;
+
 /** The facts about a file that the entries before it contain. The names are Latin-1 text, which keeps every byte. */
 type Overrides = Partial<Record<string, string>>;
 
 /**
  * Yields a tar archive in which names that are not UTF-8 are replaced as in {@link decodeFileName}. The parser of `tar` would replace their
  * bytes by U+FFFD, so different files would get the same name. Damaged data passes unchanged, so that the parser reports it.
+ * @throws Error with the code TAR_COMPRESSED for compressed data, which the parser would unpack before any limit applies.
  */
 export async function* escapeTarNames(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer, void> {
   const steps = walkEntries();
-  let step = steps.next().value;
+  const first = steps.next().value;
+  let step = first;
   let rest: Buffer = Buffer.alloc(0);
   for await (const chunk of archive) {
     rest = Buffer.concat([rest, chunk]);
+    if (step === first && compressedStart.test(rest.toString('hex', 0, 4)))
+      throw Object.assign(new Error('it has compressed data in place of its first header'), { code: 'TAR_COMPRESSED' });
     const ready: Buffer[] = [];
     while (rest.length >= step.pass + step.read) {
       const read = rest.subarray(step.pass, step.pass + step.read);

@@ -27,7 +27,7 @@ export const optionNeeds = {
   native: 'code other than WebAssembly modules',
   processLimits: 'Python scripts, commands and programs',
   repeatable: 'jobs other than commands that run once (das exec)',
-  outputFiles: 'jobs that keep their files (--output-dir)',
+  storedFiles: 'scripts, and other jobs that keep their files (--output-dir)',
 } as const;
 export type OptionNeed = keyof typeof optionNeeds;
 

@@ -68,9 +68,9 @@ export const resourceLimitsSchema = z
     outputFileBytes: defineLimit(1, 1024 * gib, {
       flag: '--output-size',
       unit: 'size',
-      help: 'size limit for the files that one item returns',
+      help: 'size limit for the files that one item returns, and for its objects of das.put',
       fallback: '10G',
-      needs: 'outputFiles',
+      needs: 'storedFiles',
     }),
     logBytes: defineLimit(0, 64 * mib, {
       flag: '--log-size',
