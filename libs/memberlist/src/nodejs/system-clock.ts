@@ -9,13 +9,13 @@ const delayMaxMs = 0x7fff_ffff;
  */
 const drainRoundsMax = 512;
 
-/** The monotonic clock of the process. */
+/** The monotonic clock of the process, counted from 1970. */
 export class SystemClock implements Clock {
   /** `arrivals` returns the number of datagrams received so far. `drain` ends when this number no longer increases. */
   constructor(private readonly arrivals: () => number) {}
 
   now(): number {
-    return performance.now();
+    return performance.timeOrigin + performance.now();
   }
 
   callAt(time: number, fire: () => void): Cancel {

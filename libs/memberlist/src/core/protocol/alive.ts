@@ -6,7 +6,7 @@ import { encodeText } from '../codec/utf8.js';
 import { limits } from '../limits.js';
 import { isPresent } from '../member-table.js';
 import { type StepContext, note } from '../node.js';
-import { refute } from './refute.js';
+import { checkRefutable, refute } from './refute.js';
 import type { Member } from '../types.js';
 import { isInvalidVersion, versionBytes } from '../versions.js';
 
@@ -22,6 +22,7 @@ export interface Bootstrap {
 
 /** Handles an `alive`: a node announces its address and attributes (memberlist `state.go`, aliveNode). */
 export function handleAlive(context: StepContext, message: Alive, bootstrap?: Bootstrap): void {
+  if (bootstrap === undefined && !checkRefutable(context, message)) return;
   const claim = toMember(context, message);
   if (claim === undefined || isIgnored(context, claim)) return;
   const { node } = context;

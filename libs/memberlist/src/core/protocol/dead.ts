@@ -2,7 +2,7 @@ import { broadcast } from './broadcast.js';
 import type { MessageOf } from '../codec/message.js';
 import { isPresent } from '../member-table.js';
 import type { StepContext } from '../node.js';
-import { refute } from './refute.js';
+import { checkRefutable, refute } from './refute.js';
 import type { Member } from '../types.js';
 
 /**
@@ -12,6 +12,7 @@ export function handleDead(context: StepContext, message: MessageOf<'dead'>, tok
   const { node } = context;
   const known = node.table.get(message.node);
   if (known === undefined || message.incarnation < known.incarnation) return;
+  if (message.incarnation > known.incarnation && !checkRefutable(context, message)) return;
   node.suspicions.delete(known.name);
   if (!isPresent(known)) return;
   if (known.name === node.config.name && !node.leaving) return refute(context, message.incarnation);

@@ -3,7 +3,7 @@ import type { MessageOf } from '../codec/message.js';
 import { getProbePeriod } from '../config.js';
 import { handleDead } from './dead.js';
 import type { Node, StepContext } from '../node.js';
-import { refute } from './refute.js';
+import { checkRefutable, refute } from './refute.js';
 import { Suspicion } from '../suspicion.js';
 import { calculateSuspicionTimeout } from '../timing.js';
 
@@ -11,7 +11,7 @@ import { calculateSuspicionTimeout } from '../timing.js';
 export function handleSuspect(context: StepContext, message: MessageOf<'suspect'>): void {
   const { node } = context;
   const member = node.table.get(message.node);
-  if (member === undefined || message.incarnation < member.incarnation) return;
+  if (member === undefined || message.incarnation < member.incarnation || !checkRefutable(context, message)) return;
   const suspicion = node.suspicions.get(member.name);
   if (suspicion !== undefined) {
     if (!suspicion.confirm(message.from)) return;
