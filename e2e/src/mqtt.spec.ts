@@ -4,6 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { getJoinHome } from '@das/supervisor';
+import { startMosquitto } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { inviteMachine } from './access/invite.js';
@@ -51,6 +53,8 @@ describe('a cluster on mosquitto', () => {
     const joined = startDas(`join ${(await inviteMachine(secured.cluster)).join(' ')} --home far --name far`);
     try {
       await until('the node is ready', async () => joined.stdout().includes('ready'));
+      const credential = await readFile(join(getJoinHome(join(folder, 'far')), 'credentials/far.json'), 'utf8');
+      expect(credential).not.toContain(secured.cluster.token);
       const placed = { command: { words: ['true'], once: true }, placement: { name: ['far'] } };
       expect(await secured.runJob(placed)).toMatchObject({ state: 'succeeded' });
       const { stdout } = await startDas('doctor --home far').ended;
@@ -59,6 +63,17 @@ describe('a cluster on mosquitto', () => {
     } finally {
       joined.child.kill('SIGINT');
       await joined.ended;
+    }
+  });
+
+  it('invites no machine while the password of the broker is the admin token', async () => {
+    const broker = await startMosquitto();
+    try {
+      const env = { DAS_MQTT_URL: broker.url, DAS_TLS: 'on' };
+      await using secured = await testCluster({ nodes: 1, token: broker.token, env });
+      await expect(inviteMachine(secured.cluster)).rejects.toThrow(/is the admin token.*DAS_MQTT_PASSWORD/);
+    } finally {
+      await broker.stop();
     }
   });
 

@@ -17,7 +17,7 @@ const mqttUrl = z
   .string()
   .refine(
     (url) => /^mqtts?:\/\/[^\s,/@?#]+$/.test(url) && URL.canParse(url),
-    'expected mqtt://host:port or mqtts://host:port; the user belongs in DAS_MQTT_USER, and the password is the token',
+    'expected mqtt://host:port or mqtts://host:port; the user belongs in DAS_MQTT_USER, and the password in DAS_MQTT_PASSWORD',
   );
 
 /** Settings of all services. */
@@ -52,9 +52,13 @@ export const commonConfig = z.object({
   DAS_MQTT_URL: mqttUrl
     .optional()
     .describe(
-      'URL of an MQTT 5 broker, which then replaces NATS (docs/guides/cluster/mqtt.md). mqtts:// requires TLS. The password is the cluster token.',
+      'URL of an MQTT 5 broker, which then replaces NATS (docs/guides/cluster/mqtt.md). mqtts:// requires TLS.',
     ),
   DAS_MQTT_USER: z.string().max(1000).default('das').describe('User for the MQTT broker.'),
+  DAS_MQTT_PASSWORD: textSetting(
+    'Password for the MQTT broker. Machines that join receive it. Default: the cluster token, and then no machine can join.',
+  ),
+  DAS_MQTT_PASSWORD_FILE: textSetting('File that contains DAS_MQTT_PASSWORD.'),
   DAS_MQTT_CA: textSetting(
     'File with CA certificates (PEM) to verify the broker of an mqtts:// URL. Default: the certificates of Node.js.',
   ),

@@ -25,7 +25,7 @@ export class ConfigError extends DasError {
 }
 
 /** Settings whose value can also be in the file that `<name>_FILE` names. The token has its own rules. */
-export const secretSettings = ['DAS_DATABASE_URL', 'DAS_NATS_TOKEN', 'DAS_ALERT_WEBHOOK'] as const;
+export const secretSettings = ['DAS_DATABASE_URL', 'DAS_NATS_TOKEN', 'DAS_MQTT_PASSWORD', 'DAS_ALERT_WEBHOOK'] as const;
 
 /** Returns a setting. If it is not set, returns the text of the file `<name>_FILE`. @throws ConfigError if that file is unreadable or empty. */
 export function readSecretSetting(env: Env, name: (typeof secretSettings)[number]): string | undefined {

@@ -11,7 +11,10 @@ export async function startClusterOnTestBus(options: ClusterOptions): Promise<Cl
   if (bus === 'nats' || options.natsUrl !== undefined) return startCluster({ ...options, env });
   const broker = await startMosquitto();
   try {
-    const cluster = await startCluster({ ...options, token: broker.token, env: { ...env, DAS_MQTT_URL: broker.url } });
+    const login = { DAS_MQTT_URL: broker.url, DAS_MQTT_PASSWORD: broker.token };
+    // Stock clients sign in with the token of a private cluster, as they do with NATS.
+    const shared = env['DAS_TLS'] === 'on' ? {} : { token: broker.token };
+    const cluster = await startCluster({ ...shared, ...options, env: { ...env, ...login } });
     return Object.assign(cluster, { nats: broker });
   } catch (error) {
     await broker.stop();

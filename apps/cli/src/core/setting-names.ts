@@ -76,6 +76,8 @@ export const settingNames: readonly string[] = [
   'DAS_METRICS_BIND',
   'DAS_METRICS_PORT',
   'DAS_MQTT_CA',
+  'DAS_MQTT_PASSWORD',
+  'DAS_MQTT_PASSWORD_FILE',
   'DAS_MQTT_URL',
   'DAS_MQTT_USER',
   'DAS_NATS_CA',

@@ -55,6 +55,7 @@ export class JoiningController {
   @Serves(api.inviteNode)
   async invite({ role: wanted, uses, expiresMs }: RequestOf<typeof api.inviteNode>, @Req() http: Request) {
     const { ca, natsJwt } = this.#requireCredential();
+    this.#checkBrokerPassword();
     const role = wanted ?? (natsJwt === undefined ? 'control' : 'worker');
     if (role === 'worker' && natsJwt === undefined)
       throw new Fault(
@@ -87,7 +88,7 @@ export class JoiningController {
 
   @Serves(api.joinNode)
   async join(request: JoinRequest, @Req() http: Request): Promise<JoinReply> {
-    this.#requireCredential();
+    this.#checkBrokerPassword();
     const credential = await this.logins.count(http.res!, askAuthority(this.bus, issueCredential, request));
     const actor = { tokenId: request.invitation.split('_')[1], address: http.ip };
     writeAudit(this.log, actor, { action: 'node.join', object: request.name, detail: { role: credential.role } });
@@ -123,6 +124,16 @@ export class JoiningController {
         hint: 'omit --uses and --expires',
       });
     return servers.ca.key;
+  }
+
+  /** @throws Fault REQUEST_INVALID if a new node could sign in to the broker only with the token of the admin. */
+  #checkBrokerPassword(): void {
+    const { natsJwt, busToken } = this.#requireCredential();
+    if ((natsJwt ?? busToken ?? this.common.DAS_NATS_CREDS) !== undefined) return;
+    const setting = this.common.DAS_MQTT_URL === undefined ? 'DAS_NATS_TOKEN' : 'DAS_MQTT_PASSWORD';
+    throw new Fault('REQUEST_INVALID', 'no machine can join, because the password of the broker is the admin token', {
+      hint: `give the broker another password, set ${setting} to it, and restart the cluster`,
+    });
   }
 
   #requireCredential() {

@@ -59,7 +59,9 @@ describe('the connection to an MQTT broker', () => {
   });
 
   it('names a wrong password, user, address or scheme', async () => {
-    expect(await connect(broker.url, { DAS_TOKEN: 'wrong' })).toMatch(/rejected the user das .* => .*DAS_TOKEN/);
+    expect(await connect(broker.url, { DAS_MQTT_PASSWORD: 'wrong' })).toMatch(
+      /rejected the user das .* => .*DAS_MQTT_PASSWORD/,
+    );
     expect(await connect(broker.url, { DAS_MQTT_USER: 'eve' })).toMatch(/rejected the user eve .* => .*DAS_MQTT_USER/);
     expect(await connect('mqtt://127.0.0.1:1')).toMatch(/cannot reach .*ECONNREFUSED.* => start the broker/);
     expect(await connect(`mqtt://127.0.0.1:${tlsPort}`)).toMatch(/ => .*mqtts:\/\/ for a port with TLS/);

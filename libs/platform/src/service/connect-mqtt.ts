@@ -46,7 +46,8 @@ export async function connectToMqtt(
 
 function readMqttOptions(config: MqttConfig): Omit<MqttOptions, 'name' | 'clock' | 'createId'> {
   const { DAS_MQTT_URL: url, DAS_MQTT_USER: user, DAS_MQTT_CA: caFile, DAS_TUNNEL_PORT: tunnelPort } = config;
-  return { url, user, tunnelPort, password: loadTokens(config).rest, ca: caFile && readCertificates(caFile) };
+  const password = config.DAS_MQTT_PASSWORD ?? loadTokens(config).rest;
+  return { url, user, tunnelPort, password, ca: caFile && readCertificates(caFile) };
 }
 
 function readCertificates(file: string): string {
@@ -72,7 +73,7 @@ function explain({ kind, message }: MqttConnectError, config: MqttConfig): Start
       protocol: [`the server at ${url} does not speak MQTT there (${message})`, `check the port; use ${schemes}`],
       credentials: [
         `${broker} rejected the user ${user} with the token of the cluster as its password (${message})`,
-        'set DAS_MQTT_USER to a user of the broker, and DAS_TOKEN to its password',
+        'set DAS_MQTT_USER to a user of the broker, and DAS_MQTT_PASSWORD to its password',
       ],
       certificate: [
         `the certificate of ${broker} is not trusted (${message}); the token was not sent`,

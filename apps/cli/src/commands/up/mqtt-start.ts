@@ -10,7 +10,7 @@ export function checkMqttChoice({ io, options }: Context<UpOptions>): void {
   if (!/^mqtts?:\/\/[^\s,/@?#]+$/.test(url) || !URL.canParse(url))
     // The message omits the value, which can contain a password.
     throw new UsageError('DAS_MQTT_URL is not the address of a broker', {
-      hint: 'the user belongs in DAS_MQTT_USER, and the password in DAS_TOKEN',
+      hint: 'the user belongs in DAS_MQTT_USER, and the password in DAS_MQTT_PASSWORD',
       field: 'DAS_MQTT_URL',
       expected: 'mqtt://host:port, or mqtts://host:port if the broker uses TLS',
     });
