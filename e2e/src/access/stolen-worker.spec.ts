@@ -2,14 +2,16 @@
 import { readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sha256 } from '@das/bundles';
+import { createNodeKeys, toNodeCredential } from '@das/authority';
 import * as contracts from '@das/contracts';
 import type { AttemptRef, NodeCredential, NodeView, Operation } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { NatsMessageBus, TypedServiceBus } from '@das/messaging';
-import { SystemClock, createId } from '@das/platform';
+import { SystemClock, createId, hashToken } from '@das/platform';
 import { getJoinHome, readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { type NatsConnection, connect, jwtAuthenticator } from '@nats-io/transport-node';
+import request from 'supertest';
 import { needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
 import { runAtHome } from './homes.js';
 
@@ -21,7 +23,10 @@ const [victim, worker] = [parseNodeId('node-1'), parseNodeId('far')];
 const env = { ...patientDetectors, XDG_CONFIG_HOME: join(folder, 'config'), DAS_SLOTS: '1', DAS_TLS: 'on' };
 
 async function das(home: string, ...words: string[]): Promise<string> {
-  const { code, stdout, stderr } = await runAtHome(join(folder, home), words, folder, env);
+  const { code, stdout, stderr } = await runAtHome(join(folder, home), words, folder, {
+    ...env,
+    DAS_LABELS: `zone=${home}`,
+  });
   if (code !== 0) throw new Error(stderr);
   return stdout;
 }
@@ -37,11 +42,13 @@ const readCredential = async (home: string, name: string) =>
 const connections: NatsConnection[] = [];
 
 /** Connects with a copy of the credential of a node. */
-async function connectAs(home: string, name: string) {
-  const { natsJwt = '', natsSeed, ca } = await readCredential(home, name);
+const connectAs = async (home: string, name: string) => connectWith(await readCredential(home, name));
+
+async function connectWith({ name, natsJwt = '', natsSeed, ca }: NodeCredential) {
   const nats = await connect({
     servers: (await readState(first))?.nats?.url,
     timeout: 60_000,
+    reconnect: false,
     authenticator: jwtAuthenticator(natsJwt, Buffer.from(natsSeed)),
     inboxPrefix: contracts.formatInbox('node', name),
     tls: { ca, servername: contracts.busTlsName } as { ca: string },
@@ -72,15 +79,19 @@ def reduce(key, values):
   'gated.py': 'import das\ndef map(n):\n    with das.lock("gate"): return n * n\n',
 };
 
+let invited: { url: string; invitation: string };
+
+async function findNode(wanted: string): Promise<NodeView | undefined> {
+  const { nodes } = JSON.parse(await das('first', 'nodes', '--json')) as { nodes: NodeView[] };
+  return nodes.find(({ name }) => name === wanted);
+}
+
 beforeAll(async () => {
   await writeFiles(folder, scripts);
   await das('first', 'up', '--detach', '--nodes', '1');
-  const invited = JSON.parse(await das('first', 'node', 'invite', '--json')) as { url: string; invitation: string };
+  invited = JSON.parse(await das('first', 'node', 'invite', '--uses', '2', '--json')) as typeof invited;
   await das('far', 'join', invited.url, invited.invitation, '--name', worker, '--detach');
-  await until('the worker reports its sandbox', async () => {
-    const { nodes } = JSON.parse(await das('first', 'nodes', '--json')) as { nodes: NodeView[] };
-    return nodes.some(({ name, sandbox }) => name === worker && sandbox !== undefined);
-  });
+  await until('the worker reports its sandbox', async () => (await findNode(worker))?.sandbox);
 });
 afterAll(async () => {
   await Promise.all(connections.map((nats) => nats.close()));
@@ -234,5 +245,97 @@ describe('a stolen worker credential, while another node runs a job', () => {
   it('does not keep the job from completing', async () => {
     await owner.bus.request(contracts.releaseLock, gate);
     expect(await result).toBe('0\n1\n4\n9\n');
+  });
+});
+
+// The tests are one attack. The thief records every message that its two credentials can receive.
+describe('a thief who also has the invitation of the worker', () => {
+  const twin = parseNodeId('twin');
+  const secret = 'a-secret-of-another-job';
+  const received: string[] = [];
+  let thief: Awaited<ReturnType<typeof connectAs>>;
+  let second: typeof thief;
+  let victimId: string;
+  let stopHeartbeats: () => void;
+
+  async function joinWithoutGossip(): Promise<NodeCredential> {
+    const keys = await createNodeKeys(twin, []);
+    const { body } = await request(invited.url)
+      .post('/v1/nodes/join')
+      .ca((await readCredential(far, worker)).ca)
+      .send({
+        invitation: invited.invitation.split('.')[0],
+        name: twin,
+        version: contracts.softwareVersion,
+        clock: Date.now(),
+        natsKey: keys.natsKey,
+        certificateRequest: keys.certificateRequest,
+        permit: { slots: 1, labels: {} },
+      })
+      .expect(201);
+    received.push(JSON.stringify(body));
+    return toNodeCredential((body as contracts.JoinReply).credential, keys);
+  }
+
+  async function record({ nats, bus }: typeof thief): Promise<void> {
+    for (const subject of contracts.listPermissions('worker').subscribe)
+      nats.subscribe(subject.replaceAll('{{name()}}', bus.node), {
+        callback: (error, message) => void (error ?? received.push(`${message.subject} ${message.string()}`)),
+      });
+    await nats.flush();
+  }
+  const listReceived = (text: string): string[] => received.filter((message) => message.includes(text));
+
+  beforeAll(async () => {
+    [thief, second] = [await connectAs(far, worker), await connectWith(await joinWithoutGossip())];
+    await Promise.all([thief, second].map(record));
+    await writeFiles(folder, { 'private.py': `# ${secret}\nimport das\ndef map(n): return das.node\n` });
+    victimId = (await findNode(victim))!.id!;
+    const claims = { node: twin, id: victimId, slots: 1_024, labels: { zone: 'first' } };
+    const heartbeat = { ...claims, epoch: 'e', draining: false, attempts: [], rssBytes: 0, workers: 0 };
+    stopHeartbeats = new SystemClock().callEvery(200, () => second.bus.publish(contracts.executorHeartbeat, heartbeat));
+  });
+  afterAll(() => stopHeartbeats());
+
+  it('cannot hide a second node, or give it more than it has joined with', async () => {
+    expect(await findNode(twin)).toMatchObject({ role: 'worker' });
+    await until('the node is alive', async () => (await findNode(twin))?.state === 'alive');
+    const { slots, labels, id, warning } = (await findNode(twin))!;
+    expect([slots, labels, id, warning]).toEqual([1, {}, undefined, expect.stringContaining('1024 slots')]);
+  });
+
+  it('gets no job with the label or the ID of another node', async () => {
+    for (const label of ['zone=first', `id=${victimId}`]) {
+      const words = ['private.py', '--range', '0:8', '--label', label, '--env', `KEY=${secret}`];
+      expect(await das('first', 'run', ...words)).toBe('"node-1"\n'.repeat(8));
+      expect(listReceived('.assign.')).toEqual([]);
+    }
+  });
+
+  it('gets no script to parse that is placed on another node', async () => {
+    const run = das('first', 'run', 'private.py', '--range', '0:1', '--node', victim, '--venv', join(folder, 'none'));
+    await expect(run).rejects.toThrow('no node can use the virtual environment');
+    expect(listReceived('.inspect.')).toEqual([]);
+  });
+
+  it('cannot offer an address to which clients would send their tokens', async () => {
+    const restUrl = 'https://127.0.0.1:9';
+    thief.bus.publish(contracts.nodeAttributes, { restUrl });
+    await until('gossip has the address', async () => (await das('first', 'members', '--json')).includes(restUrl));
+    expect(await das('first', 'nodes', '--json')).not.toContain(restUrl);
+    expect((await findNode(victim))?.restUrl).toBe(invited.url);
+  });
+
+  it('is found with its second node when the first is removed', async () => {
+    expect(await das('first', 'node', 'remove', worker, '--json')).toMatch(/same invitation.*twin/);
+    await das('first', 'node', 'remove', twin);
+    await Promise.all([thief, second].map(({ nats }) => nats.closed()));
+    expect([await findNode(worker), await findNode(twin)]).toEqual([undefined, undefined]);
+  });
+
+  it('has seen no token and no secret of another job', async () => {
+    const token = (await readFile(join(first, 'token'), 'utf8')).trim();
+    expect(listReceived('job-ended')).not.toEqual([]);
+    expect([token, hashToken(token), secret].flatMap(listReceived)).toEqual([]);
   });
 });
