@@ -178,15 +178,17 @@ function addNodeCommands(program: Command, bound: Bind): void {
     .addOption(
       new Option(
         '--role <role>',
-        'a worker only runs parts; control also accepts jobs and can lead; store also connects to the database; server is for `das join --server` (default: worker; control with MQTT)',
-      ).choices(['worker', 'control', 'store', 'server']),
+        'a worker only runs parts; control also accepts jobs and can lead; server is for `das join --server` (default: worker; control with MQTT)',
+      ).choices(['worker', 'control', 'server']),
     )
     .option('--uses <n>', 'number of machines that can join, or any (default: 1)')
     .option('--expires <duration>', 'duration of its validity, such as 10m or 30d (default: 1h)')
     .action(bound(async () => (await import('./commands/join/node-access.js')).inviteNode));
   node
     .command('remove <node>')
-    .description('revoke the credential of a node that has joined, and replace the keys that it knows')
+    .description(
+      'revoke the credential of a node that has joined, and replace the keys that it knows; or forget an absent node of `das up`',
+    )
     .action(bound(async () => (await import('./commands/join/node-access.js')).removeNode));
   node
     .command('drain <node>')

@@ -77,7 +77,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     const kept = await spool.open();
     this.#shell = new ExecutorShell({ node, bus, log }, shared, this.terms, spool, settings.DAS_SLOTS, kept);
     this.#sendHeartbeat();
-    this.describe({ slots: settings.DAS_SLOTS });
+    this.describe({ slots: settings.DAS_SLOTS, id: this.record.identity.id });
     this.#cancels.push(this.clock.callEvery(heartbeatMs, () => this.#beat()));
     // The workers die of the same signal, before the services are closed.
     if (settings.DAS_STOP_SIGNAL === 'all') process.once('SIGTERM', () => void this.#returnAll());

@@ -31,6 +31,7 @@ import type { KeyRing } from './core/key-ring.js';
 import { getSeedPort } from './gossip/gossip-options.js';
 import { KeySource } from './keys/key-source.js';
 import { GossipKeys } from './keys/keys.js';
+import { Registration } from './keys/registration.js';
 import { GossipNotes } from './gossip-notes.js';
 import type { MemberEventKind } from './gossip/member-events.js';
 import { Seeds, LoggingResolver } from './discovery/seeds.js';
@@ -69,6 +70,7 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     private readonly keySource: KeySource,
     private readonly port: GossipPort,
     private readonly credential: CredentialFile,
+    private readonly registration: Registration,
   ) {}
 
   async onApplicationBootstrap(): Promise<void> {
@@ -77,6 +79,7 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
     const ports = await this.port.open(place);
     try {
       this.#running = await this.#start(ports, ring);
+      this.registration.describe({ address: this.#running.gossip.shownAddress, labels: this.settings.DAS_LABELS });
     } catch (error) {
       await ports.transport.close();
       throw error;
@@ -95,6 +98,8 @@ export class MembershipService implements OnApplicationBootstrap, OnModuleDestro
 
   applyAttributes(attributes: BodyOf<typeof nodeAttributes>): void {
     this.#running?.gossip.facts.applyAttributes(attributes);
+    const { service: _, ...facts } = attributes;
+    this.registration.describe(facts);
   }
 
   bootstrap(): ReplyOf<typeof bootstrapGossip> {

@@ -5,8 +5,9 @@ import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import type { MembersView, NodeCredential, NodeView } from '@das/contracts';
+import { connectNats } from '@das/messaging';
 import { SystemClock } from '@das/platform/basics';
-import { Relay, getJoinHome, readState, useHomeDatabase } from '@das/supervisor';
+import { Relay, getJoinHome, readState } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { Gate, allowGates } from '../gate.js';
 import { needsCluster, until, writeFiles } from '../harness.js';
@@ -185,15 +186,40 @@ describe('a machine that joins', () => {
     expect(await tryHeaders(url, session, ca)).toBe(401);
   });
 
-  it('runs the store if it has the role store and the URL of the database', async () => {
-    const words = ['join', ...(await invite('--role', 'store')), '--name', 'twin', '--detach'];
-    expect((await das('twin', ...words)).stderr).toMatch(/needs a connection to the database.*DAS_DATABASE_URL/s);
-    const joined = await useHomeDatabase({ home: first, bin: undefined, clock }, (DAS_DATABASE_URL) =>
-      dasWith('twin', words, { DAS_DATABASE_URL }),
+  it('cannot get a store, whose access to the database no removal could end', async () => {
+    await expect(invite('--role', 'store')).rejects.toThrow(/worker, control, server/);
+  });
+
+  it('loses its row and its credential when it stops, if it is temporary', async () => {
+    const words = ['join', ...(await invite('--uses', '2')), '--name', 'twin', '--detach'];
+    // A container repeats its command in the same home.
+    for (const _ of [1, 2]) {
+      expect(await dasWith('twin', words, { DAS_LABELS: 'temporary=test' })).toMatchObject({ code: 0 });
+      await waitForNode('twin');
+      await das('twin', 'down');
+      expect(await ask('nodes')).toMatchObject({ nodes: [{ name: 'node-1' }] });
+    }
+    const { natsJwt = '', natsSeed, ca } = await readCredential(getJoinHome(join(folder, 'twin')), 'twin');
+    const options = {
+      url: (await readState(first))!.nats!.url,
+      name: 'twin',
+      getCredential: () => ({ natsJwt, natsSeed, ca }),
+    };
+    await until('NATS refuses the credential', () =>
+      connectNats(options).then(
+        (bus) => bus.close().then(() => false),
+        (error) => /authoriz|authentic/i.test(String(error)),
+      ),
     );
-    expect(joined).toMatchObject({ code: 0 });
-    await runJobAt('twin', joined.stdout);
-    expect(await waitForNode('twin')).toMatchObject({ role: 'store' });
+  });
+
+  it('stays listed while it is absent, also after a restart of the cluster', async () => {
+    await dasWith('twin', ['join', ...(await invite()), '--detach'], { DAS_LABELS: 'zone=b' });
+    for (const home of ['twin', 'first']) await das(home, 'down');
+    await ask('up', '--detach');
+    const absent = { name: 'twin', state: 'left', labels: { zone: 'b' }, slots: 1, seenAt: expect.any(Number) };
+    expect(await ask('nodes')).toMatchObject({ nodes: [{ name: 'node-1', state: 'alive' }, absent] });
+    await expect(ask('node', 'remove', 'node-1')).rejects.toThrow('das down');
   });
 
   it('has caused no refusal of a message of the first node', async () => {

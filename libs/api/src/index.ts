@@ -7,6 +7,7 @@ export { readMultipart } from './body/multipart.js';
 export { readUpload } from './body/upload-body.js';
 export { Cluster } from './cluster/cluster.js';
 export { checkKeyChange } from './cluster/gossip-key-rules.js';
+export { type NodeRows, readNodeRows } from './cluster/node-rows.js';
 export { Nodes } from './cluster/nodes.js';
 export { readClientCa, readOwnIdentity } from './cluster/tls-files.js';
 export { readItemLines } from './jobs/item-texts.js';

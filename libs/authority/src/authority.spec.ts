@@ -81,6 +81,14 @@ it('keeps a revocation when the server restarts', async () => {
   await (await other.connect()).close();
 });
 
+it('forgets a revocation after its end, so that temporary nodes do not fill the account', async () => {
+  const [ended, later] = [await enrol('a', 'worker'), await enrol('b', 'worker')];
+  await revokeNatsKeys(authority, [ended.known.natsKey], { url: server.url }, now, 3_600_000);
+  await expect(ended.connect()).rejects.toThrow(/authorization|authentication/i);
+  await revokeNatsKeys(authority, [later.known.natsKey], { url: server.url }, now + 7_200_000);
+  await (await ended.connect()).close();
+});
+
 it('does not sign an unchanged account again, because it would replace the newer one of another server', async () => {
   const accountsFolder = join(dir, 'accounts');
   const [stored] = await readStoredAccounts(authority, [accountsFolder]);

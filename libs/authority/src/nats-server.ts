@@ -4,6 +4,7 @@ import { type ServerMember, busTlsName } from '@das/contracts';
 import type { Authority } from './authority.js';
 import { isSameAccount, readRevocations, signAccount, signSystem } from './nats-claims.js';
 import { toNatsKey } from './nats-keys.js';
+import { forever } from './revoke.js';
 import { listOwnHosts } from './own-credential.js';
 import { type Identity, createCa, createPrivateKeyPem, signCertificate, toPublicKey } from './x509.js';
 
@@ -42,9 +43,11 @@ export async function issueServerIdentity(
   return { key, certificate: await signCertificate(ca, { usage: 'peer', expiresAt: Infinity, ...content }) };
 }
 
-/** Returns the revoked keys in the account that a NATS server has stored in this folder. @throws Error if it is unreadable. */
+/** Returns the permanently revoked keys in the account that a NATS server has stored in this folder. @throws Error if it is unreadable. */
 export const listRevokedKeys = async (authority: Authority, folder: string): Promise<string[]> =>
-  (await readStoredAccounts(authority, [folder])).flatMap((jwt) => Object.keys(readRevocations(authority, jwt)));
+  (await readStoredAccounts(authority, [folder]))
+    .flatMap((jwt) => Object.entries(readRevocations(authority, jwt)))
+    .flatMap(([key, until]) => (until === forever ? key : []));
 
 /** Returns the accounts of this authority that NATS servers have stored in these folders. @throws Error if one is unreadable. */
 export async function readStoredAccounts({ nats }: Authority, folders: readonly string[]): Promise<string[]> {

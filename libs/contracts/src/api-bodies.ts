@@ -203,7 +203,9 @@ export type JobView = z.infer<typeof jobViewSchema>;
 export const nodeViewSchema = z.object({
   name: nodeIdSchema,
   state: memberStateSchema,
-  role: nodeRoleSchema.optional().describe('as the node reports it; omitted in a cluster without credentials'),
+  role: nodeRoleSchema.optional().describe('omitted in a cluster without credentials'),
+  invitation: z.string().optional().describe('ID of the invitation with which the node has joined'),
+  seenAt: z.number().optional().describe('last contact of an absent node, to within a minute (ms since 1970)'),
   leader: z.boolean(),
   ...nodeIdentity,
   restUrl: z.string().optional(),
@@ -216,7 +218,10 @@ export const nodeViewSchema = z.object({
   cgroupLimits: cgroupLimitsSchema
     .optional()
     .describe('resources that control groups limit for a worker together with its child processes'),
-  warning: z.string().optional().describe('why workers do not start, or why output is not committed yet'),
+  warning: z
+    .string()
+    .optional()
+    .describe('why workers do not start, why output is not committed yet, or which labels and slots do not count'),
   version: z.string(),
   cpu: z.number().optional().describe('share of the processor time of the machine that is in use'),
   memoryBytes: z.number().optional().describe('memory of the machine that is in use (bytes)'),

@@ -38,6 +38,7 @@ export * from './bus/attempt-lists.js';
 export { type NodeFilter, type NodeQuery, type NodeSummary, nodeFilterSchema } from './nodes/filter.js';
 export { takePage } from './values/pages.js';
 export * from './nodes/running-attempts.js';
+export { type NodePermit, limitOffer, listExcess, nodePermitSchema } from './values/node-permit.js';
 export { selectNodes } from './nodes/selection.js';
 export * from './errors.js';
 export { parseValid, createValidationFault } from './validation-fault.js';

@@ -85,6 +85,7 @@ export const nodeAttributes = defineNodeAnnouncement(
   'attributes',
   z.object({
     service: z.string().max(40).optional().describe('running service that sends this message'),
+    id: z.uuid().optional().describe('ID of the node'),
     restUrl: restUrl.optional(),
     slots: count.optional(),
   }),

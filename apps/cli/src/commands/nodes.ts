@@ -25,8 +25,7 @@ export async function printNodes(context: Context<ListOptions>): Promise<void> {
   const client = await context.createClient();
   const list = await readList(context.options, (query) => client.call(api.listNodes, query));
   const { nodes, summary } = list;
-  const warnings = list.next !== undefined || context.options.problems === true ? listWarnings(nodes) : [];
-  const table = [formatNodes(nodes), ...warnings].join('\n');
+  const table = [formatNodes(nodes), ...listWarnings(nodes)].join('\n');
   await context.print(list, addSummary(table, nodes.length, summary, 'das nodes'));
 }
 

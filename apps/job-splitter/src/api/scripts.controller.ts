@@ -21,7 +21,10 @@ export class ScriptsController {
   /** Parses a script without running it. A syntax error is part of the response. */
   @Serves(api.inspectScript)
   async inspect({ language, filename, text }: RequestOf<typeof api.inspectScript>): Promise<ScriptInspection> {
-    const { functions, params, notes, fault } = await this.scripts.parse({ language, filename, codeText: text });
+    const { functions, params, notes, fault } = await this.scripts.parse(
+      { language, filename, codeText: text },
+      'unknown',
+    );
     if (params === undefined) return { functions, notes, fault };
     try {
       return { functions, params: { ...toParamsSchema(filename, params) } };

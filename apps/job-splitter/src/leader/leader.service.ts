@@ -1,3 +1,4 @@
+import { readNodeRows } from '@das/api';
 import {
   attemptFinished,
   coordinator,
@@ -11,6 +12,7 @@ import {
   rollCall,
   splitterHeartbeat,
   type BodyOf,
+  type ExecutorHeartbeat,
   type MemberReport,
 } from '@das/contracts';
 import { assertNever, type Cancel, type NodeId, type Clock } from '@das/kernel';
@@ -34,6 +36,7 @@ import {
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
 import { type EventLog, type ServiceBus, listen, requestPages } from '@das/messaging';
+import { HeartbeatGate } from './heartbeat-gate.js';
 import { LeaderSettings } from './leader.config.js';
 import { Scheduler } from './scheduler.js';
 
@@ -141,9 +144,12 @@ export class LeaderShell implements OnApplicationBootstrap, OnApplicationShutdow
   #feed(scheduler: Scheduler): Cancel[] {
     const { bus, clock } = this;
     const callRoll = (): void => bus.publish(rollCall, { term: scheduler.term });
+    const deliver = (heartbeat: ExecutorHeartbeat): void => scheduler.handle({ kind: 'heartbeat', heartbeat });
+    const gate = new HeartbeatGate(clock, () => readNodeRows(bus), deliver);
     const cancels = [
       listen(bus, attemptFinished, (finished) => scheduler.handle({ kind: 'attemptFinished', finished })),
-      listen(bus, executorHeartbeat, (heartbeat) => scheduler.handle({ kind: 'heartbeat', heartbeat })),
+      // A private cluster has no roles and no list.
+      listen(bus, executorHeartbeat, bus.role === undefined ? deliver : (heartbeat) => gate.receive(heartbeat)),
       listen(bus, jobChanged, (changed) => scheduler.handle(toJobChangedEvent(changed))),
       listen(bus, jobEnded, (ended) => scheduler.handle(toJobEndedEvent(ended))),
       clock.callEvery(tickMs, () => scheduler.handle({ kind: 'tick', at: clock.monotonic() })),

@@ -1,5 +1,5 @@
 import { apiLimits } from '@das/api';
-import { Fault, inspectScript, listMembers } from '@das/contracts';
+import { Fault, inspectScript } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
 import type { Logger } from '@das/platform';
@@ -24,16 +24,15 @@ describe('a script that requires a virtual environment', () => {
   let asked: string[];
   let clock: FakeClock;
   const inspect = (): Promise<unknown> => {
-    const members = Object.keys(says).map((node) => ({ node, state: 'alive', services: ['executor'] }));
+    const nodes = { listCodeReaders: async () => Object.keys(says).map(parseNodeId) };
     const call = async (operation: unknown, request: { venv?: string }, { node }: { node: string }) => {
-      if (operation === listMembers) return { body: { members } };
       expect([operation === inspectScript, request.venv]).toEqual([true, '/srv/green']);
       asked.push(node);
       return { body: await says[node]?.() };
     };
     const bus = { request: call } as unknown as ServiceBus;
     const log = { warn: () => undefined } as unknown as Logger;
-    return new Scripts(parseNodeId('node-1'), clock, bus, log).inspect(submission());
+    return new Scripts(parseNodeId('node-1'), clock, bus, log, nodes).inspect(submission());
   };
   const refuses = (fault: Fault) => () => {
     throw fault;

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Inject, Injectable } from '@nestjs/common';
-import { apiLimits } from '@das/api';
+import { Nodes, apiLimits } from '@das/api';
 import {
   Fault,
   type FieldUse,
@@ -12,15 +12,16 @@ import {
   findWordFields,
   inspectScript,
   limits,
-  listMembers,
 } from '@das/contracts';
 import { type Clock, type NodeId, deleteOldest, getErrorMessage } from '@das/kernel';
 import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
-import { type ServiceBus, requestPages } from '@das/messaging';
+import type { ServiceBus } from '@das/messaging';
 import { listCommandFunctions } from './command.js';
 import { type FailedRequests, findFirstSuccess } from './first-success.js';
 import { type ParamsSchema, toParamsSchema } from './params.js';
 import type { CheckedSubmission } from './checked-submission.js';
+
+type Readers = Parameters<Nodes['listCodeReaders']>[0];
 
 /** The properties of a script without syntax errors. */
 interface Inspected {
@@ -35,8 +36,8 @@ interface Inspected {
 }
 
 /**
- * Sends scripts to an executor, which parses them without running them. Asks the executor of this node first, and then other nodes. Caches
- * the results of the latest scripts by digest.
+ * Sends scripts to an executor, which parses them without running them. Asks the executor of this node first, which has received the
+ * script anyway, and then the nodes of the job's placement. Caches the results of the latest scripts by digest.
  */
 @Injectable()
 export class Scripts {
@@ -46,6 +47,7 @@ export class Scripts {
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(LOGGER) private readonly log: Logger,
+    @Inject(Nodes) private readonly nodes: Pick<Nodes, 'listCodeReaders'>,
   ) {}
 
   /**
@@ -53,7 +55,7 @@ export class Scripts {
    * @throws Fault SCRIPT_SYNTAX with line and text; SERVICE_UNAVAILABLE if no executor replies.
    */
   async inspect(submission: CheckedSubmission, pack?: StoredObject): Promise<Inspected> {
-    const { code, command, venv, python } = submission;
+    const { code, command, venv, python, placement } = submission;
     const { language, filename, text, entry } = code;
     // The bundle of a command contains only files that the command uses.
     const bundle = command === undefined ? code.bundle : undefined;
@@ -66,21 +68,13 @@ export class Scripts {
         fieldUses: findWordFields(command.words),
       };
     const about = bundle === undefined ? [filename, text] : [bundle, entry ?? ''];
-    const digest = sha256Hex(
-      [bundle === undefined ? 'text' : 'bundle', language ?? '', venv ?? '', python ?? '', ...about].join('\n'),
-    );
+    // The reply of a node must not affect a job that is placed on other nodes.
+    const where = JSON.stringify([venv, python, placement]);
+    const digest = sha256Hex([bundle === undefined ? 'text' : 'bundle', language ?? '', where, ...about].join('\n'));
     const known = this.#known.get(digest);
     if (known !== undefined) return known;
-    const reply = await this.parse({
-      language,
-      filename,
-      codeText: text,
-      bundle,
-      pack: bundle === undefined ? undefined : pack,
-      entry,
-      venv,
-      python,
-    });
+    const source = { language, filename, codeText: text, bundle, pack: bundle === undefined ? undefined : pack, entry };
+    const reply = await this.parse({ ...source, venv, python }, placement);
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };
     if (reply.fault !== undefined) throw createSyntaxFault(found, bundle !== undefined, reply.fault);
     if (reply.functions === undefined)
@@ -97,24 +91,26 @@ export class Scripts {
   }
 
   /** Returns the functions of a script, or its first syntax error. @throws Fault SERVICE_UNAVAILABLE if no executor replies. */
-  async parse(request: RequestOf<typeof inspectScript>): Promise<ReplyOf<typeof inspectScript>> {
+  async parse(request: RequestOf<typeof inspectScript>, placement: Readers): Promise<ReplyOf<typeof inspectScript>> {
     try {
       return await this.askNode(this.node, request);
     } catch (error) {
       if (!(error instanceof Fault && (error.retryable || lacksInterpreter(error)))) throw error;
-      return this.askOthers(request, error);
+      return this.askOthers(request, placement, error);
     }
   }
 
   private async askOthers(
     request: RequestOf<typeof inspectScript>,
+    placement: Readers,
     first: Fault,
   ): Promise<ReplyOf<typeof inspectScript>> {
     const endMs = this.clock.monotonic() + apiLimits.inspectOthersMs;
     const { inspectNodesMax, venvNodesMax, venvNodesAtOnce } = apiLimits;
     const fitsAnyNode = (request.venv ?? request.python) === undefined;
     const [max, atOnce] = fitsAnyNode ? [inspectNodesMax, 1] : [venvNodesMax, venvNodesAtOnce];
-    const said = await findFirstSuccess(await this.listOthers(max), atOnce, async (node) => {
+    const others = (await this.nodes.listCodeReaders(placement)).filter((node) => node !== this.node);
+    const said = await findFirstSuccess(others.slice(0, max), atOnce, async (node) => {
       try {
         return await this.askNode(node, request, endMs);
       } catch (error) {
@@ -124,14 +120,6 @@ export class Scripts {
     });
     if ('answer' in said) return said.answer;
     throw fitsAnyNode ? first : mergeRefusals([[this.node, first], ...said.refusals]);
-  }
-
-  private async listOthers(max: number): Promise<NodeId[]> {
-    const pages = await requestPages(this.bus, listMembers, { node: this.node, timeoutMs: 1_000 });
-    const alive = pages
-      .flatMap(({ members }) => members)
-      .filter(({ node, state, services }) => state === 'alive' && node !== this.node && services.includes('executor'));
-    return alive.slice(0, max).map(({ node }) => node);
   }
 
   private async askNode(

@@ -5,6 +5,7 @@ import {
   getLeader,
   inspectScript,
   listMembers,
+  listNodeRows,
   listRunningAttempts,
   slotHistory,
 } from '@das/contracts';
@@ -39,6 +40,8 @@ export async function startFakeCluster(bus: ServiceBus, leader: () => NodeId | u
     { ...alive, ...says, node: parseNodeId('node-2') },
   ];
   await bus.handle(listMembers, async () => ({ members }));
+  const rows = members.map(({ node, ...report }) => ({ name: node, role: 'authority' as const, report }));
+  await bus.handle(listNodeRows, async () => ({ nodes: rows }));
   await bus.handle(getLeader, async () => {
     const node = leader();
     return node === undefined ? { term: 3 } : { leader: node, term: 3 };

@@ -1,5 +1,5 @@
 import { createNatsKeys } from '@das/authority';
-import { Fault, type NodeCredential, registerNode } from '@das/contracts';
+import { Fault, type NodeCredential, registerNode, reportEveryMs } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { FakeClock, until } from '@das/testing';
 import { Registration } from './registration.js';
@@ -7,7 +7,7 @@ import { Registration } from './registration.js';
 const { natsSeed, natsKey } = createNatsKeys();
 
 function start(role: NodeCredential['role'], ...faults: Fault[]) {
-  const request = jest.fn().mockResolvedValue({});
+  const request = jest.fn().mockResolvedValue({ body: { isListed: true } });
   for (const fault of faults) request.mockRejectedValueOnce(fault);
   const [clock, log] = [new FakeClock(), { error: jest.fn() }];
   const file = { current: { role, natsSeed } as NodeCredential };
@@ -21,17 +21,29 @@ it('registers a node with the authority as soon as a store replies', async () =>
     start('control'),
     start('authority', new Fault('STORE_UNAVAILABLE', 'down')),
   ];
-  await until(() => (clock.advance(250), request.mock.calls.length === 2));
-  expect(request).toHaveBeenLastCalledWith(registerNode, { name: 'node-6', role: 'authority', natsKey });
+  await until(() => (clock.advance(250), request.mock.calls.length === 3));
+  expect(request).toHaveBeenNthCalledWith(2, registerNode, { name: 'node-6', role: 'authority', natsKey });
   expect(log.error).not.toHaveBeenCalled();
-  expect(joined.request).not.toHaveBeenCalled();
+  expect(joined.request).not.toHaveBeenCalledWith(registerNode, expect.anything());
 });
 
 it('logs a refusal, unless the node stops', async () => {
   const refusal = new Fault('NODE_NAME_TAKEN', 'the name is taken');
   const [stopped, { log }] = [start('authority', refusal), start('authority', refusal)];
-  stopped.registration.onModuleDestroy();
+  await stopped.registration.onModuleDestroy();
   await until(() => log.error.mock.calls.length > 0);
   expect(log.error).toHaveBeenCalledWith({}, expect.stringContaining('the name is taken'));
   expect(stopped.log.error).not.toHaveBeenCalled();
+});
+
+it('reports at the start, after a change, once a minute, and at the stop', async () => {
+  const { registration, request, clock } = start('worker');
+  for (const ms of [1, 1, reportEveryMs]) {
+    registration.describe({ slots: 2 });
+    await clock.advanceAsync(ms);
+  }
+  await registration.onModuleDestroy();
+  const reports = request.mock.calls.map(([, { report }]) => report);
+  expect(reports).toMatchObject([{}, { slots: 2 }, { slots: 2 }, { slots: 2, hasLeft: true }]);
+  expect(clock.pending).toBe(0);
 });

@@ -9,19 +9,32 @@ import {
   renewCredential,
   revokeTokenKey,
 } from '@das/contracts';
-import type { Clock } from '@das/kernel';
+import type { Cancel, Clock } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS, CLOCK, CommonSettings, CredentialFile, hashToken, readNatsOptions } from '@das/platform';
+import {
+  BUS,
+  CLOCK,
+  CommonSettings,
+  CredentialFile,
+  LOGGER,
+  type Logger,
+  hashToken,
+  readNatsOptions,
+} from '@das/platform';
 import type { ResultStore } from '@das/store';
-import { Inject, Injectable, type OnApplicationBootstrap } from '@nestjs/common';
+import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
+import { startRetirement } from './retirement.js';
 import { RESULT_STORE } from './tokens.js';
 
 /** Registers this node, and admits, renews and removes others. Only a node that reads the authority handles these requests. */
 @Injectable()
-export class Admission implements OnApplicationBootstrap {
+export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
+  #stopRetirement: Cancel | undefined;
+
   constructor(
     @Inject(BUS) private readonly bus: ServiceBus,
     @Inject(CLOCK) private readonly clock: Clock,
+    @Inject(LOGGER) private readonly log: Logger,
     @Inject(RESULT_STORE) private readonly store: ResultStore,
     private readonly settings: CommonSettings,
     private readonly credential: CredentialFile,
@@ -41,11 +54,18 @@ export class Admission implements OnApplicationBootstrap {
       if (token?.state === 'revoked' && token.natsKey !== undefined) await this.#revoke(path, [token.natsKey]);
       return {};
     });
+    const { bus, clock, log, store, settings } = this;
+    const revoke = (keys: readonly string[]) => this.#revoke(path, keys, settings.DAS_CREDENTIAL_LIFETIME_MS);
+    this.#stopRetirement = startRetirement({ bus, clock, log, store, revoke });
+  }
+
+  onModuleDestroy(): void {
+    this.#stopRetirement?.();
   }
 
   async #admit(path: string, request: JoinRequest): Promise<ReplyOf<typeof issueCredential>> {
-    const { name, natsKey, certificateRequest } = request;
-    const admission = { name, natsKey, hash: hashToken(request.invitation) };
+    const { name, natsKey, permit, certificateRequest } = request;
+    const admission = { name, natsKey, permit, hash: hashToken(request.invitation) };
     const role = invitedRoleSchema.parse((await this.store.admitNode({ ...admission, isTrial: true })).role);
     checkFit(request, this.clock.now());
     const { issueNodeCredential, loadAuthority } = await import('@das/authority');
@@ -79,11 +99,11 @@ export class Admission implements OnApplicationBootstrap {
   }
 
   /** Returns false if the broker does not know the keys, because it has a shared password. */
-  async #revoke(path: string, keys: readonly string[]): Promise<boolean> {
+  async #revoke(path: string, keys: readonly string[], forMs?: number): Promise<boolean> {
     if (this.credential.current?.natsJwt === undefined) return false;
     const { loadAuthority, revokeNatsKeys } = await import('@das/authority');
     const server = readNatsOptions(this.settings, this.credential);
-    await revokeNatsKeys(await loadAuthority(path), keys, server, this.clock.now());
+    await revokeNatsKeys(await loadAuthority(path), keys, server, this.clock.now(), forMs);
     return true;
   }
 }

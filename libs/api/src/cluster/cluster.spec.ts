@@ -1,7 +1,9 @@
-import { type Member, clusterStatus, listMembers, takePage } from '@das/contracts';
+import { type Member, clusterStatus, listMembers, listNodeRows, takePage } from '@das/contracts';
 import { parseNodeId } from '@das/kernel';
 import { selectWatched } from '../page/live/watched-nodes.js';
-import { Cluster, withReachableRest } from './cluster.js';
+import { Cluster } from './cluster.js';
+import { withReachableRest } from './node-views.js';
+import { Nodes } from './nodes.js';
 
 const createMember = (address: string, rest: string): Member => ({
   node: parseNodeId('n'),
@@ -81,5 +83,53 @@ describe('a cluster of 1,000 nodes', () => {
     const { nodes, summary } = selectWatched((await create().readNodes()).nodes);
     expect(nodes.map(({ state }) => state)).toEqual([...Array<string>(50).fill('dead'), 'alive']);
     expect([nodes.at(-1)?.name, summary?.nodes, summary?.problems]).toEqual(['n-1500', 1_000, 100]);
+  });
+});
+
+describe('a secured cluster with forged gossip', () => {
+  const report = { version: '1', slots: 1, restUrl: 'https://own' };
+  const rows = [
+    { name: 'absent', role: 'worker', seenAt: 7 },
+    { name: 'control', role: 'control', report },
+    { name: 'worker', role: 'worker', report: { ...report, labels: { zone: 'a' } }, permit: { slots: 1, labels: {} } },
+  ];
+  const forged = { ...createMember('bus', 'https://thief'), version: '1', role: 'authority', slots: 1 };
+  const members = [{ ...forged, node: 'control', state: 'left' }, { ...forged, node: 'worker' }, forged];
+
+  function create() {
+    const replies = new Map<unknown, object>([
+      [listNodeRows, { nodes: rows }],
+      [listMembers, { members }],
+      [clusterStatus, { nodes: [{ node: 'control', slots: 1, agoMs: 500 }] }],
+    ]);
+    const bus = { role: 'control', request: async (operation: unknown) => ({ body: replies.get(operation) }) } as never;
+    const cluster = new Cluster(parseNodeId('control'), bus, { monotonic: () => 0 } as never);
+    return { cluster, nodes: new Nodes(bus, cluster), stopStore: () => replies.delete(listNodeRows) };
+  }
+
+  it('shows its list, also during an outage of the database', async () => {
+    const { cluster, stopStore } = create();
+    const { nodes } = await cluster.readNodes();
+    expect(nodes).toMatchObject([
+      { name: 'absent', state: 'dead', seenAt: 7 },
+      { name: 'control', state: 'alive', restUrl: 'https://own' },
+      { name: 'worker', role: 'worker', restUrl: undefined, warning: expect.stringContaining('zone=a') },
+    ]);
+    stopStore();
+    expect(await cluster.readNodes()).toEqual({ nodes });
+  });
+
+  it('sends code only to listed nodes of the placement', async () => {
+    const { nodes } = create();
+    expect(await nodes.listCodeReaders(undefined)).toEqual(['control', 'worker']);
+    expect(await nodes.listCodeReaders({ zone: ['a'] })).toEqual([]);
+    expect(await nodes.listCodeReaders('unknown')).toEqual(['control']);
+  });
+
+  it('trusts no node before it has read the list', async () => {
+    const { cluster, nodes, stopStore } = create();
+    stopStore();
+    expect(JSON.stringify(await cluster.readNodes())).not.toMatch(/thief|authority/);
+    expect(await nodes.listCodeReaders(undefined)).toEqual([]);
   });
 });

@@ -16,16 +16,16 @@ import {
   getLeader,
   listMembers,
   membershipStats,
-  isAvailable,
   nodeMetrics,
   runChecks,
   limits,
   selectNodes,
-  temporaryLabel,
 } from '@das/contracts';
 import { type NodeId, type Clock, getErrorMessage } from '@das/kernel';
 import { NODE_ID, BUS, CLOCK } from '@das/platform';
 import { type ServiceBus, requestPages } from '@das/messaging';
+import { type NodeRows, readNodeRows } from './node-rows.js';
+import { type Observations, viewMembers, viewRows } from './node-views.js';
 
 /** Timeout for the reply of one service, in milliseconds. */
 const askMs = 2_000;
@@ -34,7 +34,6 @@ const checksMs = 12_000;
 const executorHealth = defineHealth('executor');
 /** The nodes of a large cluster are cached for this time per node (ms). So reading them takes the same share of the CPU at any size. */
 const cachedMsPerNode = 1;
-const memoryStepBytes = 100_000_000;
 
 export type LeaderView = ReplyOf<typeof getLeader>;
 
@@ -43,12 +42,14 @@ interface ClusterView {
   readonly leader: LeaderView | undefined;
 }
 
-/** Reports the members, their load and the leader, as this node knows them. */
+/** Reports the nodes, their load and the leader, as this node knows them. */
 @Injectable()
 export class Cluster {
   #cached: { readonly until: number; readonly view: ClusterView } | undefined;
   /** The requests of a large cluster share one read. */
   #reading: Promise<ClusterView> | undefined;
+  /** The last list that the store has returned. It serves during an outage of the database. */
+  #rows: NodeRows | undefined;
 
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
@@ -77,16 +78,28 @@ export class Cluster {
 
   async #readNow(): Promise<ClusterView> {
     const asked = this.readLeader().catch(() => undefined);
-    const [members, leader, loads] = await Promise.all([this.readMembers(), asked, this.readLoads()]);
-    const ours = members.filter((member) => member.version !== undefined && !hasLeftForGood(member));
-    const self = members.find(({ node }) => node === this.node);
-    const nodes = ours.map((member) =>
-      toNodeView(withReachableRest(member, self), loads.get(member.node), leader?.leader),
-    );
+    const [members, leader, loads] = await Promise.all([
+      this.readMembers(),
+      asked,
+      this.readLoads(),
+      this.#updateRows(),
+    ]);
+    const nodes = this.#view({ self: this.node, members, loads, leader: leader?.leader });
     const view = { nodes: nodes.sort((one, other) => (one.name < other.name ? -1 : 1)), leader };
     const until = this.clock.monotonic() + cachedMsPerNode * nodes.length;
     this.#cached = nodes.length > limits.listedNodesMax ? { until, view } : undefined;
     return view;
+  }
+
+  async #updateRows(): Promise<void> {
+    if (this.bus.role !== undefined) this.#rows = await readNodeRows(this.bus).catch(() => this.#rows);
+  }
+
+  #view(seen: Observations): NodeView[] {
+    if (this.bus.role === undefined) return viewMembers(seen);
+    if (this.#rows !== undefined) return viewRows(this.#rows, seen);
+    // The database has not replied yet. Gossip can be forged, so it gives no node a role or an address.
+    return viewMembers(seen).map(({ role: _, restUrl: __, ...view }) => view);
   }
 
   /**
@@ -191,72 +204,4 @@ export class Cluster {
       () => new Map(),
     );
   }
-}
-
-const hasLeftForGood = ({ state, labels }: Member): boolean => state === 'left' && temporaryLabel in labels;
-
-const loopbackUrl = /^https?:\/\/(127\.|localhost[:/]|\[::1\])/;
-/** The address `bus` names no machine, so such a member counts as a machine of its own. */
-const getGossipHost = ({ address, node }: Member): string =>
-  address === 'bus' ? `bus/${node}` : address.slice(0, address.lastIndexOf(':'));
-
-/**
- * Removes the REST address of a member if it is a loopback address on another machine, because this node cannot connect to it. Members on
- * the same machine have the same gossip host.
- */
-export function withReachableRest(member: Member, self: Member | undefined): Member {
-  const isLocal = self === undefined || getGossipHost(member) === getGossipHost(self);
-  return isLocal || !loopbackUrl.test(member.restUrl ?? '') ? member : { ...member, restUrl: undefined };
-}
-
-/** Combines a member with the latest heartbeat of its executor. After a node has failed or left, this heartbeat no longer shows its load. */
-function toNodeView(member: Member, load: NodeStatus | undefined, leader: NodeId | undefined): NodeView {
-  const current = isAvailable(member) ? load : undefined;
-  const warning = load?.workerFault ?? load?.pendingOutput?.warning;
-  return {
-    name: member.node,
-    state: member.state,
-    ...(member.role && { role: member.role }),
-    leader: member.node === leader,
-    restUrl: member.restUrl,
-    ...(load?.id === undefined ? {} : { id: load.id }),
-    labels: load?.labels ?? member.labels,
-    ...(load?.limits === undefined ? {} : { limits: load.limits }),
-    ...(load?.cores === undefined ? {} : { cores: load.cores }),
-    ...(load?.workerMemoryBytes === undefined ? {} : { workerMemoryBytes: load.workerMemoryBytes }),
-    ...(load?.gpus === undefined ? {} : { gpus: load.gpus }),
-    ...(load?.python === undefined ? {} : { python: load.python }),
-    ...(load?.drained === undefined ? {} : { drained: load.drained }),
-    ...(current?.requestsNodes === true && { requestsNodes: true }),
-    slots: load?.slots ?? member.slots ?? 0,
-    running: current?.running ?? 0,
-    queued: current?.queued ?? 0,
-    ...(current === undefined ? {} : { committing: current.committing }),
-    ...(load?.sandbox === undefined ? {} : { sandbox: load.sandbox }),
-    ...(load?.sandboxWarning === undefined ? {} : { sandboxWarning: load.sandboxWarning }),
-    ...(load?.cgroupLimits === undefined ? {} : { cgroupLimits: load.cgroupLimits }),
-    warning,
-    version: member.version ?? '',
-    ...toMachineView(current),
-    startedAt: member.startedAt,
-    ...(member.route && { route: member.route }),
-    ...(member.rttMs === undefined ? {} : { rttMs: Math.round(member.rttMs * 10) / 10 }),
-  };
-}
-
-/** Rounds the load, so that small changes do not cause an event for every open page. */
-function toMachineView(load: NodeStatus | undefined): Partial<NodeView> {
-  if (load === undefined) return {};
-  const { machine, partsPerSecond, jobSlots } = load;
-  return {
-    partsPerSecond,
-    jobSlots,
-    ...(machine === undefined
-      ? {}
-      : {
-          cpu: Math.round(machine.cpu * 100) / 100,
-          memoryBytes: Math.round(machine.memoryBytes / memoryStepBytes) * memoryStepBytes,
-          memoryAllBytes: machine.memoryAllBytes,
-        }),
-  };
 }

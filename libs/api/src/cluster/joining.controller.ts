@@ -32,7 +32,9 @@ import { askAuthority } from '../shared/ask-authority.js';
 import { type Caller, getCaller, requireProof } from '../shared/caller.js';
 import { Logins } from '../shared/logins.js';
 import { Serves } from '../operations/serves.js';
+import { Cluster } from './cluster.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
+import { checkRemovable, listRemainingAccess } from './removal.js';
 import { checkFreePlace, readServers } from './servers.controller.js';
 
 const gossipKeyBytes = 32;
@@ -50,6 +52,7 @@ export class JoiningController {
     private readonly common: CommonSettings,
     private readonly rotation: GossipKeyRotation,
     private readonly logins: Logins,
+    private readonly cluster: Cluster,
   ) {}
 
   @Serves(api.inviteNode)
@@ -102,12 +105,13 @@ export class JoiningController {
   async remove({ node: name }: RequestOf<typeof api.removeNode>, @Req() http: Request) {
     this.#requireCredential();
     const caller = getCaller(http);
+    const { nodes } = await this.cluster.readNodes();
+    checkRemovable(name, nodes);
     const body = await askAuthority(this.bus, expelNode, { name, proof: requireProof(caller) });
     caller.audit({ action: 'node.remove', object: name });
     const key = Buffer.from(createRandomKey(gossipKeyBytes)).toString('base64');
-    const warnings = await this.rotation.replace(key, name);
-    if (!body.isRevoked)
-      warnings.push(`${name} still has the password of the broker; change it, and let the other machines join again`);
+    const warnings = listRemainingAccess({ name, ...body }, nodes);
+    if (body.role !== 'authority') warnings.push(...(await this.rotation.replace(key, name)));
     return { name, role: body.role, warnings };
   }
 

@@ -66,6 +66,20 @@ export class Nodes {
     });
   }
 
+  /**
+   * Returns the live executors that may see the code of a job with this placement. Code whose placement is still `unknown` stays on control
+   * nodes. @throws Fault if the membership service does not reply.
+   */
+  async listCodeReaders(placement: Placement | undefined | 'unknown'): Promise<NodeView['name'][]> {
+    const isPlaced = ({ name, id, labels, role }: NodeView): boolean =>
+      placement === 'unknown' ? role !== 'worker' : isPermitted(placement, toLabelledNode(name, id, labels));
+    const isListed = ({ role }: NodeView): boolean => this.bus.role === undefined || role !== undefined;
+    const hasExecutor = ({ state, slots, id }: NodeView): boolean =>
+      state === 'alive' && (slots > 0 || id !== undefined);
+    const { nodes } = await this.cluster.readNodes();
+    return nodes.filter((node) => isListed(node) && isPlaced(node) && hasExecutor(node)).map(({ name }) => name);
+  }
+
   /** @throws Fault NODE_NOT_FOUND. */
   private async find(word: string): Promise<NodeView> {
     const { nodes } = await this.cluster.readNodes();

@@ -4,7 +4,8 @@ import { tokenIdSchema } from '../access/tokens.js';
 import { defineOperation } from '../operation.js';
 import { invitedRoleSchema, removeNode } from '../store/nodes.js';
 import { nodeIdSchema } from '../values/ids.js';
-import { issuedCredentialSchema, natsKeySchema } from '../values/node-credential.js';
+import { issuedCredentialSchema, natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
+import { nodePermitSchema } from '../values/node-permit.js';
 
 export const joinRequestSchema = z.object({
   invitation: z.string().max(100).describe('without the pin'),
@@ -12,6 +13,7 @@ export const joinRequestSchema = z.object({
   version: z.string().max(60),
   clock: z.int().min(0).max(8e15).describe('time on the machine (ms since 1970)'),
   natsKey: natsKeySchema,
+  permit: nodePermitSchema,
   certificateRequest: z.string().max(8_192).describe('PEM; a worker gets no certificate'),
 });
 export type JoinRequest = z.infer<typeof joinRequestSchema>;
@@ -44,7 +46,7 @@ export const issueCredential = defineOperation('authority.issue', joinRequestSch
 export const expelNode = defineOperation(
   'authority.expel',
   removeNode.request,
-  z.object({ role: invitedRoleSchema, isRevoked: z.boolean().describe('false if the broker has a shared password') }),
+  z.object({ role: nodeRoleSchema, isRevoked: z.boolean().describe('false if the broker has a shared password') }),
 );
 
 /** Revokes the NATS key of a token, if the token is revoked. NATS then closes the connections of this key. */

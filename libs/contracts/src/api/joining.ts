@@ -3,6 +3,7 @@ import { serverAddressSchema } from '../access/servers.js';
 import { invitedRoleSchema } from '../store/nodes.js';
 import { joinReplySchema, joinRequestSchema, serverSecretsSchema } from './join-messages.js';
 import { nodeIdSchema } from '../values/ids.js';
+import { nodeRoleSchema } from '../values/node-credential.js';
 import { defineRoute } from './define.js';
 import { text } from './fields.js';
 
@@ -56,7 +57,7 @@ export const joinServer = defineRoute({
   http: 'POST /v1/servers/join',
   scope: 'open',
   bodyBytesMax: 16 * 1_024,
-  request: joinRequestSchema.omit({ certificateRequest: true }).extend({ address: serverAddressSchema }),
+  request: joinRequestSchema.omit({ certificateRequest: true, permit: true }).extend({ address: serverAddressSchema }),
   reply: serverSecretsSchema,
   statuses: { 201: 'joined' },
 });
@@ -64,13 +65,13 @@ export const joinServer = defineRoute({
 export const removeNode = defineRoute({
   summary:
     'Remove a node that has joined: revoke its credential, and replace the keys that it knows. Other nodes run its parts. ' +
-    'The request can be repeated.',
+    'The request can be repeated. A node with the authority must be absent, and only leaves the list.',
   http: 'DELETE /v1/nodes/{node}',
   scope: 'admin',
   request: z.strictObject({ node: nodeIdSchema }),
   reply: z.object({
     name: nodeIdSchema,
-    role: invitedRoleSchema,
+    role: nodeRoleSchema,
     warnings: z.array(text).describe('access that the machine still has, and how to end it'),
   }),
 });

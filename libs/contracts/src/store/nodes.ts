@@ -1,9 +1,12 @@
 import { z } from 'zod';
+import { aboutSender } from '../access/senders.js';
 import { defineOperation } from '../operation.js';
-import { digestSchema, nodeIdSchema } from '../values/ids.js';
+import { count, digestSchema, nodeIdSchema } from '../values/ids.js';
 import { natsKeySchema, nodeRoleSchema } from '../values/node-credential.js';
+import { nodePermitSchema } from '../values/node-permit.js';
+import { afterField, nextField } from '../values/pages.js';
 
-/* The nodes of a secured cluster. Only this table says which role a node has, because a worker can send false gossip. */
+/* The list of the nodes of a secured cluster. Only this list says who a node is, because a worker can send false gossip (ADR 75). */
 
 const identity = { name: nodeIdSchema, role: nodeRoleSchema, natsKey: natsKeySchema };
 export const registeredNodeSchema = z.object(identity);
@@ -24,8 +27,57 @@ export const findNode = defineOperation(
   z.object({ node: registeredNodeSchema.optional() }),
 );
 
+/** Interval at which a node repeats its report (ms). */
+export const reportEveryMs = 60_000;
+
+const nodeReportSchema = nodePermitSchema.partial().extend({
+  version: z.string().max(60),
+  address: z.string().max(80).optional().describe('gossip address'),
+  restUrl: z.string().max(300).optional().describe('counts only for a control node'),
+  hasLeft: z.boolean().optional().describe('the node has stopped in order'),
+});
+/** What a node says about itself. Unlike gossip, it cannot come from another node. */
+export type NodeReport = z.infer<typeof nodeReportSchema>;
+
+/** Records a contact of a node. An ID that another node has is ignored. A temporary node that has left is removed. */
+export const reportNode = defineOperation(
+  'store.report-node',
+  z.object({ node: nodeIdSchema, id: z.uuid().optional(), report: nodeReportSchema }),
+  z.object({ isListed: z.boolean() }),
+  aboutSender,
+);
+
+const nodeRowSchema = z.object({
+  name: nodeIdSchema,
+  role: nodeRoleSchema,
+  id: z.uuid().optional(),
+  invitation: z.string().optional().describe('ID of the invitation with which the node has joined'),
+  permit: nodePermitSchema.optional(),
+  report: nodeReportSchema.optional(),
+  seenAt: z.number().optional().describe('time of the last contact (ms since 1970, clock of the database)'),
+});
+export type NodeRow = z.infer<typeof nodeRowSchema>;
+
+/** Returns all nodes that were not removed, in pages by name. */
+export const listNodeRows = defineOperation(
+  'store.list-nodes',
+  z.object(afterField),
+  z.object({ nodes: z.array(nodeRowSchema), ...nextField }),
+);
+
+/** Removes silent temporary nodes. Returns the keys of temporary nodes that have ended, until a request lists them as `revoked`. */
+export const retireNodes = defineOperation(
+  'store.retire-nodes',
+  z.object({
+    silentMs: count('time without a contact after which a temporary node has ended; default: never').optional(),
+    revoked: z.array(natsKeySchema),
+  }),
+  z.object({ keys: z.array(natsKeySchema) }),
+  { from: 'authority' },
+);
+
 /** The roles of nodes that join. */
-export const invitedRoleSchema = nodeRoleSchema.exclude(['authority']);
+export const invitedRoleSchema = nodeRoleSchema.exclude(['store', 'authority']);
 export type InvitedRole = z.infer<typeof invitedRoleSchema>;
 
 /** Checks an invitation, counts its use, and records the node. @throws Fault INVITATION_INVALID, NODE_REMOVED, NODE_NAME_TAKEN. */
@@ -35,6 +87,7 @@ export const admitNode = defineOperation(
     name: nodeIdSchema,
     natsKey: natsKeySchema,
     hash: digestSchema.describe('SHA-256 of the invitation'),
+    permit: nodePermitSchema.optional(),
     isTrial: z.boolean().optional().describe('only checks, and changes nothing'),
     isServer: z.boolean().optional().describe('the machine will hold the authority'),
   }),
@@ -42,10 +95,16 @@ export const admitNode = defineOperation(
   { from: 'authority' },
 );
 
-/** Records the removal of a node that has joined. It can be repeated. @throws Fault UNAUTHORIZED, NODE_NOT_FOUND. */
+/**
+ * Records the removal of a node that has joined. It can be repeated. A node with the authority only loses its row, until its next report.
+ * @throws Fault UNAUTHORIZED, NODE_NOT_FOUND.
+ */
 export const removeNode = defineOperation(
   'store.remove-node',
   z.object({ name: nodeIdSchema, proof: digestSchema.describe('SHA-256 of a valid token with the scope admin') }),
-  z.object({ role: invitedRoleSchema, revokedKeys: z.array(natsKeySchema).describe('keys of all removed nodes') }),
+  z.object({
+    role: nodeRoleSchema,
+    revokedKeys: z.array(natsKeySchema).describe('keys of all nodes that an admin has removed'),
+  }),
   { from: 'authority' },
 );

@@ -47,7 +47,7 @@ export const labelsSetting = z
     return {};
   })
   .describe(
-    `Labels of this node, for the placement of jobs: k=v,k2=v2 (at most ${labelsBytesMax} bytes). A node with the label ${temporaryLabel} leaves \`das nodes\` when it stops.`,
+    `Labels of this node, for the placement of jobs: k=v,k2=v2 (at most ${labelsBytesMax} bytes). A node with the label ${temporaryLabel} leaves \`das nodes\` and loses its credential when it stops.`,
   );
 
 export const labelsSchema = z

@@ -10,6 +10,7 @@ export interface NodeAttributes {
   /** Base URL of the REST API. */
   readonly restUrl?: string;
   readonly slots?: number;
+  readonly id?: string | undefined;
 }
 
 /**

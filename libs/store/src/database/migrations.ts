@@ -131,7 +131,8 @@ const up = [
   `create table sessions (hash bytea primary key, token_hash bytea not null, ends_at bigint not null)`,
 
   `create table nodes (
-    nats_key text primary key, name text not null, role text not null, invitation text, joined_at bigint, removed_at bigint
+    nats_key text primary key, name text not null, role text not null, invitation text, joined_at bigint, removed_at bigint,
+    id text, permit json, report json, seen_at bigint, temporary text
   )`,
   `create unique index nodes_name on nodes (name) where removed_at is null`,
 

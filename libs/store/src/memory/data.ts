@@ -10,6 +10,7 @@ import {
   type JobSpec,
   type JobState,
   type OutputRow,
+  type NodeRow,
   type RegisteredNode,
   type StoredObject,
   type WeakSandbox,
@@ -18,6 +19,7 @@ import {
   isJobEnded,
 } from '@das/contracts';
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
+import type { TemporaryKey } from '../ports/joining/nodes.js';
 import { type JobFacts, type StoredPart, isPartOpen } from '../core/parts.js';
 import { getAge } from '../core/input.js';
 import type { StoredLock } from '../core/locks.js';
@@ -111,7 +113,10 @@ export interface MemoryData {
   /** The highest fencing token of all deleted locks. */
   fenceFloor: number;
   /** All nodes by their key, the newest last. */
-  readonly nodes: Map<string, RegisteredNode & { invitation?: string; joinedAt?: number; isRemoved: boolean }>;
+  readonly nodes: Map<
+    string,
+    RegisteredNode & NodeRow & { joinedAt?: number; isRemoved: boolean; temporary?: TemporaryKey | undefined }
+  >;
   /** Tokens by their ID. */
   readonly tokens: Map<string, { readonly hash: string; readonly token: StoredToken }>;
   /** Sessions and tickets, by their hash. `proof` is the hash of their token. */

@@ -2,7 +2,7 @@ import { mkdir, readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { ProblemError } from '@das/client';
-import { type NodeCredential, nodeCredentialSchema } from '@das/contracts';
+import { type NodeCredential, type NodePermit, nodeCredentialSchema, temporaryLabel } from '@das/contracts';
 import { getErrorMessage, toIsoString } from '@das/kernel';
 import { CredentialError, computePin, createId, replaceFile } from '@das/platform/basics';
 import { type JoinedCluster, readHomeCa, readHomeRecord, replaceKeyring, updateHomeRecord } from '@das/supervisor';
@@ -59,9 +59,10 @@ export async function enrolOrRecall(
   context: Context<JoinOptions>,
   home: string,
   invitation: Invitation,
+  permit: NodePermit,
 ): Promise<JoinedCluster> {
   try {
-    return await enrol(context, home, invitation);
+    return await enrol(context, home, invitation, permit);
   } catch (thrown) {
     const isRefused = thrown instanceof ProblemError && thrown.problem.code === 'INVITATION_INVALID';
     const ca = isRefused && context.options.invitationFile !== undefined ? await readHomeCa(home) : undefined;
@@ -72,19 +73,25 @@ export async function enrolOrRecall(
 }
 
 /** Exchanges the invitation for a credential, and saves it in the home. A home that has used this invitation keeps its credential. */
-async function enrol(context: Context<JoinOptions>, home: string, invitation: Invitation): Promise<JoinedCluster> {
+async function enrol(
+  context: Context<JoinOptions>,
+  home: string,
+  invitation: Invitation,
+  permit: NodePermit,
+): Promise<JoinedCluster> {
   const { joined: last } = await readHomeRecord(home);
   const saved = await readJson(getFile(home, candidateName), candidateSchema);
   const name = context.options.name ?? saved?.name ?? last?.name ?? createDefaultName();
   const old = await readCredential(home, name);
-  if (last?.invitation === invitation.id && last.name === name && old && old.expiresAt > context.clock.now())
-    return last;
+  // A temporary node has lost its credential at its last stop.
+  const isValid = old && old.expiresAt > context.clock.now() && !(temporaryLabel in permit.labels);
+  if (last?.invitation === invitation.id && last.name === name && isValid) return last;
   // The cluster recognizes a node by its key. So a node that keeps its key can keep its name.
   let candidate = saved?.name === name ? saved : await createCandidate(context, home, name, old?.natsSeed);
-  const reply = await requestCredential(context, invitation, candidate).catch(async (thrown: unknown) => {
+  const reply = await requestCredential(context, invitation, candidate, permit).catch(async (thrown: unknown) => {
     if (!isRemovedKey(thrown)) throw thrown;
     candidate = await createCandidate(context, home, name);
-    return requestCredential(context, invitation, candidate);
+    return requestCredential(context, invitation, candidate, permit);
   });
   const { toNodeCredential } = await import('@das/authority');
   const issued = reply.credential;

@@ -1,5 +1,8 @@
-import { readSecretSetting } from '@das/platform/basics';
+import { availableParallelism } from 'node:os';
+import { type NodePermit, labelsSetting, limits, nodePermitSchema } from '@das/contracts';
+import { type Env, loadConfig, readSecretSetting } from '@das/platform/basics';
 import { type JoinedCluster, readServerRecord, startCluster } from '@das/supervisor';
+import { z } from 'zod';
 import { resolveHomes } from '../../client/endpoint.js';
 import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
@@ -32,13 +35,14 @@ async function joinInHome(given: Context<JoinOptions>, url: string, all: readonl
   // An invalid value is refused before anything is installed or started, and before the invitation is used up.
   parseRelayOptions(options);
   const stay = await planStay(context);
+  const permit = planPermit({ ...io.env, ...stay.env });
   await checkStart(home, options.bind, listWantedPorts(context));
   const run = <T>(work: (own: Context<JoinOptions>) => Promise<T>): Promise<T> =>
     options.supervised === true ? runSupervised(context, work) : work(context);
   const recalled = invitation ? undefined : await run((own) => recallCluster(own, home));
   if (options.supervised !== true) await prepareMachine(io, 'join');
-  const joined = recalled ?? (await enrolOrRecall(context, home, invitation!));
-  checkRole(context, joined);
+  const joined = recalled ?? (await enrolOrRecall(context, home, invitation!, permit));
+  warnOfUnusedSettings(context, joined);
   if (options.detach === true) return joinDetached(context, homes);
   // An allocation can end at any time, so its node must not lead.
   const mustWork = stay.isAllocated && joined.role !== 'worker';
@@ -46,16 +50,19 @@ async function joinInHome(given: Context<JoinOptions>, url: string, all: readonl
   await run((own) => serveJoinedNode(own, home, mustWork ? { ...joined, role: 'worker' } : joined, stay));
 }
 
-/** @throws UsageError if a setting that the role needs is missing. */
-function checkRole({ io, options }: Context<JoinOptions>, { role }: JoinedCluster): void {
-  const hasDatabase = Boolean(readSecretSetting(io.env, 'DAS_DATABASE_URL'));
-  if (role === 'store' && !hasDatabase)
-    throw new UsageError('a node with the role store needs a connection to the database', {
-      field: 'DAS_DATABASE_URL',
-      hint: 'set DAS_DATABASE_URL, and repeat the command',
-    });
-  if (role !== 'store' && hasDatabase)
-    io.err('warning: DAS_DATABASE_URL has no effect; it needs an invitation of `das node invite --role store`');
+/** Returns the labels and slots with which the node joins. It may later use all its cores without a new invitation. @throws ConfigError. */
+function planPermit(env: Env): NodePermit {
+  const settings = z.object({
+    DAS_LABELS: labelsSetting,
+    DAS_SLOTS: z.coerce.number().pipe(nodePermitSchema.shape.slots).default(0),
+  });
+  const { DAS_LABELS: labels, DAS_SLOTS: slots } = loadConfig(settings, env);
+  return { labels, slots: Math.min(Math.max(slots, availableParallelism()), limits.slotsMax) };
+}
+
+function warnOfUnusedSettings({ io, options }: Context<JoinOptions>, { role }: JoinedCluster): void {
+  if (readSecretSetting(io.env, 'DAS_DATABASE_URL'))
+    io.err('warning: DAS_DATABASE_URL has no effect, because a node that joins has no store');
   if (role === 'worker' && options.port !== undefined)
     io.err('warning: --port has no effect, because a worker has no API');
 }
@@ -84,7 +91,7 @@ async function serveJoinedNode(
       gossipBind,
       ...relay,
       natsUrl: joined.brokerUrl,
-      databaseUrl: joined.role === 'store' ? readSecretSetting(io.env, 'DAS_DATABASE_URL') : 'none',
+      databaseUrl: 'none',
       split: options.split,
       // The cluster may store objects in a folder that this machine cannot read. With `remote`, other nodes handle all requests for
       // objects.

@@ -42,6 +42,7 @@ export async function replaceServer(context: Context, name: string): Promise<voi
   const { removeServer } = await loadServerAdministration();
   await removeServer(resolveHomes(context.options, context.io).up, name, context.clock);
   context.note(`removed the server ${name}; its disk holds all secrets of the cluster, so erase it`);
+  context.note(`das nodes lists it until its successor takes the name, or until you run das node remove ${name}`);
   await inviteNode({ ...context, options: { ...context.options, role: 'server' } });
 }
 
@@ -49,6 +50,6 @@ export async function replaceServer(context: Context, name: string): Promise<voi
 export async function removeNode(context: Context, node: string): Promise<void> {
   const removed = await (await context.createClient()).call(api.removeNode, { node });
   for (const warning of removed.warnings) context.io.err(`warning: ${warning}`);
-  context.note('das nodes lists it as dead for ten more minutes; its home may still have input files of jobs');
+  context.note('its home may still have input files of jobs');
   await context.print(removed, `removed ${removed.name}`);
 }

@@ -1,5 +1,5 @@
 import { ProblemError } from '@das/client';
-import { type JoinReply, api, softwareVersion } from '@das/contracts';
+import { type JoinReply, type NodePermit, api, softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { PinMismatchError, StartError, fetchPinnedCa } from '@das/platform/basics';
 import { withApiTunnel } from '@das/supervisor';
@@ -21,12 +21,14 @@ export function requestCredential(
   { options, io, clock }: Context<JoinOptions>,
   invitation: Invitation,
   { name, natsKey, certificateRequest }: Record<'name' | 'natsKey' | 'certificateRequest', string>,
+  permit: NodePermit,
 ): Promise<JoinReply> {
   const send = async (url: string): Promise<JoinReply> => {
     const client = await openCluster(url, invitation, clock);
     return client.call(api.joinNode, {
       ...describeApplicant(invitation, { name, natsKey }, clock),
       certificateRequest,
+      permit,
     });
   };
   const { via } = parseRelayOptions(options);

@@ -45,6 +45,48 @@ export function accessRules(given: NewScenario): void {
     const invite = (usesLeft?: number) => create({ scopes: ['join'], nodeRole: 'worker', usesLeft });
     const admit = (letter: string, name = node2) => s.other.admitNode({ name, natsKey: createKey(letter), hash });
 
+    const list = async () => (await s.store.listNodeRows({})).nodes;
+    const report = { version: '1', restUrl: 'https://a' };
+
+    it('are listed from their admission, and cannot take the ID of another node', async () => {
+      const [permit, uuid] = [{ slots: 2, labels: { zone: 'a' } }, '0b1c2d3e-0000-4000-8000-000000000000'];
+      const first = { name: node1, role: 'authority', natsKey: createKey('B') } as const;
+      await invite();
+      await s.store.admitNode({ name: node2, natsKey: createKey('A'), hash, permit });
+      expect(await s.store.reportNode({ node: node1, report })).toEqual({ isListed: false });
+      expect(await list()).toMatchObject([{ name: node2, invitation: id, permit, seenAt: expect.any(Number) }]);
+      await s.store.registerNode(first);
+      for (const node of [node1, node2]) await s.store.reportNode({ node, id: uuid, report });
+      await s.store.registerNode(first);
+      expect((await list()).map((row) => [row.id, row.report])).toEqual([
+        [uuid, report],
+        [undefined, report],
+      ]);
+      expect((await s.store.listNodeRows({ after: node1 })).nodes).toMatchObject([{ name: node2 }]);
+      expect(await s.store.removeNode({ name: node1, proof })).toEqual({ role: 'authority', revokedKeys: [] });
+      expect(await list()).toMatchObject([{ name: node2 }]);
+    });
+
+    it.each([true, false])(
+      'lose their row and key at their end only if they are temporary (in order: %s)',
+      async (hasLeft) => {
+        const [natsKey, permit] = [createKey('A'), { slots: 1, labels: { temporary: 'slurm-1' } }];
+        await invite();
+        await admit('B', node1);
+        await s.store.admitNode({ name: node2, natsKey, hash, permit });
+        expect(await s.store.retireNodes({ revoked: [], silentMs: 600_000 })).toEqual({ keys: [] });
+        for (const node of [node1, node2]) await s.store.reportNode({ node, report: { ...report, hasLeft } });
+        expect(await s.store.retireNodes({ revoked: [], silentMs: hasLeft ? undefined : 0 })).toEqual({
+          keys: [natsKey],
+        });
+        expect(await s.store.retireNodes({ revoked: [natsKey] })).toEqual({ keys: [] });
+        expect(await list()).toMatchObject([{ name: node1 }]);
+        await failsWith(admit('A'), 'NODE_REMOVED');
+        await admit('C');
+        expect(await s.store.removeNode({ name: node1, proof })).toMatchObject({ revokedKeys: [createKey('B')] });
+      },
+    );
+
     it('use an invitation once, even at the same time', async () => {
       await invite(1);
       const replies = await Promise.allSettled([admit('A', node1), admit('B', node2)]);

@@ -1,11 +1,4 @@
-import {
-  Fault,
-  type InvitedRole,
-  type RegisteredNode,
-  type RequestOf,
-  type TokenRecord,
-  type admitNode,
-} from '@das/contracts';
+import { Fault, type RegisteredNode, type RequestOf, type TokenRecord, type admitNode } from '@das/contracts';
 import { createNameTakenFault } from './nodes.js';
 
 /** Time for which a node can repeat its request without another use of the invitation (ms). */
@@ -51,12 +44,10 @@ export function toInvitation(token: TokenRecord | undefined): StoredInvitation |
   };
 }
 
-/** Returns the role of the newest node with this name. @throws Fault NODE_NOT_FOUND unless it has joined. */
-export function checkRemoval(name: string, role: RegisteredNode['role'] | undefined): InvitedRole {
-  if (role !== undefined && role !== 'authority') return role;
-  throw new Fault('NODE_NOT_FOUND', `no node ${name} has joined with an invitation`, {
-    hint: role ? 'this node was started with das up; das down on its machine stops it' : 'das nodes lists the nodes',
-  });
+/** Returns the role of the newest node with this name. @throws Fault NODE_NOT_FOUND. */
+export function checkRemoval(name: string, role: RegisteredNode['role'] | undefined): RegisteredNode['role'] {
+  if (role !== undefined) return role;
+  throw new Fault('NODE_NOT_FOUND', `there is no node ${name}`, { hint: 'das nodes lists the nodes' });
 }
 
 const createInvalidFault = (reason: string): Fault =>

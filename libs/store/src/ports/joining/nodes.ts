@@ -1,4 +1,4 @@
-import { Fault, type RegisteredNode } from '@das/contracts';
+import { Fault, type NodePermit, type RegisteredNode, temporaryLabel } from '@das/contracts';
 
 /** Returns the fault for a name that belongs to another node. */
 export const createNameTakenFault = (name: string): Fault =>
@@ -10,3 +10,9 @@ export const createNameTakenFault = (name: string): Fault =>
 export function checkRegistration(holder: RegisteredNode | undefined): void {
   if (holder !== undefined && holder.role !== 'authority') throw createNameTakenFault(holder.name);
 }
+
+/** The key of a temporary node is `valid` until the broker has `revoked` it, soon after the end of the node. */
+export type TemporaryKey = 'valid' | 'revoked';
+
+/** Returns whether a node that joins with this permit loses its row and its credential when it ends. */
+export const isTemporary = (permit: NodePermit | undefined): boolean => permit?.labels[temporaryLabel] !== undefined;

@@ -1,0 +1,147 @@
+import {
+  type Member,
+  type NodeRow,
+  type NodeStatus,
+  type NodeView,
+  formatList,
+  hasRole,
+  isAvailable,
+  limitOffer,
+  listExcess,
+  temporaryLabel,
+} from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { NodeRows } from './node-rows.js';
+
+const memoryStepBytes = 100_000_000;
+/** A heartbeat outweighs gossip for this time (ms). By default, the leader gives work to the node for just as long. */
+const heardMs = 3_000;
+
+type KnownNode = Omit<Member, 'incarnation' | 'sinceMs' | 'services'>;
+
+/** What this node has heard about the others. */
+export interface Observations {
+  readonly self: NodeId;
+  readonly members: readonly Member[];
+  readonly loads: ReadonlyMap<NodeId, NodeStatus>;
+  readonly leader: NodeId | undefined;
+}
+
+/** Returns a view of each row of the list. Gossip adds only whether the node seems alive, and details for the display. */
+export function viewRows(rows: NodeRows, seen: Observations): NodeView[] {
+  const members = new Map(seen.members.map((member) => [member.node, member]));
+  const nodes = [...rows.values()].map((row) => toKnownNode(row, members.get(row.name)));
+  return viewNodes(nodes, seen).map((view) => applyRow(view, rows.get(view.name)!));
+}
+
+/** Returns a view of each member. A private cluster has no list, because its nodes share one token and nobody can join. */
+export function viewMembers(seen: Observations): NodeView[] {
+  const hasLeftForGood = ({ state, labels }: Member): boolean => state === 'left' && temporaryLabel in labels;
+  const ours = seen.members.filter((member) => member.version !== undefined && !hasLeftForGood(member));
+  return viewNodes(ours, seen);
+}
+
+function viewNodes(nodes: readonly KnownNode[], { self, loads, leader }: Observations): NodeView[] {
+  const own = nodes.find(({ node }) => node === self);
+  return nodes.map((node) => {
+    const load = loads.get(node.node);
+    const state = !isAvailable(node) && isWorking(load) ? 'alive' : node.state;
+    return toNodeView({ ...withReachableRest(node, own), state }, load, leader);
+  });
+}
+
+const isWorking = (load: NodeStatus | undefined): boolean =>
+  load !== undefined && load.agoMs <= heardMs && (!load.draining || load.running > 0);
+
+function toKnownNode({ name, role, permit, report }: NodeRow, member: Member | undefined): KnownNode {
+  return {
+    ...member,
+    node: name,
+    role,
+    state: member?.state ?? (report?.hasLeft ? 'left' : 'dead'),
+    address: report?.address ?? 'bus',
+    version: report?.version,
+    // Clients send their tokens to this address.
+    restUrl: hasRole(role, 'control') ? report?.restUrl : undefined,
+    slots: report?.slots,
+    labels: report?.labels ?? permit?.labels ?? {},
+  };
+}
+
+function applyRow(view: NodeView, row: NodeRow): NodeView {
+  const excess = listExcess(view, row);
+  const warning = `the node has not joined with ${formatList(excess)}; to use them, join again with a new invitation`;
+  return {
+    id: row.id,
+    ...limitOffer(view, row),
+    invitation: row.invitation,
+    ...(!isAvailable(view) && { seenAt: row.seenAt }),
+    ...(excess.length > 0 && { warning: view.warning ?? warning }),
+  };
+}
+
+const loopbackUrl = /^https?:\/\/(127\.|localhost[:/]|\[::1\])/;
+/** The address `bus` names no machine, so such a member counts as a machine of its own. */
+const getGossipHost = ({ address, node }: KnownNode): string =>
+  address === 'bus' ? `bus/${node}` : address.slice(0, address.lastIndexOf(':'));
+
+/**
+ * Removes the REST address of a member if it is a loopback address on another machine, because this node cannot connect to it. Members on
+ * the same machine have the same gossip host.
+ */
+export function withReachableRest(member: KnownNode, self: KnownNode | undefined): KnownNode {
+  const isLocal = self === undefined || getGossipHost(member) === getGossipHost(self);
+  return isLocal || !loopbackUrl.test(member.restUrl ?? '') ? member : { ...member, restUrl: undefined };
+}
+
+/** Combines a member with the latest heartbeat of its executor. After a node has failed or left, this heartbeat no longer shows its load. */
+function toNodeView(member: KnownNode, load: NodeStatus | undefined, leader: NodeId | undefined): NodeView {
+  const current = isAvailable(member) ? load : undefined;
+  const warning = load?.workerFault ?? load?.pendingOutput?.warning;
+  return {
+    name: member.node,
+    state: member.state,
+    ...(member.role && { role: member.role }),
+    leader: member.node === leader,
+    restUrl: member.restUrl,
+    ...(load?.id === undefined ? {} : { id: load.id }),
+    labels: load?.labels ?? member.labels,
+    ...(load?.limits === undefined ? {} : { limits: load.limits }),
+    ...(load?.cores === undefined ? {} : { cores: load.cores }),
+    ...(load?.workerMemoryBytes === undefined ? {} : { workerMemoryBytes: load.workerMemoryBytes }),
+    ...(load?.gpus === undefined ? {} : { gpus: load.gpus }),
+    ...(load?.python === undefined ? {} : { python: load.python }),
+    ...(load?.drained === undefined ? {} : { drained: load.drained }),
+    ...(current?.requestsNodes === true && { requestsNodes: true }),
+    slots: load?.slots ?? member.slots ?? 0,
+    running: current?.running ?? 0,
+    queued: current?.queued ?? 0,
+    ...(current === undefined ? {} : { committing: current.committing }),
+    ...(load?.sandbox === undefined ? {} : { sandbox: load.sandbox }),
+    ...(load?.sandboxWarning === undefined ? {} : { sandboxWarning: load.sandboxWarning }),
+    ...(load?.cgroupLimits === undefined ? {} : { cgroupLimits: load.cgroupLimits }),
+    warning,
+    version: member.version ?? '',
+    ...toMachineView(current),
+    startedAt: member.startedAt,
+    ...(member.route && { route: member.route }),
+    ...(member.rttMs === undefined ? {} : { rttMs: Math.round(member.rttMs * 10) / 10 }),
+  };
+}
+
+/** Rounds the load, so that small changes do not cause an event for every open page. */
+function toMachineView(load: NodeStatus | undefined): Partial<NodeView> {
+  if (load === undefined) return {};
+  const { machine, partsPerSecond, jobSlots } = load;
+  return {
+    partsPerSecond,
+    jobSlots,
+    ...(machine === undefined
+      ? {}
+      : {
+          cpu: Math.round(machine.cpu * 100) / 100,
+          memoryBytes: Math.round(machine.memoryBytes / memoryStepBytes) * memoryStepBytes,
+          memoryAllBytes: machine.memoryAllBytes,
+        }),
+  };
+}
