@@ -188,7 +188,7 @@ export const jobEnded = defineKeyedAnnouncement(
     belowGeneration: z.int().optional().describe('stop only attempts of generations below this one'),
   }),
   ({ job }) => job,
-  { from: 'store', to: 'worker' },
+  { from: 'authority', to: 'worker' },
 );
 
 /** Precedes {@link jobEnded} if the result of the job is small and was stored by a single commit. Workers do not receive it. */
@@ -197,7 +197,7 @@ export const jobResult = defineKeyedAnnouncement(
   z.object({ job: jobIdSchema, result: inlineSchema }),
   ({ job }) => job,
   {
-    from: 'store',
+    from: 'authority',
   },
 );
 
@@ -216,7 +216,7 @@ export const jobChanged = defineAnnouncement(
       .optional()
       .describe('the only part of the created job or of the added items, if it is already assigned to a node'),
   }),
-  { from: 'store' },
+  { from: 'authority' },
 );
 
 export const nodeAttemptSchema = attemptRefSchema.extend({

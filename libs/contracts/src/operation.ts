@@ -38,7 +38,11 @@ export interface Announcement<Body> {
 
 const prefix = 'das.v1';
 /** The roles that handle the requests of an area. */
-const receivers: Readonly<Record<string, NodeRole>> = { store: 'store', objects: 'store', authority: 'authority' };
+const receivers: Readonly<Record<string, NodeRole>> = {
+  store: 'authority',
+  objects: 'authority',
+  authority: 'authority',
+};
 
 /**
  * Defines a request that one instance of the service handles, on any node (`das.v1.<area>.<verb>`). Callers can also address the instance

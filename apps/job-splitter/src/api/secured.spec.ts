@@ -95,7 +95,11 @@ describe('the API of a node with a credential', () => {
 
   it('reports a missing authority, and counts invalid invitations as failed logins', async () => {
     const body = { invitation: 'x', name: 'far', version: '0.1.0', clock: 0, natsKey, certificateRequest: '' };
-    const send = () => request(api.url).post('/v1/nodes/join').send(body);
+    const permit = { slots: 1, labels: {} };
+    const send = () =>
+      request(api.url)
+        .post('/v1/nodes/join')
+        .send({ ...body, permit });
     let fault = new Fault('SERVICE_UNAVAILABLE', 'no reply');
     await api.bus.handle(issueCredential, () => Promise.reject(fault));
     expect((await api.passTimeFor(send().expect(503))).body).toMatchObject({ code: 'AUTHORITY_UNAVAILABLE' });

@@ -23,7 +23,7 @@ let attempt: AttemptRef;
 
 beforeEach(async () => {
   store = await testStore(database.url);
-  guard = new WorkerGuard({ node: own, role: 'store' }, clock, log, store);
+  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, store);
   scenario = new Scenario(store, store);
   await scenario.lead();
   const [started, part] = await scenario.start();
@@ -99,7 +99,7 @@ it('takes the role from the table of nodes', async () => {
 
 it('reads the role of a known worker again only before it refuses a request', async () => {
   const findNode = jest.fn().mockResolvedValue({ node: { role: 'worker' } });
-  guard = new WorkerGuard({ node: own, role: 'store' }, clock, log, {
+  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, {
     findNode,
     checkClaim: store.checkClaim.bind(store),
   });
@@ -124,7 +124,7 @@ it('lets a worker read for 10 s after its commit, and write its logs later too',
 
 it('leaves the reply about a deleted job to the store, and checks a commit without a query', async () => {
   expect(await isAccepted(contracts.getJob, { job: parseJobId('j-deleted') }, other)).toBe(true);
-  guard = new WorkerGuard({ node: own, role: 'store' }, clock, log, {} as PostgresResultStore);
+  guard = new WorkerGuard({ node: own, role: 'authority' }, clock, log, {} as PostgresResultStore);
   expect(await isAccepted(contracts.commitPart, { attempt, node: other }, other)).toBe(true);
 });
 

@@ -30,7 +30,7 @@ type ListClaims<Body> = { list(body: Body): Claim | readonly Claim[] }['list'];
  * or give the reason why it has none in `unchecked`.
  */
 export type Access<Body> = {
-  /** Default: `store` for requests in the areas `store` and `objects`, `authority` for requests in that area, otherwise `control`. */
+  /** Default: `authority` for requests in the areas `store`, `objects` and `authority`, otherwise `control`. */
   readonly to?: NodeRole;
 } & (
   | { readonly from?: Exclude<NodeRole, 'worker'> | 'client'; readonly claims?: ListClaims<Body> }

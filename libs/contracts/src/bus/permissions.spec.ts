@@ -43,9 +43,9 @@ describe('listPermissions', () => {
   it('reserves the requests to the store and to the authority for the nodes that handle them', () => {
     const listReceivers = (subject: string) =>
       roles.filter((role) => listPermissions(role).subscribe.includes(subject));
-    expect(listReceivers('das.v1.store.commit-part.*')).toEqual(['store', 'authority']);
-    expect(listReceivers('das.v1.objects.put.*')).toEqual(['store', 'authority']);
-    expect(listReceivers('das.v1.jobs.submit.*')).toEqual(['control', 'store', 'authority']);
-    expect(listPermissions('store').subscribe.filter((subject) => subject.includes('.authority.'))).toEqual([]);
+    expect(listReceivers('das.v1.store.commit-part.*')).toEqual(['authority']);
+    expect(listReceivers('das.v1.objects.put.*')).toEqual(['authority']);
+    expect(listReceivers('das.v1.jobs.submit.*')).toEqual(['control', 'authority']);
+    expect(listPermissions('control').subscribe.filter((subject) => subject.includes('.authority.'))).toEqual([]);
   });
 });

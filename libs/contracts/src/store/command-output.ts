@@ -60,6 +60,6 @@ export const commandOutputStored = defineKeyedAnnouncement(
   z.object({ job: jobIdSchema }),
   ({ job }) => job,
   {
-    from: 'store',
+    from: 'authority',
   },
 );

@@ -51,5 +51,5 @@ export const eventsAdded = defineKeyedAnnouncement(
   'store.events-added',
   z.object({ job: jobIdSchema }),
   ({ job }) => job,
-  { from: 'store' },
+  { from: 'authority' },
 );

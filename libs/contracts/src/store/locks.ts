@@ -124,7 +124,7 @@ export const lockReleased = defineKeyedAnnouncement(
   z.object({ name: lockNameSchema }),
   ({ name }) => name,
   {
-    from: 'store',
+    from: 'authority',
     to: 'worker',
   },
 );

@@ -208,7 +208,7 @@ export const resultsStored = defineKeyedAnnouncement(
     output: z.object({ rows: z.array(outputRowSchema), lines: z.string().max(limits.inlineCharsMax) }).optional(),
   }),
   ({ job }) => job,
-  { from: 'store' },
+  { from: 'authority' },
 );
 
 /**

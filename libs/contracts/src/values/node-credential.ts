@@ -1,10 +1,10 @@
 import { z } from 'zod';
 
 /**
- * The rights of a node on the message bus. A `worker` only runs parts. A `control` node also accepts jobs and can lead. A `store` node is a
- * control node with a connection to the database. An `authority` node is a store node that reads `authority.json`.
+ * The rights of a node on the message bus. A `worker` only runs parts. A `control` node also accepts jobs and can lead. An `authority` node
+ * is a control node that reads `authority.json`, and can connect to the database.
  */
-export const nodeRoleSchema = z.enum(['worker', 'control', 'store', 'authority']);
+export const nodeRoleSchema = z.enum(['worker', 'control', 'authority']);
 export type NodeRole = z.infer<typeof nodeRoleSchema>;
 
 export const natsKeySchema = z
