@@ -22,6 +22,8 @@ export interface TestClusterOptions {
   /** URLs of servers that the test started. If omitted, the cluster starts its own servers. */
   readonly databaseUrl?: string;
   readonly natsUrl?: string;
+  /** @default a random token */
+  readonly token?: string;
 }
 
 /** With `DAS_E2E_PROCESSES=split`, the clusters of all tests have one process for each service. */
@@ -56,6 +58,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       revive: false,
       databaseUrl: options.databaseUrl,
       natsUrl: options.natsUrl,
+      ...(options.token && { token: options.token }),
       ...(options.nodeEnv && { nodeEnv: options.nodeEnv }),
       env: createEnvironment(options, running),
     });

@@ -72,7 +72,7 @@ function explain({ kind, message }: MqttConnectError, config: MqttConfig): Start
       ],
       protocol: [`the server at ${url} does not speak MQTT there (${message})`, `check the port; use ${schemes}`],
       credentials: [
-        `${broker} rejected the user ${user} with the token of the cluster as its password (${message})`,
+        `${broker} rejected the user ${user} or its password (${message})`,
         'set DAS_MQTT_USER to a user of the broker, and DAS_MQTT_PASSWORD to its password',
       ],
       certificate: [
