@@ -181,7 +181,7 @@ const cases: Record<string, Case> = {
     isFixed: true,
   },
 };
-/** These flags have their own tests, below or in shared-files.spec.ts. `--command` is a kind of job. */
+/** These flags have their own tests, below or in other files. `--command` is a kind of job. */
 const others = [
   '--reuse',
   '--command',
@@ -192,6 +192,7 @@ const others = [
   '--with-items',
   '--follow',
   '--unordered',
+  '--quiet',
   '--shared',
 ];
 

@@ -48,6 +48,7 @@ describe('failures', () => {
     const ended = (code: number, words: string, itemText = 'x') => ({
       code: 'COMMAND_FAILED',
       message: `the command ended with exit code ${code}: ${words}`,
+      traceback: `${words}\n  --> input:${words.length}:1`,
       itemText,
     });
     const groups = group(

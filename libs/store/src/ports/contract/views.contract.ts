@@ -1,5 +1,5 @@
 /// <reference types="jest" />
-import { commandSchema, limits } from '@das/contracts';
+import { type EventKind, jobEventSchema, commandSchema, limits } from '@das/contracts';
 import type { JobId, PartId } from '@das/kernel';
 import { type NewScenario, createLines, node1, createJobSpec, decodeText, type Scenario } from './scenario.js';
 
@@ -296,6 +296,21 @@ export function viewRules(given: NewScenario): void {
       expect((await s.store.readEvents({ job: other, after: 0, limit: 9, kinds: ['note'] })).events).toHaveLength(1);
       expect(await s.store.findNewestEvent({ job, kind: 'note' })).toEqual({ seq: rest.events[1]!.seq });
       expect(await s.store.findNewestEvent({ job, kind: 'log' })).toEqual({ seq: 0 });
+    });
+
+    it('reads the events of standard error alone, or as a part of the log', async () => {
+      const job = await s.create();
+      const source = { event: 'log', job, at: 1, node: 'node-1', part: 'map:0-1', attempt: 1, lines: [] };
+      const events = ['stdout', 'stderr'].map((stream) => ({
+        key: stream,
+        event: jobEventSchema.parse({ ...source, stream }),
+      }));
+      await s.store.appendEvents({ events });
+      const read = async (kind: EventKind) =>
+        (await s.store.readEvents({ job, after: 0, limit: 9, kinds: [kind] })).events;
+      const log = await read('log');
+      expect([log.length, await read('stderr')]).toEqual([2, [log[1]]]);
+      expect(await s.store.findNewestEvent({ job, kind: 'log' })).toEqual({ seq: log[1]?.seq });
     });
 
     it.each([
