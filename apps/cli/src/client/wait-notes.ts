@@ -1,5 +1,6 @@
 import type { ClusterClient } from '@das/client';
 import { type HttpRequest, type JobView, api, isJobEnded, toHttpRequest } from '@das/contracts';
+import { parseTime } from '@das/kernel';
 import { sleep } from '@das/platform/basics';
 
 /** Time before the first search for the reason of a wait, and between later ones (ms). */
@@ -43,7 +44,7 @@ export async function withWaitNotes<T>(wait: Wait, work: Promise<T>): Promise<T>
   const { client, job, interrupted } = wait;
   const over = AbortSignal.any([stop.signal, ...(interrupted ? [interrupted] : [])]);
   if (job !== undefined && !isJobEnded(job.state) && !over.aborted) {
-    const restoreLimit = client.retryUntil(job.deadlineAt === undefined ? Infinity : Date.parse(job.deadlineAt));
+    const restoreLimit = client.retryUntil(job.deadlineAt === undefined ? Infinity : parseTime(job.deadlineAt));
     over.addEventListener('abort', restoreLimit);
   }
   return work.finally(() => stop.abort());

@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ClusterClient } from '@das/client';
 import { type JobView, api } from '@das/contracts';
+import { parseTime } from '@das/kernel';
 import type { Context } from '../context.js';
 import { formatShellWords } from '../core/format.js';
 import { findPathRisk, isOwn } from '../input/origin.js';
@@ -57,5 +58,5 @@ export async function findPendingDownloads(context: Context, client: ClusterClie
 async function isUnwritten(path: string, time: string): Promise<boolean> {
   if (/^\/(dev\/(fd\/|std)|proc\/)/.test(path)) return false;
   const found = await stat(path).catch(() => undefined);
-  return found === undefined || ((found.isFile() || found.isDirectory()) && found.ctimeMs < Date.parse(time));
+  return found === undefined || ((found.isFile() || found.isDirectory()) && found.ctimeMs < parseTime(time));
 }
