@@ -53,6 +53,7 @@ export const errorCodes = {
   },
   JOB_UNFINISHED: { status: 409, retryable: true, title: 'The job has not ended yet' },
   JOB_IN_USE: { status: 409, retryable: false, title: 'A retry uses the items or results of the job' },
+  JOB_UNREADABLE: { status: 409, retryable: false, title: 'This version cannot read the stored job' },
   JOB_RESTARTED: { status: 409, retryable: false, title: 'The job restarted with different items' },
   ITEM_NOT_RUNNING: { status: 409, retryable: false, title: 'The item is not running at the moment' },
   RETRY_NOTHING: { status: 409, retryable: false, title: 'No item is left to run again' },

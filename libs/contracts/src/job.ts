@@ -229,6 +229,7 @@ export const jobRecordSchema = z.object({
   command: commandRunSchema.optional().describe('for a command that runs once, after its start'),
   createdAt: z.number().describe('database clock, ms'),
   ageMs: count('time since the creation when the store read the job, for a job with a deadline (ms)').optional(),
+  isUnreadable: z.boolean().optional().describe('`spec` is a placeholder for lists, and `failure` has the reason'),
   isOverdue: z.boolean().optional().describe('the lease or the idle time of an open job has run out'),
   finishedAt: z.number().optional(),
 });

@@ -8,6 +8,7 @@ import {
   jobIdSchema,
   listJobs,
   readItems,
+  requireReadable,
 } from '@das/contracts';
 import { type Clock, type JobId, withTimeout } from '@das/kernel';
 import type { ServiceBus, TypedReply } from '@das/messaging';
@@ -95,9 +96,15 @@ export class StoreClient {
 
   /**
    * Returns a job with its counts. `id` is the ID of a job, or `last` for the newest job.
-   * @throws Fault JOB_NOT_FOUND.
+   * @throws Fault JOB_NOT_FOUND; JOB_UNREADABLE.
    */
   async readJob(id: string): Promise<JobWithCounts> {
+    const { record, counts } = await this.readJobOrPlaceholder(id);
+    return { record: requireReadable(record), counts };
+  }
+
+  /** Like {@link readJob}, but also returns an unreadable job. Only display the result. */
+  async readJobOrPlaceholder(id: string): Promise<JobWithCounts> {
     const job = await this.resolve(id);
     const { body } = await this.ask(getJob, { job });
     if (body.job === undefined) throw createUnknownJobFault(id);

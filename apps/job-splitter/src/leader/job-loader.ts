@@ -15,6 +15,8 @@ interface StoredSize {
 /** Maximum number of pages per load, so that a faulty reply cannot cause an endless loop. The store limits the size of a page. */
 const pagesMax = 100_000;
 
+const isReadable = ({ record }: LoadedJob): boolean => record.isUnreadable !== true;
+
 /**
  * Reads jobs from the store for the leader.
  * Needs about 0.7 kB of memory for each open part of the job that is being read (bench/recovery.mjs). The number of open parts is limited
@@ -27,7 +29,7 @@ export class JobLoader {
 
   constructor(private readonly bus: ServiceBus) {}
 
-  /** Returns all jobs that have not ended. */
+  /** Returns all readable jobs that have not ended. */
   async readJobs(): Promise<LoadedJob[]> {
     const jobs: LoadedJob[] = [];
     for (let page = 0; page < pagesMax; page += 1) {
@@ -36,12 +38,12 @@ export class JobLoader {
       jobs.push(...body.jobs);
       if (!body.more || body.jobs.length === 0) break;
     }
-    return jobs;
+    return jobs.filter(isReadable);
   }
 
   async readJob(job: JobId): Promise<LoadedJob | undefined> {
     const { body } = await this.bus.request(loadJobs, { job });
-    return body.jobs[0];
+    return body.jobs.find(isReadable);
   }
 
   /** Returns the open parts of a job with their live attempts. */

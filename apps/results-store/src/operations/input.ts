@@ -1,4 +1,4 @@
-import { type BlockHead } from '@das/contracts';
+import { type BlockHead, requireReadable } from '@das/contracts';
 import {
   checkBlock,
   checkKeptResults,
@@ -95,7 +95,7 @@ function startBlock(
   { block, startOn }: StoreRequest<'appendBlock'>,
 ): Pick<Awaited<StoreReply<'appendBlock'>>, 'job' | 'started'> {
   if (startOn === undefined || cut !== block.from) return {};
-  const job = { ...toJobRecord(row), items: block.to };
+  const job = { ...requireReadable(toJobRecord(row)), items: block.to };
   if (!mayStartBlock({ ...job, hasOpenPart: row.hasOpenPart }, block)) return {};
   const part = startOnlyPart('map', startOn, row.term, row.now, block.from);
   writeAtCommit(sql`with made as (${createOpenInsert([openJson(createPartKey(no, generation, part), part)])})

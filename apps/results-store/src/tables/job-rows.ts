@@ -9,14 +9,16 @@ import {
   type JobSpec,
   type JobState,
   type WeakSandbox,
+  jobRecordSchema,
   weakSandboxSchema,
 } from '@das/contracts';
 import { type JobFacts, getAge, getOverdue } from '@das/store';
-import type { JobId } from '@das/kernel';
+import { type JobId, getErrorMessage } from '@das/kernel';
 import { encodePartKind, encodeEndedState } from './codes.js';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import type { JobEntity } from '../database/entities.js';
 import { type Sql, inline, nowMs, raw, sql } from '../database/sql.js';
+import { toUnreadableRecord } from './unreadable-job.js';
 
 /** Replaces NUL, the only character that a text column cannot contain. */
 export const toColumnText = (text: string): string => text.replaceAll('\0', '\ufffd');
@@ -43,8 +45,9 @@ const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, 
   decision, finished_at, ran_landlock, ran_none, input_of, kept, ${nowMs} as now,
   open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt"`;
 
-export type RecordRow = FactsRow & Pick<JobEntity, 'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at'>;
-export const recordColumns = sql`${factColumns}, spec, failure, hook_failure, command, created_at`;
+export type RecordRow = FactsRow &
+  Pick<JobEntity, 'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code'>;
+export const recordColumns = sql`${factColumns}, spec, failure, hook_failure, command, created_at, name, owner, code`;
 
 /**
  * The locks on the row of a job.
@@ -95,7 +98,18 @@ export function requireRow<T>(id: JobId, row: T | undefined): T {
   return row;
 }
 
+/** Returns a placeholder if the job cannot be read. Otherwise one such job would make each reply that contains it invalid. */
 export function toJobRecord(row: RecordRow): JobRecord {
+  try {
+    const record = decodeJob(row);
+    const issue = jobRecordSchema.safeParse(record).error?.issues[0];
+    return issue ? toUnreadableRecord(row, `${issue.path.join('.')}: ${issue.message}`) : record;
+  } catch (thrown) {
+    return toUnreadableRecord(row, getErrorMessage(thrown));
+  }
+}
+
+function decodeJob(row: RecordRow): JobRecord {
   const { state, generation, sealed, items, cut, created_at: createdAt } = row;
   const spec = JSON.parse(row.spec) as JobSpec;
   return {

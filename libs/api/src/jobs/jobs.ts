@@ -49,7 +49,7 @@ export class Jobs {
 
   /** @throws Fault JOB_NOT_FOUND. */
   async read(id: string): Promise<JobView> {
-    const { record, counts } = await this.store.readJob(id);
+    const { record, counts } = await this.store.readJobOrPlaceholder(id);
     const { spec, state } = record;
     const known = isJobEnded(state) ? undefined : await this.heartbeats.readOrOmit({ job: spec.job, perJob: itemsMax });
     const running = listRunningItems(spec.job, known?.nodes ?? []);

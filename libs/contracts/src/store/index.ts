@@ -24,5 +24,6 @@ export * from './outputs.js';
 export * from './starts.js';
 export * from './timeline.js';
 export * from './tokens.js';
+export * from './unreadable.js';
 export * from './views.js';
 export * from './terms.js';

@@ -1,3 +1,4 @@
+import { requireReadable } from '@das/contracts';
 import { decideChange } from '@das/store';
 import { sql } from '../../database/sql.js';
 import { findRecord, lockJob, requireRow } from '../../tables/job-rows.js';
@@ -8,7 +9,7 @@ import type { StoreOperation } from '../operation.js';
 export const changeJob: StoreOperation<'changeJob'> = (db, { job: id, changes }) =>
   db.runTransaction(async (query, writeAtCommit) => {
     const { no, now } = await lockJob(query, id, 'no key update');
-    const job = requireRow(id, await findRecord(query, id));
+    const job = requireReadable(requireRow(id, await findRecord(query, id)));
     const decided = decideChange(job, changes);
     if (decided.outcome !== 'changed') return { outcome: decided.outcome, job };
     const { spec, note, nextStartInMs } = decided;
