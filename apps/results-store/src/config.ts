@@ -18,7 +18,7 @@ export const storeConfig = z.object({
     .regex(/^postgres(ql)?:\/\/[^\s]+$/, 'expected postgres://user:password@host:port/database')
     .refine(isDatabaseUrl, `expected ${databaseUrlForm}`)
     .describe(
-      'URL of the Postgres database, the same for every results-store. With several host:port, separated by commas, the service probes each server on one more connection and uses the primary, so it follows a failover to a standby. If one address leads to the current primary, add ?target_session_attrs=primary for the same effect. URL of a Unix socket: postgres://user:password@/database?host=/folder.',
+      'URL of the Postgres database, the same for every results-store. With several host:port, separated by commas, the service probes each server on one more connection and uses the primary, so it follows a failover to a standby. If one address leads to the current primary, add ?target_session_attrs=primary for the same effect. URL of a Unix socket: postgres://user:password@/database?host=/folder. PGPORT, PGSSLMODE and similar variables have no effect, so put all options into the URL.',
     ),
   DAS_DATABASE_URL_FILE: z
     .string()

@@ -66,6 +66,25 @@ describe('a database with the tables of another version', () => {
   });
 });
 
+describe('a database of a newer version', () => {
+  it('is refused, and the error names the unknown migration', async () => {
+    await postgres.sql(`insert into das_migrations ("timestamp", name) values (1900000000000, 'Colours1900000000000')`);
+    const connecting = connectTo(postgres.url).then(({ dataSource }) => dataSource.destroy());
+    await expect(connecting).rejects.toThrow(/another version.*Colours1900000000000/);
+  });
+});
+
+describe('the variables of libpq', () => {
+  afterEach(() => jest.restoreAllMocks());
+
+  it.each([String, severalWith])('have no effect on a connection', async (toUrl) => {
+    jest.replaceProperty(process, 'env', { ...process.env, PGSSLMODE: 'require', PGREPLICATION: 'true' });
+    const { dataSource, pool } = await connectTo(toUrl(postgres.url), { DAS_CONNECT_TIMEOUT_MS: '3000' });
+    expect((await pool.query('select 1 as one')).rows).toEqual([{ one: 1 }]);
+    await dataSource.destroy();
+  });
+});
+
 describe('several servers in DAS_DATABASE_URL', () => {
   it('finds the available server, and keeps it for further connections', async () => {
     const { dataSource, pool } = await connectTo(severalWith(postgres.url));

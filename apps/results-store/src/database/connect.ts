@@ -1,9 +1,10 @@
 import { readFile } from 'node:fs/promises';
+import { softwareVersion } from '@das/contracts';
 import { type Clock, getErrorMessage } from '@das/kernel';
 import { type Logger, StartError, sleep } from '@das/platform';
-import { migrations, migrationsTable, parseDatabaseName, parseHosts } from '@das/store/database';
+import { DatabaseClient, migrations, migrationsTable, parseDatabaseName, parseHosts } from '@das/store/database';
 import pg, { type Pool, type PoolConfig } from 'pg';
-import { DataSource, type MigrationInterface, type QueryRunner } from 'typeorm';
+import { DataSource, MigrationExecutor, type MigrationInterface, type QueryRunner } from 'typeorm';
 import type { StoreConfig } from '../config.js';
 import { entities } from './entities.js';
 import { getErrorCode } from './database.js';
@@ -95,6 +96,7 @@ export async function connectDatabase(
       return { dataSource, pool };
     } catch (thrown) {
       await (dataSource.isInitialized ? dataSource.destroy() : endPool(pool)).catch(() => undefined);
+      if (thrown instanceof StartError) throw thrown;
       if (!canRetry(thrown) || clock.monotonic() + againMs > deadline) throw createStartError(config, thrown);
       await sleep(clock, againMs);
     }
@@ -111,6 +113,7 @@ async function followFile(pool: PrimaryPool, { DAS_DATABASE_URL: url, DAS_DATABA
 
 function createPoolSettings(config: StoreConfig): PoolConfig {
   return {
+    Client: DatabaseClient,
     max: config.DAS_DATABASE_POOL,
     connectionTimeoutMillis: Math.min(5_000, config.DAS_CONNECT_TIMEOUT_MS),
     application_name: 'das-results-store',
@@ -167,6 +170,7 @@ async function migrate(dataSource: DataSource): Promise<void> {
   try {
     await runner.query('select pg_advisory_lock($1)', [migrationLock]);
     try {
+      await checkMigrations(dataSource, runner);
       await dataSource.runMigrations({ transaction: 'all' });
     } finally {
       await runner.query('select pg_advisory_unlock($1)', [migrationLock]);
@@ -176,6 +180,17 @@ async function migrate(dataSource: DataSource): Promise<void> {
   }
 }
 
+/** @throws StartError if the database has a migration that this version does not know. This version could damage its data. */
+async function checkMigrations(dataSource: DataSource, runner: QueryRunner): Promise<void> {
+  const executed = await new MigrationExecutor(dataSource, runner).getExecutedMigrations();
+  const unknown = executed.find(({ name }) => !migrations.some((known) => known.name === name));
+  if (unknown === undefined) return;
+  throw new StartError(
+    `the database has the tables of another version of DAS Node: version ${softwareVersion} does not know the migration ${unknown.name}`,
+    { hint: 'nothing was changed; install the version that last used this database, or start with another --home' },
+  );
+}
+
 /** Returns false for errors that a retry cannot fix, such as a wrong password or a missing database. */
 const canRetry = (thrown: unknown): boolean => /^(E[A-Z]+|57P0\d|53300|08.*|XX.*|)$/.test(getErrorCode(thrown));
 
@@ -183,13 +198,10 @@ function createStartError(config: StoreConfig, thrown: unknown): StartError {
   const servers = parseHosts(config.DAS_DATABASE_URL).map(({ where }) => where);
   const where = `${servers.join(', ')}/${parseDatabaseName(config.DAS_DATABASE_URL)}`;
   if (getErrorCode(thrown) === duplicateTable)
-    return new StartError(
-      `the database ${where} has the tables of another version of DAS Node, or of another program`,
-      {
-        cause: thrown,
-        hint: 'nothing was changed; start with another --home, or set DAS_DATABASE_URL to an empty database',
-      },
-    );
+    return new StartError(`the database ${where} has the tables of another program`, {
+      cause: thrown,
+      hint: 'nothing was changed; start with another --home, or set DAS_DATABASE_URL to an empty database',
+    });
   const cause =
     getErrorMessage(thrown) || (thrown instanceof AggregateError ? getErrorMessage(thrown.errors[0]) : 'no reply');
   return new StartError(`cannot connect to Postgres at ${where}: ${cause.split('\n')[0]}`, {

@@ -4,7 +4,8 @@ import { type Clock, Semaphore, getErrorMessage } from '@das/kernel';
 import process from 'node:process';
 import type { Writable } from 'node:stream';
 import { sleep } from '@das/platform';
-import pg, { type Pool, type PoolClient, type QueryResultRow } from 'pg';
+import { DatabaseClient } from '@das/store/database';
+import { type Pool, type PoolClient, type QueryResultRow } from 'pg';
 import {
   type DataSource,
   type EntityManager,
@@ -77,7 +78,7 @@ export class Database {
   /** Like {@link query} for a read, but opens a connection if none is free. Without a standby, waiting commits occupy all of them. */
   readonly queryApart: Query = async (statement) => {
     if (this.pool.idleCount > this.pool.waitingCount) return this.query<never>(statement);
-    const client = new pg.Client(this.pool.options).on('error', () => undefined);
+    const client = new DatabaseClient(this.pool.options).on('error', () => undefined);
     try {
       await client.connect();
       return await queryRows<never>(client, statement);

@@ -1,5 +1,6 @@
 import { getErrorMessage } from '@das/kernel';
-import pg from 'pg';
+import type pg from 'pg';
+import { DatabaseClient } from '../database/database-client.js';
 import { parseHosts } from '../database/database-hosts.js';
 import { BackupError } from './archive.js';
 
@@ -11,7 +12,7 @@ const objectsPerFetch = 1_000;
 export async function useDatabase<T>(url: string, work: (db: pg.Client) => Promise<T>): Promise<T> {
   const reasons: string[] = [];
   for (const host of parseHosts(url)) {
-    const db = new pg.Client({ connectionString: host.url, connectionTimeoutMillis: connectMs });
+    const db = new DatabaseClient({ connectionString: host.url, connectionTimeoutMillis: connectMs });
     // The running or the next statement reports the error.
     db.on('error', () => undefined);
     try {

@@ -1,0 +1,17 @@
+import pg from 'pg';
+
+/**
+ * A connection that only its configuration determines. The driver completes it with PGPORT, PGSSLMODE and similar variables, which a user
+ * sets for other databases. It has no option against this, and reads them in its constructor.
+ */
+export class DatabaseClient extends pg.Client {
+  constructor(config?: pg.ClientConfig) {
+    const { env } = process;
+    process.env = {};
+    try {
+      super(config);
+    } finally {
+      process.env = env;
+    }
+  }
+}
