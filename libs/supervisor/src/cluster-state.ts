@@ -7,7 +7,14 @@ import { StartError, createId, readEnvironment, recordHome } from '@das/platform
 import { z } from 'zod';
 import { checkHome, createHome, createHomeUnreadableError, isMissing } from './home/home-access.js';
 import { isHomeLocked, lockHome } from './home/home-lock.js';
-import { identifyMachine, isOtherMachine, isSameBoot, machineSchema, sharesProcesses } from './home/machine.js';
+import {
+  identifyMachine,
+  isOtherMachine,
+  isSameBoot,
+  linkHostFolders,
+  machineSchema,
+  sharesProcesses,
+} from './home/machine.js';
 import { waitUntil } from './wait-until.js';
 import { type ProcessIdentity, identify, isAlive, signalProcess } from './process-identity.js';
 
@@ -156,6 +163,7 @@ export async function removeState(home: string): Promise<void> {
 export async function claimHome(home: string, state: ClusterState, clock: Clock): Promise<() => void> {
   checkHome(home);
   createHome(home);
+  linkHostFolders(home);
   await recordHome(home, readEnvironment());
   const hasOldState = existsSync(getStateFile(home));
   await checkHomeIsFree(home);

@@ -1,6 +1,6 @@
 import { closeSync, constants, existsSync, openSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { homedir, hostname } from 'node:os';
+import { homedir } from 'node:os';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { DasError, UsageError, getErrorMessage, redactUrls, trimTrailingSlashes } from '@das/kernel';
 import { type Trust, splitPin } from '@das/platform/basics';
@@ -10,7 +10,7 @@ import { checkNotElsewhere, findSupervisor, getStateFile, listRunningUrls, readS
 import { HomeAccessError, checkHome, isOwnHome } from './home/home-access.js';
 import { readHomeRecord } from './home/home-record.js';
 import { type Login, getLoginFile, readLogin } from './home/login.js';
-import { getJoinHome } from './home/machine.js';
+import { findHostFolder, getJoinHome } from './home/machine.js';
 
 /** The values of `--home` and `--url`. They take precedence over the environment. */
 export interface EndpointOptions {
@@ -105,7 +105,7 @@ function findHome(options: EndpointOptions, { env, cwd }: Surroundings): string 
 /** The folder follows the XDG Base Directory Specification. Each host has its own, because machines often share the folder of a user. */
 function getDefaultHome({ XDG_STATE_HOME: state = '', HOME: user }: Surroundings['env']): string {
   const base = isAbsolute(state) ? state : join(user || homedir(), '.local', 'state');
-  return join(base, 'das', encodeURIComponent(hostname()));
+  return findHostFolder(join(base, 'das'));
 }
 
 /** Parses a list of base URLs, separated by commas. @throws UsageError. */

@@ -1,8 +1,12 @@
 import type { Cancel, Clock } from '@das/kernel';
+import { StartError } from '@das/platform/basics';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
+import { readLastLine } from './log-file.js';
 import { identify } from './process-identity.js';
 
 const checkIntervalMs = 1_000;
+/** Number of early exits in a row after which a server is considered unable to start. */
+const failedStartsMax = 3;
 
 /** A server that the cluster started: NATS or Postgres. */
 export interface Server {
@@ -28,6 +32,8 @@ export interface WatchOptions {
   readonly onChange: () => void;
   /** Receives messages for the user, for example that the process exited or runs again. */
   readonly note: (message: string) => void;
+  /** Called if a server has exited soon after several starts in a row. It is still restarted. */
+  readonly onCannotStart?: (error: StartError) => void;
 }
 
 /** Restarts a server if it exits unexpectedly. A server that was stopped or killed through this object is not restarted. */
@@ -60,6 +66,13 @@ export class WatchedServer implements Server {
   }
   get pid(): number | undefined {
     return this.#mustRun ? this.inner.pid : undefined;
+  }
+
+  #createStartError(): StartError {
+    const reason = readLastLine(this.logFile) ?? 'it exits without a message';
+    return new StartError(`${this.name} cannot start: ${reason}`, {
+      hint: `remove the cause that ${this.logFile} shows, and repeat the command`,
+    });
   }
 
   async stop(): Promise<void> {
@@ -97,6 +110,7 @@ export class WatchedServer implements Server {
       this.#backoff = backoff;
       this.#notBefore = clock.monotonic() + pauseMs;
       note(`${this.name} exited unexpectedly; restarting it; see ${this.logFile}`);
+      if (backoff.failures === failedStartsMax) this.options.onCannotStart?.(this.#createStartError());
       // The old process ID can soon belong to another program, so the change is reported immediately.
       this.options.onChange();
     }

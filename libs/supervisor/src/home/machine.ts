@@ -1,6 +1,6 @@
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readFileSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 
 /** Where a process runs. Several machines can share a home, for example over NFS, and several containers can share a volume. */
@@ -44,9 +44,36 @@ export const sharesProcesses = (one: Machine, other: Machine): boolean =>
 export const isOtherMachine = (recorded: Machine, here: Machine): boolean =>
   !isSameBoot(recorded, here) && recorded.host !== here.host && recorded.container === undefined;
 
+/** The name of the link to the folder of a host. A rename of the host does not change it. The Python client also reads this link. */
+const formatBootLink = (boot: string): string => `.boot-${boot}`;
+
+/** Returns the folder of this host in `parent`. A host that was renamed after the start of its cluster keeps its folder until it boots. */
+export function findHostFolder(parent: string, { host, boot, container } = identifyMachine()): string {
+  const linked = boot && !container ? tryRead(() => readlinkSync(join(parent, formatBootLink(boot)))) : undefined;
+  return join(parent, basename(linked ?? encodeURIComponent(host)));
+}
+
+/** Creates the links for {@link findHostFolder}, if the path of a home depends on the name of the host. */
+export function linkHostFolders(home: string, { host, boot, container } = identifyMachine()): void {
+  if (boot === undefined || container !== undefined) return;
+  const name = encodeURIComponent(host);
+  // The home of `das join` can be in the default home: `das/HOST/hosts/HOST`.
+  for (const folder of [home, dirname(dirname(home))]) {
+    const parent = dirname(folder);
+    if (basename(folder) !== name || !['das', 'hosts'].includes(basename(parent))) continue;
+    try {
+      const links = readdirSync(parent).filter((entry) => entry.startsWith(formatBootLink('')));
+      symlinkSync(name, join(parent, formatBootLink(boot)));
+      for (const old of links) if (readlinkSync(join(parent, old)) === name) rmSync(join(parent, old));
+    } catch {
+      // The link exists already, or cannot be written. Without it, the home is still found by the name of the host.
+    }
+  }
+}
+
 /**
  * Returns the home in which `das join` runs a node on this machine. Each host has its own, so that machines with a shared file system can
  * join from the same folder. A container uses `home` itself, because it must find its files again under a new host name.
  */
-export const getJoinHome = (home: string, { host, container }: Machine = identifyMachine()): string =>
-  container === undefined ? join(home, 'hosts', encodeURIComponent(host)) : home;
+export const getJoinHome = (home: string, machine = identifyMachine()): string =>
+  machine.container === undefined ? findHostFolder(join(home, 'hosts'), machine) : home;

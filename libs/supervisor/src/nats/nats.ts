@@ -8,6 +8,7 @@ import { endProcess } from '../process-identity.js';
 import type { Server } from '../server-watch.js';
 import { findNatsServer } from './binary.js';
 import { findStablePort, readNatsInfo } from './probe.js';
+import { createServerEnvironment } from '../server-environment.js';
 
 export interface NatsServerOptions {
   /** Folder for the configuration and the log. It is created if it is missing (mode 0700), and is not deleted when the server stops. */
@@ -87,6 +88,7 @@ class NatsProcess implements NatsServer {
     // The server gets its own process group, so Ctrl-C in the terminal reaches only the supervisor. The supervisor then stops the server
     // after the services.
     const child = spawn(this.settings.binary, ['--config', file], {
+      env: createServerEnvironment(),
       stdio: ['ignore', 'ignore', 'pipe'],
       detached: true,
     });

@@ -10,12 +10,13 @@ import { SystemClock, readEnvironment, createId, replaceFile, sleep } from '@das
 import { appendLog } from '../log-file.js';
 import { freePort } from '../nats/probe.js';
 import { endProcess, hasExited } from '../process-identity.js';
+import { createServerEnvironment } from '../server-environment.js';
 import type { Server } from '../server-watch.js';
 import { type PostgresAccount, checkUserName, findPostgresAccount } from './account.js';
 import { findPostgres, readDataVersion, readProgramVersion } from './binaries.js';
 import { removeStaleLock } from './lock.js';
 import { nodeRole, createNodeRoleStatements, superuser } from './role.js';
-import { createListenSettings, createPostgresEnvironment, createServerSettings } from './settings.js';
+import { createListenSettings, createServerSettings } from './settings.js';
 import { socketPort } from './socket-folder.js';
 
 const run = promisify(execFile);
@@ -218,7 +219,7 @@ class LocalPostgres implements PostgresServer {
    */
   async #run(program: string, args: string[], input = ''): Promise<string> {
     const { file, args: all, ...as } = this.#account.createCommand(join(this.#bin, program), args);
-    const running = run(file, all, { ...as, env: createPostgresEnvironment(), cwd: '/', timeout: startTimeoutMs });
+    const running = run(file, all, { ...as, env: createServerEnvironment(), cwd: '/', timeout: startTimeoutMs });
     // If the program exits early, writing to its input fails. That error is ignored, because the output contains the reason.
     running.child.stdin?.on('error', () => undefined).end(input);
     const { stdout, stderr } = await running.catch((thrown) =>
@@ -232,7 +233,7 @@ class LocalPostgres implements PostgresServer {
   async #startOnce(): Promise<void> {
     await removeStaleLock(this.#data);
     const { file, args, ...as } = this.#account.createCommand(join(this.#bin, 'postgres'), this.#createArguments());
-    const env = createPostgresEnvironment();
+    const env = createServerEnvironment();
     const child = spawn(file, args, { ...as, env, cwd: '/', stdio: ['ignore', 'ignore', 'pipe'], detached: true });
     this.#process = child;
     // The output must always be read, even if the log cannot be written. Otherwise the pipe would become full and block the server.

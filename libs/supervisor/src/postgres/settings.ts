@@ -1,5 +1,3 @@
-import { readEnvironment } from '@das/platform/basics';
-
 type Settings = Record<string, string | number>;
 
 /**
@@ -33,12 +31,3 @@ export const createServerSettings = (version: number): Settings => ({
   log_timezone: 'UTC',
   ...(version >= 18 ? { io_method: 'sync' } : {}),
 });
-
-/**
- * Returns the environment of the programs of Postgres. It has no variable such as PGDATA, which would change their behavior. Programs
- * outside of the system's folders, for example from `module load`, need LD_LIBRARY_PATH.
- */
-export function createPostgresEnvironment(): Record<string, string | undefined> {
-  const { PATH, LD_LIBRARY_PATH } = readEnvironment();
-  return { PATH, LD_LIBRARY_PATH, TZ: 'UTC' };
-}

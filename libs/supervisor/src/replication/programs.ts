@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { createServerEnvironment } from '../server-environment.js';
 
 /** The oldest versions that survive the loss of a machine. */
 const required = {
@@ -52,7 +53,10 @@ export async function findServerPrograms(env: Env): Promise<ServerPrograms> {
 async function describeVersionProblem(name: keyof ServerPrograms, file: string): Promise<string | undefined> {
   const { oldest, flag, danger } = required[name];
   try {
-    const { stdout } = await promisify(execFile)(file, [flag], { timeout: versionMaxMs });
+    const { stdout } = await promisify(execFile)(file, [flag], {
+      env: createServerEnvironment(),
+      timeout: versionMaxMs,
+    });
     const version = /\d{1,4}\.\d{1,4}\.\d{1,4}/.exec(stdout)?.[0];
     if (version === undefined) return `${file} does not print its version`;
     const isOld = version.localeCompare(oldest, 'en', { numeric: true }) < 0;

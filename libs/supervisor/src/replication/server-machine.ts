@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ServerRecord } from '@das/contracts';
 import { type Cancel, formatAddress, getErrorMessage } from '@das/kernel';
-import { CredentialError, type Env, replaceFile } from '@das/platform/basics';
+import { CredentialError, type Env, type StartError, replaceFile } from '@das/platform/basics';
 import { hasStandby, isLeftBehind, planMemberStep, planStrictCommits } from '../core/server-plan.js';
 import { getAuthorityFile } from '../home/secured-home.js';
 import type { NatsServerOptions } from '../nats/nats.js';
@@ -33,9 +33,10 @@ interface Options extends WatchOptions {
  */
 export class ServerMachine {
   #onPrimary!: () => void;
+  #onFailed!: (error: StartError) => void;
   #onRefused!: (error: CredentialError) => void;
-  /** Resolves when a database accepts writes, or when the machine is stopped. */
-  readonly primary = new Promise<void>((resolve) => (this.#onPrimary = resolve));
+  /** Resolves when a database accepts writes, or when the machine is stopped. Rejects if the first machine cannot start a server. */
+  readonly primary = new Promise<void>((resolve, reject) => ([this.#onPrimary, this.#onFailed] = [resolve, reject]));
   /** Resolves if the other machines have no place for this one. */
   readonly refusal = new Promise<CredentialError>((resolve) => (this.#onRefused = resolve));
   #hasPrimary = false;
@@ -65,7 +66,8 @@ export class ServerMachine {
     await checkServerPorts(record.address);
     const tools = await prepareServers(home, record, { env, now: clock.now() });
     const client = await ServerClient.open(listServerFiles(home));
-    const processes = new ServerProcesses(home, tools, options);
+    const onCannotStart = (error: StartError): void => machine.#reportFailedStart(error);
+    const processes = new ServerProcesses(home, tools, { ...options, onCannotStart });
     const machine = new ServerMachine(record, options, client, processes, tools.programs['nats-server']);
     await machine.#authority.readRevocations();
     return machine;
@@ -171,6 +173,12 @@ export class ServerMachine {
     await replaceFile(listServerFiles(home).databaseUrl, formatDatabaseUrl(home, record));
     await writeServerRecord(home, record);
     this.record = record;
+  }
+
+  /** Other machines may need the etcd and the NATS of this one for their majority. So only a machine that is alone gives up. */
+  #reportFailedStart(error: StartError): void {
+    if (this.isAlone && !this.#hasPrimary) this.#onFailed(error);
+    else this.options.note(error.message);
   }
 
   #refuse(reason: 'removed' | 'full'): void {

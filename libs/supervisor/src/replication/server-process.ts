@@ -4,7 +4,7 @@ import { closeSync } from 'node:fs';
 import type { Clock } from '@das/kernel';
 import { openLog } from '../log-file.js';
 import type { PostgresAccount } from '../postgres/account.js';
-import { createPostgresEnvironment } from '../postgres/settings.js';
+import { createServerEnvironment } from '../server-environment.js';
 import { endProcess, hasExited } from '../process-identity.js';
 import type { Server } from '../server-watch.js';
 
@@ -45,7 +45,7 @@ export class ServerProcess implements Server {
     await this.stop();
     const { file, args, ...as } = await this.program.prepare();
     const log = openLog(this.program.logFile);
-    const env = createPostgresEnvironment();
+    const env = createServerEnvironment();
     this.#child = spawn(file, args, { ...as, env, cwd: '/', stdio: ['ignore', log, log], detached: true });
     await once(this.#child, 'spawn').finally(() => closeSync(log));
   }

@@ -11,6 +11,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
@@ -187,11 +188,16 @@ def _find_home() -> Path:
         if _is_private(folder / '.das'):
             return folder / '.das'
     state = Path(os.environ.get('XDG_STATE_HOME', ''))
-    return (state if state.is_absolute() else Path.home() / '.local' / 'state') / 'das' / _get_host()
+    return _find_host_folder((state if state.is_absolute() else Path.home() / '.local' / 'state') / 'das')
 
 
-def _get_host() -> str:
-    return quote(socket.gethostname(), safe='')
+def _find_host_folder(parent: Path) -> Path:
+    """Returns the folder of this host. A cluster links it to the boot, so that a renamed host still finds it."""
+    with suppress(OSError):
+        # Containers share the boot of their host. Only the first PID namespace has this name.
+        if os.readlink('/proc/self/ns/pid') == 'pid:[4026531836]':
+            return parent / Path(os.readlink(parent / f'.boot-{_read_boot_id()}')).name
+    return parent / quote(socket.gethostname(), safe='')
 
 
 def _is_private(folder: Path) -> bool:
@@ -204,7 +210,7 @@ def _is_private(folder: Path) -> bool:
 
 def _select_folder(home: Path) -> Path:
     """Returns the folder of `das join` if its node runs here, otherwise the home itself."""
-    joined = home / 'hosts' / _get_host()
+    joined = _find_host_folder(home / 'hosts')
     for folder in (home, joined):
         # A user who can write to the home can name a false cluster, whose results would run code in this process.
         if folder.exists() and not _is_private(folder):
