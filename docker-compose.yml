@@ -41,7 +41,13 @@ x-after-setup: &after-setup
 x-control: &control
   <<: *node
   # These variables take precedence over the file that `setup` writes for each node.
-  environment: { <<: *environment, DAS_TLS_NAMES: nodes, DAS_JAEGER_URL: null, DAS_MQTT_URL: null, DAS_NATS_URL: null }
+  environment:
+    <<: *environment
+    DAS_TLS_NAMES: nodes
+    DAS_INITIAL_CONFIG:
+    DAS_JAEGER_URL:
+    DAS_MQTT_URL:
+    DAS_NATS_URL:
   networks: { default: { aliases: [nodes] } }
   depends_on:
     <<: *after-setup

@@ -148,8 +148,9 @@ export const folders = {
     access: ['values'],
     store: ['values', 'access'],
     nodes: ['values'],
-    api: ['values', 'access', 'store', 'nodes'],
-    bus: ['values', 'access', 'store', 'nodes', 'api'],
+    policy: ['values'],
+    api: ['values', 'access', 'store', 'nodes', 'policy'],
+    bus: ['values', 'access', 'store', 'nodes', 'policy', 'api'],
   },
   'libs/messaging': {
     core: [],

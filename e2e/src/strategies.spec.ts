@@ -9,7 +9,7 @@ import type { Rest } from './rest.js';
 needsCluster();
 
 const names = ['node-1', 'node-2', 'node-3'];
-const voters = { DAS_ELECTION_VOTERS: names.join(',') };
+const voters = `election-voters=${names.join(',')}`;
 const others = (name: string): string[] => names.filter((one) => one !== name);
 
 /** Waits until a running node reports a leader other than `previous`. Resolves with that leader. */
@@ -37,12 +37,12 @@ async function das(running: TestCluster, rest: Rest, command: string): Promise<s
 
 describe.each([
   ['raft', voters],
-  ['lease', {}],
-])('three nodes with DAS_ELECTION=%s', (strategy, more) => {
+  ['lease', ''],
+])('three nodes with the strategy %s', (strategy, more) => {
   it('return the complete result if the leader is killed, and again after the killed node was restarted', async () => {
     await using running = await testCluster({
       detectors: 'real',
-      env: { ...allowGates, DAS_ELECTION: strategy, ...more },
+      env: { ...allowGates, DAS_INITIAL_CONFIG: `election=${strategy} ${more}` },
     });
     const first = (await waitForLeader(running.node(1))).leader;
     await testLeaderFailure(running);
@@ -57,7 +57,7 @@ describe('raft without a majority', () => {
   it('reports the voters that do not reply, and elects a leader when one of them is available again', async () => {
     await using running = await testCluster({
       detectors: 'real',
-      env: { ...allowGates, DAS_ELECTION: 'raft', ...voters },
+      env: { ...allowGates, DAS_INITIAL_CONFIG: `election=raft ${voters}` },
     });
     const { leader } = await waitForLeader(running.node(1));
     const [left, second] = others(leader) as [string, string];

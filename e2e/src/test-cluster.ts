@@ -32,7 +32,7 @@ const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
 /** A node counts as lost only after a minute of silence. Otherwise a busy machine would cause faults that the test does not expect. */
 export const patientDetectors = {
   DAS_ELECTION_TIMEOUT_MS: '60000',
-  DAS_ELECTION_PREEMPT: 'false',
+  DAS_INITIAL_CONFIG: 'election-preempt=off',
   DAS_HEARTBEAT_TIMEOUT_MS: '60000',
   // A suspicion lasts for 20 probes of 3 s.
   DAS_GOSSIP_PROBE_INTERVAL_MS: '3000',

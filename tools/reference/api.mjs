@@ -15,6 +15,7 @@ const headings = {
   objects: 'Objects',
   locks: 'Locks',
   cluster: 'Cluster',
+  policies: 'Policies',
   page: 'Web page',
 };
 const modules = await Promise.all(

@@ -1,6 +1,7 @@
 // Generates docs/reference/settings.md from the schemas of the services.
 import { z } from 'zod';
 import { apiConfig } from '../../libs/api/dist/index.js';
+import { policies } from '../../libs/contracts/dist/index.js';
 import { commonConfig } from '../../libs/platform/dist/index.js';
 import { formatValues } from './fields.mjs';
 import { formatFacts, formatSentence, joinBlocks } from './markdown.mjs';
@@ -57,9 +58,20 @@ const sections = schemas.map(([heading]) => [
   settings.filter((setting) => setting.heading === heading).map(formatSetting),
 ]);
 
+const policySections = Object.entries(policies).map(([name, { type, defaultText, help, needsRestart }]) => [
+  `### \`${name}\``,
+  formatSentence(help),
+  formatFacts({
+    Default: `\`${defaultText}\``,
+    Values: type.expected,
+    'Takes effect': needsRestart ? 'at the next start of the cluster' : undefined,
+  }),
+]);
+
 const page = `# Settings
 
 The services read these environment variables when they start. If some are invalid, all errors are reported together.
+Settings that must be equal on all machines are [policies](#policies).
 
 \`das up\` and \`das join\` pass their environment to the nodes that they start. The home saves the variables \`DAS_…\` and \`OTEL_…\` for
 the next start ([details](../guides/cluster/start.md)). A variable \`DAS_…\` that this page does not list causes a warning.
@@ -91,6 +103,14 @@ The command line also reads these variables:
 - \`DAS_TOKEN\` or \`DAS_TOKEN_FILE\`: the token of the cluster. Default: the file \`token\` in \`DAS_HOME\`.
 
 ${joinBlocks(sections)}
+
+## Policies
+
+A policy is no variable. It has one value for the whole cluster, in the database. \`das config list\` shows the policies, and an admin changes
+one with \`das config set NAME VALUE\`. Nodes follow within a minute. The election changes only after all control nodes have stopped.
+[\`DAS_INITIAL_CONFIG\`](#das_initial_config) sets the policies of a new cluster.
+
+${joinBlocks(policySections)}
 
 ## OpenTelemetry
 

@@ -4,6 +4,7 @@ import { addAccessCommands } from './access-commands.js';
 import type { GlobalOptions } from './client/endpoint.js';
 import { addClusterCommands } from './cluster-commands.js';
 import { addAllocCommands } from './commands/alloc/alloc-commands.js';
+import { addConfigCommands } from './commands/config/config-commands.js';
 import { runWithCluster } from './commands/up/implicit-cluster.js';
 import { type Action, createContext } from './context.js';
 import { addJobCommands } from './job-commands.js';
@@ -44,6 +45,7 @@ export function buildProgram(io: ProcessIo, version: string): Command {
   addSubmitCommands(program, bindAction);
   addJobCommands(program, bindAction);
   addAccessCommands(program, bindAction);
+  addConfigCommands(program, bindAction);
   addAllocCommands(program, bindAction);
   addSetupCommands(program, bindAction);
   for (const command of program.commands) command.showHelpAfterError(formatHelpHint(`das ${command.name()}`));

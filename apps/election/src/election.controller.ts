@@ -13,6 +13,7 @@ import {
   memberUpdated,
   membershipMetrics,
   raftMessage,
+  readRunningPolicies,
   splitterHeartbeat,
 } from '@das/contracts';
 import { HandlesRequest, type CallContext, HandlesAnnouncement } from '@das/messaging';
@@ -66,6 +67,11 @@ export class ElectionController {
     if (reportedBy !== this.node) return;
     this.election.handleMember(member);
     if (call.gap === true) void this.election.readMembers();
+  }
+
+  @HandlesRequest(readRunningPolicies)
+  readPolicies(): ReplyOf<typeof readRunningPolicies> {
+    return { texts: this.election.policies };
   }
 
   @HandlesRequest(getLeader)

@@ -1,19 +1,33 @@
+import type { PolicyTexts } from '@das/contracts';
 import { FileVoteStore } from '@das/election';
+import { BUS, CLOCK } from '@das/platform';
 import { type DynamicModule, Module } from '@nestjs/common';
 import { join } from 'node:path';
 import { ElectionSettings } from './config.js';
 import { ElectionController } from './election.controller.js';
 import { ElectionService, OPEN_VOTES, type OpenVotes } from './election.service.js';
+import { START_POLICIES, readStartPolicies } from './start-policies.js';
 
 const openVotes: OpenVotes = ({ DAS_HOME, DAS_NODE }) => new FileVoteStore(join(DAS_HOME, 'election', DAS_NODE));
 
 @Module({
   controllers: [ElectionController],
-  providers: [ElectionSettings, { provide: OPEN_VOTES, useValue: openVotes }, ElectionService],
+  providers: [
+    ElectionSettings,
+    { provide: OPEN_VOTES, useValue: openVotes },
+    { provide: START_POLICIES, useFactory: readStartPolicies, inject: [BUS, CLOCK] },
+    ElectionService,
+  ],
 })
 export class ElectionModule {
-  /** For tests: returns the module with `open` as the function that opens the storage of the vote. */
-  static with(open: OpenVotes): DynamicModule {
-    return { module: ElectionModule, providers: [{ provide: OPEN_VOTES, useValue: open }] };
+  /** For tests: returns the module with another storage of the vote, and with its own policies. */
+  static with(open: OpenVotes, texts: PolicyTexts): DynamicModule {
+    return {
+      module: ElectionModule,
+      providers: [
+        { provide: OPEN_VOTES, useValue: open },
+        { provide: START_POLICIES, useValue: texts },
+      ],
+    };
   }
 }

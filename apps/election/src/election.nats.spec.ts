@@ -28,8 +28,7 @@ describe.each(['bully', 'raft', 'lease'])('the election service over NATS with t
   const start = async (node: NodeId): Promise<void> => {
     const { url, token } = nats();
     const own = { DAS_NODE: node, DAS_NATS_URL: url, DAS_NATS_TOKEN: token, DAS_HOME: home };
-    const voters = strategy === 'raft' ? { DAS_ELECTION_VOTERS: nodes.join(',') } : {};
-    services.set(node, await startService(service, { ...own, DAS_ELECTION: strategy, ...voters }, { log }));
+    services.set(node, await startService(service, own, { log }));
   };
 
   beforeAll(async () => {
@@ -37,6 +36,7 @@ describe.each(['bully', 'raft', 'lease'])('the election service over NATS with t
     connection = await connectNats({ url: nats().url, token: nats().token, name: 'test' });
     bus = new TypedServiceBus(connection, { node: parseNodeId('test'), service: 'results-store' }, clock, createId);
     store = await new FakeTermStore(bus, clock).start();
+    store.policies = { election: strategy, 'election-voters': strategy === 'raft' ? nodes.join() : 'none' };
     coordinators = await CoordinatorLog.on(bus);
     const first = coordinators.next((message) => !message.resigned);
     for (const node of nodes) await start(node);

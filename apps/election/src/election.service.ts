@@ -1,4 +1,4 @@
-import { type Member, type ReplyOf, type getLeader, listMembers } from '@das/contracts';
+import { type Member, type PolicyTexts, type ReplyOf, type getLeader, listMembers, parsePolicy } from '@das/contracts';
 import {
   type ElectionEvent,
   type ElectionMessage,
@@ -14,6 +14,7 @@ import { type ServiceBus, requestPages } from '@das/messaging';
 import { BUS, CLOCK, type CommonConfig, CommonSettings, LOGGER, type Logger, NEW_ID, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { ElectionSettings, createStrategyConfig } from './config.js';
+import { START_POLICIES } from './start-policies.js';
 import { StrategyEffects } from './strategy-effects.js';
 
 /** Returns the storage of this node's vote. Tests pass their own function. */
@@ -21,7 +22,7 @@ export type OpenVotes = (common: CommonConfig) => VoteStore;
 export const OPEN_VOTES = Symbol('OpenVotes');
 
 /**
- * Runs the election strategy that the settings select. The strategy decides what to do. This class reports events to it, such as changes
+ * Runs the election strategy that the policies select. The strategy decides what to do. This class reports events to it, such as changes
  * of the members and of the bus connection, and {@link StrategyEffects} performs its decisions.
  */
 @Injectable()
@@ -42,12 +43,13 @@ export class ElectionService implements OnApplicationBootstrap, OnModuleDestroy 
     @Inject(NEW_ID) createId: () => string,
     common: CommonSettings,
     settings: ElectionSettings,
+    @Inject(START_POLICIES) readonly policies: PolicyTexts,
     @Inject(OPEN_VOTES) openVotes: OpenVotes,
   ) {
-    const { config, warnings } = createStrategyConfig(settings, node, createId());
+    const { config, warnings } = createStrategyConfig(settings, policies, node, createId());
     for (const warning of warnings) log.warn({}, warning);
     this.#rng = createRng(Buffer.from(createId(), 'base64url').readUInt32LE(0));
-    this.#strategy = strategies[settings.DAS_ELECTION];
+    this.#strategy = strategies[parsePolicy(policies, 'election')];
     this.#state = this.#strategy.createState(config);
     const voters = this.#strategy.name === 'raft' ? config.voters : undefined;
     this.#effects = new StrategyEffects({ node, clock, bus, log }, voters, openVotes(common), (event) =>

@@ -5,6 +5,7 @@ import {
   insertNode,
   listMembers,
   memberJoined,
+  readRunningPolicies,
   splitterHeartbeat,
 } from '@das/contracts';
 import { type NodeId, parseNodeId } from '@das/kernel';
@@ -118,9 +119,9 @@ describe('the election service', () => {
   });
 
   it('uses the configured priorities, and the members that the membership service of the same node reports', async () => {
-    const env = { DAS_ELECTION_PRIORITY: 'node-a=5, node-b=1' };
-    await start(a, env);
-    await start(b, env);
+    store.policies = { 'election-priority': 'node-a=5, node-b=1' };
+    await start(a);
+    await start(b);
     for (const by of [a, b]) {
       for (const node of [a, b]) {
         const facts = { services: [], labels: {}, address: '127.0.0.1:1' };
@@ -219,17 +220,20 @@ describe('the election service', () => {
     expect(coordinators.all).toEqual([]);
   });
 
-  it.each([
-    [{ DAS_ELECTION_PRIORITY: 'node-a' }, 'name=number'],
-    [{ DAS_ELECTION_PRIORITY: 'a.b=1' }, 'name=number'],
-    [{ DAS_ELECTION_TIMEOUT_MS: '10' }, '400'],
-    [{ DAS_ELECTION: 'dice' }, 'bully'],
-    [{ DAS_ELECTION: 'raft' }, 'raft needs a list of voters'],
-    [{ DAS_ELECTION: 'raft', DAS_ELECTION_VOTERS: 'node-a,node-b,node-a' }, 'node-a is listed more than once'],
-    [{ DAS_ELECTION_VOTERS: 'node.a' }, 'node names separated by commas'],
-  ])('rejects invalid settings: %j', async (env, expected) => {
-    const refusal = await start(a, env).catch((error: unknown) => error);
-    expect(refusal).toBeInstanceOf(ConfigError);
-    expect((refusal as ConfigError).message).toContain(expected);
+  it('uses a changed strategy only after all nodes have stopped', async () => {
+    const readStrategy = async () => (await bus.request(readRunningPolicies, {})).body.texts['election'];
+    store.policies = { election: 'bully' };
+    const first = await start(a);
+    store.policies = { election: 'lease' };
+    const second = await start(b);
+    await first.close();
+    expect(await readStrategy()).toBe('bully');
+    await second.close();
+    await start(a);
+    expect(await readStrategy()).toBe('lease');
+  });
+
+  it('rejects an invalid setting', async () => {
+    await expect(start(a, { DAS_ELECTION_TIMEOUT_MS: '10' })).rejects.toThrow(ConfigError);
   });
 });

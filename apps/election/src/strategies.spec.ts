@@ -37,7 +37,7 @@ const createMember = (node: NodeId): Member => ({
 describe('the election service with other strategies', () => {
   const nodes = ['node-a', 'node-b', 'node-c'].map(parseNodeId);
   const [a, b, c] = nodes as [NodeId, NodeId, NodeId];
-  const voters = { DAS_ELECTION_VOTERS: nodes.join(',') };
+  const voters = { 'election-voters': nodes.join(',') };
   let clock: FakeClock;
   let hub: MemoryHub;
   let bus: TypedServiceBus;
@@ -56,17 +56,17 @@ describe('the election service with other strategies', () => {
   };
   const open: OpenVotes = ({ DAS_NODE }) => getDisk(DAS_NODE);
 
-  async function start(node: NodeId, env: Record<string, string>): Promise<void> {
+  async function start(node: NodeId, policies: Record<string, string>): Promise<void> {
     const transport = { bus: hub.connect(), events: new MemoryEventLog() };
-    const service = { name: 'election', getModule: () => ElectionModule.with(open) } as const;
-    running.set(node, await startService(service, { DAS_NODE: node, ...env }, { transport, clock, log }));
+    const service = { name: 'election', getModule: () => ElectionModule.with(open, policies) } as const;
+    running.set(node, await startService(service, { DAS_NODE: node }, { transport, clock, log }));
   }
   async function stop(node: NodeId): Promise<void> {
     await running.get(node)?.close();
     running.delete(node);
   }
-  async function startAll(env: Record<string, string>): Promise<NodeId> {
-    for (const node of nodes) await start(node, env);
+  async function startAll(policies: Record<string, string>): Promise<NodeId> {
+    for (const node of nodes) await start(node, policies);
     for (const by of nodes)
       for (const node of nodes) bus.publish(memberJoined, { reportedBy: by, member: createMember(node) }, { node: by });
     sendSplitterHeartbeats(bus, clock, nodes);
@@ -96,7 +96,7 @@ describe('the election service with other strategies', () => {
   ])(
     '%s elects one leader that all nodes follow, and another one at once when the leader is stopped',
     async (strategy, more) => {
-      const leader = await startAll({ DAS_ELECTION: strategy, ...more });
+      const leader = await startAll({ election: strategy, ...more });
       for (const node of nodes) expect(await askLeader(node)).toMatchObject({ leader, term: store.term });
       await stop(leader);
       await clock.advanceAsync(500);
@@ -108,7 +108,7 @@ describe('the election service with other strategies', () => {
   );
 
   it('raft reports which voters prevent a leader', async () => {
-    const leader = await startAll({ DAS_ELECTION: 'raft', ...voters });
+    const leader = await startAll({ election: 'raft', ...voters });
     for (const node of nodes) if (node !== leader) await stop(node);
     await clock.advanceAsync(8_000);
     const { leader: none, noLeaderReason } = await askLeader(leader);
@@ -119,7 +119,7 @@ describe('the election service with other strategies', () => {
 
   it('raft does not vote if the vote cannot be stored, and logs the error', async () => {
     for (const node of nodes) getDisk(node).broken = true;
-    await startAll({ DAS_ELECTION: 'raft', ...voters });
+    await startAll({ election: 'raft', ...voters });
     expect(coordinators.all).toEqual([]);
     expect(lines).toContain(
       'this node cannot store its vote, so it does not vote; check the disk and the permissions of DAS_HOME',
@@ -127,8 +127,8 @@ describe('the election service with other strategies', () => {
   });
 
   it('raft rejects the votes of a node with another list of voters, and says what to change', async () => {
-    await start(a, { DAS_ELECTION: 'raft', ...voters });
-    await start(b, { DAS_ELECTION: 'raft', DAS_ELECTION_VOTERS: `${a},${b}` });
+    await start(a, { election: 'raft', ...voters });
+    await start(b, { election: 'raft', 'election-voters': `${a},${b}` });
     sendSplitterHeartbeats(bus, clock, nodes);
     await clock.advanceAsync(6_000);
     expect(coordinators.all).toEqual([]);
@@ -141,13 +141,13 @@ describe('the election service with other strategies', () => {
   });
 
   it('raft excludes a node that is a majority of its own list, and reports the mismatch', async () => {
-    for (const node of [a, b]) await start(node, { DAS_ELECTION: 'raft', ...voters });
+    for (const node of [a, b]) await start(node, { election: 'raft', ...voters });
     for (const by of nodes)
       for (const node of nodes) bus.publish(memberJoined, { reportedBy: by, member: createMember(node) }, { node: by });
     sendSplitterHeartbeats(bus, clock, nodes);
     await clock.advanceAsync(5_000);
     const leader = coordinators.all.at(-1)?.leader as NodeId;
-    await start(c, { DAS_ELECTION: 'raft', DAS_ELECTION_VOTERS: c });
+    await start(c, { election: 'raft', 'election-voters': c });
     await clock.advanceAsync(2_000);
     const configMismatch = `${c} has the voters ${c}, but ${leader} was elected by ${nodes.join(', ')}: ${c} neither votes nor leads`;
     expect((await askLeader(c)).configMismatch).toContain(configMismatch);
@@ -161,7 +161,7 @@ describe('the election service with other strategies', () => {
 
   it('lease waits until the term of an unknown leader has expired', async () => {
     await bus.request(claimTerm, { node: parseNodeId('other'), above: 0 });
-    await start(a, { DAS_ELECTION: 'lease' });
+    await start(a, { election: 'lease' });
     sendSplitterHeartbeats(bus, clock, nodes);
     await clock.advanceAsync(2_900);
     expect(store.term).toBe(1);
@@ -170,12 +170,12 @@ describe('the election service with other strategies', () => {
   });
 
   it('warns about voters that the strategy does not use', async () => {
-    await start(a, { DAS_ELECTION: 'bully', ...voters });
-    expect(lines).toContainEqual(expect.stringContaining('set DAS_ELECTION=raft, or remove DAS_ELECTION_VOTERS'));
+    await start(a, { election: 'bully', ...voters });
+    expect(lines).toContainEqual(expect.stringContaining('das config set election raft'));
   });
 
   it('bully elects another leader when membership reports that the leader is unhealthy', async () => {
-    expect(await startAll({ DAS_ELECTION: 'bully' })).toBe(c);
+    expect(await startAll({ election: 'bully' })).toBe(c);
     await clock.advanceAsync(35_000);
     const counted = { startedAt: 0, members: { alive: 3, suspect: 0, dead: 0, left: 0 }, notes: {} };
     bus.publish(membershipMetrics, { node: a, healthScore: 9, ...counted }, { node: a });

@@ -1,4 +1,5 @@
-import { limits } from '@das/contracts';
+import { parsePolicyList } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
 import { createSettings, integerSetting } from '@das/platform';
 import { z } from 'zod';
 import { databaseUrlForm, parseHosts } from '@das/store/database';
@@ -10,6 +11,15 @@ const isDatabaseUrl = (url: string): boolean => {
     return false;
   }
 };
+
+const policyList = z.string().transform((text, context) => {
+  try {
+    return parsePolicyList(text);
+  } catch (thrown) {
+    context.addIssue({ code: 'custom', message: getErrorMessage(thrown) });
+    return z.NEVER;
+  }
+});
 
 /** Settings of the results-store. */
 export const storeConfig = z.object({
@@ -44,20 +54,16 @@ export const storeConfig = z.object({
     .describe(
       'Storage for objects: code bundles, input files and output files. An absolute path: an existing folder on this machine or on a shared file system. s3://bucket/prefix: S3 or a compatible server, with the usual AWS_… variables. postgres: the database. remote: this node has no access to the storage, and other nodes handle all requests for objects. `das up` uses the folder `objects` in DAS_HOME if it starts Postgres itself.',
     ),
-  DAS_OBJECTS_BYTES_MAX: integerSetting(
-    { min: limits.archiveBytesMax, default: 10 * 1024 ** 3 },
-    'Maximum size of all objects if they are stored in Postgres (bytes).',
-  ),
   DAS_OBJECTS_PORT: integerSetting(
     { min: 0, max: 65_535, default: 0 },
     'Port on DAS_BIND at which nodes without the storage read and write objects, with TLS. 0 selects a free port. A node that cannot reach it uses the message bus.',
   ),
-  DAS_JOB_RETENTION_HOURS: z.coerce
-    .number()
-    .min(0.01)
-    .max(24 * 3650)
-    .default(168)
-    .describe('Time after which ended jobs are deleted with their input and results (hours).'),
+  DAS_INITIAL_CONFIG: policyList
+    .default({})
+    .describe(
+      'Policies of a new cluster: NAME=VALUE, separated by spaces or lines. Only the first start with an empty database stores them. Afterwards, use `das config set`.',
+    ),
+  DAS_INITIAL_CONFIG_FILE: z.string().optional().describe('File that contains DAS_INITIAL_CONFIG.'),
 });
 export type StoreConfig = Readonly<z.output<typeof storeConfig>>;
 /** Injectable {@link storeConfig}. */

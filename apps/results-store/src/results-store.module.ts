@@ -16,6 +16,7 @@ import type { PostgresResultStore } from './operations/postgres-result-store.js'
 import { Admission } from './api/admission.js';
 import { ChangeNotifier } from './api/change-notifier.js';
 import { ExamineController } from './api/examine.controller.js';
+import { PoliciesController } from './api/policies.controller.js';
 import { RetentionTimer } from './api/retention-timer.js';
 import { RESULT_STORE } from './api/tokens.js';
 import { WorkerGuard } from './api/worker-guard.js';
@@ -35,7 +36,7 @@ const createReadiness =
  * a StartError.
  */
 @Module({
-  controllers: [ExamineController, StoreController],
+  controllers: [ExamineController, PoliciesController, StoreController],
   providers: [
     StoreSettings,
     { provide: RESULT_STORE, useFactory: openStore, inject: [StoreSettings, CLOCK, LOGGER, ENVIRONMENT] },

@@ -8,19 +8,6 @@ export const telemetryConfig = z.object({
     'Port for GET /metrics (Prometheus text format) on DAS_METRICS_BIND. It requires no token. 0 selects a free port. Default: no port.',
   ),
   DAS_METRICS_BIND: z.string().default('127.0.0.1').describe('Address of DAS_METRICS_PORT.'),
-  DAS_ALERT_WEBHOOK: z
-    .url({ protocol: /^https?$/, error: 'expected http:// or https://' })
-    .optional()
-    .describe(
-      'URL that receives alerts as JSON (POST), for example of Slack or Alertmanager receivers. A user and a password in it are sent as basic authentication. Set it on all nodes.',
-    ),
-  DAS_ALERT_WEBHOOK_FILE: z.string().optional().describe('File that contains DAS_ALERT_WEBHOOK.'),
-  DAS_ALERT_WAIT_MINUTES: z.coerce
-    .number()
-    .min(0.1)
-    .max(10_080)
-    .default(5)
-    .describe('Time for which a job may wait while slots are free before an alert begins (minutes).'),
   OTEL_EXPORTER_OTLP_ENDPOINT: z
     .string()
     .regex(/^https?:\/\/\S+$/, 'expected http://host:port')

@@ -37,12 +37,15 @@ function listSecrets(): string[] {
 
 it('shows no secret of a secured cluster in logs, processes, events, traces or JSON output', async () => {
   const [receiver, password] = [await OtlpReceiver.listen(), createId()];
-  await writeFiles(folder, { 'job.py': 'def map(item): return item\n', hook: `http://u:${password}@127.0.0.1:1/` });
+  await writeFiles(folder, {
+    'job.py': 'def map(item): return item\n',
+    hook: `alert-webhook=http://u:${password}@127.0.0.1:1/`,
+  });
   const env = {
     ...process.env,
     ...patientDetectors,
     ...{ DAS_HOME: home, DAS_TLS: 'on', DAS_LOG_LEVEL: 'debug', DAS_TRACE_DETAILS: 'true' },
-    ...{ DAS_ALERT_WEBHOOK_FILE: 'hook', OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url },
+    ...{ DAS_INITIAL_CONFIG: '', DAS_INITIAL_CONFIG_FILE: 'hook', OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url },
     ...{ OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json', OTEL_BSP_SCHEDULE_DELAY: '200' },
   };
   const das = (...words: string[]) => startProcess([process.execPath, dasProgram, ...words], folder, env).ended;
@@ -50,7 +53,14 @@ it('shows no secret of a secured cluster in logs, processes, events, traces or J
     expect(await das('up', '--detach')).toMatchObject({ code: 0 });
     const job = (await das('run', 'job.py', '--range', '0:2', '--detach')).stdout.trim();
     expect(job).toMatch(/^j-/);
-    const commands = [['events', job, '--follow'], ['job', job], ['status'], ['members'], ['doctor']];
+    const commands = [
+      ['events', job, '--follow'],
+      ['job', job],
+      ['status'],
+      ['members'],
+      ['doctor'],
+      ['config', 'list'],
+    ];
     const outputs = await Promise.all(commands.map((words) => das('--json', ...words)));
     await until('traces and logs have arrived', async () => receiver.spans.length > 0 && receiver.logs.length > 0);
     const places = {

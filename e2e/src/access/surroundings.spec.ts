@@ -14,7 +14,7 @@ async function runAlone(script: string, variables: NodeJS.ProcessEnv) {
   const folder = createTestFolder();
   await chmod(folder, 0o755);
   const env = { ...process.env, ...patientDetectors, DAS_HOME: '', DAS_SLOTS: '1', XDG_STATE_HOME: folder };
-  const start = `das() { "${process.execPath}" "${dasProgram}" "$@"; }; ip link set lo up; hostname before`;
+  const start = `das() { timeout --foreground 100 "${process.execPath}" "${dasProgram}" "$@"; }; ip link set lo up; hostname before`;
   const end = `trap 'hostname before; das down >/dev/null 2>&1 || true' EXIT`;
   const words = ['unshare', '--uts', '--net', 'sh', '-ec', `${start}; ${end}; ${script}`];
   return startProcess(words, folder, { ...env, ...variables }).ended;

@@ -6,7 +6,7 @@ import type { Rest } from '../rest.js';
 import { expectCompleteResult, findRoles, parseNodeNumber, work } from './work.js';
 
 describe('a job whose node is killed', () => {
-  const running = clusterForTests({ detectors: 'real', env: { DAS_ELECTION_PREEMPT: 'false' } });
+  const running = clusterForTests({ detectors: 'real', env: { DAS_INITIAL_CONFIG: 'election-preempt=off' } });
   let contact: string;
   let watcher: Rest;
   beforeEach(async () => {

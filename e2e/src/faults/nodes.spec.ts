@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { clusterForTests } from '../harness.js';
 import { findRoles, parseNodeNumber, runWithFault, runWithKilledNode } from './work.js';
 
-const running = clusterForTests({ detectors: 'real', env: { DAS_ELECTION_PREEMPT: 'false' } });
+const running = clusterForTests({ detectors: 'real', env: { DAS_INITIAL_CONFIG: 'election-preempt=off' } });
 
 describe('a job whose node is killed', () => {
   let victim: string;

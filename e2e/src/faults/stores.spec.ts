@@ -7,7 +7,7 @@ import { expectCompleteResult } from './work.js';
 needsCluster();
 
 it('only five nodes connect to the database, and a job survives the loss of all of them', async () => {
-  const env = { DAS_TLS: 'on', DAS_ELECTION_PRIORITY: 'node-1=1' };
+  const env = { DAS_TLS: 'on', DAS_INITIAL_CONFIG: 'election-priority=node-1=1' };
   await using running = await testCluster({ nodes: 6, slots: 4, detectors: 'real', env });
   const rest = running.node(1);
   const members = await until('all members report their services', async () => {

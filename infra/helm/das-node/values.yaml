@@ -8,6 +8,9 @@ imagePullSecrets: []
 # { type: Localhost, localhostProfile: das-seccomp.json }.
 seccompProfile: { type: RuntimeDefault }
 
+# Policies for the first start, such as "job-retention=30d election=lease". Afterwards, use `das config set`.
+initialConfig: ''
+
 # Control nodes serve the API, elect the leader and hold the authority.
 control:
   replicas: 3

@@ -4,7 +4,7 @@ import { limits } from './values/limits.js';
 import { defineAnnouncement, defineNodeAnnouncement, defineNodeOperation } from './operation.js';
 
 /**
- * With `DAS_ELECTION=bully`, a node that wants to lead asks the receiver whether it objects (message "election" of the bully algorithm).
+ * With the strategy `bully`, a node that wants to lead asks the receiver whether it objects (message "election" of the bully algorithm).
  */
 export const electionCall = defineNodeAnnouncement(
   'election',
@@ -47,7 +47,7 @@ export const coordinator = defineAnnouncement(
     /** Time for which the leader may act after it has sent this message (ms). This is at most the remaining time of its lease. */
     trustMs: z.number().min(0),
     lagMs: z.number().min(0).optional().describe('for a busy leader: the largest recent delay of its event loop'),
-    voters: votersList.optional().describe('with DAS_ELECTION=raft: the list of voters that elected the leader'),
+    voters: votersList.optional().describe('with raft: the list of voters that elected the leader'),
     epoch: z
       .string()
       .max(64)
@@ -63,7 +63,7 @@ const round = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
 const handOver = z.object({ leader: nodeIdSchema, round });
 
 /**
- * Messages between voters with `DAS_ELECTION=raft`, sent to the node `to` only. A round is a numbered vote. Rounds are counted separately
+ * Messages between voters with the strategy `raft`, sent to the node `to` only. A round is a numbered vote. Rounds are counted separately
  * from terms.
  */
 export const raftMessage = defineNodeAnnouncement(

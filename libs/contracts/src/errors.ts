@@ -58,6 +58,7 @@ export const errorCodes = {
   ITEM_NOT_RUNNING: { status: 409, retryable: false, title: 'The item is not running at the moment' },
   RETRY_NOTHING: { status: 409, retryable: false, title: 'No item is left to run again' },
   RETRY_NO_INPUT: { status: 409, retryable: false, title: 'The items of the job are not complete' },
+  DELETION_UNCONFIRMED: { status: 409, retryable: false, title: 'The change would delete jobs' },
   LOCK_HELD: { status: 409, retryable: true, title: 'The lock is held by another client or attempt' },
   LOCK_LOST: { status: 409, retryable: false, title: 'The lock has expired or was released' },
   IDEMPOTENCY_KEY_IN_USE: { status: 409, retryable: true, title: 'A submission with this key is still being uploaded' },

@@ -30,6 +30,8 @@ export * from './values/machine-load.js';
 export * from './values/sandbox.js';
 export * from './objects.js';
 export * from './locks.js';
+export * from './policy/policies.js';
+export * from './policy/texts.js';
 export * from './retry.js';
 export * from './failures.js';
 export * from './timeline.js';

@@ -1,5 +1,5 @@
 export { strategies } from './core/strategies.js';
-export { checkVoters, hashVoters, votersMax } from './core/raft/voters.js';
+export { checkVoters, hashVoters } from './core/raft/voters.js';
 export {
   claimOptions,
   membersPollMs,

@@ -41,7 +41,7 @@ describe('loadConfig', () => {
   });
 
   it.each([
-    ['DAS_ALERT_WEBHOOK', 'hooks.example/hush'],
+    ['DAS_INITIAL_CONFIG', 'hooks.example/hush'],
     ['OTEL_EXPORTER_OTLP_ENDPOINT', 'collector/hush'],
     ['DAS_OBJECTS', 's3://key:hush@bucket'],
   ])('does not report the invalid value of %s=%s', (name, value) => {

@@ -25,7 +25,12 @@ export class ConfigError extends DasError {
 }
 
 /** Settings whose value can also be in the file that `<name>_FILE` names. The token has its own rules. */
-export const secretSettings = ['DAS_DATABASE_URL', 'DAS_NATS_TOKEN', 'DAS_MQTT_PASSWORD', 'DAS_ALERT_WEBHOOK'] as const;
+export const secretSettings = [
+  'DAS_DATABASE_URL',
+  'DAS_NATS_TOKEN',
+  'DAS_MQTT_PASSWORD',
+  'DAS_INITIAL_CONFIG',
+] as const;
 
 /** Returns a setting. If it is not set, returns the text of the file `<name>_FILE`. @throws ConfigError if that file is unreadable or empty. */
 export function readSecretSetting(env: Env, name: (typeof secretSettings)[number]): string | undefined {
@@ -62,6 +67,6 @@ export function loadConfig<Schema extends z.ZodType>(schema: Schema, env: Env): 
 /** Formats the value for the message, unless the value could be a secret. */
 function formatValue(value: string | undefined, name: string): string {
   if (value === undefined) return '';
-  const isSecret = /PASSWORD|SECRET|(?:TOKEN|URL|WEBHOOK|ENDPOINT)$/.test(name) || value.includes('@');
+  const isSecret = /PASSWORD|SECRET|(?:TOKEN|URL|CONFIG|ENDPOINT)$/.test(name) || value.includes('@');
   return isSecret ? '' : ` (given: ${JSON.stringify(value.slice(0, 80))})`;
 }

@@ -10,10 +10,10 @@ interface Start<Options> {
 }
 
 /** Settings that describe one call of `das` and not the nodes. The token has its own file in the home, and `--bind` replaces DAS_BIND. */
-const unsaved = /^DAS_(BIND|HOME|URL|NODE|TOKEN|TOKEN_FILE)$/;
+const unsaved = /^DAS_(BIND|HOME|INITIAL_CONFIG|INITIAL_CONFIG_FILE|URL|NODE|TOKEN|TOKEN_FILE)$/;
 /** Variables that the launcher of `das` sets. */
 const internal = /^DAS_(NODE_PROGRAM|IGNORED_SIGNALS)$/;
-const secret = /TOKEN|PASSWORD|SECRET|KEY$|HEADERS$|WEBHOOK$/;
+const secret = /TOKEN|PASSWORD|SECRET|KEY$|HEADERS$/;
 
 /** Returns the variables that a home saves for its next start. An empty variable counts as not set. */
 export const selectSettings = (env: Env): Record<string, string> =>

@@ -1,10 +1,12 @@
 import {
   type BodyOf,
   Fault,
+  type PolicyTexts,
   claimTerm,
   coordinator,
   currentTerm,
   limits,
+  readPolicies,
   renewTerm,
   splitterHeartbeat,
 } from '@das/contracts';
@@ -14,8 +16,9 @@ import { sleep } from '@das/platform';
 
 export type Coordinator = BodyOf<typeof coordinator>;
 
-/** A results-store that only grants terms. Tests can make it slow or unavailable. */
+/** A results-store that has only terms and policies. Tests can make it slow or unavailable. */
 export class FakeTermStore {
+  policies: PolicyTexts = {};
   term = 0;
   leader: NodeId | undefined;
   #renewedAt = -Infinity;
@@ -30,6 +33,7 @@ export class FakeTermStore {
   ) {}
 
   async start(): Promise<this> {
+    await this.bus.handle(readPolicies, () => Promise.resolve({ texts: this.policies }));
     await this.bus.handle(claimTerm, async ({ node, above, ifExpired }) => {
       await this.#waitUntilAvailable();
       const now = this.clock.monotonic();

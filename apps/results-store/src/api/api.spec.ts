@@ -4,7 +4,6 @@ import { parseJobId } from '@das/kernel';
 import type { CallContext, ServiceBus } from '@das/messaging';
 import { FakeClock } from '@das/testing';
 import { ChangeNotifier } from './change-notifier.js';
-import type { StoreSettings } from '../config.js';
 import { RetentionTimer } from './retention-timer.js';
 import { StoreController } from './store.controller.js';
 import { WorkerGuard } from './worker-guard.js';
@@ -127,13 +126,14 @@ describe('the release of a lock', () => {
 });
 
 describe('the retention timer', () => {
-  it('runs once a minute, never twice at the same time, and continues after a failure', async () => {
+  it('runs once a minute with the current policy, never twice at the same time, and continues after a failure', async () => {
     const clock = new FakeClock();
     const rounds: ((deleted: string[] | Error) => void)[] = [];
     const store = {
+      policies: { read: async () => ({ 'job-retention': `${rounds.length + 1}h` }), set: jest.fn() },
       deleteOld: (keptMs: number) =>
         new Promise<string[]>((resolve, reject) => {
-          expect(keptMs).toBe(3_600_000);
+          expect(keptMs).toBe((rounds.length + 1) * 3_600_000);
           rounds.push((deleted) => (deleted instanceof Error ? reject(deleted) : resolve(deleted)));
         }),
     };
@@ -142,7 +142,7 @@ describe('the retention timer', () => {
       info: (_: object, message: string) => void logged.push(message),
       warn: (_: object, message: string) => void logged.push(message),
     };
-    const timer = new RetentionTimer(store, { DAS_JOB_RETENTION_HOURS: 1 } as StoreSettings, clock, log);
+    const timer = new RetentionTimer(store, clock, log);
     timer.start();
     await clock.advanceAsync(180_000);
     expect(rounds).toHaveLength(1);

@@ -1,12 +1,12 @@
-import { type ReplyOf, examineDatabase, examineReplication } from '@das/contracts';
+import { type ReplyOf, examineDatabase, examineReplication, parsePolicy } from '@das/contracts';
 import { HandlesRequest, type ServiceBus } from '@das/messaging';
 import { BUS } from '@das/platform';
 import { parseHosts } from '@das/store/database';
 import { Controller, Inject } from '@nestjs/common';
 import { StoreSettings } from '../config.js';
-import { RESULT_STORE } from './tokens.js';
+import { RESULT_STORE, type WithPolicies } from './tokens.js';
 
-interface Examined {
+interface Examined extends WithPolicies {
   examine(): Promise<Omit<ReplyOf<typeof examineDatabase>, 'poolSize' | 'retentionMs'>>;
   examineReplication(): Promise<Pick<ReplyOf<typeof examineReplication>, 'primary' | 'synchronousNames' | 'standbys'>>;
 }
@@ -22,8 +22,8 @@ export class ExamineController {
 
   @HandlesRequest(examineDatabase)
   async examine(): Promise<ReplyOf<typeof examineDatabase>> {
-    const { DAS_DATABASE_POOL: poolSize, DAS_JOB_RETENTION_HOURS: hours } = this.settings;
-    return { ...(await this.store.examine()), poolSize, retentionMs: hours * 3_600_000 };
+    const retentionMs = parsePolicy(await this.store.policies.read(), 'job-retention');
+    return { ...(await this.store.examine()), poolSize: this.settings.DAS_DATABASE_POOL, retentionMs };
   }
 
   @HandlesRequest(examineReplication)

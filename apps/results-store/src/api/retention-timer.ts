@@ -1,12 +1,11 @@
+import { parsePolicy } from '@das/contracts';
 import { type Cancel, type Clock, getErrorMessage } from '@das/kernel';
 import { CLOCK, LOGGER, type Logger } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
-import { StoreSettings } from '../config.js';
-import { RESULT_STORE } from './tokens.js';
+import { RESULT_STORE, type WithPolicies } from './tokens.js';
 
 /** Interval at which expired jobs are deleted (ms). */
 const roundMs = 60_000;
-const hourMs = 3_600_000;
 
 /** Deletes ended jobs after their retention period, and abandoned uploads. */
 @Injectable()
@@ -17,8 +16,7 @@ export class RetentionTimer {
 
   constructor(
     @Inject(RESULT_STORE)
-    private readonly store: { deleteOld(keptMs: number, stop: AbortSignal): Promise<readonly string[]> },
-    private readonly settings: StoreSettings,
+    private readonly store: WithPolicies & { deleteOld(keptMs: number, stop: AbortSignal): Promise<readonly string[]> },
     @Inject(CLOCK) private readonly clock: Clock,
     @Inject(LOGGER) private readonly log: Pick<Logger, 'info' | 'warn'>,
   ) {}
@@ -39,7 +37,8 @@ export class RetentionTimer {
 
   async #deleteOld(): Promise<void> {
     try {
-      const deleted = await this.store.deleteOld(this.settings.DAS_JOB_RETENTION_HOURS * hourMs, this.#stop.signal);
+      const keptMs = parsePolicy(await this.store.policies.read(), 'job-retention');
+      const deleted = await this.store.deleteOld(keptMs, this.#stop.signal);
       if (deleted.length > 0) this.log.info({ jobs: deleted.length }, 'deleted old jobs');
     } catch (thrown) {
       this.log.warn({ err: getErrorMessage(thrown) }, 'old jobs could not be deleted; retrying in a minute');

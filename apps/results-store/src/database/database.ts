@@ -5,7 +5,7 @@ import process from 'node:process';
 import type { Writable } from 'node:stream';
 import { sleep } from '@das/platform';
 import { DatabaseClient } from '@das/store/database';
-import { type Pool, type PoolClient, type QueryResultRow } from 'pg';
+import type { ClientBase, Pool, PoolClient, QueryResultRow } from 'pg';
 import {
   type DataSource,
   type EntityManager,
@@ -235,7 +235,7 @@ function batchWrites(client: PoolClient): void {
   process.nextTick(() => stream.uncork());
 }
 
-async function queryRows<Row extends QueryResultRow>(client: pg.ClientBase, statement: Sql): Promise<Row[]> {
+async function queryRows<Row extends QueryResultRow>(client: ClientBase, statement: Sql): Promise<Row[]> {
   return (await client.query<Row>(toPrepared(statement))).rows;
 }
 

@@ -1,3 +1,4 @@
+import { parsePolicy } from '@das/contracts';
 import { FolderObjectStorage, type ObjectStorage, S3ObjectStorage, parseS3Url } from '@das/objects';
 import type { Clock } from '@das/kernel';
 import type { Env, Logger } from '@das/platform';
@@ -5,12 +6,13 @@ import type { StoreConfig } from '../config.js';
 import { connectDatabase } from '../database/connect.js';
 import { Database } from '../database/database.js';
 import { BlobObjectStorage } from './objects/blob-storage.js';
+import { PolicyTable } from './policy/policy-table.js';
 import { PostgresResultStore } from './postgres-result-store.js';
 import { StorageWithEarlier } from './objects/storage-with-earlier.js';
 
 /**
  * Connects to the database, migrates it and opens the store. The S3 endpoint is read from `env`.
- * @throws StartError, after all connections were closed.
+ * @throws StartError or Fault STORE_UNAVAILABLE, after all connections were closed.
  */
 export async function openStore(
   config: StoreConfig,
@@ -20,17 +22,26 @@ export async function openStore(
 ): Promise<PostgresResultStore> {
   const { dataSource, pool } = await connectDatabase(config, clock, log);
   const db = new Database(pool, clock, dataSource);
-  return new PostgresResultStore(db, openStorage(config, db, clock, env), () => dataSource.destroy());
+  try {
+    const store = new PostgresResultStore(db, openStorage(config, db, clock, env), () => dataSource.destroy());
+    for (const name of await store.policies.initialize(config.DAS_INITIAL_CONFIG))
+      log.warn({}, `${name} in DAS_INITIAL_CONFIG has no effect after the first start; use das config set ${name}`);
+    return store;
+  } catch (thrown) {
+    await dataSource.destroy();
+    throw thrown;
+  }
 }
 
 /** Returns the storage for objects, or undefined if this node has no access to it. */
 function openStorage(
-  { DAS_OBJECTS: where, DAS_OBJECTS_BYTES_MAX: bytesMax }: StoreConfig,
+  { DAS_OBJECTS: where }: StoreConfig,
   db: Database,
   clock: Clock,
   env: Env,
 ): ObjectStorage | undefined {
-  const blobs = new BlobObjectStorage(db, clock, bytesMax);
+  const policies = new PolicyTable(db);
+  const blobs = new BlobObjectStorage(db, clock, async () => parsePolicy(await policies.read(), 'objects-size'));
   if (where === 'postgres') return blobs;
   if (where === 'remote') return undefined;
   const bucket = parseS3Url(where);

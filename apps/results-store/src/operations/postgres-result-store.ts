@@ -27,6 +27,7 @@ import * as objects from './objects/objects.js';
 import * as output from './reads/command-output.js';
 import { changeJob } from './pace/change-job.js';
 import { reserveStarts } from './pace/reserve-starts.js';
+import { PolicyTable } from './policy/policy-table.js';
 import { checkClaim } from './reads/claims.js';
 import { readOutput } from './reads/read-output.js';
 import { type ReplicationFacts, readReplicationFacts } from './reads/replication.js';
@@ -79,6 +80,7 @@ function requireStorage(storage: ObjectStorage | undefined): ObjectStorage {
  * The store in Postgres. Any number of instances can share one database. They keep no state except a cache of blocks, which never change.
  */
 export class PostgresResultStore extends StoreAdapter<Database> implements ResultStore, ClaimChecker {
+  readonly policies: PolicyTable;
   readonly #commits: GroupCommit<CommitTask, CommitReply>;
   #gathering: Promise<void> | undefined;
 
@@ -100,6 +102,7 @@ export class PostgresResultStore extends StoreAdapter<Database> implements Resul
       readObjectPage: (_, request) => objects.readObjectPage(requireStorage(storage), request),
       commitPart: (_, request, raw) => this.#commit(request, raw),
     });
+    this.policies = new PolicyTable(db);
     this.#commits = new GroupCommit((tasks) => commitBatch(db, tasks));
   }
 

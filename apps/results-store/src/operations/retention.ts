@@ -2,7 +2,7 @@ import { limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import { pages } from '@das/store';
 import { Any, type EntityManager, type EntityTarget, type FindOptionsWhere, IsNull, type ObjectLiteral } from 'typeorm';
-import type { Database } from '../database/database.js';
+import type { Database, Query } from '../database/database.js';
 import {
   BlobEntity,
   BlockEntity,
@@ -12,7 +12,7 @@ import {
   SubmissionKeyEntity,
   jobTables,
 } from '../database/entities.js';
-import { isOlderThan } from '../database/sql.js';
+import { isOlderThan, nowMs, raw, sql } from '../database/sql.js';
 import { expireObjects } from './objects/objects.js';
 import type { StoreOperation } from './operation.js';
 import { lockReferences } from './retries.js';
@@ -72,6 +72,16 @@ export async function deleteExpired(db: Database, keptMs: number, stop?: AbortSi
   const old = { created_at: isOlderThan(limits.keyKeptMs) };
   await repeat(rowsPerStatementMax, () => db.useEntities((all) => deleteSome(all, SubmissionKeyEntity, old)));
   return deleted;
+}
+
+/** Returns the number of jobs that {@link deleteExpired} deletes because of `keptMs`. A retry that stays keeps its earlier jobs. */
+export async function countExpiredJobs(query: Query, keptMs: number): Promise<number> {
+  const limit = sql`(select ${nowMs} - ${keptMs})`;
+  const [row] = await query<{ jobs: number }>(
+    sql`select count(*) as jobs from jobs job where finished_at < ${limit} and not exists (
+      select from jobs retry where ${raw(refersTo('job.no'))} and (retry.finished_at < ${limit}) is not true)`,
+  );
+  return row?.jobs ?? 0;
 }
 
 /**

@@ -1,9 +1,16 @@
-import { type Alert, type AlertCode, type AlertEvent, alertCodes, clusterEvents } from '@das/contracts';
+import {
+  type Alert,
+  type AlertCode,
+  type AlertEvent,
+  alertCodes,
+  clusterEvents,
+  parsePolicy,
+  readPolicies,
+} from '@das/contracts';
 import { type Cancel, type Clock, type NodeId, type JobId, toEpochMs } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG, LOGGER, type Logger, NODE_ID } from '@das/platform';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnApplicationShutdown } from '@nestjs/common';
-import { TelemetrySettings } from '../config.js';
 import { AlertBook, type Problem } from '../core/alerts/alert-book.js';
 import { checkCodes, findCheckProblems } from '../core/alerts/cluster-checks.js';
 import { findProblems } from '../core/alerts/find-problems.js';
@@ -17,6 +24,8 @@ import { Webhook } from './webhook.js';
 const checkMs = 1_000;
 /** Interval between two requests to the results store (ms). */
 const storeMs = 5_000;
+/** Interval between two reads of the policies (ms). */
+const policiesMs = 10_000;
 /** Interval between two checks of the standbys and the servers of NATS (ms). */
 const survivalMs = 10_000;
 /** Interval between two runs of the checks that `das doctor` also prints (ms). */
@@ -37,10 +46,11 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
   readonly #book = new AlertBook();
   readonly #exchange: AlertExchange;
   readonly #store: StoreWatch;
-  readonly #webhook: Webhook | undefined;
   readonly #stops: Cancel[] = [];
   #storeAskedAt = -Infinity;
   #isReporter = false;
+  #webhook: Webhook | undefined;
+  #waitMsMax = parsePolicy({}, 'alert-wait');
 
   constructor(
     @Inject(NODE_ID) private readonly node: NodeId,
@@ -51,16 +61,13 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
     private readonly view: TelemetryView,
     private readonly reporter: Reporter,
     private readonly examiner: Examiner,
-    settings: TelemetrySettings,
   ) {
-    this.#store = new StoreWatch(bus, settings.DAS_ALERT_WAIT_MINUTES * 60_000);
+    this.#store = new StoreWatch(bus);
     this.#exchange = new AlertExchange(bus, events, {
       record: (event) => this.#book.record(event.alert, event.notified, clock.now()),
       list: () => this.read().map((alert) => this.#toEvent(alert)),
       onLoaded: () => this.restoreUnavailable(),
     });
-    const url = settings.DAS_ALERT_WEBHOOK;
-    this.#webhook = url === undefined ? undefined : new Webhook(url, clock, log);
   }
 
   async onApplicationBootstrap(): Promise<void> {
@@ -70,6 +77,9 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
       this.clock.callEvery(survivalMs, () => void this.#examineSurvival()),
       this.clock.callEvery(examineMs, () => void this.#examine()),
     );
+    if (this.reporter.isWorker) return;
+    this.#stops.push(this.clock.callEvery(policiesMs, () => void this.#followPolicies()));
+    void this.#followPolicies();
   }
 
   onApplicationShutdown(): void {
@@ -79,6 +89,18 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
   /** Returns the active alerts first, and then the newest of those that ended in the last day. */
   read(): Alert[] {
     return this.#book.read(this.clock.now());
+  }
+
+  async #followPolicies(): Promise<void> {
+    try {
+      const { texts } = (await this.bus.request(readPolicies, {}, { once: true })).body;
+      const url = parsePolicy(texts, 'alert-webhook');
+      if (url !== this.#webhook?.url) this.#webhook = url ? new Webhook(url, this.clock, this.log) : undefined;
+      this.#waitMsMax = parsePolicy(texts, 'alert-wait');
+    } catch (thrown) {
+      // The webhook must also learn that the database or the bus is unavailable.
+      this.log.debug({ err: thrown }, 'the policies cannot be read, so alerts use the last known ones');
+    }
   }
 
   #toEvent(alert: Alert): AlertEvent {
@@ -128,7 +150,7 @@ export class AlertMonitor implements OnApplicationBootstrap, OnApplicationShutdo
       void this.#store.check([...new Set(running)], hasFreeSlot, at);
     }
     const codes = clusterCodes.filter((code) => !storeCodes.includes(code) || this.#store.checked.includes(code));
-    this.#update(codes, findProblems({ ...facts, ...this.#store.getFacts(at) }));
+    this.#update(codes, findProblems({ ...facts, ...this.#store.getFacts(at, this.#waitMsMax) }));
   }
 
   /** If the store does not reply, the alerts stay as they are. DATABASE_UNAVAILABLE reports that problem. */

@@ -9,6 +9,7 @@ import {
   executorHeartbeat,
   listJobRows,
   listMembers,
+  readPolicies,
 } from '@das/contracts';
 import { type JobId, type NodeId, parseNodeId } from '@das/kernel';
 import { MemoryEventLog, MemoryHub, TypedServiceBus } from '@das/messaging';
@@ -67,7 +68,7 @@ describe('alerts', () => {
 
   const log = createTestLog((line) => logged.push(line));
   const start = async (node: NodeId): Promise<RunningService> => {
-    const env = { DAS_NODE: node, DAS_ALERT_WEBHOOK: url, DAS_ALERT_WAIT_MINUTES: '1' };
+    const env = { DAS_NODE: node };
     const started = await startService(service, env, { transport: { bus: hub.connect(), events }, clock, log });
     running.push(started);
     return started;
@@ -96,6 +97,10 @@ describe('alerts', () => {
       if (isStoreLost) throw new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
       return { term: 1, renewedAgoMs: 1 };
     });
+    await bus.handle(readPolicies, async () => {
+      if (isStoreLost) throw new Fault('STORE_UNAVAILABLE', 'the database is unavailable');
+      return { texts: { 'alert-webhook': url, 'alert-wait': '1m' } };
+    });
     await bus.handle(listJobRows, async () => ({
       rows: waiting.map((job) => ({
         job,
@@ -114,6 +119,18 @@ describe('alerts', () => {
   afterEach(async () => {
     await Promise.all(running.splice(0).map((service) => service.close()));
     await bus.close();
+  });
+
+  it('go to a webhook that was set after the start, also while the database is unavailable', async () => {
+    const later = url;
+    url = 'none';
+    await start(a);
+    await pass(1, [a]);
+    url = later;
+    await pass(10, [a]);
+    isStoreLost = true;
+    await Promise.all([receiver.next(), pass(60, [a])]);
+    expect(receiver.messages[0]?.text).toContain('database');
   });
 
   it('reports a missing standby until the database no longer needs one', async () => {

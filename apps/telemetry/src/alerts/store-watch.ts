@@ -24,11 +24,7 @@ export class StoreWatch {
   #checked: readonly AlertCode[] = [];
   readonly #waiting = new Map<JobId, WaitingJob>();
 
-  constructor(
-    private readonly bus: ServiceBus,
-    /** Time after which a waiting job is a problem (ms). */
-    private readonly waitMsMax: number,
-  ) {}
+  constructor(private readonly bus: ServiceBus) {}
 
   /**
    * Called when this node starts to report alerts for the cluster. Forgets all waiting jobs except those with an active alert. Each of
@@ -68,10 +64,11 @@ export class StoreWatch {
     }
   }
 
-  getFacts(now: EpochMs): Pick<ClusterFacts, 'storeError' | 'waitingJobs'> {
+  /** `waitMsMax` is the time after which a waiting job is a problem (ms). */
+  getFacts(now: EpochMs, waitMsMax: number): Pick<ClusterFacts, 'storeError' | 'waitingJobs'> {
     const jobs = this.#checked.includes('JOB_WAITS') ? [...this.#waiting] : [];
     const waiting = jobs.map(([id, { name, since }]) => ({ id, name, since }));
-    return { storeError: this.#error, waitingJobs: waiting.filter(({ since }) => now - since >= this.waitMsMax) };
+    return { storeError: this.#error, waitingJobs: waiting.filter(({ since }) => now - since >= waitMsMax) };
   }
 
   /**

@@ -20,7 +20,7 @@ export class Webhook {
   #isBusy = false;
 
   constructor(
-    private readonly url: string,
+    readonly url: string,
     private readonly clock: Clock,
     private readonly log: Logger,
   ) {}
@@ -42,7 +42,10 @@ export class Webhook {
     }
     this.#nextAt = this.clock.monotonic() + getBackoffMs(pauseMs, this.#tries, pauseMsMax);
     if (this.#tries % triesPerWarning === 0)
-      this.log.warn({}, `the alert webhook failed (${error}); it is tried again every minute; check DAS_ALERT_WEBHOOK`);
+      this.log.warn(
+        {},
+        `the alert webhook failed (${error}); it is tried again every minute; check the policy alert-webhook`,
+      );
     this.#tries += 1;
     return [];
   }

@@ -6,6 +6,7 @@ import { Cluster } from './cluster.js';
 import { GossipKeyRotation } from './gossip-key-rotation.js';
 import { JoiningController } from './joining.controller.js';
 import { ServersController } from './servers.controller.js';
+import { PoliciesController } from './policies.controller.js';
 import { ProcessController } from './process.controller.js';
 import { Nodes } from './nodes.js';
 import { RestAddress } from './rest-address.js';
@@ -13,7 +14,7 @@ import { RestAddress } from './rest-address.js';
 /** Nodes, members, gossip keys, and the health of this process. */
 @Module({
   imports: [SharedModule],
-  controllers: [ClusterController, JoiningController, ProcessController, ServersController],
+  controllers: [ClusterController, JoiningController, PoliciesController, ProcessController, ServersController],
   providers: [
     Cluster,
     Nodes,

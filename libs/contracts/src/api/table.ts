@@ -6,6 +6,7 @@ export * from './running.js';
 export * from './results.js';
 export * from './objects.js';
 export * from './cluster.js';
+export * from './policies.js';
 export * from './joining.js';
 export * from './locks.js';
 export * from './page.js';

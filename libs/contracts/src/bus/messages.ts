@@ -9,6 +9,7 @@ export * from '../execution.js';
 export * from '../folders.js';
 export * from '../membership.js';
 export * from '../nodes/running-attempts.js';
+export * from '../policy/messages.js';
 export * from '../running-item.js';
 export * from '../store/index.js';
 export * from '../telemetry.js';

@@ -136,6 +136,8 @@ const up = [
   )`,
   `create unique index nodes_name on nodes (name) where removed_at is null`,
 
+  `create table policies (name text primary key, value text not null)`,
+
   // The only row has the time of the last backup.
   `create table last_backup (created_at bigint primary key)`,
 

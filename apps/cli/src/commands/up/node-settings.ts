@@ -29,7 +29,7 @@ export function withNodeSettings<Options extends StartOptions>(context: Context<
 /** Returns absolute paths, because the next start can use the saved settings in another folder. */
 function resolvePaths({ io }: Context): Record<string, string> {
   const files = Object.entries(io.env).filter(([name]) =>
-    /^DAS_(?:TLS_CERT|TLS_KEY|\w+_CA|PG_BIN|SERVER_BIN|(?:DATABASE_URL|NATS_TOKEN|ALERT_WEBHOOK)_FILE)$/.test(name),
+    /^DAS_(?:TLS_CERT|TLS_KEY|\w+_CA|PG_BIN|SERVER_BIN|(?:DATABASE_URL|NATS_TOKEN|INITIAL_CONFIG)_FILE)$/.test(name),
   );
   return Object.fromEntries(files.flatMap(([name, path]) => (path ? [[name, resolve(io.cwd, path)]] : [])));
 }

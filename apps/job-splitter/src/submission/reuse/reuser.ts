@@ -64,7 +64,7 @@ export class Reuser {
     let cursor: string | undefined;
     do {
       const { body } = await this.store.ask(listJobs, { code: spec.code, owner: getOwner(spec), limit: 50, cursor });
-      const found = body.jobs.find((job) => job.sealed && hasSameCode(job.spec, spec));
+      const found = body.jobs.find((job) => job.sealed && !job.isUnreadable && hasSameCode(job.spec, spec));
       if (found !== undefined) return found;
       cursor = body.next;
     } while (cursor !== undefined);

@@ -15,12 +15,13 @@ const countMs = 10_000;
 /** Stores the pages of objects in the table `blobs`. */
 export class BlobObjectStorage implements ObjectStorage {
   #used = 0;
+  #bytesMax = 0;
   #countedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly db: Database,
     private readonly clock: Clock,
-    private readonly bytesMax: number,
+    private readonly readBytesMax: () => Promise<number>,
   ) {}
 
   async put(key: string, page: number, bytes: Uint8Array): Promise<void> {
@@ -47,17 +48,22 @@ export class BlobObjectStorage implements ObjectStorage {
     const now = this.clock.monotonic();
     if (now - this.#countedMs > countMs) {
       this.#countedMs = now;
+      this.#bytesMax = await this.readBytesMax();
       const sum = `sum(greatest(bytes, pages * ${limits.pageBytesMax}::bigint))::bigint`;
       const row = await this.db.useEntities((entities) =>
         entities.createQueryBuilder(ObjectEntity, 'copy').select(sum, 'used').getRawOne<{ used: number | null }>(),
       );
       this.#used = row?.used ?? 0;
     }
-    if (this.#used + bytes > this.bytesMax)
+    // The limit may have been raised a moment ago, as the hint says.
+    if (this.#used + bytes > this.#bytesMax) this.#bytesMax = await this.readBytesMax();
+    if (this.#used + bytes > this.#bytesMax)
       throw new Fault(
         'OBJECTS_FULL',
-        `the database has ${formatBytes(this.#used)} of objects, and at most ${formatBytes(this.bytesMax)} are allowed`,
-        { hint: 'raise DAS_OBJECTS_BYTES_MAX, or set DAS_OBJECTS to a folder or an S3 bucket' },
+        `the database has ${formatBytes(this.#used)} of objects, and at most ${formatBytes(this.#bytesMax)} are allowed`,
+        {
+          hint: 'raise the limit with das config set objects-size SIZE, or set DAS_OBJECTS to a folder or an S3 bucket',
+        },
       );
     this.#used += bytes;
   }

@@ -33,7 +33,7 @@ export const alertRules: Readonly<Record<AlertCode, AlertRule>> = {
   HEARTBEATS_LATE: { beginAfterMs: 0, endAfterMs: minute },
   ATTEMPTS_FAIL: { beginAfterMs: 0, endAfterMs: 5 * minute },
   JOBS_FAIL: { beginAfterMs: 0, endAfterMs: 5 * minute },
-  // A waiting job counts as a problem only after DAS_ALERT_WAIT_MINUTES, so the alert begins at once.
+  // A waiting job counts as a problem only after the time of the policy `alert-wait`, so the alert begins at once.
   JOB_WAITS: { beginAfterMs: 0, endAfterMs: minute },
   // These checks run every 10 minutes, and each run begins and ends their alerts.
   CLOCK_DIFFERS: { beginAfterMs: 0, endAfterMs: minute },

@@ -135,7 +135,7 @@ function checkSafety({ nodes, database }: CheckedFacts): Flaw[] {
       says: `the cluster has ${nodes.length} nodes, but supports ${limits.nodesMax}, so the load of some nodes is unknown; stop the others`,
     },
     growth > free && {
-      says: `at the present rate, the database grows by ${formatBytes(growth)}, but ${formatBytes(free)} are free; lower DAS_JOB_RETENTION_HOURS`,
+      says: `at the present rate, the database grows by ${formatBytes(growth)}, but ${formatBytes(free)} are free; lower job-retention with das config set`,
     },
     stores.length * poolSize > connectionsMax && {
       says: `the nodes can open ${stores.length * poolSize} connections, but Postgres accepts ${connectionsMax}; raise max_connections, or lower DAS_DATABASE_POOL`,

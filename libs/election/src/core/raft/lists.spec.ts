@@ -20,7 +20,7 @@ describe('a leader that was elected with another list of voters', () => {
     const [text, ...more] = errors(receiveCoordinator(probe, 'x', 1, toNodeIds('x', 'y', 'z')));
     expect([text, more]).toEqual([
       'b has the voters a, b, c, but x was elected by x, y, z: b neither votes nor leads; ' +
-        'set the same DAS_ELECTION_VOTERS on every node, and restart b',
+        'stop all control nodes and start them again',
       [],
     ]);
     expect(errors(receiveCoordinator(probe, 'x', 1, toNodeIds('z', 'y', 'x')))).toEqual([]);

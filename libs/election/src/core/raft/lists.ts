@@ -33,7 +33,7 @@ function reportOtherList(context: RaftContext, from: NodeId, list: readonly Node
   const { self, voters } = context.state.config;
   const message =
     `${from} has another list of voters (${formatList(list)}) than ${self} (${formatList(voters)}): ` +
-    `neither counts the other's votes; set the same DAS_ELECTION_VOTERS on every node`;
+    `neither counts the other's votes; stop all control nodes and start them again`;
   context.emit({ kind: 'log', level: 'warn', message });
 }
 
@@ -65,6 +65,6 @@ export function describeMismatch({ config, configMismatch }: RaftState): string 
   const { self, voters } = config;
   return (
     `${self} has the voters ${formatList(voters)}, but ${configMismatch.leader} was elected by ${formatList(configMismatch.voters)}: ` +
-    `${self} neither votes nor leads; set the same DAS_ELECTION_VOTERS on every node, and restart ${self}`
+    `${self} neither votes nor leads; stop all control nodes and start them again`
   );
 }

@@ -25,16 +25,9 @@ describe('the list of voters', () => {
     expect(hashVoters(['a', 'b'] as NodeId[])).not.toBe(hashVoters(['a', 'c'] as NodeId[]));
     expect(hashVoters([])).toMatch(/^[0-9a-f]{8}$/);
   });
-  it.each([
-    [[], 'raft needs a list of voters'],
-    [['a', 'b', 'a'], 'a is listed more than once; list each voter once'],
-    [Array.from({ length: 17 }, (_, i) => `n${i}`), 'list at most 15'],
-  ])('is rejected with a message that names the correction: %j', (list, text) => {
-    expect(checkVoters(list as NodeId[], toNodeId('a')).faults.join()).toContain(text);
-  });
   it('causes a warning if its size is even, or if it does not contain this node', () => {
-    expect(checkVoters(voters, toNodeId('a'))).toEqual({ faults: [], warnings: [] });
-    const { warnings } = checkVoters(['a', 'b', 'c', 'd'] as NodeId[], toNodeId('x'));
+    expect(checkVoters(voters, toNodeId('a'))).toEqual([]);
+    const warnings = checkVoters(['a', 'b', 'c', 'd'] as NodeId[], toNodeId('x'));
     expect(warnings[0]).toContain('tolerates the loss of 1, the same as 3');
     expect(warnings[1]).toContain('x is not one of the voters');
   });
@@ -131,7 +124,7 @@ describe('voting', () => {
     const list = [toNodeId('a'), toNodeId('b')];
     const [text] = findLogs(probe.receive('a', { kind: 'vote', round: 2, list }, 'other'));
     expect(text).toContain('a has another list of voters (a, b) than b (a, b, c)');
-    expect(text).toContain('set the same DAS_ELECTION_VOTERS on every node');
+    expect(text).toContain('stop all control nodes and start them again');
     expect(probe.receive('a', { kind: 'vote', round: 2 }, 'other')).toEqual([]);
     expect(kinds(probe.receive('a', { kind: 'vote', round: 2 }))).toContain('saveVote');
     expect(probe.state.strangers.size).toBe(0);

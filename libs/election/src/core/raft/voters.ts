@@ -1,7 +1,4 @@
-import { limits } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-
-export const { votersMax } = limits;
 
 /** Returns the number of voters that form a majority. */
 export const calculateMajority = (voters: readonly NodeId[]): number => Math.floor(voters.length / 2) + 1;
@@ -15,22 +12,9 @@ export function hashVoters(voters: readonly NodeId[]): string {
   return hash.toString(16).padStart(8, '0');
 }
 
-/**
- * Returns messages about an invalid list of voters (`faults`) and about one that is valid but not advisable (`warnings`). Each message says
- * what to change.
- */
-export function checkVoters(voters: readonly NodeId[], self: NodeId): { faults: string[]; warnings: string[] } {
-  const duplicates = [...new Set(voters.filter((node, at) => voters.indexOf(node) !== at))];
-  const faults: string[] = [];
+/** Returns warnings about a list of voters that is valid but not advisable. */
+export function checkVoters(voters: readonly NodeId[], self: NodeId): string[] {
   const warnings: string[] = [];
-  if (voters.length === 0)
-    faults.push('raft needs a list of voters, the same on every node, e.g. "node-1,node-2,node-3"');
-  if (duplicates.length > 0) faults.push(`${duplicates.join(', ')} is listed more than once; list each voter once`);
-  if (voters.length > votersMax)
-    faults.push(
-      `${voters.length} voters are too many; list at most ${votersMax}. The other nodes follow without a vote`,
-    );
-  if (faults.length > 0) return { faults, warnings };
   if (voters.length % 2 === 0) {
     const few = voters.length / 2 - 1;
     warnings.push(
@@ -39,5 +23,5 @@ export function checkVoters(voters: readonly NodeId[], self: NodeId): { faults: 
   }
   if (!voters.includes(self))
     warnings.push(`${self} is not one of the voters (${voters.join(', ')}), so it never leads`);
-  return { faults, warnings };
+  return warnings;
 }

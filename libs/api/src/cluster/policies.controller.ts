@@ -1,0 +1,56 @@
+import {
+  Fault,
+  type RequestOf,
+  api,
+  getLeader,
+  parsePolicy,
+  policyNames,
+  readPolicies,
+  setPolicy,
+  toPolicyView,
+} from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
+import { BUS } from '@das/platform';
+import { StoreClient } from '@das/store-client';
+import { Controller, Inject, Req } from '@nestjs/common';
+import type { Request } from 'express';
+import { Serves } from '../operations/serves.js';
+import { getCaller, requireProof } from '../shared/caller.js';
+
+/** Lists and changes the policies of the cluster. */
+@Controller()
+export class PoliciesController {
+  constructor(
+    @Inject(BUS) private readonly bus: ServiceBus,
+    private readonly store: StoreClient,
+  ) {}
+
+  @Serves(api.listPolicies)
+  async list() {
+    const { texts } = (await this.store.ask(readPolicies, {})).body;
+    return { policies: policyNames.map((name) => toPolicyView(texts, name)) };
+  }
+
+  @Serves(api.setPolicy)
+  async set(change: RequestOf<typeof api.setPolicy>, @Req() request: Request) {
+    const [caller, texts] = [getCaller(request), { [change.name]: change.value }];
+    const proof = requireProof(caller);
+    await Promise.all(parsePolicy(texts, 'election-voters').map((node) => this.#checkVoter(node)));
+    const { body } = await this.store.ask(setPolicy, { ...change, proof });
+    const view = toPolicyView(texts, change.name);
+    caller.audit({ action: 'config.set', object: view.name, detail: { value: view.value, ...body } });
+    return { ...view, ...body };
+  }
+
+  /** With misspelled voters, the cluster would not start again, and so nobody could correct them. */
+  async #checkVoter(node: NodeId): Promise<void> {
+    await this.bus.request(getLeader, {}, { node, once: true }).catch((cause: unknown) => {
+      const hint = 'start it first, or choose among the nodes of das nodes';
+      throw new Fault('NODE_NOT_FOUND', `${node} cannot vote, because it is not a running control node`, {
+        hint,
+        cause,
+      });
+    });
+  }
+}
