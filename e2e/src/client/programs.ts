@@ -14,6 +14,23 @@ das.map((n: number) => n, ['a']);
 das.map((n) => n, [1], { retries: 'often' });
 // @ts-expect-error
 das.map((n, { factor }: { factor: number }) => n * factor, [1], { params: { factor: 'a' } });
+interface Tree { readonly name?: string; readonly at: [number, number]; readonly children: readonly Tree[] }
+const trees: Tree[] = await das.run(async (tree) => tree, [] as Tree[]);
+const nothing: null[] = await das.run(() => {}, [1]);
+const unknowns: unknown[] = await das.run({ language: 'python', text: '' }, [1]);
+await das.run((text, { by }) => JSON.parse(text + by), ['1'], { params: { by: 2 } });
+// @ts-expect-error
+das.run((n) => new Date(n), [0]);
+// @ts-expect-error
+das.run(async (n) => ({ sets: [new Set([n])] }), [0]);
+// @ts-expect-error
+das.run((n) => BigInt(n), [0]);
+// @ts-expect-error
+das.run((day) => day.getTime(), [new Date()]);
+// @ts-expect-error
+das.run((n, { day }) => n + day.getTime(), [0], { params: { day: new Date() } });
+// @ts-expect-error
+das.run(function (this: { by: number }, n) { return n * this.by; }, [0]);
 // @ts-expect-error
 const wrongState: JobView['state'] = 'sleeping';
 `;

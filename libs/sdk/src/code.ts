@@ -8,6 +8,10 @@ const scriptFiles = { python: 'job.py', javascript: 'job.js', typescript: 'job.t
 /** esbuild and tsx wrap inner functions in `__name`. All is on one line, so that a traceback counts the lines of the function. */
 const prelude = "'use strict'; const __name = (value) => value;";
 
+/** Stands for `this`. Otherwise its properties would be undefined, and the function would return a wrong result. */
+const missingThis =
+  "new Proxy({}, { get(_, name) { throw new ReferenceError('this.' + String(name) + ' is not defined'); } })";
+
 /** The source of a method, such as `async double(n) {…}`, is no expression. */
 const methodStart = /^(?!(?:async\s+)?function\b|async\s*\()(?:async\s+)?(?:\*\s*)?[\w$]+\s*\(/;
 
@@ -30,16 +34,20 @@ export function toSubmittedCode(code: Code<never, unknown, never>): {
       `the function "${code.name}" is built in or bound, so it has no source to send; write it out, such as (n) => Math.sqrt(n)`,
     );
   const expression = methodStart.test(source) ? `Object.values({ ${source} })[0]` : source;
-  return { language: 'javascript', filename: functionFile, text: `${prelude} exports.map = ${expression};\n` };
+  const map = /\bthis\b/.test(source)
+    ? `(function () { return (${expression}).bind(this); }).call(${missingThis})`
+    : expression;
+  return { language: 'javascript', filename: functionFile, text: `${prelude} exports.map = ${map};\n` };
 }
 
 /** Adds a hint to the failure of a function that uses a variable from outside its body. */
 export function explainClosure(failure: Failure, isFunction: boolean): Failure {
   const name = isFunction ? /ReferenceError: (\S+) is not defined/.exec(failure.message)?.[1] : undefined;
   if (name === undefined) return failure;
+  const key = name.replace(/^this\./, '');
   const hint =
     `only the source of the function is sent to the nodes, so it cannot use "${name}" from outside its body. ` +
-    `Pass a value with the option { params: { ${name} } } and read it from the second argument: (item, { ${name} }) => …. ` +
+    `Pass a value with the option { params: { ${key === name ? key : `${key}: ${name}`} } } and read it from the second argument: (item, { ${key} }) => …. ` +
     'Define helpers inside the function, and load modules there with await import()';
   return { ...failure, hint };
 }

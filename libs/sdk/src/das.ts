@@ -3,7 +3,7 @@ import type { Connection } from './connection.js';
 import { checkParams, readLines } from './items.js';
 import { Job } from './job.js';
 import { mapItems } from './map.js';
-import type { Code, MapOptions, Params, SettledItem, SubmitOptions, WaitOptions } from './types.js';
+import type { JsonCode, MapOptions, Params, Received, SettledItem, SubmitOptions, WaitOptions } from './types.js';
 
 /** A client of a cluster, which `connect` returns. If a node fails, all calls continue on another one. */
 export class Das {
@@ -21,11 +21,11 @@ export class Das {
    * @throws ItemError at the first failed item; the errors of {@link mapSettled}.
    */
   async *map<Item, Result = unknown, P extends object = Params>(
-    code: Code<Item, Result, P>,
+    code: JsonCode<Item, Result, P>,
     items: Iterable<Item> | AsyncIterable<Item>,
     options: MapOptions<P> = {},
-  ): AsyncGenerator<Result, void> {
-    for await (const outcome of this.mapSettled(code, items, options)) {
+  ): AsyncGenerator<Received<Result>, void> {
+    for await (const outcome of this.mapSettled<Item, Result, P>(code, items, options)) {
       if (outcome.status === 'rejected') throw outcome.reason;
       yield outcome.value;
     }
@@ -36,10 +36,10 @@ export class Das {
    * @throws JobError if the job fails as a whole or someone cancels it; ProblemError, NoClusterError; the error of `items`.
    */
   mapSettled<Item, Result = unknown, P extends object = Params>(
-    code: Code<Item, Result, P>,
+    code: JsonCode<Item, Result, P>,
     items: Iterable<Item> | AsyncIterable<Item>,
     options: MapOptions<P> = {},
-  ): AsyncGenerator<SettledItem<Item, Result>, void> {
+  ): AsyncGenerator<SettledItem<Item, Received<Result>>, void> {
     return mapItems(this.#connection, code, items, options);
   }
 
@@ -48,13 +48,13 @@ export class Das {
    * @throws the errors of {@link submit} and of `Job.results`.
    */
   run<Item, Result = unknown, P extends object = Params>(
-    code: Code<Item, Result, P>,
+    code: JsonCode<Item, Result, P>,
     items?: Iterable<Item> | AsyncIterable<Item>,
     { onProgress, onLog, ...options }: SubmitOptions<P> & WaitOptions = {},
-  ): Promise<Result[]> {
+  ): Promise<Received<Result>[]> {
     return this.#connection.run(options.signal, async ({ signal }) => {
-      const job = await this.submit(code, items, { ...options, signal });
-      const results: Result[] = [];
+      const job = await this.submit<Item, Result, P>(code, items, { ...options, signal });
+      const results: Received<Result>[] = [];
       try {
         for await (const result of job.results({ onProgress, onLog, signal })) results.push(result);
         return results;
@@ -71,10 +71,10 @@ export class Das {
    * @throws ItemError if an item cannot be sent; ProblemError if the cluster rejects the job; NoClusterError.
    */
   submit<Item, Result = unknown, P extends object = Params>(
-    code: Code<Item, Result, P>,
+    code: JsonCode<Item, Result, P>,
     items?: Iterable<Item> | AsyncIterable<Item>,
     { signal, ...options }: SubmitOptions<P> = {},
-  ): Promise<Job<Result>> {
+  ): Promise<Job<Received<Result>>> {
     const connection = this.#connection;
     return connection.run(signal, async (stop) => {
       checkParams(options.params);
@@ -83,7 +83,7 @@ export class Das {
       const { id } = await connection.submit(body, stop.signal);
       if (stop.signal.aborted) await connection.abandon(id);
       stop.signal.throwIfAborted();
-      return new Job<Result>(connection, id, typeof code === 'function');
+      return new Job<Received<Result>>(connection, id, typeof code === 'function');
     });
   }
 

@@ -14,7 +14,7 @@ const defaultReadAhead = 10_000;
 /** Yields the outcome of each item. Three tasks share a {@link ReadAhead}: one reads the input, one runs jobs, and the caller consumes. */
 export async function* mapItems<Item, Result, P>(
   connection: Connection,
-  code: Code<Item, Result, P>,
+  code: Code<Item, unknown, P>,
   items: Iterable<Item> | AsyncIterable<Item>,
   { ordered = true, readAhead = defaultReadAhead, signal, ...options }: MapOptions<P>,
 ): AsyncGenerator<SettledItem<Item, Result>, void> {

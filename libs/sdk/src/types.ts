@@ -8,7 +8,7 @@ export type Params = Record<string, unknown>;
  * A function that the nodes call for each item. It travels as its source text, so it cannot use variables or imports from outside its
  * body: pass values in `params`, and load modules of Node.js with `await import()`. Items, `params` and results travel as JSON.
  */
-export type MapFunction<Item, Result, P = Params> = (item: Item, params: P) => Result | Promise<Result>;
+export type MapFunction<Item, Result, P = Params> = (this: void, item: Item, params: P) => Result | Promise<Result>;
 
 /** The source text of a script that defines `map`, or a shell command with `{}` in place of the item. */
 export interface Script {
@@ -18,6 +18,33 @@ export interface Script {
 
 /** What the nodes run. */
 export type Code<Item, Result, P = Params> = MapFunction<Item, Result, P> | Script;
+
+/** `T` with `never` in place of each part that JSON changes or drops. A `Date` or a `Map` does not fit, because it has methods. */
+export type Json<T> = unknown extends T
+  ? T
+  : T extends string | number | boolean | null
+    ? T
+    : T extends (...args: never) => unknown
+      ? never
+      : T extends readonly (infer Element)[]
+        ? readonly Json<Element>[]
+        : T extends object
+          ? { [Key in keyof T]: Json<T[Key]> | undefined }
+          : never;
+
+/** A result as the caller gets it. A function that returns nothing has the result null. */
+export type Received<Result> = Result extends void ? null : Result;
+
+/** Rejects an argument unless `T` travels as JSON unchanged. The compiler shows the name of the property as the reason. */
+export type RequireJson<T> = [T] extends [Json<T>]
+  ? unknown
+  : { readonly 'items, params and results must be plain JSON values': never };
+
+/** {@link Code} whose items, results and `params` arrive with their declared types. */
+export type JsonCode<Item, Result, P = Params> = Code<Item, Result, P> &
+  RequireJson<Item> &
+  RequireJson<Received<Result>> &
+  RequireJson<P>;
 
 /** How to reach a cluster. */
 export interface ConnectOptions {
