@@ -5,20 +5,42 @@ from __future__ import annotations
 
 import operator
 
+from .convert_tables import convert_frame, convert_numpy, convert_series
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Callable
     from typing import Any
 
-# For each type, the function that converts its values. The key is the type's module and name. The conversion also
+to_list = operator.methodcaller('tolist')
+# For each type, the function that converts its values. The key is the type's package and name. The conversion also
 # applies to derived types.
+TABLES = {
+    ('pandas', 'DataFrame'): convert_frame,
+    ('polars', 'DataFrame'): lambda value: value.to_dicts(),
+    ('pyarrow', 'Table'): lambda value: value.to_pylist(),
+}
 BY_TYPE = {
+    **TABLES,
     ('datetime', 'datetime'): lambda value: value.isoformat(),
     ('datetime', 'date'): lambda value: value.isoformat(),
     ('datetime', 'time'): lambda value: value.isoformat(),
     ('decimal', 'Decimal'): str,
     ('uuid', 'UUID'): str,
     ('pathlib', 'PurePath'): str,
-    ('pathlib._local', 'PurePath'): str,
+    ('array', 'array'): to_list,
+    ('numpy', 'ndarray'): convert_numpy,
+    ('numpy', 'generic'): convert_numpy,
+    ('pandas', 'Series'): convert_series,
+    ('pandas', 'Index'): to_list,
+    ('pandas', 'ExtensionArray'): list,
+    ('pandas', 'NaTType'): lambda _: None,
+    ('pandas', 'NAType'): lambda _: None,
+    ('polars', 'Series'): lambda value: value.to_list(),
+    ('pyarrow', 'Array'): to_list,
+    ('torch', 'Tensor'): to_list,
+    ('jaxlib', 'ArrayImpl'): to_list,
+    ('cupy', 'ndarray'): to_list,
 }
 INFINITY = float('inf')
 NOT_JSON = 'a result of type %s is not JSON; return dict, list, str, int, float, bool or None'
@@ -28,22 +50,29 @@ def convert(value: Any) -> object:
     """Returns a simpler value. The members of that value possibly need a conversion too. Raises TypeError for an
     unsupported type."""
     kind = type(value)
-    for base in kind.__mro__:
-        turn = BY_TYPE.get((base.__module__, base.__name__))
-        if turn is not None:
-            return turn(value)
+    turn = find_conversion(kind, BY_TYPE)
+    if turn is not None:
+        return turn(value)
     fields = getattr(kind, '__dataclass_fields__', None)
     if fields is not None:
         return {name: getattr(value, name) for name, field in fields.items() if field._field_type.name == '_FIELD'}
-    # These methods exist in arrays and numbers of numpy, and in similar types.
-    for name in ('tolist', 'item'):
-        if kind is not memoryview and callable(getattr(kind, name, None)):
-            simpler = getattr(value, name)()
-            if type(simpler) is not kind:
-                return simpler
     if hasattr(kind, '__index__'):
         return operator.index(value)
     raise TypeError(NOT_JSON % kind.__name__)
+
+
+def unpack_table(value: Any) -> Any:
+    """Returns the rows of a table, and any other value unchanged. A loop over the table itself would get its columns."""
+    turn = find_conversion(type(value), TABLES)
+    return value if turn is None else turn(value)
+
+
+def find_conversion(kind: type, conversions: dict[tuple[str, str], Any]) -> Callable[[Any], object] | None:
+    for base in kind.__mro__:
+        turn = conversions.get((str(base.__module__).partition('.')[0], base.__name__))
+        if turn is not None:
+            return turn
+    return None
 
 
 def simplify(value: object, strict: bool) -> tuple[object, int]:

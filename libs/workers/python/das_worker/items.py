@@ -9,6 +9,7 @@ from . import failures
 from .channel import U32, Channel
 from .encode import decode_lines, encode, to_bytes
 from .mapping import Full
+from .typed_json import format_typed, parse_typed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -90,7 +91,13 @@ class Items:
                 return to_text(value)
         elif type(value) in (int, float, bool):
             return line.strip()
-        return to_bytes(encode(value))
+        compact = to_bytes(encode(value))
+        if compact == line:
+            return line
+        try:
+            return to_bytes(format_typed(parse_typed(line.decode())))
+        except RecursionError:
+            return line.strip()
 
 
 def to_text(value: str) -> bytes | Refused:

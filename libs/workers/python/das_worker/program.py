@@ -4,16 +4,15 @@
 from __future__ import annotations
 
 import errno
-import json
 import os
 import re
 import signal
 
 from das_sandbox.limits import format_cpu_limit
 
-from .encode import encode
 from .files import File
 from .plain_command import expand_plain, parse_plain
+from .typed_json import format_typed, parse_typed
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -156,22 +155,24 @@ def format_field(value: object, placeholder: JsonObject) -> str:
 def parse_row(item: bytes) -> object:
     """Returns the value of an item, or None if the item is text."""
     try:
-        return json.loads(item)
+        return parse_typed(item.decode())
     except ValueError:
         return None
 
 
 def field_of(row: object, field: str) -> object:
-    """Returns a field of an item. Raises BadItem."""
+    """Returns a field of an item. Null is an empty text, like the cell of a table that it stands for. Raises BadItem."""
     if not isinstance(row, dict) or field not in row:
         raise BadItem('the command uses {%s}, but the item has no such field' % field)
-    return row[field]
+    return '' if row[field] is None else row[field]
 
 
 def to_argument(value: object, what: str) -> str:
     """Returns a text unchanged, and another value as JSON. Raises BadItem if an argument cannot contain it."""
     try:
-        data = value if isinstance(value, bytes) else (value if isinstance(value, str) else encode(value)).encode()
+        data = (
+            value if isinstance(value, bytes) else (value if isinstance(value, str) else format_typed(value)).encode()
+        )
     except UnicodeEncodeError:
         raise BadItem('%s contains a lone surrogate, which is not valid text' % what) from None
     if b'\0' in data:
@@ -209,8 +210,9 @@ def environment(head: JsonObject) -> dict[str, str]:
     """Returns the environment of the command. It contains the worker's own variables, and variables that describe the
     job."""
     env = {**os.environ, 'DAS_JOB': head['job'], 'DAS_NODE': head['node']}
-    for name, value in head['params'].items():
-        text = value if isinstance(value, str) else encode(value)
+    params = parse_typed(head['exactParams']) if head.get('exactParams') else head['params']
+    for name, value in params.items():
+        text = value if isinstance(value, str) else format_typed(value)
         if VARIABLE.match(name) and '\0' not in text:
             env['DAS_PARAM_' + name] = text
     return env

@@ -8,6 +8,7 @@ import hashlib
 import threading
 
 from .channel import Channel, Closed
+from .convert import unpack_table
 from .encode import encode, to_bytes
 from .steps import call_with_params
 
@@ -147,7 +148,7 @@ class Blocks:
 def split(channel: Channel, script: Script, state: State, items_max: int | None) -> int:
     """Runs `split` until it has yielded all items, or `items_max` of them. Returns their number."""
     stored = stored_blocks(channel)
-    items = call_with_params(script, 'split', script.functions['split'])
+    items = unpack_table(call_with_params(script, 'split', script.functions['split']))
     check_items(items)
     with Blocks(channel, stored) as blocks:
         for item in script.each(items):

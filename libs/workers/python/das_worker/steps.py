@@ -4,6 +4,7 @@ all buckets are merged in the order of their keys instead."""
 from __future__ import annotations
 
 from . import failures
+from .convert import unpack_table
 from .encode import check_result, decode_lines, encode, to_bytes
 from .keys import canonical, order
 from .lease import Lease
@@ -166,7 +167,8 @@ def call_with_params(script: Script, name: str, function: object) -> object:
 
 def write_result(script: Script, lines: Lines, value: object) -> int:
     """Writes the result of a step: one line for each element of a list, generator or iterator, and one line for any
-    other value."""
+    other value. A table is a list of rows."""
+    value = unpack_table(value)
     if (
         not isinstance(value, (list, tuple, Results))
         and not hasattr(value, '__next__')

@@ -1,13 +1,13 @@
+import { needs } from '@das/testing/run';
 import { useWorkers } from '../testing/runtime-harness.js';
 import { benchHarness } from '../testing/bench-harness.js';
 import { createPythonJob, mapRange, runPart } from '../testing/runtime-parts.js';
 
-/** A script whose classes have the same methods as the types of numpy. So the test does not need numpy. */
 const script = `
-import dataclasses, datetime, decimal, pathlib, uuid
-class Scalar:
-    def __init__(self, value): self.value = value
-    def tolist(self): return self.value
+import array, dataclasses, datetime, decimal, pathlib, uuid
+class Basket:
+    def item(self): return 1
+    def tolist(self): return []
 class Index:
     def __index__(self): return 7
 @dataclasses.dataclass
@@ -17,12 +17,13 @@ class Point:
 day = datetime.date(2024, 2, 29)
 nan = float("nan")
 values = [
-    [Scalar(3), Scalar([[1.5, 2], [True, Scalar(None)]]), Index()],
+    [array.array("d", [1.5]), Index()],
     [day, datetime.datetime(2024, 2, 29, 1, 2, tzinfo=datetime.timezone.utc), decimal.Decimal("0.10")],
     [uuid.UUID(int=1), pathlib.Path("a") / "b", Point(1, day)],
-    {Scalar(5): 1, day: 2, "plain": 3},
-    {"n": [nan, 1.5, {"x": Scalar(-float("inf"))}]},
+    {Index(): 1, day: 2, "plain": 3},
+    {"n": [nan, 1.5, {"x": -float("inf")}]},
     {1, 2},
+    Basket(),
 ]
 def map(item): return values[item]
 `;
@@ -32,25 +33,52 @@ describe('the results of a Python script', () => {
 
   const run = async (strictJson: boolean) => {
     const { worker, prints } = await load({ ...createPythonJob(script), strictJson });
-    const { lines, failures } = await runPart(worker, mapRange(0, 6));
+    const { lines, failures } = await runPart(worker, mapRange(0, 7));
     return { lines, failed: failures.map(({ item }) => item), prints };
   };
 
   it('become JSON if their types are documented, and the log has the number of NaN and infinite values that became null', async () => {
     const { lines, failed, prints } = await run(false);
     expect(lines).toEqual([
-      '[3,[[1.5,2],[true,null]],7]',
+      '[[1.5],7]',
       '["2024-02-29","2024-02-29T01:02:00+00:00","0.10"]',
       '["00000000-0000-0000-0000-000000000001","a/b",{"x":1,"at":"2024-02-29"}]',
-      '{"5":1,"2024-02-29":2,"plain":3}',
+      '{"7":1,"2024-02-29":2,"plain":3}',
       '{"n":[null,1.5,{"x":null}]}',
     ]);
-    expect(failed).toEqual([5]);
+    expect(failed).toEqual([5, 6]);
     while (!prints().includes('\n')) await new Promise(setImmediate);
     expect(prints()).toContain('warning: 2 NaN or infinite numbers in the results became null');
   });
 
   it('fail for NaN and infinite values if the job requires strict JSON', async () => {
-    expect((await run(true)).failed).toEqual([4, 5]);
+    expect((await run(true)).failed).toEqual([4, 5, 6]);
+  });
+
+  describe('with numpy and pandas', () => {
+    needs('pandas');
+    const imports =
+      'import numpy as np, pandas as pd\nframe = pd.DataFrame({"k": ["a", "b"], "n": [1, 2], "x": [0.5, 1]})';
+    const converted = {
+      '[np.int8(3), np.bool_(1), np.eye(1)]': '[3,true,[[1.0]]]',
+      'np.datetime64("2024-02-29T01:02:03.000000004")': '"2024-02-29T01:02:03.000000004"',
+      'np.array([["2024-02-29", "NaT"]], "M8[D]")': '[["2024-02-29",null]]',
+      'np.array([(1, 2)], [("a", "i4"), ("b", "f8")])': '[{"a":1,"b":2.0}]',
+      'np.ma.array([1, 2], mask=[0, 1])': '[1,null]',
+      'frame[["n", "x"]].max()': '{"n":2.0,"x":1.0}',
+      'frame[frame.n > 1]': '[{"k":"b","n":2,"x":1.0}]',
+      'frame.groupby("k")[["n"]].sum()': '[{"k":"a","n":1},{"k":"b","n":2}]',
+      'frame[["n"]].agg(["max"])': '[{"index":"max","n":2}]',
+      '[pd.NaT, pd.NA, pd.Timestamp("2024-02-29"), frame.columns]': '[null,null,"2024-02-29T00:00:00",["k","n","x"]]',
+    };
+    const refused = ['pd.Series([1, 2], ["a", "a"])', 'frame[["n", "n"]]', 'np.array([1], "m8[ns]")'];
+
+    it('keep their names and times, or fail', async () => {
+      const values = [...Object.keys(converted), ...refused];
+      const { worker } = await load(createPythonJob(`${imports}\ndef map(at): return [${values.join()}][at]\n`));
+      const { lines, failures } = await runPart(worker, mapRange(0, values.length));
+      expect(lines).toEqual(Object.values(converted));
+      expect(failures.map(({ item }) => values[item])).toEqual(refused);
+    });
   });
 });

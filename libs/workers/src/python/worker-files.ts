@@ -10,8 +10,10 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 /** The modules of `das_worker`. Each comes after the modules that it imports. */
 const modules = [
   'channel',
+  'convert_tables',
   'convert',
   'encode',
+  'typed_json',
   'keys',
   'hints',
   'missing',
