@@ -35,7 +35,9 @@ export default {
     '\\.ts$': [`${root}/tools/test/transform.cjs`, swc({ syntax: 'typescript', decorators: true })],
     '\\.m?js$': [`${root}/tools/test/transform.cjs`, swc({ syntax: 'ecmascript' })],
   },
-  transformIgnorePatterns: ['node_modules/(?!(@nestjs|@peculiar|asn1js|p-map|sql-template-tag|unbash)/)'],
+  transformIgnorePatterns: [
+    'node_modules/(?!(@nestjs|@peculiar|asn1js|hyparquet[a-z-]*|hysnappy|p-map|sql-template-tag|unbash)/)',
+  ],
   // Coverage makes the tests of the cores 40 % slower.
   collectCoverage: process.env.DAS_TEST_TIER === 'always',
   coverageProvider: 'babel',

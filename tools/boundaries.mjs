@@ -33,7 +33,11 @@ export const projects = {
     node: false,
   },
   'libs/bundles': { das: ['kernel', 'contracts'], npm: ['tar', 'ignore', 'iconv-lite'], node: true },
-  'libs/input': { das: [], npm: ['lossless-json', 'csv-parse'], node: true },
+  'libs/input': {
+    das: [],
+    npm: ['lossless-json', 'csv-parse', 'hyparquet', 'hyparquet-compressors', 'hyparquet-writer'],
+    node: true,
+  },
   'libs/objects': { das: ['kernel', 'contracts', 'bundles', 'durable'], npm: ['@aws-sdk/client-s3'], node: true },
   'libs/authority': {
     das: ['kernel', 'contracts', 'platform', 'messaging'],

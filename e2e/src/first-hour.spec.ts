@@ -26,7 +26,7 @@ const accepted = [
     '2 items',
   ],
   [
-    'das run type.py --input g1.txt --param id=12345678901234567890 --param version=3.10',
+    `das run type.py --input g1.txt --param id=12345678901234567890 --param 'version="3.10"'`,
     '["str",12345678901234567891,"3.10"]\n',
     'lines of g1.txt',
   ],

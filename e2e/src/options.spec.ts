@@ -297,6 +297,30 @@ describe('results with their items', () => {
     });
   });
 
+  it('keep their types from the command line to a table, and from there to a command', async () => {
+    await writeFiles(folder, {
+      'rows.py':
+        'def map(p, params):\n    return [{"price (EUR)": p["x"] * params["k"], "2024": text} for text in ("", None)]\n',
+    });
+    const first = await das('run', 'rows.py', '--grid', 'x=1.50,1', '--param', 'k=2.0', '--output', 'r.parquet');
+    expect(first).toMatchObject({ code: 0, err: expect.stringMatching(/1\.50 as the number 1\.5[^]*x \(1\.50, 1\)/) });
+    await das('results', findJob(first), '--output', 'r.csv.gz');
+    for (const name of ['r.parquet', 'r.csv.gz'])
+      expect(await das('run', '--input', name, '--command', 'echo {price (EUR)}:{2024}')).toMatchObject({
+        out: '3.0:\n3.0:\n2.0:\n2.0:\n',
+      });
+    expect(await das('run', '--input', 'r.parquet', '--command', 'echo {price (USD)}')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('{price (EUR)}'),
+    });
+  });
+
+  it('are refused as a table that would change them', async () =>
+    expect(await das('run', '--range', '0:1', '--command', 'printf "{}\\0"', '--output', 'nul.csv')).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('NUL character'),
+    }));
+
   it('skip the failed items of a failed job, and name tolerated failures', async () => {
     const failed = await das(
       'run',
@@ -342,7 +366,8 @@ describe('the files of --file-columns', () => {
       'lab/a/x.bin.idx': 'i',
       'lab/empty': '',
       'b/x.bin': 'bb',
-      'size.py': 'def map(row): return len(open(row["data"]).read()) + len(row["index"] and row["index"]["text"])\n',
+      'size.py':
+        'def map(row): return len(open(row["data"]).read()) + len(row["index"]["text"] if row["index"] else "")\n',
       'size.mjs': 'export const map = ({ data, index }) => data.text.length + (index ? index.text.length : 0);\n',
     }),
   );

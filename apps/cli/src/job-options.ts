@@ -32,13 +32,13 @@ export const inputFlags: Flags = {
       'files with the items, quoted patterns, or - for standard input (default: standard input, if the job needs items)',
     '--files <paths...>':
       'files of any size, folders or quoted patterns; each file is one item; - reads their names from standard input',
-    '--range <a:b>': 'integers a to b-1 as input items, e.g. 0:1000',
+    '--range <a:b>': 'integers a to b-1 as input items, e.g. 0:1000; a..b includes b',
   },
   input: {
     '--shared':
       'all nodes see the folders of --files and --output-dir at the same path, so the files are used in place; needs the permissions of --read and --write',
     '--grid <name=values>': [
-      'values of a field, as a,b,c or from:to; can be repeated; the items are objects with all combinations',
+      'values of a field, as a,b,c, 1..3 (with the end), 0:3 (without) or 0:1:0.25; can be repeated; the items are objects with all combinations',
       collect,
     ],
     '--format <format>':
@@ -51,7 +51,7 @@ export const inputFlags: Flags = {
 
 /** Descriptions of flags that `das results` also has. */
 export const outputHelp =
-  'file for the result, created when the result is complete; a .csv or .tsv file gets a table of items and results (default: -, which is standard output)';
+  'file for the result, created when the result is complete; .csv, .tsv and .parquet get a table of items and results; .gz compresses (default: -, which is standard output)';
 export const unorderedHelp =
   'like --follow, but print {"item":…,"value":…} or {"item":…,"error":…} as soon as an item is done';
 export const quietHelp = 'do not show the standard error of the job while it runs';

@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync, rmSync, writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { StubCluster, sse, newEndedEvent, view } from './testing/stub-cluster.js';
 
 const failure = { code: 'ITEM_RAISED', message: 'ValueError: no luck', item: 47, part: 'map:40-50', node: 'node-2' };
@@ -29,6 +30,28 @@ describe('the result of a job', () => {
     const { code, out, err } = await stub.das(['results', 'j-1']);
     expect([code, out, err]).toEqual([0, '1\n2\n3\n', expect.stringContaining('job j-1 is running; waiting')]);
   });
+
+  it('is compressed if the name of its file ends in .gz', async () => {
+    serveJob('succeeded');
+    const table = 'a,b\n'.repeat(50_000);
+    stub.routes['GET /v1/jobs/j-1/rows?format=csv'] = (_, response) => response.end(table);
+    await stub.das(['results', 'j-1', '--output', 'r.csv.gz']);
+    expect(gunzipSync(readFileSync(join(stub.cwd, 'r.csv.gz'))).toString()).toBe(table);
+  });
+
+  it.each(['r.xlsx', 'r.csv.zst', 'r.parquet.gz'])(
+    'is not written under the name of another format: %s',
+    async (name) => {
+      for (const command of [
+        ['results', 'j-1'],
+        ['run', 'job.py', '--range', '0:1'],
+      ])
+        expect(await stub.das([...command, '--output', name])).toMatchObject({
+          code: 2,
+          err: expect.stringContaining('.parquet'),
+        });
+    },
+  );
 
   it('is printed with --follow until the job succeeds', async () => {
     endWhileRead('1\n2\n', 'succeeded');

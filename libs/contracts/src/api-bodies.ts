@@ -55,7 +55,9 @@ const codeSchema = z.strictObject({
 const gridSchema = z
   .array(
     z.union([
-      z.string().describe('`NAME=A,B,C`, or `NAME=FROM:TO` for the integers FROM..TO-1'),
+      z
+        .string()
+        .describe('`NAME=A,B,C`; a value can be a range: `FROM..TO[..STEP]` with its end, or `FROM:TO[:STEP]` without'),
       z.strictObject({ name: z.string(), values: z.array(z.unknown()) }),
     ]),
   )

@@ -9,6 +9,9 @@ export interface RecordOptions extends Dialect {
   readonly rowBytesMax: number;
 }
 
+/** The fields of a row. As in Postgres, an empty field is null unless it has quotes. */
+export type Row = readonly (string | null)[];
+
 /** A record as the parser reports it with the option `raw`. */
 interface RawRecord {
   readonly record: string[];
@@ -31,8 +34,8 @@ const reasons: Readonly<Record<string, string>> = {
 export async function* readRecords(
   bytes: AsyncIterable<Uint8Array>,
   options: RecordOptions,
-): AsyncGenerator<string[][], void> {
-  const rows: string[][] = [];
+): AsyncGenerator<Row[], void> {
+  const rows: Row[] = [];
   /** The position of the parser after the last row, and the size of the chunks that have completed no row since then. */
   let last = { lines: options.hasDeclaration ? 1 : 0, emptyLines: 0, openBytes: 0 };
   /** The parser counts a Windows line end inside a quoted field as two lines. */
@@ -41,7 +44,7 @@ export async function* readRecords(
     createRowError(options, last.lines - surplusLines + 1 + parser.info.empty_lines - last.emptyLines, reason);
   const takeRow = (row: RawRecord): null => {
     if (options.hasQuotes && hasBrokenQuote(row)) throw createError('has text after the end of a quoted field');
-    rows.push(row.record);
+    rows.push(markNulls(row, options.hasQuotes));
     if (parser.info.lines > last.lines + 1) surplusLines += row.record.join().split('\r\n').length - 1;
     last = { lines: parser.info.lines, emptyLines: parser.info.empty_lines, openBytes: 0 };
     return null;
@@ -83,6 +86,18 @@ const toParserOptions = ({ delimiter, hasQuotes, hasDeclaration, rowBytesMax }: 
   record_delimiter: ['\r\n', '\n', '\r'],
   encoding: 'latin1',
 });
+
+/** The option `cast` of the parser also shows which fields have quotes, but it creates an object for each field. */
+function markNulls({ record, raw }: RawRecord, hasQuotes: boolean): Row {
+  if (!record.includes('')) return record;
+  // `raw` begins with the skipped empty lines, and has one byte of each delimiter.
+  let at = raw.search(/[^\r\n]/);
+  return record.map((field) => {
+    const isQuoted = hasQuotes && raw[at] === '"';
+    at += (isQuoted ? field.replaceAll('"', '""').length + 2 : field.length) + 1;
+    return field === '' && !isQuoted ? null : field;
+  });
+}
 
 /**
  * Returns whether text follows the closing quote of a field. With `relax_quotes`, the parser accepts this and keeps the opening quote. Two

@@ -9,7 +9,7 @@ const createRows = (...chars: string[]) => {
   const field = fc.string({ unit: fc.constantFrom('a', 'é', '1', ' ', '"', ',', ';', ...chars), maxLength: 5 });
   return fc.array(fc.tuple(field, field), { maxLength: 6 });
 };
-const toObjects = (rows: readonly string[][]) => rows.map(([a, b]) => ({ a, b }));
+const toObjects = (rows: readonly string[][]) => rows.map(([a, b]) => ({ a: a || null, b: b || null }));
 const chunkSizes = fc.integer({ min: 1, max: 40 });
 
 describe('the rows of a table', () => {
@@ -17,7 +17,7 @@ describe('the rows of a table', () => {
     expect(await readFiles({ 'x.csv': '2020,id,name\r\n1,007,"a ""b"",\nc"\r\n\r\n2,é,\r\n' })).toEqual({
       items: [
         { 2020: '1', id: '007', name: 'a "b",\nc' },
-        { 2020: '2', id: 'é', name: '' },
+        { 2020: '2', id: 'é', name: null },
       ],
       summary: 'rows of x.csv (2020, id, name)',
     }));
@@ -54,6 +54,7 @@ describe('the rows of a table', () => {
 
   it.each<[string, Options, unknown[]]>([
     ['a,b\n1,27" screen\n', {}, [{ a: '1', b: '27" screen' }]],
+    ['sep=§\r\na§b§c§d\r\n\r\n"é""\r\n"§§""§\r\n', {}, [{ a: 'é"\r\n', b: null, c: '', d: null }]],
     ['a;b\n1,5;2\n', {}, [{ a: '1,5', b: '2' }]],
     ['a;b, c, d\n1;2\n', {}, [{ a: '1', 'b, c, d': '2' }]],
     ['"a"\t"b"\n"1"\t2\n', {}, [{ a: '1', b: '2' }]],

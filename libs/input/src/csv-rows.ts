@@ -1,4 +1,5 @@
 import { findDataField } from './core/csv-head.js';
+import type { Row } from './csv-records.js';
 import { InputError } from './input-error.js';
 
 export interface TableOptions {
@@ -10,12 +11,11 @@ export interface TableOptions {
   readonly onColumns: (columns: readonly string[]) => void;
 }
 
-type Row = readonly string[];
 type FormatRow = (row: Row) => string;
 
 /**
  * Yields each row of a table as a line of JSON: an object with the names of the columns, or an array if the table has no header. All values
- * are text, so that leading zeros remain. Each character of a field stands for one byte.
+ * are text or null, so that leading zeros remain. Each character of a field stands for one byte.
  * @throws InputError if the first row is not a header; any error of `records`.
  */
 export async function* formatRows(
@@ -47,8 +47,9 @@ const textCharsMin = 64 * 1024;
  * Checks the first row, and returns the function that formats the other rows. A column without a name is called `column N`. Its empty
  * fields are left out, because spreadsheets export unused columns.
  */
-function readHeader(first: Row, second: Row | undefined, { name, header, onColumns }: TableOptions): FormatRow {
-  const data = header === undefined ? findDataField(first, second) : undefined;
+function readHeader(top: Row, second: Row | undefined, { name, header, onColumns }: TableOptions): FormatRow {
+  const first = toTexts(top);
+  const data = header === undefined ? findDataField(first, toTexts(second)) : undefined;
   if (data !== undefined)
     throw new InputError(`the first row of ${name} looks like data: ${decode(data).slice(0, 100)}`, {
       expected: 'a first row with the names of the columns',
@@ -64,9 +65,11 @@ function readHeader(first: Row, second: Row | undefined, { name, header, onColum
   };
 }
 
+const toTexts = (row: Row = []): string[] => row.map((field) => field ?? '');
+
 const decode = (field: string): string => Buffer.from(field, 'latin1').toString();
 
-function checkNames(name: string, names: Row): void {
+function checkNames(name: string, names: readonly string[]): void {
   const seen = new Set<string>();
   const twice = names.find((column) => seen.size === seen.add(column).size);
   if (twice === undefined) return;

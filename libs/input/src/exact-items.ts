@@ -1,5 +1,6 @@
 import { ArraySplitter } from './core/array-splitter.js';
 import { findValue } from './core/find-value.js';
+import { parseTypedValue } from './exact-json.js';
 
 /** The text of a JSON value. It is never parsed, so numbers keep all their digits. */
 export class ExactText {
@@ -17,4 +18,10 @@ export function withExactItems(value: unknown, json: string): unknown {
   const texts = lines.split('\n').slice(0, -1);
   const submission = value as { readonly input: object };
   return { ...submission, input: { ...submission.input, items: texts.map((text) => new ExactText(text)) } };
+}
+
+/** Parses the parameters of a submission again, so that their numbers keep the typed characters. `json` must be the valid JSON text of `value`. */
+export function withTypedParams(value: unknown, json: string): unknown {
+  const params = findValue(json, ['params']);
+  return params?.startsWith('{') ? { ...(value as object), params: parseTypedValue(params) } : value;
 }

@@ -13,12 +13,12 @@ const mayBeInexact = /[\d.]{16}|\d[eE]/;
  */
 export function parseExactJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
-  return mayBeInexact.test(text) ? parseDigits(text, value) : value;
+  return mayBeInexact.test(text) ? parseDigits(text, value, toExactNumber) : value;
 }
 
-function parseDigits(text: string, value: unknown): unknown {
+function parseDigits(text: string, value: unknown, parseNumber: (text: string) => unknown): unknown {
   try {
-    return parse(text, null, { parseNumber: toExactNumber, onDuplicateKey: ({ newValue }) => newValue });
+    return parse(text, null, { parseNumber, onDuplicateKey: ({ newValue }) => newValue });
   } catch (error) {
     // The exact parser is recursive, so it fails if a value is nested too deeply. In that case, the value from `JSON.parse` is used.
     if (error instanceof RangeError) return value;
@@ -54,18 +54,23 @@ export function toPlainJson<T>(value: T): T {
   return JSON.parse(JSON.stringify(value, (_, part: unknown) => (isLosslessNumber(part) ? toPlain(part) : part))) as T;
 }
 
-const toPlain = ({ value }: LosslessNumber): number | string => (isInteger(value) ? value : Number(value));
+const toPlain = ({ value }: LosslessNumber): number | string =>
+  isInteger(value) && value !== '-0' ? value : Number(value);
 
 /**
- * Parses a value from a command line. Valid JSON becomes its value, and everything else is text. A number that JSON would format
- * differently, such as 1.10, is also text.
+ * Parses a value that a person has typed. Valid JSON becomes its value, and everything else is text. A number keeps its characters for
+ * {@link formatExactJson}: Python gets `2.0` as a float, and a command gets `1.10` unchanged.
  */
 export function parseTypedValue(text: string): unknown {
-  if (/^-?\d+\.\d+$/.test(text) && String(Number(text)) !== text) return text;
   try {
-    const value = parseExactJson(text);
-    return isLosslessNumber(value) && !isInteger(value.value) ? text : value;
+    const value: unknown = JSON.parse(text);
+    // A hexadecimal ID such as 12e4567 is valid JSON, but no program can use it as a number.
+    if (typeof value === 'number' && !Number.isFinite(value) && !isInteger(text)) return text;
+    return /\d[.e]|\d{16}|-0/i.test(text) ? parseDigits(text, value, toTypedNumber) : value;
   } catch {
     return text;
   }
 }
+
+const toTypedNumber = (text: string): unknown =>
+  String(Number(text)) === text ? Number(text) : new LosslessNumber(text);

@@ -29,6 +29,10 @@ export async function openInput(name: string, source: Bytes, isLive = false): Pr
     const close = (): void => [peeked, packed].forEach((stream) => stream.close());
     // Cut the head to a fixed length, so that the detected format does not depend on the sizes of the chunks.
     const start = peeked.head.subarray(0, headBytesMax);
+    if (isParquet(start))
+      throw new InputError(`${name} is a Parquet file, which cannot be read from a stream`, {
+        hint: 'use das run --input FILE.parquet',
+      });
     const encoding = detectEncoding(start);
     if (encoding === undefined) throw createNotTextError(name);
     const head = new TextDecoder(encoding).decode(start);
@@ -47,6 +51,9 @@ const formatFilesHint = (name: string): string =>
   name === standardInputName
     ? 'to process these bytes as one item, save them to a file, and use --files FILE'
     : `to process the file itself, use --files ${name}`;
+
+/** The signature is followed by the header of a page. */
+const isParquet = (head: Uint8Array): boolean => Buffer.from('PAR1\x15').equals(head.subarray(0, 5));
 
 const createNotTextError = (name: string): InputError =>
   new InputError(`${name} is not text`, { hint: formatFilesHint(name) });

@@ -57,3 +57,13 @@ describe('the format of an input', () => {
     expect((await input.next()).value).toMatchObject({ format: 'ndjson' });
   });
 });
+
+it.each([
+  ['t.csv', '2024,price (EUR)\n1,2\n', [{ 2024: '1', 'price (EUR)': '2' }]],
+  ['t', '{"price (EUR)":2}\n', [{ 'price (EUR)': 2 }]],
+  ['t.csv', 'a,b\n1,price (EUR)\n', ['a,b', '1,price (EUR)']],
+])('a command gets rows instead of lines if it names a column: %s with %j', async (name, text, items) =>
+  expect((await readFiles({ [name]: text }, { readsLines: true, possibleFields: ['price (EUR)'] })).items).toEqual(
+    items,
+  ),
+);

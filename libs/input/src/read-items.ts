@@ -1,6 +1,14 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { type Choice, type FileFormat, type Refusal, applyChoice, chooseFormat } from './core/choose-format.js';
+import {
+  type Choice,
+  type FileFormat,
+  type Refusal,
+  applyChoice,
+  chooseFormat,
+  hasField,
+} from './core/choose-format.js';
+import { hasMarkedNames } from './core/csv-head.js';
 import { type InputFormat, findChangingNumber } from './core/detect-format.js';
 import type { InputSummary } from './core/input-summary.js';
 import { type FormatOptions, detectDialect } from './core/table-dialect.js';
@@ -19,6 +27,8 @@ export interface InputFile {
 export interface ReadOptions extends FormatOptions {
   /** True if the job is a command that gets each line unchanged. */
   readonly readsLines: boolean;
+  /** Names in the command that may be fields. If the first file has one of them, the command gets rows instead of lines. */
+  readonly possibleFields?: readonly string[] | undefined;
   readonly itemBytesMax: number;
   /** True if the source may pause for a long time. Then no more than the first line is awaited before its item is returned. */
   readonly isLive?: boolean;
@@ -49,6 +59,8 @@ export async function* readItems(
   let waitingBytes = 0;
   for await (const { name, bytes } of files) {
     const file = await openInput(name, bytes, options.isLive);
+    if (waitingBytes === 0 && hasField(file, options.possibleFields))
+      choice = getKnownChoice({ ...options, readsLines: false });
     waitingBytes += Buffer.byteLength(file.head);
     if (choice === undefined && file.isWhole && waitingBytes < headBytesMax && waiting.length < waitingFilesMax) {
       waiting.push(await keepInMemory(file));
@@ -99,8 +111,14 @@ function toLines(file: OpenedInput, format: InputFormat, options: ReadOptions): 
   if (format === 'json') return splitArray(name, bytes);
   if (format !== 'csv') return bytes;
   const { header, itemBytesMax, summary } = options;
-  const records = readRecords(bytes, { ...unwrap(detectDialect(file, options)), name, rowBytesMax: itemBytesMax });
-  return formatRows(records, { name, header, onColumns: (columns) => summary.addColumns(columns) });
+  const dialect = unwrap(detectDialect(file, options));
+  const records = readRecords(bytes, { ...dialect, name, rowBytesMax: itemBytesMax });
+  const isNamed = hasMarkedNames(file.head) || hasField(file, options.possibleFields);
+  return formatRows(records, {
+    name,
+    header: header ?? (isNamed || undefined),
+    onColumns: (columns) => summary.addColumns(columns),
+  });
 }
 
 function unwrap<T extends object>(outcome: T | Refusal): T {

@@ -4,6 +4,7 @@ import { withJobHint } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
+import { parseOutputName } from '../core/output-name.js';
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { FollowedResult } from '../output/followed-result.js';
@@ -33,7 +34,8 @@ type Write = (bytes: Uint8Array) => Promise<void>;
  */
 export async function printResults(context: Context<ResultsOptions>, id: string): Promise<void> {
   const { follow, output, partial, unordered } = { ...context.options, ...checkUnordered(context.options) };
-  if (unordered === true && findTableFormat(output) !== undefined)
+  const { table } = parseOutputName(output);
+  if (unordered === true && table !== undefined)
     throw new UsageError('--unordered cannot write a table', { field: '--unordered', hint: 'omit it' });
   if (follow === true && partial === true)
     throw new UsageError('--partial and --follow cannot be combined', { field: '--partial', expected: 'one of them' });
@@ -43,8 +45,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   await client.learn();
   for (const note of listRowNotes(job, context.options)) context.note(note);
   const isFollowed =
-    isUnordered(job, context.options) ||
-    (follow === true && !isJobEnded(job.state) && findTableFormat(output) === undefined);
+    isUnordered(job, context.options) || (follow === true && !isJobEnded(job.state) && table === undefined);
   const resume = formatResumeCommand(job.id, context.options);
   if (partial !== true && !isFollowed) return withJobHint(job.id, downloadAfterEnd(context, client, job), resume);
   const copying =
@@ -113,9 +114,6 @@ async function waitForEnd(context: Context<ResultsOptions>, client: ClusterClien
   return watchJob(context, client, job, { signal: stop.signal }).finally(removeListener);
 }
 
-const findTableFormat = (output = '') =>
-  (['csv', 'tsv'] as const).find((format) => output.toLowerCase().endsWith(`.${format}`));
-
 /** Returns a note if `--with-items` or `--unordered` has no effect on the result of a job. */
 export const listRowNotes = ({ functions }: JobView, { withItems, unordered }: Reader['options']): string[] =>
   (withItems ?? unordered) === true && getResultKind(functions) !== 'map'
@@ -131,7 +129,7 @@ function readResults(
   job: JobView,
   { output, signal, ...mode }: { output?: string | undefined; signal: AbortSignal; follow?: true; partial?: true },
 ): AsyncIterable<Uint8Array> {
-  const format = findTableFormat(output) ?? (context.options.withItems === true ? 'ndjson' : undefined);
+  const format = parseOutputName(output).table ?? (context.options.withItems === true ? 'ndjson' : undefined);
   if (format !== undefined) return readWithFailover(client, api.getRows, { job: job.id, format, ...mode }, { signal });
   if (mode.partial) return readWithFailover(client, api.getResults, { job: job.id, partial: true }, { signal });
   const options = { headers: acceptText(context, job), signal };

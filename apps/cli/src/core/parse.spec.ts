@@ -37,9 +37,9 @@ describe('parameters', () => {
       quoted: '5',
     });
   });
-  it('keep all digits, and stay text if JSON would format the number differently', () => {
+  it('keep the characters of their numbers', () => {
     const params = parseParams(['id=12345678901234567890', 'version=3.10', 'rate=0.5']);
-    expect(formatExactJson(params)).toBe('{"id":12345678901234567890,"version":"3.10","rate":0.5}');
+    expect(formatExactJson(params)).toBe('{"id":12345678901234567890,"version":3.10,"rate":0.5}');
   });
   it('override the parameters of the file', () => expect(parseParams(['a=2'], { a: 1, b: 1 })).toEqual({ a: 2, b: 1 }));
   it.each(['x', '=1', ''])('cannot be %p', (pair) => expect(() => parseParams([pair])).toThrow(UsageError));
@@ -48,3 +48,5 @@ describe('parameters', () => {
     expect(() => parseParamsFile(text, 'p.json')).toThrow(UsageError),
   );
 });
+
+it('a range with two dots includes its end', () => expect(parseRange('1..3')).toEqual([1, 4]));

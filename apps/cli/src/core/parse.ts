@@ -13,14 +13,19 @@ export const createValueError = (
   hint?: string,
 ): UsageError => new UsageError(`${JSON.stringify(value)} is not ${what}`, { field, expected, hint });
 
-/** Parses a range `A:B`, which contains the integers A to B-1. @throws UsageError. */
+/** Parses a range `A:B`, which contains the integers A to B-1, or `A..B`, which also contains B. @throws UsageError. */
 export function parseRange(text: string): [number, number] {
-  const match = /^(-?\d{1,15}):(-?\d{1,15})$/.exec(text.trim());
-  const [from, to] = [Number(match?.[1]), Number(match?.[2])];
+  const match = /^(-?\d{1,15})(:|\.\.)(-?\d{1,15})$/.exec(text.trim());
+  const [from, to] = [Number(match?.[1]), Number(match?.[3])];
   if (!match || from > to) {
-    throw createValueError(text, 'a range', '--range', 'A:B with A <= B, for the integers A to B-1, e.g. 0:1000');
+    throw createValueError(
+      text,
+      'a range',
+      '--range',
+      'A:B with A <= B, for the integers A to B-1, e.g. 0:1000; A..B includes B',
+    );
   }
-  return [from, to];
+  return [from, match[2] === ':' ? to : to + 1];
 }
 
 /** Parses a duration such as `30d`, and returns it in ms. @throws UsageError. */

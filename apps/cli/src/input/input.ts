@@ -1,10 +1,19 @@
 import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { relative } from 'node:path';
 import type { Readable } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { decodeFileName, isOutside } from '@das/bundles';
 import type { OpenInput } from '@das/contracts';
-import { type FormatOptions, type InputFormat, inputFormats, peek, standardInputName } from '@das/input';
+import {
+  type FormatOptions,
+  InputError,
+  type InputFormat,
+  inputFormats,
+  peek,
+  readParquet,
+  standardInputName,
+} from '@das/input';
 import type { InputPart } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
@@ -73,6 +82,8 @@ export async function openInput(
   if (list.hasFolder && format === undefined) return toFileItems(list, '--input', isShared);
   const parts = list.files.map(({ path }) => toPart(path, io.cwd));
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
+  if (parts.some(({ name }) => isParquet(name)) && (format?.format ?? 'auto') !== 'auto')
+    throw new UsageError('--format does not apply to Parquet files', { field: '--format', hint: 'omit it' });
   return { input: format ?? { format: 'auto' }, parts, skipped: list.skipped };
 }
 
@@ -132,10 +143,20 @@ const openStdin = (stdin: Readable, format: FormatOptions | undefined, bytes: In
 
 type InputBytes = AsyncIterable<Uint8Array>;
 
+const isParquet = (name: string): boolean => /\.parquet$/i.test(name);
+
+async function openParquet(path: FileItem['path'], name: string): Promise<InputBytes> {
+  const { size } = await stat(path);
+  const slice = async (start: number, end = size) =>
+    new Uint8Array(end > start ? await buffer(createReadStream(path, { start, end: end - 1 })) : []).buffer;
+  return readParquet(name, { byteLength: size, slice });
+}
+
 async function* readBytes(path: FileItem['path'], name: string): AsyncGenerator<Uint8Array, void> {
   try {
-    yield* createReadStream(path) as InputBytes;
+    yield* isParquet(name) ? await openParquet(path, name) : (createReadStream(path) as InputBytes);
   } catch (error) {
+    if (error instanceof InputError) throw new UsageError(error.message, { field: '--input', ...error.details });
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
     throw new UsageError(`${name} cannot be read (${code})`, { field: '--input', expected: 'readable files' });

@@ -87,6 +87,7 @@ const rowFormats = [
   ['ndjson', 'With items'],
   ['csv', 'CSV'],
   ['tsv', 'TSV'],
+  ['parquet', 'Parquet'],
 ] as const;
 
 /** Downloads of the results together with their items. The columns of a table are known only when the job has ended. */

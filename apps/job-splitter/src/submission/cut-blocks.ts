@@ -50,7 +50,7 @@ function cutItems(
       });
     if ('files' in input) return cutFiles([input.files], objects);
     if ('items' in input) return inlineBlocks(input.items.map(formatItem));
-    const axes = parseGrid(input.grid);
+    const axes = parseGrid(input.grid, submission.command !== undefined && submission.command.items !== 'json');
     summary.addList(describeGrid(axes));
     return inlineBlocks(formatGridItems(axes));
   }
@@ -67,6 +67,9 @@ function cutItems(
     ...input,
     format: input.format,
     readsLines: readsLines(submission, fieldUses),
+    possibleFields: fieldUses?.flatMap(({ name, modifier, kind }) =>
+      kind === 'possible' ? [name, name + modifier] : [],
+    ),
     summary,
     clock,
   });

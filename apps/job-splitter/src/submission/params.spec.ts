@@ -1,3 +1,4 @@
+import { formatExactJson, parseTypedValue } from '@das/input';
 import { completeParams, toParamsSchema } from './params.js';
 import { catchFault } from '../testing/catch-fault.js';
 
@@ -19,6 +20,21 @@ describe('the parameters of a script', () => {
 
   it('are text if the script expects text', () => {
     expect(completeParams(schema, { url: 7 })).toMatchObject({ url: '7' });
+  });
+
+  it.each([
+    [1.5, '2.0', '2.0'],
+    [1.5, '.5', '0.5'],
+    [{ type: 'integer' }, '1e3', '1000'],
+    [{ type: 'integer' }, '007', '7'],
+    ['', '3.10', '"3.10"'],
+    ['', '1e3', '"1e3"'],
+    ['', '12345678901234567890', '"12345678901234567890"'],
+    [{ enum: ['3.9', '3.10'] }, '3.10', '"3.10"'],
+    [{ default: '3.9' }, '3.10', '"3.10"'],
+  ])('have the type that %j declares: %s is %s', (x, typed, json) => {
+    const params = completeParams(toParamsSchema('a.py', { line: 1, value: { x } }), { x: parseTypedValue(typed) });
+    expect(formatExactJson(params['x'])).toBe(json);
   });
 
   it.each([

@@ -1,5 +1,5 @@
 import { Fault, type InspectedParams } from '@das/contracts';
-import { toPlainJson } from '@das/input';
+import { formatExactJson, getJsonType, toPlainJson } from '@das/input';
 import { isSimilar } from '@das/kernel';
 import { z } from 'zod';
 
@@ -60,17 +60,14 @@ type Params = Readonly<Record<string, unknown>>;
 
 /**
  * Checks the given parameters, and adds the defaults of the missing ones. If the script does not describe its parameters, accepts all
- * parameters. If the script expects text, converts other values to text, because `--param id=5` on a command line sends a number.
+ * parameters. Otherwise, each value gets its declared type.
  * @throws Fault PARAMS_INVALID with the name of the parameter.
  */
 export function completeParams(declared: ParamsSchema | undefined, given: Params): Record<string, unknown> {
   if (declared === undefined) return { ...given };
   const { properties, ...schema } = declared;
   const typed = Object.fromEntries(
-    Object.entries(given).map(([name, value]) => {
-      const isText = properties[name]?.type === 'string' && ['number', 'boolean'].includes(typeof toPlainJson(value));
-      return [name, isText ? String(toPlainJson(value)) : value];
-    }),
+    Object.entries(given).map(([name, value]) => [name, toDeclaredType(value, properties[name])]),
   );
   const parsed = z.fromJSONSchema({ ...schema, properties } as never).safeParse(toPlainJson(typed));
   // `parsed.data` adds the defaults. For all other parameters, use the given values, so that numbers keep all their digits.
@@ -89,6 +86,17 @@ export function completeParams(declared: ParamsSchema | undefined, given: Params
       ...(isMissing && { hint: `add --param ${name}=…` }),
     },
   );
+}
+
+/** A command line has no types: `--param id=5` sends a number, and `--param rate=.5` a text. The declaration corrects this guess. */
+function toDeclaredType(value: unknown, { type, enum: choices, default: fallback }: Property = {}): unknown {
+  const json = formatExactJson(value ?? null);
+  if (!['string', 'number', 'boolean'].includes(getJsonType(json))) return value;
+  const text = typeof value === 'string' ? value : json;
+  const declared = type ?? typeof (choices?.find((choice) => String(choice) === text) ?? fallback);
+  if (declared === 'string') return text;
+  const needsNumber = declared === 'integer' || (declared === 'number' && typeof value === 'string');
+  return needsNumber && /^[-+]?(?:\d{1,15}(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?$/i.test(text) ? Number(text) : value;
 }
 
 function createUnknownFault(name: string, known: readonly string[]): Fault {

@@ -25,6 +25,7 @@ import { JobCreator } from './job-creator.js';
 import { Reuser } from './reuse/reuser.js';
 import { JobVariables, describeLateVariables } from './job-variables.js';
 import { type EarlierJob, checkEarlierJob, toRetry } from './retry-rules.js';
+import { listNumberNotes } from './number-notes.js';
 import { completeParams } from './params.js';
 import { KeyedBody, parseKey } from './submission-key.js';
 import type { CheckedSubmission } from './checked-submission.js';
@@ -139,6 +140,7 @@ export class Submitter {
         ...notes,
         ...describeLateVariables(known),
         ...used.notes,
+        ...listNumberNotes(submission, schema),
         ...earlierNotes,
         ...(await this.explainConcurrency(submission)),
       ],

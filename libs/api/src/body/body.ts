@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { Fault, limits } from '@das/contracts';
-import { parseExactJson, withExactItems } from '@das/input';
+import { parseExactJson, withExactItems, withTypedParams } from '@das/input';
 import { type Clock, getErrorMessage, isNestedDeeper } from '@das/kernel';
 import type { Request } from 'express';
 import { apiLimits } from '../shared/config.js';
@@ -89,7 +89,7 @@ export function parseJson(text: string, what: string): unknown {
       expected: `at most ${limits.jsonDepthMax} levels of arrays and objects`,
     });
   try {
-    return withExactItems(parseExactJson(text), text);
+    return withTypedParams(withExactItems(parseExactJson(text), text), text);
   } catch (error) {
     // Some messages of the parser quote the text, which can contain the values of variables.
     const message = getErrorMessage(error);

@@ -63,11 +63,16 @@ export const getRows = defineRoute({
   http: 'GET /v1/jobs/{id}/rows',
   scope: 'read',
   request: ofJob.extend({
-    format: z.enum(['ndjson', 'csv', 'tsv']).default('ndjson'),
-    partial: flag('return a row for each item that is done; for csv and tsv, the job must have ended'),
+    format: z.enum(['ndjson', 'csv', 'tsv', 'parquet']).default('ndjson'),
+    partial: flag('return a row for each item that is done; for a table, the job must have ended'),
     follow: flag('stream the rows while the job runs, like its results; only for ndjson'),
   }),
-  download: { 'application/x-ndjson': text, 'text/csv': text, 'text/tab-separated-values': text },
+  download: {
+    'application/x-ndjson': text,
+    'text/csv': text,
+    'text/tab-separated-values': text,
+    'application/vnd.apache.parquet': binary,
+  },
 });
 
 export const listFailures = defineApiOperation('jobs.failures', {

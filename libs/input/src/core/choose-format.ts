@@ -1,4 +1,5 @@
-import { type FileHead, type InputFormat, detectFormats, inputFormats } from './detect-format.js';
+import { listNames } from './csv-head.js';
+import { type FileHead, type InputFormat, detectFormats, inputFormats, listLines } from './detect-format.js';
 import { units } from './input-summary.js';
 
 /** The format of a whole input. */
@@ -58,4 +59,12 @@ export function applyChoice({ format, source }: Choice, file: FileHead): FileFor
     refused: `${found}, but ${source} contains ${units[format]}`,
     hint: 'name one format for all files, for example --format lines, or run a job for each kind of file',
   };
+}
+
+/** Returns whether a file is a table or a list of JSON objects, and has a field with one of these names. */
+export function hasField(file: FileHead, names: readonly string[] = []): boolean {
+  if (names.length === 0) return false;
+  const [format = 'lines'] = detectFormats(file);
+  if (format === 'csv') return listNames(listLines(file)).some((name) => names.includes(name));
+  return format !== 'lines' && names.some((name) => file.head.includes(`${JSON.stringify(name)}:`));
 }

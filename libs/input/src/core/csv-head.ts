@@ -34,6 +34,25 @@ export function looksLikeTable(lines: readonly string[]): boolean {
   return names.every((name) => /^"?\p{L}/u.test(name)) && hasEvenRows(lines, delimiter);
 }
 
+/** Returns the fields of the first row, without their quotes. */
+export function listNames(lines: readonly string[]): string[] {
+  const declared = findDeclaredDelimiter(lines[0]);
+  const [first = ''] = lines.slice(declared === undefined ? 0 : 1);
+  const [delimiter = ','] = declared ?? findDelimiters(lines);
+  return splitFields(first, delimiter).map((name) =>
+    /^".*"$/.test(name) ? name.slice(1, -1).replaceAll('""', '"') : name,
+  );
+}
+
+/** Matches a row in which every field has quotes. The group is the delimiter, if the row has several fields. */
+export const quotedRow = /^(?:"[^"]*")+(?:([\t,;])(?:"[^"]*")+)*(?:\r?\n|$)/;
+
+/** Returns whether all fields of the first row have quotes, unlike those of the second row. Such a row contains names. */
+export const hasMarkedNames = (head: string): boolean => {
+  const rest = head.replace(quotedRow, '');
+  return rest !== head && rest !== '' && !quotedRow.test(rest);
+};
+
 /** Matches numbers, dates and times. */
 const numeric = /^\s*[-+]?[.,]?\d[\d.,:/+\- eETZ]*$/;
 /** Matches mail addresses and URLs. */

@@ -24,6 +24,20 @@ export function listMembers(json: string): Map<string, string> | undefined {
   return found;
 }
 
+/** Returns the JSON text of each element of an array, or undefined for another value. `json` must be valid JSON. */
+export function listElements(json: string): string[] | undefined {
+  const found: string[] = [];
+  let at = skipSpace(json, 0);
+  if (json[at] !== '[') return undefined;
+  for (at = skipSpace(json, at + 1); json[at] !== ']'; at = skipSpace(json, at)) {
+    const to = findValueEnd(json, at);
+    found.push(json.slice(at, to));
+    at = skipSpace(json, to);
+    if (json[at] === ',') at += 1;
+  }
+  return found;
+}
+
 /** Returns the JSON text of an object from the texts of its members. */
 export const formatMembers = (members: Iterable<readonly [string, string]>): string =>
   `{${Array.from(members, ([key, text]) => `${JSON.stringify(key)}:${text}`).join(',')}}`;

@@ -26,7 +26,8 @@ export class InputSummary {
   addFile(name: string, format: InputFormat): void {
     this.files += 1;
     this.#name = name;
-    this.#units.add(units[format]);
+    // The command line sends the rows of a Parquet file as JSON lines.
+    this.#units.add(/\.parquet$/i.test(name) ? units.csv : units[format]);
   }
 
   /** Adds an input whose items are files. `name` describes this input. */

@@ -1,5 +1,5 @@
 import type { Refusal } from './choose-format.js';
-import { findDeclaredDelimiter, findDelimiters } from './csv-head.js';
+import { findDeclaredDelimiter, findDelimiters, quotedRow } from './csv-head.js';
 import { type FileHead, type InputFormat, listLines } from './detect-format.js';
 
 /** The options that describe the format of an input. */
@@ -23,10 +23,12 @@ export interface Dialect {
 /** Returns how a table is written. Refuses a table that two delimiters fit equally well. */
 export function detectDialect(file: FileHead, options: FormatOptions): Dialect | Refusal {
   const declared = findDeclaredDelimiter(file.head.split(/[\r\n]/, 1)[0]);
+  const quoted = quotedRow.exec(file.head.trimStart());
   const known =
     options.delimiter?.replace(/^(tab|\\t)$/, '\t') ??
     declared ??
-    (/\.tsv(\.gz)?$/i.test(file.name) ? '\t' : undefined);
+    (/\.tsv(\.gz)?$/i.test(file.name) ? '\t' : undefined) ??
+    (quoted === null ? undefined : (quoted[1] ?? ','));
   const complete = listLines(file);
   const lines = complete.length > 0 ? complete : [file.head];
   const [delimiter = ',', other] = known === undefined ? findDelimiters(lines) : [known];
@@ -35,9 +37,9 @@ export function detectDialect(file: FileHead, options: FormatOptions): Dialect |
       refused: `the rows of ${file.name} can be divided at "${delimiter}" or at "${other}"`,
       hint: `use --delimiter '${delimiter}' or --delimiter '${other}'`,
     };
-  // Tab-separated values have no quoting (IANA, text/tab-separated-values). Some programs add it nevertheless. R then also quotes the names.
+  // Tab-separated values have no quoting (IANA, text/tab-separated-values). Some programs add it nevertheless. R and `das` then also quote the names.
   const isQuotingAsked = options.format === 'csv' && options.delimiter !== undefined;
-  const hasQuotedNames = options.header !== false && /^"[^"\t]*"(\t"[^"\t]*")*$/.test(lines[0] ?? '');
+  const hasQuotedNames = options.header !== false && quoted !== null;
   const hasQuotes = delimiter !== '\t' || isQuotingAsked || hasQuotedNames;
   return { delimiter, hasQuotes, hasDeclaration: declared !== undefined };
 }

@@ -1,11 +1,11 @@
-import { isPlaceholder, placeholderPattern } from '@das/contracts';
+import { findField, isPlaceholder, placeholderPattern } from '@das/contracts';
 
 /** One occurrence of a placeholder in a command. */
 export interface Placeholder {
   /** The text between the braces. */
   readonly name: string;
   /** The field of the item, with which `name` begins. Omitted for the whole item and for its number. */
-  readonly field?: string;
+  readonly field?: string | undefined;
   /**
    * - `text`: the value is used unchanged.
    * - `argument`: the value begins an argument. A program could mistake a file name such as `-rf.txt` for an option.
@@ -47,4 +47,4 @@ export const namePlaceholder = (
   field: string,
   modifier: string,
   fields: readonly string[],
-): Pick<Placeholder, 'name' | 'field'> => ({ name: field + modifier, ...(fields.includes(field) && { field }) });
+): Pick<Placeholder, 'name' | 'field'> => ({ name: field + modifier, field: findField(field, modifier, fields) });

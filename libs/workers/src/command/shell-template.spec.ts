@@ -158,8 +158,10 @@ describe('names in braces', () => {
   it.each([
     ['cp {a} "{b.c/.}" $(( {größe} + 1 ))', 'a required, b.c required, größe required'],
     ["awk '{print}' ${HOME} # {a}", 'print quoted, HOME quoted'],
-    ['echo ${x:-{a}} {first name} {n}; exec {fd}>log', 'a optional, first name optional, n optional, fd optional'],
-    ['x=1; echo ${x} {a,b} {a..z} {1} \\{a} {}', ''],
+    ['echo ${x:-{a}} {first name} {n}; exec {fd}>log', 'a optional, first name possible, n possible, fd optional'],
+    ['x=1; echo ${x} {a,b} {a..z} {1} \\{a} {}', 'a,b possible, a..z possible, 1 possible'],
+    ["{ echo; }; echo {it's} {a} {price (EUR)}", "it's possible, a required, price (EUR) possible"],
+    [`tr '{' "}" < {a}`, 'a required'],
   ])('are found in %s', (source, expected) =>
     expect(
       findShellFields(source)

@@ -36,23 +36,42 @@ const listCandidates = (source: string): Candidate[] =>
 
 /** Returns the names in braces in shell text, before it is known which of them are fields of the items. */
 export function findShellFields(source: string): FieldUse[] {
-  const named = listCandidates(source).filter(({ field }) => field !== '');
-  if (named.length > placeholdersMax) return named.map(({ field }) => ({ name: field, kind: 'required' }));
-  // In `{fd}>file`, bash assigns a file descriptor to a variable.
-  const isAmbiguous = ({ text, field, modifier, index }: Candidate): boolean =>
-    mayBeOther(field, modifier) || /[<>]/.test(source.charAt(index + text.length));
-  const { expanded, nested, literals } = findShellUses(mark(source, named));
+  const all = listCandidates(source).filter(({ field }) => field !== '' && !isGroup(field));
+  const certain = all.filter(({ field, modifier }) => !mayBeOther(field, modifier));
+  if (certain.length > placeholdersMax)
+    return certain.map(({ field, modifier }) => ({ name: field, modifier, kind: 'required' }));
+  // Two unrelated braces can enclose a part of the syntax, as in `tr '{' "}"`. The text is then not valid without that part.
+  const withAll = all.length > placeholdersMax ? undefined : findShellUses(mark(source, all));
+  if (withAll !== undefined && withAll.error === undefined) return classify(source, all, withAll);
+  const words = all.filter(({ field }) => !hasShellSyntax(field));
+  const named = words.length > placeholdersMax ? certain : words;
+  return classify(source, named, findShellUses(mark(source, named)));
+}
+
+/** Returns whether the shell would read a part of a name as a quote or an operator. */
+export const hasShellSyntax = (name: string): boolean => /["#&'();<>\\`|]/.test(name);
+
+/** Returns whether a text in braces is a list of commands, as in `{ a; b; }`. */
+const isGroup = (text: string): boolean => /^\s.*[\s;&]$/.test(text);
+
+function classify(
+  source: string,
+  named: readonly Candidate[],
+  { expanded, nested, literals }: ReturnType<typeof findShellUses>,
+): FieldUse[] {
   const quoted = findMarkers(literals);
-  const uses = named.flatMap((candidate): FieldUse[] => {
-    const [name, marker] = [candidate.field, toMarker(candidate.index)];
-    if (quoted.has(marker)) return name === 'n' ? [] : [{ name, kind: 'quoted' }];
-    if (!expanded.has(marker) && !isAmbiguous(candidate)) return [];
-    return [{ name, kind: nested.has(marker) || isAmbiguous(candidate) ? 'optional' : 'required' }];
+  const uses = named.flatMap(({ text, field: name, modifier, index }): FieldUse[] => {
+    const marker = toMarker(index);
+    if (quoted.has(marker)) return name === 'n' ? [] : [{ name, modifier, kind: 'quoted' }];
+    // In `{fd}>file`, bash assigns a file descriptor to a variable.
+    const mayBeDescriptor = /[<>]/.test(source.charAt(index + text.length)) && !mayBeOther(name, modifier);
+    if (mayBeDescriptor || nested.has(marker)) return [{ name, modifier, kind: 'optional' }];
+    return expanded.has(marker) ? [{ name, modifier, kind: mayBeOther(name, modifier) ? 'possible' : 'required' }] : [];
   });
   // Users of other tools write `${NAME}` for a field. This is a mistake unless the text assigns the variable.
   const words = new Set(source.match(/(?<![\w${])\w+/g));
   const variables = [...expanded.keys()].filter((name) => !words.has(name) && source.includes(`\${${name}}`));
-  return [...uses, ...variables.map((name) => ({ name, kind: 'quoted' as const }))];
+  return [...uses, ...variables.map((name) => ({ name, modifier: '', kind: 'quoted' as const }))];
 }
 
 /** Returns the template for shell text. The text need not be valid. Names in braces other than `fields` and `n` stay as they are. */

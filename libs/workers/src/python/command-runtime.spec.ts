@@ -50,6 +50,21 @@ describe('a command', () => {
     },
   );
 
+  it('gets fields with any name, numbers as they were typed, and null as an empty text', async () => {
+    const text = "printf '<%s>' {price (EUR)} {2024} {No.} {it's} $DAS_PARAM_x";
+    const fields = ['price (EUR)', '2024', 'No.', "it's"];
+    const { worker } = await workers.load({
+      ...code,
+      text,
+      node: 'node-1',
+      command: plain,
+      fields,
+      exactParams: '{"x":2.50}',
+    });
+    const item = `{"price (EUR)": 1.10, "2024": [1e3], "No.": "a.b", "it's": null}`;
+    expect((await runPart(worker, mapItems([item]))).lines).toEqual(['"<1.10><[1e3]><a.b><><2.50>"']);
+  });
+
   it.each([
     [`basename -a -- {} "{}"x '$y "'{n}''`, ['"$(a) *\\n$(a) *x\\n$y \\"0"']],
     ['echo {}', ['"$(a) *"']],

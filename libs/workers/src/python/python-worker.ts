@@ -1,5 +1,6 @@
+import type { FieldUse } from '@das/contracts';
 import { type WordTemplate, parseWords } from '../command/placeholders.js';
-import { type ShellTemplate, compileShell, findShellFields } from '../command/shell-template.js';
+import { type ShellTemplate, compileShell, findShellFields, hasShellSyntax } from '../command/shell-template.js';
 import type { ScriptFailure } from '../core/failures.js';
 import type { Inspection, ScriptJob, ScriptText } from '../ports/runtime.js';
 import { FramedWorker } from '../protocol/framed-worker.js';
@@ -13,7 +14,19 @@ interface Template extends Pick<ShellTemplate, 'text' | 'variables' | 'fault'> {
 export class PythonWorker extends FramedWorker {
   override async inspect(code: ScriptText, folder?: string): Promise<Inspection> {
     if (code.language !== 'command') return super.inspect(code, folder);
-    const fieldUses = findShellFields(code.text);
+    const uses = findShellFields(code.text);
+    const inspection = await this.#inspectShell(code, uses, folder);
+    const mayBeCause = ({ name, kind }: FieldUse): boolean => kind === 'possible' && hasShellSyntax(name);
+    if (inspection.fault === undefined || !uses.some(mayBeCause)) return inspection;
+    // `echo {price (EUR)}` is valid only if the name is a field.
+    return this.#inspectShell(
+      code,
+      uses.map((use) => (mayBeCause(use) ? { ...use, kind: 'required' } : use)),
+      folder,
+    );
+  }
+
+  async #inspectShell(code: ScriptText, fieldUses: readonly FieldUse[], folder?: string): Promise<Inspection> {
     const fields = fieldUses.flatMap(({ name, kind }) => (kind === 'required' ? [name] : []));
     const { text, notes, fault } = compileShell(code.text, fields);
     const inspection = await super.inspect({ ...code, text }, folder);

@@ -1,7 +1,9 @@
 import { type Stats, createReadStream, createWriteStream } from 'node:fs';
 import { type FileHandle, access, constants, open, readlink, realpath, rename, rm, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { pipeline } from 'node:stream/promises';
+import { finished, pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import { parseOutputName } from '../../core/output-name.js';
 import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
 import { type FreshFile, discard, createFreshFile, cannotReplaceFile } from './fresh-file.js';
 
@@ -30,8 +32,9 @@ const standardOutput = /^(-|\/dev\/(stdout|fd\/1)|\/proc\/self\/fd\/1)$/;
 /** Matches the path of an open file of this process, for example `/dev/fd/3`. Such a file cannot be replaced by a new file. */
 const descriptor = /^\/(dev|proc\/self)\/fd\/\d+$/;
 
-/** Checks a destination before the job starts. @throws OutputError if the result cannot be written to it. */
+/** Checks a destination before the job starts. @throws OutputError if the result cannot be written to it; UsageError for its format. */
 export async function checkOutput(output: string | undefined, io: Outside): Promise<void> {
+  parseOutputName(output);
   const target = await resolveTarget(output, io);
   if (target.kind !== 'file') return;
   // The only reliable check is to create a file, because the mode of the folder alone does not determine the permission.
@@ -40,10 +43,37 @@ export async function checkOutput(output: string | undefined, io: Outside): Prom
 
 /**
  * Opens the destination of a result: standard output, a pipe, a device, or a new file. When the new file is complete, it replaces the
- * existing file.
+ * existing file. A name that ends in `.gz` gets compressed data.
  * @throws OutputError.
  */
 export async function openDestination(output: string | undefined, io: Outside): Promise<Destination> {
+  const { isGzip } = parseOutputName(output);
+  const destination = await openTarget(output, io);
+  return isGzip ? withGzip(destination) : destination;
+}
+
+function withGzip(into: Destination): Destination {
+  const packed: Uint8Array[] = [];
+  const gzip = createGzip().on('data', (bytes: Uint8Array) => packed.push(bytes));
+  return {
+    temporary: into.temporary,
+    async write(bytes) {
+      await new Promise((resolve) => gzip.write(bytes, resolve));
+      await into.write(Buffer.concat(packed.splice(0)));
+    },
+    async finish() {
+      await finished(gzip.end());
+      await into.write(Buffer.concat(packed));
+      await into.finish();
+    },
+    abandon() {
+      gzip.destroy();
+      return into.abandon();
+    },
+  };
+}
+
+async function openTarget(output: string | undefined, io: Outside): Promise<Destination> {
   const target = await resolveTarget(output, io);
   const name = output ?? '-';
   try {

@@ -32,7 +32,7 @@ const contents: readonly (readonly [string | Buffer, string, readonly string[]])
   [Buffer.from('\ufeffé\nb', 'utf16le'), '.txt', ['"é"', '"b"']],
   ['id,name,lat\n007,a,1.50\n', '.csv', ['{"id":"007","name":"a","lat":"1.50"}']],
   ['id;name;lat\n007;"a;b";1,5\n', '.csv', ['{"id":"007","name":"a;b","lat":"1,5"}']],
-  ['id\tname\tlat\r\n007\ta\t\r\n', '.tsv', ['{"id":"007","name":"a","lat":""}']],
+  ['id\tname\tlat\r\n007\ta\t\r\n', '.tsv', ['{"id":"007","name":"a","lat":null}']],
   ['', '.txt', []],
 ];
 

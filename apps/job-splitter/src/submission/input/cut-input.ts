@@ -1,22 +1,11 @@
 import { Fault, limits } from '@das/contracts';
-import {
-  type FormatOptions,
-  InputError,
-  type InputFile,
-  type InputFormat,
-  type InputSummary,
-  type ItemLines,
-  readItems,
-} from '@das/input';
+import { InputError, type InputFile, type InputFormat, type ItemLines, type ReadOptions, readItems } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { type Block, BlockBuilder } from './block-builder.js';
 import { BlockCutter } from './blocks.js';
 import { keepAliveUntil } from './keep-alive.js';
 
-export interface CutOptions extends FormatOptions {
-  /** True if the job is a command that gets each line unchanged. */
-  readonly readsLines: boolean;
-  readonly summary: InputSummary;
+export interface CutOptions extends Omit<ReadOptions, 'itemBytesMax'> {
   readonly clock: Clock;
 }
 

@@ -8,6 +8,13 @@ describe('the fields of a command', () => {
   it('are the names that the first items have', () =>
     expect(resolve('cp', '{b/.}', 'x{a}', '{}', '${HOME}')).toEqual({ fields: ['a', 'b'], notes: [] }));
 
+  it.each(['price (EUR)', '2024', 'No.', 'km/h', ' a', '%'])('can be called %j', (name) =>
+    expect(resolveFields(findWordFields(['echo', `{${name}}`]), [name])).toEqual({ fields: [name], notes: [] }),
+  );
+
+  it('get a note if a text in braces may be a misspelled name', () =>
+    expect(resolve('echo', '{2025}', '{a,b}', '{1..3}').notes).toEqual([expect.stringContaining('{2025} stays')]));
+
   it('are listed if another name is used', () =>
     expect(() => resolve('echo', '{c}')).toThrow(
       expect.objectContaining({ details: expect.objectContaining({ expected: 'one of the fields {a}, {n}, {b}' }) }),

@@ -1,11 +1,13 @@
 /* A command names fields of its items as `{NAME}`. The first items show which fields exist, before the job is created. */
-import { Fault, type FieldUse } from '@das/contracts';
+import { Fault, type FieldUse, findField } from '@das/contracts';
 import { listMembers } from '@das/input';
 import type { Block } from './block-builder.js';
 import type { InputBlocks } from './uploads.js';
 
 /** Maximum number of fields that an error lists. */
 const shownMax = 40;
+/** Matches texts in braces that are probably no misspelled names: `{n}`, `{a,b}`, `{1..3}`, JSON and programs. */
+const isCode = /^n$|\.\.|[,:;$"=]/;
 
 /** Reads the first block of an input. Returns its items as NDJSON, and all blocks including the first one. */
 export async function peekItems(
@@ -43,16 +45,20 @@ export function resolveFields(
   known: readonly string[] | undefined,
 ): { fields: string[] | undefined; notes: string[] } {
   if (known === undefined) return { fields: undefined, notes: [] };
-  const unknown = uses.find(({ name, kind }) => kind === 'required' && !known.includes(name));
+  const found = uses.map((use) => ({ ...use, field: findField(use.name, use.modifier, known) }));
+  const unknown = found.find(({ field, kind }) => kind === 'required' && field === undefined);
   if (unknown !== undefined) throw createUnknownFieldFault(unknown.name, known);
   const select = (isQuoted: boolean): string[] =>
-    known.filter((field) => uses.some(({ name, kind }) => name === field && (kind === 'quoted') === isQuoted));
+    known.filter((name) => found.some(({ field, kind }) => name === field && (kind === 'quoted') === isQuoted));
   const fields = select(false);
   const notes = select(true).map(
     (name) =>
       `{${name}} is not replaced in single quotes, in a quoted here-document or after $. ` +
       `If you want the field, write {${name}} outside of the quotes, as in sh -c 'echo "$1"' sh {${name}}`,
   );
+  const left = found.find(({ name, field, kind }) => kind === 'possible' && field === undefined && !isCode.test(name));
+  if (left !== undefined)
+    notes.push(`{${left.name}} stays in the command as text, because it is no known field of the items`);
   if (fields.includes('n')) notes.push('{n} is the field n of the item; the number of the item is in $DAS_ITEM_NUMBER');
   return { fields: fields.length === 0 ? undefined : fields, notes };
 }

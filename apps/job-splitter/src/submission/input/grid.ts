@@ -1,5 +1,6 @@
 import { Fault, type Submission, limits } from '@das/contracts';
-import { formatExactJson, parseTypedValue } from '@das/input';
+import { formatExactJson, getJsonType, parseTypedValue } from '@das/input';
+import { type Sequence, looksLikeRange, parseRange } from './grid-range.js';
 
 type Given = Extract<Submission['input'], { grid: unknown }>['grid'];
 
@@ -9,19 +10,24 @@ export interface Axis {
   readonly count: number;
   /** Size of the longest value as JSON (bytes). */
   readonly bytes: number;
-  readonly format: (index: number) => string;
+  readonly sequences: readonly Sequence[];
 }
 
 /** A short request makes the node store every combination, so their number and their total size are limited. */
 const gridLimits = { names: 64, items: 10_000_000, bytes: 2 ** 30 } as const;
 
-const forms = 'NAME=A,B,C, or NAME=FROM:TO for the integers FROM to TO-1';
+/** Maximum number of values of a name that a description lists completely, and of characters of each. */
+const shownMax = { values: 8, chars: 40 } as const;
 
-/** Checks a grid without creating its items. @throws Fault REQUEST_INVALID. */
-export function parseGrid(given: Given): Axis[] {
+const forms = 'NAME=A,B,C, or a range such as NAME=1..3';
+
+/** Checks a grid without creating its items. With `keepsText`, a command must get each value as it was typed. @throws Fault REQUEST_INVALID. */
+export function parseGrid(given: Given, keepsText = false): Axis[] {
   if (given.length === 0 || given.length > gridLimits.names)
     refuse(`the grid has ${given.length} names`, `1 to ${gridLimits.names} names`);
-  const axes = given.map((axis) => (typeof axis === 'string' ? parseAxis(axis) : toAxis(axis.name, axis.values)));
+  const axes = given.map((axis) =>
+    typeof axis === 'string' ? parseAxis(axis, keepsText) : toAxis(axis.name, axis.values.map(toSingle)),
+  );
   for (const [at, { name, count }] of axes.entries()) {
     if (!/^[^\s=]{1,100}$/.test(name))
       refuse(`${show(name)} is not a name`, `${forms}; a name has 1 to 100 characters and no spaces`);
@@ -45,19 +51,47 @@ function checkSize(axes: readonly Axis[]): void {
     );
 }
 
-function parseAxis(text: string): Axis {
-  const [name = '', values] = text.split(/=(.*)/s);
-  if (values === undefined) return refuse(`${show(text)} has no values`, forms);
-  if (!/^-?[\d.]+(?::-?[\d.]*)+$/.test(values)) return toAxis(name, splitValues(name, values).map(parseTypedValue));
-  const [from = NaN, to = NaN] = /^(-?\d{1,15}):(-?\d{1,15})$/.exec(values)?.slice(1).map(Number) ?? [];
-  if (!(from < to))
+/** Parses `NAME=VALUES`. The values have one type: if one of them is a text, all are. Null fits every type. */
+function parseAxis(text: string, keepsText: boolean): Axis {
+  const [name = '', list] = text.split(/=(.*)/s);
+  if (list === undefined) return refuse(`${show(text)} has no values`, forms);
+  const values = splitValues(name, list).map((typed) => {
+    const sequence = parseValue(typed, keepsText);
+    return { typed, sequence, type: getJsonType(sequence.format(0)) };
+  });
+  const types = new Set(values.map(({ type }) => type).filter((type) => type !== 'null'));
+  if (types.size > 1 && !types.has('string'))
     refuse(
-      `${show(values)} is not a range`,
-      'two integers FROM:TO with FROM < TO, a list A,B,C, or a text in double quotes',
+      `the values of ${name} have different types (${[...types].join(', ')})`,
+      'values of one type; for other items, use --input with JSON lines',
     );
-  const bytes = Math.max(String(from).length, String(to).length);
-  return { name, count: to - from, bytes, format: (index) => String(from + index) };
+  const sequences = values.map(({ typed, sequence, type }) =>
+    types.has('string') && type !== 'string' && type !== 'null' ? toText(typed, sequence) : sequence,
+  );
+  return toAxis(name, sequences);
 }
+
+function parseValue(typed: string, keepsText: boolean): Sequence {
+  if (looksLikeRange(typed))
+    return (
+      parseRange(typed) ??
+      refuse(
+        `${show(typed)} is not a range`,
+        `1..3 with its end, 0:3 without its end, a step as in 0:1:0.25, or a text such as '"16:9"'`,
+      )
+    );
+  // A command would get null as an empty text.
+  if (keepsText) return toSingle(parseTypedValue(typed) ?? typed);
+  return toSingle(parseTypedValue(/^-?\.\d+$/.test(typed) ? typed.replace('.', '0.') : typed));
+}
+
+function toSingle(value: unknown): Sequence {
+  const json = formatExactJson(value);
+  return { count: 1, bytes: Buffer.byteLength(json), format: () => json };
+}
+
+const toText = (typed: string, { count, bytes, format }: Sequence): Sequence =>
+  looksLikeRange(typed) ? { count, bytes: bytes + 2, format: (index) => `"${format(index)}"` } : toSingle(typed);
 
 /** Divides a list at its commas. A value that begins like a JSON string, array or object can contain commas. */
 function splitValues(name: string, list: string): string[] {
@@ -81,25 +115,38 @@ function splitValues(name: string, list: string): string[] {
   return values;
 }
 
-function toAxis(name: string, values: readonly unknown[]): Axis {
-  const texts = values.map(formatExactJson);
-  const bytes = texts.reduce((max, text) => Math.max(max, Buffer.byteLength(text)), 0);
-  return { name, count: texts.length, bytes, format: (index) => texts[index] ?? '' };
+const toAxis = (name: string, sequences: readonly Sequence[]): Axis => ({
+  name,
+  sequences,
+  count: sequences.reduce((sum, { count }) => sum + count, 0),
+  bytes: sequences.reduce((max, { bytes }) => Math.max(max, bytes), 0),
+});
+
+function* formatValues({ sequences }: Axis): Generator<string, void> {
+  for (const { count, format } of sequences) for (let index = 0; index < count; index += 1) yield format(index);
 }
 
 const countItems = (axes: readonly Axis[]): number => axes.reduce((product, { count }) => product * count, 1);
 
-/** Returns a text such as `combinations of alpha (3), seed (10)`. */
+/** Returns a text such as `combinations of alpha (0.1, 1), seed (10 values: 0, 1, 2, …, 9)`. */
 export const describeGrid = (axes: readonly Axis[]): string =>
-  `combinations of ${axes.map(({ name, count }) => `${name} (${count})`).join(', ')}`;
+  `combinations of ${axes.map((axis) => `${axis.name} (${describeValues(axis)})`).join(', ')}`;
+
+function describeValues(axis: Axis): string {
+  const shorten = (json = ''): string => (json.length > shownMax.chars ? `${json.slice(0, shownMax.chars)}…` : json);
+  if (axis.count <= shownMax.values) return Array.from(formatValues(axis), shorten).join(', ');
+  const [first, second, third] = formatValues(axis);
+  const last = axis.sequences.at(-1);
+  return `${axis.count} values: ${[first, second, third, '…', last?.format(last.count - 1)].map(shorten).join(', ')}`;
+}
 
 /** Yields the JSON text of each combination. The last name changes fastest. */
 export function* formatGridItems([axis, ...rest]: readonly Axis[], before = '{'): Generator<string, void> {
   if (axis === undefined) return;
   const start = `${before}${JSON.stringify(axis.name)}:`;
-  for (let index = 0; index < axis.count; index += 1) {
-    if (rest.length === 0) yield `${start}${axis.format(index)}}`;
-    else yield* formatGridItems(rest, `${start}${axis.format(index)},`);
+  for (const value of formatValues(axis)) {
+    if (rest.length === 0) yield `${start}${value}}`;
+    else yield* formatGridItems(rest, `${start}${value},`);
   }
 }
 

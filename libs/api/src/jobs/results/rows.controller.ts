@@ -1,18 +1,19 @@
 import { Fault, type JobRecord, type RequestOf, api, getResultKind, isJobEnded } from '@das/contracts';
-import { type Pair, formatRow } from '@das/input';
+import { type Pair, TableError, formatRow, writeTable } from '@das/input';
+import type { Clock } from '@das/kernel';
+import { CLOCK } from '@das/platform';
 import { StoreClient } from '@das/store-client';
-import { Controller, Res } from '@nestjs/common';
+import { Controller, Inject, Res } from '@nestjs/common';
 import type { Response } from 'express';
 import { Serves } from '../../operations/serves.js';
 import { apiLimits } from '../../shared/config.js';
 import { splitPages } from '../../shared/read-pages.js';
 import { endAtRestart } from '../../shared/restarts.js';
-import { sendLines, sendPages, startStream } from '../../shared/streaming.js';
+import { sendLines, sendPages } from '../../shared/streaming.js';
 import { readItemTexts, toShownItem } from '../item-texts.js';
 import { FollowResults } from './follow-results.js';
 import { type ItemResult, PartialResults } from './partial-results.js';
 import { Results, withResult } from './results.js';
-import { Table } from './rows.js';
 
 type Request = RequestOf<typeof api.getRows>;
 type Pages = AsyncIterable<ItemResult[]>;
@@ -20,7 +21,9 @@ type Pages = AsyncIterable<ItemResult[]>;
 /** Maximum number of rows whose items are in memory together. */
 const batchMax = 500;
 const failureStart = '{"$failed":';
-const tables = { csv: [',', 'text/csv'], tsv: ['\t', 'text/tab-separated-values'] } as const;
+const mediaTypes = { csv: 'text/csv', tsv: 'text/tab-separated-values', parquet: 'application/vnd.apache.parquet' };
+/** The headers of a table wait this long for a refusal (ms). A client waits 20 s for them. A later refusal closes the connection. */
+const refusalWaitMs = 10_000;
 
 /** The results of jobs together with their items. */
 @Controller()
@@ -30,6 +33,7 @@ export class RowsController {
     private readonly results: Results,
     private readonly following: FollowResults,
     private readonly partial: PartialResults,
+    @Inject(CLOCK) private readonly clock: Clock,
   ) {}
 
   @Serves(api.getRows)
@@ -45,18 +49,20 @@ export class RowsController {
         follow && pair.item === undefined && isFailure(pair.result) ? `${pair.result}\n` : formatRow(pair);
       return void (await sendLines(response, endAtRestart(formatPages(read(), toLine)), { isLive: true }));
     }
-    const [delimiter, type] = tables[format];
-    if (!startStream(response.status(200).type(type))) return;
-    const table = new Table(delimiter);
-    for await (const pairs of read()) {
-      if (response.destroyed) return;
-      for (const pair of pairs) table.learn(pair);
+    const cancel = this.clock.callAfter(refusalWaitMs, () => response.flushHeaders());
+    try {
+      await sendPages(
+        response.status(200).type(mediaTypes[format]),
+        writeTable(format, () => readWhileOpen(read(), response)),
+      );
+    } catch (thrown) {
+      if (!(thrown instanceof TableError)) throw thrown;
+      throw new Fault('REQUEST_INVALID', `the result cannot be written as ${format}: ${thrown.message}`, {
+        hint: `JSON lines hold every value: das results ${record.spec.job} --with-items --output results.jsonl`,
+      });
+    } finally {
+      cancel();
     }
-    response.write(table.formatHeader());
-    await sendPages(
-      response,
-      formatPages(read(), (pair) => table.formatRow(pair)),
-    );
   }
 
   /** Partial results contain the numbers of their items. Other results are counted. */
@@ -88,7 +94,7 @@ const isFailure = (line: string): boolean => line.startsWith(failureStart);
 function checkRequest({ format, follow, partial }: Request, record: JobRecord): void {
   const hasEnded = isJobEnded(record.state);
   if (follow && (partial || format !== 'ndjson'))
-    throw new Fault('REQUEST_INVALID', 'follow cannot be used with partial, csv or tsv', { field: 'follow' });
+    throw new Fault('REQUEST_INVALID', 'follow cannot be used with partial or a table', { field: 'follow' });
   if (!partial && (hasEnded || !follow)) withResult(record);
   if (partial && format !== 'ndjson' && !hasEnded)
     throw new Fault(
@@ -98,6 +104,13 @@ function checkRequest({ format, follow, partial }: Request, record: JobRecord): 
         hint: 'wait for its end, or get the rows as NDJSON (--with-items)',
       },
     );
+}
+
+async function* readWhileOpen(batches: AsyncIterable<Pair[]>, response: Response): AsyncIterable<Pair[]> {
+  for await (const pairs of batches) {
+    if (response.destroyed) return;
+    yield pairs;
+  }
 }
 
 async function* formatPages(batches: AsyncIterable<Pair[]>, format: (pair: Pair) => string): AsyncIterable<Uint8Array> {

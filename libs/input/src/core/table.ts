@@ -1,0 +1,110 @@
+import { formatMembers, listElements, listMembers } from './find-value.js';
+import { type Pair, renameField, toFields } from './rows.js';
+
+/** Results with ever new keys would make a table grow quadratically. Further fields share the column `$more`. */
+const columnsMax = 2_000;
+const errorField = '$error';
+
+type Fields = Map<string, string>;
+
+/** A column, with the kinds of the cells that occur in it. */
+export interface Column<Kind> {
+  readonly name: string;
+  readonly kinds: ReadonlySet<Kind>;
+}
+
+/**
+ * Arranges items and results in columns. A result that is a list of objects has a row for each object. Cells are JSON texts. A file
+ * begins with its columns, so {@link learn} must see every pair before the other methods are called.
+ */
+export class Table<Kind> {
+  /** True if all cells of some row are null. */
+  hasBlankRow = false;
+  readonly #items = new Map<string, Set<Kind>>();
+  readonly #results = new Map<string, Set<Kind>>();
+  /** The fields of results that need a column, because they do not always repeat a field of the item. */
+  readonly #own = new Set<string>();
+  #hasMore = false;
+  #hasRowLists = false;
+  #hasEmptyLists = false;
+  #resultNames: string[] | undefined;
+
+  /** `classify` returns what a file format must know about a cell that is not null. */
+  constructor(private readonly classify: (json: string) => Kind) {}
+
+  learn(pair: Pair): void {
+    const item = toFields(pair.item, 'item');
+    for (const [name, json] of item) this.#add(this.#items, name, json);
+    const rows = listObjects(pair.result);
+    if (rows?.length === 0) this.#hasEmptyLists = true;
+    else if (rows !== undefined) this.#hasRowLists = true;
+    for (const row of rows ?? [pair.result]) this.#learnResult(item, toResultFields(row));
+  }
+
+  listColumns(): Column<Kind>[] {
+    const columns = new Map(this.#items);
+    const add = (name: string, kinds?: Iterable<Kind>) =>
+      columns.set(
+        renameField(name, (taken) => columns.has(taken)),
+        new Set(kinds),
+      );
+    for (const name of this.#listResultNames()) add(name, this.#results.get(name));
+    if (this.#hasMore) add('$more', [this.classify('{}')]);
+    return Array.from(columns, ([name, kinds]) => ({ name, kinds }));
+  }
+
+  /** Yields the cells of each row of a pair. A missing field is null. */
+  *listRows(pair: Pair): Generator<string[], void> {
+    const item = toFields(pair.item, 'item');
+    const first = Array.from(this.#items.keys(), (name) => item.get(name) ?? 'null');
+    for (const row of (this.#hasRowLists ? listObjects(pair.result) : undefined) ?? [pair.result]) {
+      const result = toResultFields(row);
+      const cells = [...first, ...this.#listResultNames().map((name) => result.get(name) ?? 'null')];
+      yield this.#hasMore ? [...cells, this.#formatMore(item, result)] : cells;
+    }
+  }
+
+  #learnResult(item: Fields, result: Fields): void {
+    this.hasBlankRow ||= isBlank(result) && isBlank(item);
+    for (const [name, json] of result) {
+      this.#add(this.#results, name, json);
+      if (this.#results.has(name) && item.get(name) !== json) this.#own.add(name);
+    }
+  }
+
+  #add(columns: Map<string, Set<Kind>>, name: string, json: string): void {
+    if (!columns.has(name) && this.#items.size + this.#results.size < columnsMax) columns.set(name, new Set());
+    this.#hasMore ||= !columns.has(name);
+    if (json !== 'null') columns.get(name)?.add(this.classify(json));
+  }
+
+  #listResultNames(): string[] {
+    if (this.#resultNames !== undefined) return this.#resultNames;
+    // Only the other results show whether an empty list is a list of rows or a value.
+    if (this.#hasEmptyLists && !this.#hasRowLists) this.#learnResult(new Map(), toResultFields('[]'));
+    const names = [...this.#results.keys()].filter((name) => this.#own.has(name) && name !== errorField);
+    return (this.#resultNames = this.#results.has(errorField) ? [...names, errorField] : names);
+  }
+
+  #formatMore(item: Fields, result: Fields): string {
+    return formatMembers([
+      ...[...item].filter(([name]) => !this.#items.has(name)),
+      ...[...result].filter(([name]) => !this.#results.has(name)),
+    ]);
+  }
+}
+
+const isBlank = (fields: Fields): boolean => [...fields.values()].every((json) => json === 'null');
+
+/** Returns the elements of a list that contains only objects, and undefined for any other value. */
+function listObjects(json: string): string[] | undefined {
+  const elements = /^\s*\[\s*[{\]]/.test(json) ? listElements(json) : undefined;
+  return elements?.every((element) => element.startsWith('{')) ? elements : undefined;
+}
+
+/** A tolerated failure shows only its message. */
+function toResultFields(json: string): Fields {
+  const fields = toFields(json, 'result');
+  const message = listMembers(fields.get(errorField) ?? '')?.get('message');
+  return message === undefined ? fields : fields.set(errorField, message);
+}
