@@ -42,6 +42,6 @@ export function addAccessCommands(program: Command, bound: Bind): void {
     .command('authority')
     .description('manage the keys that issue all credentials')
     .command('rotate')
-    .description('replace the CA and the signing keys of a stopped cluster; other machines must join again')
-    .action(bound(async () => (await import('./commands/access/authority.js')).rotateAuthority));
+    .description('replace all secrets of a stopped cluster; jobs stay, machines join again, and users need new tokens')
+    .action(bound(async () => (await import('./commands/maintenance/rotate.js')).rotateSecrets));
 }

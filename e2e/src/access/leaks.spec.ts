@@ -1,39 +1,16 @@
 // @tier slice
-import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { createId } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { startProcess } from '../command-line.js';
 import { dasProgram, needsCluster, patientDetectors, until, writeFiles } from '../harness.js';
 import { OtlpReceiver } from '../otlp-receiver.js';
+import { listSecrets, readFolder, tryRead } from './home-secrets.js';
 
 needsCluster();
 
 const folder = createTestFolder();
 const home = join(folder, 'home');
-
-function tryRead(path: string): string {
-  try {
-    return readFileSync(path, 'latin1');
-  } catch {
-    return '';
-  }
-}
-const readFolder = (path: string, file = ''): string =>
-  readdirSync(path)
-    .map((name) => tryRead(join(path, name, file)))
-    .join('\n');
-
-/** Returns the token, the passwords, the gossip keys, and a piece of each private key of the home. */
-function listSecrets(): string[] {
-  const keys = tryRead(join(home, 'authority.json')) + readFolder(join(home, 'credentials'));
-  const privateKeys = /(?<="S[OAU])[A-Z2-7]{56}|(?<=PRIVATE KEY-----\\n.{48}).{16}|(?<=variablesKey": ?")[^"]+/g;
-  return [
-    ...['token', 'postgres/password', 'postgres/node-password'].map((name) => tryRead(join(home, name)).trim()),
-    ...(readFolder(join(home, 'gossip')).match(/[\w+/]{43}=/g) ?? []),
-    ...(keys.match(privateKeys) ?? []),
-  ];
-}
 
 it('shows no secret of a secured cluster in logs, processes, events, traces or JSON output', async () => {
   const [receiver, password] = [await OtlpReceiver.listen(), createId()];
@@ -69,7 +46,7 @@ it('shows no secret of a secured cluster in logs, processes, events, traces or J
       logs: readFolder(join(home, 'log')) + tryRead(join(home, 'nats/nats.log')) + tryRead(join(home, 'cluster.json')),
       telemetry: JSON.stringify([receiver.spans, receiver.logs]),
     };
-    const secrets = [password, ...listSecrets()];
+    const secrets = [password, ...listSecrets(home)];
     expect(secrets.length).toBeGreaterThan(8);
     const leaks = Object.entries(places).filter(([, text]) => secrets.some((secret) => text.includes(secret)));
     expect(leaks.map(([place]) => place)).toEqual([]);

@@ -23,7 +23,7 @@ const readTimes = () => JSON.parse(readHome('credentials/node-1.json')) as { iss
 beforeAll(() => das('up', '--nodes', '1', '--detach'));
 afterAll(() => tryDas('down'));
 
-it('runs a job across several renewals, and keeps it when the authority is replaced', async () => {
+it('runs a job across several renewals', async () => {
   using gate = new Gate();
   const text = `import os, time\ndef map(item):\n    ${gate.wait}\n    return item * int(os.environ['FACTOR'])\n`;
   await writeFiles(folder, { 'job.py': text });
@@ -33,12 +33,4 @@ it('runs a job across several renewals, and keeps it when the authority is repla
   gate.open();
   const results = await das('results', job, '--follow');
   expect(results).toBe('0\n2\n4\n6');
-
-  const ca = readHome('ca.crt');
-  expect((await tryDas('authority', 'rotate')).stderr).toContain('das down');
-  await das('down');
-  await das('authority', 'rotate');
-  await das('up', '--nodes', '1', '--detach');
-  expect(readHome('ca.crt')).not.toBe(ca);
-  expect(await das('results', job)).toBe(results);
 });

@@ -36,7 +36,8 @@ export {
 } from './service/service.js';
 export { BUS, CLOCK, DESCRIBE_NODE, ENVIRONMENT, EVENT_LOG, LOGGER, NEW_ID, NODE_ID } from './service/tokens.js';
 export { CommonSettings, createSettings } from './service/settings.js';
-export { SecretBox, loadSecretBox, loadVariablesKey } from './secret-box.js';
+export { SecretBox } from './access/secret-box.js';
+export { loadSecretBox, loadVariablesKey } from './credentials/variables-key.js';
 export { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
 export { type Health, checkHealth, createListenError, getBaseUrl } from './service/health.js';
 export { type StartOptions, startService } from './service/start-service.js';

@@ -1,5 +1,6 @@
 /** Backups of a cluster. They have their own entry point, because they load the driver of Postgres and `tar`. */
 export { writeBackup } from './backup/write-backup.js';
 export { checkBackup, raiseFences, restoreBackup } from './backup/restore-backup.js';
+export { type Reseal, replaceStoredSecrets } from './backup/replace-secrets.js';
 export { useDatabase } from './backup/session.js';
 export { copyObjectsIntoDatabase } from './backup/copy-objects.js';

@@ -1,7 +1,8 @@
 export { type PostgresOptions, type PostgresServer, startPostgres } from './postgres/postgres.js';
 export { type NatsServer, type NatsServerOptions, startNatsServer } from './nats/nats.js';
 export { getKeyringFile } from './home/gossip-keyring.js';
-export { getAuthorityFile, replaceAuthority } from './home/secured-home.js';
+export { getAuthorityFile } from './home/secured-home.js';
+export { replaceHomeSecrets } from './replace-secrets.js';
 export { findNatsServer } from './nats/binary.js';
 export { readNatsInfo } from './nats/probe.js';
 export { findStablePort, freePort } from './nats/probe.js';

@@ -4,6 +4,9 @@ import { getTokenFile } from './cluster-state.js';
 
 const tokenPattern = /^[A-Za-z0-9_-]{16,200}$/;
 
+/** Returns a token with 256 random bits. */
+export const createToken = (): string => `${createId()}${createId()}`;
+
 /** Returns the token if it is valid. @throws Error with the expected format if it is invalid. */
 export function checkToken(token: string): string {
   if (!tokenPattern.test(token))
@@ -26,14 +29,13 @@ export interface StoredToken {
 
 /**
  * Returns the cluster's token, and stores it in `<home>/token` (0600). If `given` is undefined, uses the token of the last start. If no
- * token is stored, creates one with 256 random bits.
+ * token is stored, creates one.
  * @throws Error with the expected format if `given` is invalid.
  */
 export async function ensureToken(home: string, given: string | undefined): Promise<StoredToken> {
   const file = getTokenFile(home);
   const stored = (await readFile(file, { encoding: 'utf8', flag: constants.O_NOFOLLOW }).catch(refuseLink)).trim();
-  const token =
-    given !== undefined ? checkToken(given) : tokenPattern.test(stored) ? stored : `${createId()}${createId()}`;
+  const token = given !== undefined ? checkToken(given) : tokenPattern.test(stored) ? stored : createToken();
   await (token === stored ? chmod(file, 0o600) : replaceFile(file, `${token}\n`));
   const restore = async (): Promise<void> => {
     if (given !== undefined && given !== stored)

@@ -130,7 +130,7 @@ const createUnreachableError = (url: string, reason: string, waitedMs: number): 
 
 const createRejectedTokenError = (url: string, reason: string): StartError =>
   new StartError(`NATS at ${url} rejected the token (${reason})`, {
-    hint: "give the cluster's token to `das join` with --token; other commands read DAS_TOKEN_FILE or DAS_NATS_TOKEN",
+    hint: 'set DAS_TOKEN_FILE or DAS_NATS_TOKEN to the token of this NATS server',
   });
 
 const createUntrustedServerError = (url: string, reason: string): StartError =>

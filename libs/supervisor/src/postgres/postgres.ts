@@ -209,7 +209,11 @@ class LocalPostgres implements PostgresServer {
   async #createNodeRole(): Promise<void> {
     const password = this.#nodePassword;
     await removeStaleLock(this.#data);
-    await this.#run('postgres', ['--single', '-D', this.#data, 'postgres'], createNodeRoleStatements(password));
+    await this.#run(
+      'postgres',
+      ['--single', '-D', this.#data, 'postgres'],
+      createNodeRoleStatements(password, this.#password),
+    );
     await replaceFile(this.#nodePasswordFile, `${password}\n`);
   }
 

@@ -2,22 +2,14 @@ import { existsSync } from 'node:fs';
 import { mkdir, readFile, readdir, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { formatBytes } from '@das/kernel';
-import { readSecretSetting } from '@das/platform/basics';
 import { checkBackup, raiseFences, restoreBackup, useDatabase, writeBackup } from '@das/store/backup';
-import {
-  checkHome,
-  checkHomeIsFree,
-  createHome,
-  readHomeRecord,
-  readServerRecord,
-  updateHomeRecord,
-  useHomeDatabase,
-} from '@das/supervisor';
-import { type GlobalOptions, resolveHomes } from '../../client/endpoint.js';
+import { checkHomeIsFree, createHome, readHomeRecord, readServerRecord, updateHomeRecord } from '@das/supervisor';
+import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { withSavedSettings } from '../up/saved-start.js';
+import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
 
 /** `das backup FILE`: saves the database, the objects and the keys of the cluster, whether it runs or not. */
 export async function backUp(
@@ -29,10 +21,7 @@ export async function backUp(
   const { home, storage: ofOneMachine, url } = locateData(context);
   const servers = await readServerRecord(home);
   const storage = servers?.settings.DAS_OBJECTS ?? ofOneMachine;
-  if (url === undefined && !servers && !existsSync(join(home, 'postgres', 'data')))
-    throw new UsageError(`${home} has no database`, {
-      hint: 'run the command on the machine of `das up`, or set --home or DAS_DATABASE_URL',
-    });
+  if (!servers) requireDatabase(home, url);
   if (storage !== 'postgres' && !storage.startsWith('/')) {
     const says = `a backup cannot include the objects in DAS_OBJECTS=${storage}`;
     if (allObjects) throw new UsageError(says, { field: '--objects', hint: 'back up that storage separately' });
@@ -93,21 +82,6 @@ async function prepareDatabase(context: Context): Promise<void> {
     throw new UsageError('--database-only needs the restored database', { field: 'DAS_DATABASE_URL' });
   await useDatabase(url, raiseFences);
   await context.print({ raised: true }, 'raised the fences of all locks; start the nodes now');
-}
-
-function locateData({ options, io }: Context): { home: string; storage: string; url: string | undefined } {
-  if (options.url !== undefined) throw new UsageError('this command works on a home, not on a URL', { field: '--url' });
-  const [home, url] = [resolveHomes(options, io).up, readSecretSetting(io.env, 'DAS_DATABASE_URL')];
-  checkHome(home);
-  return { home, url, storage: io.env['DAS_OBJECTS'] || (url === undefined ? join(home, 'objects') : 'postgres') };
-}
-
-async function runOnDatabase<T>(context: Context, work: (url: string, signal: AbortSignal) => Promise<T>): Promise<T> {
-  const [{ io, clock }, { home, url }, abort] = [context, locateData(context), new AbortController()];
-  const stopListening = io.onInterrupt(() => abort.abort());
-  const run = (found: string) => work(found, abort.signal);
-  const running = url === undefined ? useHomeDatabase({ home, bin: io.env['DAS_PG_BIN'], clock }, run) : run(url);
-  return running.finally(stopListening);
 }
 
 async function readSecrets(home: string, { io }: Context): Promise<Map<string, Buffer>> {

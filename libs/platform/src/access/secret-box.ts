@@ -1,6 +1,4 @@
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes } from 'node:crypto';
-import { type CommonConfig, loadTokens } from './common-config.js';
-import { getCredentialPath, readCredential } from './credentials/credential-file.js';
 
 const algorithm = 'aes-256-gcm';
 const [keyBytes, nonceBytes, tagBytes] = [32, 12, 16];
@@ -43,23 +41,5 @@ export class SecretBox {
 }
 
 /** Derives the key for the variables of jobs (base64url). The key does not reveal the token. */
-const deriveVariablesKey = (token: string): string =>
+export const deriveVariablesKey = (token: string): string =>
   Buffer.from(hkdfSync('sha256', token, '', 'das key: variables 1', keyBytes)).toString('base64url');
-
-/**
- * Derives the key for the variables of jobs, or returns undefined without a token. The token of NATS has priority, because all services
- * share it.
- * @throws ConfigError if the token file cannot be read.
- */
-export function loadVariablesKey(config: CommonConfig): string | undefined {
-  const { nats, rest } = loadTokens(config);
-  const token = nats ?? rest;
-  return token === undefined ? undefined : deriveVariablesKey(token);
-}
-
-/** Returns the box of a service, or undefined if the node has neither a credential nor a token. @throws ConfigError. */
-export function loadSecretBox(config: CommonConfig): SecretBox | undefined {
-  const path = getCredentialPath(config);
-  const key = path === undefined ? loadVariablesKey(config) : readCredential(path).variablesKey;
-  return key === undefined ? undefined : new SecretBox(key);
-}

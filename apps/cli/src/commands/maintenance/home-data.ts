@@ -1,0 +1,35 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { readSecretSetting } from '@das/platform/basics';
+import { checkHome, useHomeDatabase } from '@das/supervisor';
+import { resolveHomes } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+
+/** Returns the home, the place of its objects, and the URL of its database if that is external. @throws UsageError. */
+export function locateData({ options, io }: Context): { home: string; storage: string; url: string | undefined } {
+  if (options.url !== undefined) throw new UsageError('this command works on a home, not on a URL', { field: '--url' });
+  const [home, url] = [resolveHomes(options, io).up, readSecretSetting(io.env, 'DAS_DATABASE_URL')];
+  checkHome(home);
+  return { home, url, storage: io.env['DAS_OBJECTS'] || (url === undefined ? join(home, 'objects') : 'postgres') };
+}
+
+/** Runs `work` with the URL of the database. The own Postgres of a stopped home runs for this time. */
+export async function runOnDatabase<T>(
+  context: Context,
+  work: (url: string, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const [{ io, clock }, { home, url }, abort] = [context, locateData(context), new AbortController()];
+  const stopListening = io.onInterrupt(() => abort.abort());
+  const run = (found: string) => work(found, abort.signal);
+  const running = url === undefined ? useHomeDatabase({ home, bin: io.env['DAS_PG_BIN'], clock }, run) : run(url);
+  return running.finally(stopListening);
+}
+
+/** @throws UsageError if a home has neither its own database nor the URL of another. */
+export function requireDatabase(home: string, url: string | undefined): void {
+  if (url !== undefined || existsSync(join(home, 'postgres', 'data'))) return;
+  throw new UsageError(`${home} has no database`, {
+    hint: 'run the command on the machine of `das up`, or set --home or DAS_DATABASE_URL',
+  });
+}

@@ -1,0 +1,63 @@
+import { SecretBox, deriveVariablesKey } from '@das/platform/basics';
+import { type Reseal, replaceStoredSecrets, useDatabase } from '@das/store/backup';
+import { findSupervisor, getTokenFile, readServerRecord, replaceHomeSecrets } from '@das/supervisor';
+import type { Context } from '../../context.js';
+import { UsageError } from '../../core/parse.js';
+import { withSavedSettings } from '../up/saved-start.js';
+import { locateData, requireDatabase, runOnDatabase } from './home-data.js';
+
+/** The secrets that only the operator can replace, by the setting that brings them into the cluster. */
+const remainingSteps = {
+  DAS_DATABASE_URL: 'change the password of the database',
+  DAS_NATS_URL:
+    'give your NATS server the new token or the output of `das setup --nats`, or replace its own credentials',
+  DAS_NATS_TOKEN: 'change this token, from which the key of --env is derived',
+  DAS_MQTT_URL: 'change the password in the broker, as in docs/guides/cluster/mqtt.md',
+  DAS_GOSSIP_KEYRING_FILE: 'replace the keys in this file',
+  DAS_TLS_KEY: 'replace this key and its certificate',
+  DAS_ALERT_WEBHOOK: 'replace the secret of the webhook',
+};
+
+/** `das authority rotate`: replaces every secret that the cluster has created. @throws UsageError, before anything has changed. */
+export async function rotateSecrets(given: Context): Promise<void> {
+  const context = await withSavedSettings(given);
+  const [{ home, url }, { env }, now] = [locateData(context), context.io, context.clock.now()];
+  await checkRotation(context, home);
+  requireDatabase(home, url);
+  const unreadable = await runOnDatabase(context, (found) =>
+    replaceHomeSecrets({ home, env, now }, (oldToken, newToken) =>
+      useDatabase(found, (db) => replaceStoredSecrets(db, createReseal(oldToken, newToken), now)),
+    ),
+  );
+  const tokenFile = getTokenFile(home);
+  await context.print({ home, tokenFile }, `replaced the secrets of the cluster; its new token is in ${tokenFile}`);
+  context.note('after `das up`, other machines must join again, and each user needs a new token');
+  if (unreadable > 0)
+    context.note(`jobs whose --env has another key than the token's, and is unchanged: ${unreadable}`);
+  for (const [name, step] of Object.entries(remainingSteps))
+    if (env[name] || env[`${name}_FILE`]) context.io.err(`warning: ${name} is set, so also ${step}`);
+}
+
+async function checkRotation({ io }: Context, home: string): Promise<void> {
+  if (await readServerRecord(home))
+    throw new UsageError('three server machines share these secrets, so one of them cannot replace them', {
+      hint: 'follow "Replace all secrets" in docs/guides/cluster/replication.md',
+    });
+  if (await findSupervisor(home))
+    throw new UsageError(`the cluster in ${home} runs with these secrets`, {
+      hint: 'run `das down`, this command, and `das up`; running jobs then continue',
+    });
+  if (io.env['DAS_TOKEN'])
+    throw new UsageError('DAS_TOKEN is set, so the next `das up` would bring that token back', {
+      hint: 'unset it, also in the scripts that start the cluster, and repeat the command',
+    });
+}
+
+function createReseal(oldToken: string, newToken: string): Reseal {
+  const [before, after] = [new SecretBox(deriveVariablesKey(oldToken)), new SecretBox(deriveVariablesKey(newToken))];
+  return (job, sealedEnv) => {
+    // An interrupted rotation may have used the new key already.
+    const text = before.open(job, sealedEnv) ?? after.open(job, sealedEnv);
+    return text === undefined ? undefined : after.seal(job, text);
+  };
+}
