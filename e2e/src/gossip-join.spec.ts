@@ -33,10 +33,12 @@ async function readKeyring(space: string): Promise<unknown> {
 it('a machine that joins uses encrypted gossip, and is alive again after its network connection was interrupted', async () => {
   const up = machines.on(first, ['up', '--nodes', '1', '--bind', firstAddress]);
   await up.printed(/ready/);
-  const line = await machines.on(first, ['node', 'invite', '--role', 'control']).printed(/das join (\S+) (\S+)/);
+  const line = await machines
+    .on(first, ['node', 'invite', '--role', 'control'])
+    .printed(/echo (\S+) \| .*das join (\S+) -/);
   // The second machine joins without --bind. So its REST API listens only on the loopback interface, but its gossip uses the address from
   // which the machine reaches the cluster.
-  const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far']);
+  const joined = machines.on(second, ['join', line[2]!, line[1]!, '--name', 'far']);
   await joined.printed(/ready/);
   machines.env = { DAS_TOKEN_FILE: join(machines.folder, first, 'token') };
 

@@ -56,8 +56,8 @@ async function expectOnlyTls(): Promise<void> {
 it('das join adds a second machine, which then runs parts of jobs', async () => {
   machines.env = { DAS_OBJECTS_PORT: objectsPort };
   const up = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
-  const line = await up.printed(/das join (\S+) (\S+)/);
-  const joined = machines.on(second, ['join', line[1]!, line[2]!, '--name', 'far', '--bind', machines.secondAddress]);
+  const line = await up.printed(/echo (\S+) \| .*das join (\S+) -/);
+  const joined = machines.on(second, ['join', line[2]!, line[1]!, '--name', 'far', '--bind', machines.secondAddress]);
   await joined.printed(/ready/);
 
   // The last command of the guide counts the items of each node.
@@ -83,7 +83,7 @@ it('das join adds a second machine, which then runs parts of jobs', async () => 
   expect(await machines.on(first, ['down']).ended).toBe(0);
   expect(await up.ended).toBe(0);
   const again = machines.on(first, ['up', '--nodes', '1', '--bind', machines.firstAddress]);
-  expect((await again.printed(/das join (\S+)/))[1]).toBe(line[1]);
+  expect((await again.printed(/das join (\S+)/))[1]).toBe(line[2]);
   await until('the joined machine is back', async () => {
     const nodes = machines.on(first, ['nodes']);
     await nodes.ended;

@@ -113,6 +113,12 @@ describe('das members and das gossip keys', () => {
     expect((await das(['gossip', 'keys', 'install', 'KEY', '--foreign-changed'])).code).toBe(2);
   });
 
+  it('warns of a key in the arguments, but not of a fingerprint', async () => {
+    const key = Buffer.alloc(16).toString('base64');
+    expect((await das(['gossip', 'keys', 'use', key])).err).toContain('`echo KEY | das gossip keys use -`');
+    expect((await das(['gossip', 'keys', 'use', '5093437e'])).err).toBe('');
+  });
+
   it('exits with 1 and names the node that failed', async () => {
     const silent = { node: parseNodeId('node-2'), outcome: 'unreachable' as const, reason: 'no answer', keys: [] };
     reply = { complete: false, nodes: [...keys.nodes, silent] };

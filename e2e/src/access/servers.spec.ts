@@ -28,7 +28,9 @@ const homes = new Map<string, string>();
 const start = (host: string, ...args: string[]) => site.start(host, [process.execPath, dasProgram, ...args]);
 const das = (host: string, ...args: string[]) => site.run(host, [process.execPath, dasProgram, ...args]);
 const findJoins = (text: string): string[][] =>
-  [...text.matchAll(/das (join https:.*)/g)].map(([, words = '']) => words.split(' '));
+  [...text.matchAll(/echo (\S+) \| das (join https:.*)/g)].map(([, invitation = '', words = '']) =>
+    words.split(' ').with(2, invitation),
+  );
 const readHome = (host: string, path: string): Promise<string> => readFile(join(homes.get(host)!, path), 'utf8');
 const waitFor = (what: string, look: () => Promise<boolean>) => until(what, look, slowMs / 2);
 

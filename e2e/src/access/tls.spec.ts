@@ -46,8 +46,10 @@ it("all clients trust the CA of the home, and other programs get the user's cert
 });
 
 it('a user logs in with the printed line and runs a job, until the token is revoked', async () => {
-  const [, ...login] = (await dasAsAdmin('token', 'create', 'ada')).stdout.trim().split(' ');
-  expect((await dasAsAda(...login)).stdout).toMatch(/^logged in as ada at https:.*submit, network/);
+  const [, token, , , ...login] = (await dasAsAdmin('token', 'create', 'ada')).stdout.trim().split(' ');
+  expect((await callDas(login, ada, { HOME: ada }, token)).stdout).toMatch(
+    /^logged in as ada at https:.*submit, network/,
+  );
   await writeFiles(ada, { 'job.py': 'def map(item):\n    return item * 2\n' });
   expect(await dasAsAda('run', 'job.py', '--range', '1:3')).toMatchObject({ code: 0, stdout: '2\n4\n' });
   await expectClients(ada, {});

@@ -17,7 +17,7 @@ const { first, second, firstAddress } = machines;
 
 /** The address of the first machine in the pages, and the command that joins it. */
 const shownAddress = '192.0.2.1';
-const joinCommand = /das join \S+ das_\S+/;
+const joinCommand = /echo das_\S+ \| das join \S+ -/;
 let printedJoinCommand = '';
 
 const getFolder = (machine: string): string => join(machines.folder, `${machine}-work`);
@@ -33,7 +33,10 @@ async function typeCommand(command: string): Promise<Ended> {
   const line = command.replace(shownAddress, firstAddress).replace(joinCommand, () => printedJoinCommand);
   const ended = await runOn(command.endsWith('# on green') ? second : first, line);
   printedJoinCommand = joinCommand.exec(ended.stdout)?.[0] ?? printedJoinCommand;
-  return { ...ended, stdout: ended.stdout.replace(joinCommand, `das join https://${shownAddress}:28481 das_…`) };
+  return {
+    ...ended,
+    stdout: ended.stdout.replace(joinCommand, `echo das_… | das join https://${shownAddress}:28481 -`),
+  };
 }
 
 const follow = (page: string, section?: string): Promise<void> =>

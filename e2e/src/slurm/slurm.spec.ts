@@ -44,9 +44,9 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
 
   it('drains a node of das join before its time limit, and keeps its running item', async () => {
     const job = await submit('--range 0:2 --items-per-part 1');
-    const invite = (role: string) => `$(das node invite --role ${role}) --idle-exit 10s`;
+    const invite = (role: string) => `$(das node invite --role ${role} | sed 's/das join/srun &/') --idle-exit 10s`;
     const start = (words: string) =>
-      run(`TMPDIR=$PWD/tmp DAS_ALLOW_READ=$PWD/shared sbatch --time=2 --wrap "srun ${words}"`);
+      run(`TMPDIR=$PWD/tmp DAS_ALLOW_READ=$PWD/shared sbatch --time=2 --wrap "${words}"`);
     // The limit comes from Slurm, so the drain begins after 20 s.
     await start(`${invite('control')} --drain-time 100s`);
     const [node] = await waitForBusyWorkers(1);

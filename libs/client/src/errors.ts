@@ -50,7 +50,7 @@ export function describeError(thrown: unknown): string {
 
 const foreign = [
   'is not from a CA that this client trusts',
-  'run `das login URL TOKEN` with a token from `das token create`, or set DAS_CA_FILE to a copy of ca.crt from the home of the cluster',
+  'run `das login URL` with a token from `das token create`, or set DAS_CA_FILE to a copy of ca.crt from the home of the cluster',
 ] as const;
 
 /** The reason and the hint for each error code of TLS in Node.js. */

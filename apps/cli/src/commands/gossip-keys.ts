@@ -5,9 +5,12 @@ import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
+import { warnOfSecretArgument } from '../output/secret-words.js';
 
 /** Length of a new key in bytes. `das up` creates keys of the same length. */
 const keyBytes = 32;
+/** Length of the shortest key, 16 bytes as base64. A fingerprint is shorter. */
+const keyCharsMin = 24;
 /** Maximum number of characters to read from standard input. Every valid key is shorter. */
 const keyCharsMax = 1_000;
 
@@ -38,6 +41,7 @@ export const changeKeys =
   (action: 'install' | 'use' | 'remove') =>
   async (context: Context<KeyOptions>, given: string): Promise<void> => {
     const key = given === '-' ? await readKey(context) : given;
+    if (given.length >= keyCharsMin) warnOfSecretArgument(context.io, 'key', `das gossip keys ${action} -`);
     const foreign = context.options.foreignChanged === true ? 'changed' : undefined;
     // The request can be repeated, because each step of a key rotation is idempotent.
     await printKeys(context, await (await context.createClient()).call(api.changeGossipKeys, { action, key, foreign }));

@@ -1,6 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { formatAddress, toLocalHost } from '@das/kernel';
 import { formatShellWords } from '../core/format.js';
+import { formatWithSecret } from './secret-words.js';
 
 /** The options and settings of a start that decide how other machines reach its nodes. */
 export interface Reach {
@@ -15,20 +16,24 @@ export const isLoopback = (address: string): boolean => /^(127\.|localhost$|\[?:
 export const isReachable = ({ bind, relayPort }: Omit<Reach, 'settings'>): boolean =>
   bind === undefined ? relayPort !== undefined : !isLoopback(bind);
 
-/** Returns the command with which another machine joins. `rest` is the URL of a node that was started as `reach` describes. */
-export function formatJoinCommand({ bind, relayPort, settings }: Reach, rest: string, invitation: string): string {
+/**
+ * Returns the command with which another machine joins. `rest` is the URL of a node that was started as `reach` describes. Without
+ * `invitation`, the caller provides the standard input.
+ */
+export function formatJoinCommand({ bind, relayPort, settings }: Reach, rest: string, invitation?: string): string {
   const host = toOutsideHost(bind ?? '0.0.0.0');
   const url = bind === undefined ? rest : `https://${formatAddress(host, new URL(rest).port || 443)}`;
   const via = relayPort === undefined ? '' : ` --via ${formatAddress(host, relayPort)}`;
   const variables = ['DAS_MQTT_USER', 'DAS_MQTT_CA', 'DAS_NATS_CA'].flatMap((name) =>
     settings[name] ? `${name}=${formatShellWords([settings[name]])} ` : [],
   );
-  return `${variables.join('')}das join ${url} ${invitation}${via}`;
+  const command = `${variables.join('')}das join ${url} -${via}`;
+  return invitation === undefined ? command : formatWithSecret(invitation, command);
 }
 
 /** Returns the command with which a machine becomes a server. `rest` is the URL of a node on a server machine. */
 export const formatServerCommand = (rest: string, invitation: string): string =>
-  `das join ${rest} ${invitation} --server`;
+  formatWithSecret(invitation, `das join ${rest} - --server`);
 
 const toOutsideHost = (bind: string): string =>
   toLocalHost(bind) !== bind ? (findOutsideAddress() ?? hostname()) : bind;

@@ -45,7 +45,7 @@ describe('no acknowledged job is lost', () => {
       small.contacts = listOthers('node-3');
       await small.waitForNext();
       const printed = await servers.site.run('node-2', [process.execPath, dasProgram, 'server', 'replace', 'node-3']);
-      const [, url = '', invitation = ''] = /das join (\S+) (\S+) --server/.exec(printed) ?? [];
+      const [, invitation = '', url = ''] = /echo (\S+) \| .*das join (\S+) - --server/.exec(printed) ?? [];
       await servers.site.network.heal();
       await servers.join('node-3', url, invitation);
       await servers.movePrimary('node-3');

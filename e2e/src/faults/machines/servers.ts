@@ -49,9 +49,10 @@ export class Servers {
   async #form(): Promise<void> {
     const [first = '', ...others] = machines;
     const up = this.boot(first, ['up', '--bind', this.site.network.address(first), '--replicas', '3']);
-    const [, url = '', ...invitations] = await up.printed(
-      /das join (\S+) (\S+) --server[^]*das join \S+ (\S+) --server/,
+    const [, forSecond = '', url = '', forThird = ''] = await up.printed(
+      /echo (\S+) \| das join (\S+) - --server[^]*echo (\S+) \| das join \S+ - --server/,
     );
+    const invitations = [forSecond, forThird];
     this.#token = readFileSync(getTokenFile(this.site.getHome(first)), 'utf8').trim();
     const forwarder = [process.execPath, join(__dirname, '../network/on-host.mjs'), 'user'];
     const user = onHost(this.site.network, client, forwarder, { ...process.env, NODE_EXTRA_CA_CERTS: this.#caFile });

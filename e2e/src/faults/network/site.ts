@@ -72,7 +72,7 @@ export class Site {
 
   async up(...options: string[]): Promise<void> {
     const up = await this.#supervise(root, ['up', '--bind', this.network.address(root), ...options]);
-    const [, url = '', invitation = ''] = await up.printed(/das join (\S+) (\S+)/);
+    const [, invitation = '', url = ''] = await up.printed(/echo (\S+) \| .*das join (\S+) -/);
     this.#joinWords = ['join', url, invitation];
     const home = join(this.folder, root);
     const token = (await readFile(getTokenFile(home), 'utf8')).trim();

@@ -26,7 +26,7 @@ _WRONG_NAME = (
 )
 _FOREIGN = (
     'is not from a CA that this client trusts',
-    'run `das login URL TOKEN` with a token from `das token create`, or set DAS_CA_FILE to a copy of ca.crt',
+    'run `das login URL` with a token from `das token create`, or set DAS_CA_FILE to a copy of ca.crt',
 )
 # The keys are the codes of OpenSSL.
 _FAULTS = {

@@ -5,10 +5,12 @@ import { findUsedLogin, getLoginFile, readLogin, removeLogin, resolveEndpoint, w
 import { CliClient } from '../../client/cli-client.js';
 import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
+import { warnOfSecretArgument } from '../../output/secret-words.js';
 
 /** `das login URL [TOKEN]`: checks the token, and stores it with the addresses and the CA. */
 export async function logIn(context: Context, url: string, [, given]: readonly string[]): Promise<void> {
   const { io, options, clock } = context;
+  if (given !== undefined) warnOfSecretArgument(io, 'token', 'das login URL');
   const text = (given ?? (await askForToken(context))).trim();
   if (!/^[!-~]+$/.test(text))
     throw new UsageError('the token is empty or has invalid characters', {

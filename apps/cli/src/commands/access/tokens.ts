@@ -4,6 +4,7 @@ import type { GlobalOptions } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatShellWords, formatTable } from '../../core/format.js';
 import { parseDuration } from '../../core/parse.js';
+import { formatWithSecret } from '../../output/secret-words.js';
 
 interface CreateOptions extends GlobalOptions {
   readonly scope?: string;
@@ -37,7 +38,7 @@ export async function createToken(context: Context<CreateOptions>, user: string)
   );
   const isReplaced = created.token.includes('.') && /\/\/(127\.0\.0\.1|\[::1\]):/.test(client.current);
   const url = (isReplaced ? announced[0] : undefined) ?? client.current;
-  await context.print({ ...created, url }, formatShellWords(['das', 'login', url, created.token]));
+  await context.print({ ...created, url }, formatWithSecret(created.token, formatShellWords(['das', 'login', url])));
   context.note(`this line is shown only once; \`das token revoke ${created.id}\` makes the token invalid`);
   await issue?.(created);
   await forNats?.write(created);

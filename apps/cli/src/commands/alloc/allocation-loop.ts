@@ -176,7 +176,7 @@ class AllocatorRun {
     const { options, io } = this.context;
     const { nodes, setup, joinArguments } = allocator;
     const { id, invitation } = await this.client.call(api.inviteNode, { uses: nodes, expiresMs: invitationMs });
-    const join = `${formatJoinCommand({ ...options, settings: io.env }, this.client.current, '-')} ${formatShellWords(joinArguments)}`;
+    const join = `${formatJoinCommand({ ...options, settings: io.env }, this.client.current)} ${formatShellWords(joinArguments)}`;
     const program = [process.execPath, resolve(io.cwd, io.program ?? '')];
     const script = formatBatchScript({ nodes, setup, program, join, invitation });
     try {

@@ -40,7 +40,7 @@ async function findLastStart(homes: Homes): Promise<{ command: keyof Homes; save
   if (only !== undefined && other === undefined) return only;
   const problem = only ? 'both `das up` and `das join` have run' : 'neither `das up` nor `das join` has run';
   throw new UsageError(`the service repeats the last start, but ${problem} in ${homes.up}`, {
-    hint: 'first start what the service should run, with `das up --detach` or `das join URL INVITATION --detach`',
+    hint: 'first start what the service should run, with `das up --detach` or `das join … --detach`',
   });
 }
 

@@ -20,8 +20,8 @@ describe('the options of relays', () => {
   it('appear in the command for other machines', () => {
     const format = (bind?: string) =>
       formatJoinCommand({ relayPort: '7', bind, settings: {} }, 'https://127.0.0.1:80', 'T');
-    expect(format()).toMatch(/^das join https:\/\/127\.0\.0\.1:80 T --via \S+:7$/);
-    expect(format('a')).toBe('das join https://a:80 T --via a:7');
+    expect(format()).toMatch(/^echo T \| das join https:\/\/127\.0\.0\.1:80 - --via \S+:7$/);
+    expect(format('a')).toBe('echo T | das join https://a:80 - --via a:7');
     expect(isReachable({ relayPort: '7', bind: '::1' })).toBe(false);
   });
 });
