@@ -114,6 +114,7 @@ describe('das members and das gossip keys', () => {
   });
 
   it('warns of a key in the arguments, but not of a fingerprint', async () => {
+    reply = keys;
     const key = Buffer.alloc(16).toString('base64');
     expect((await das(['gossip', 'keys', 'use', key])).err).toContain('`echo KEY | das gossip keys use -`');
     expect((await das(['gossip', 'keys', 'use', '5093437e'])).err).toBe('');

@@ -24,7 +24,8 @@ const readHome = (name: string): string => tryRead(join(home, name)).trim();
 
 async function canLogIn(PGUSER: string, PGPASSWORD: string): Promise<boolean> {
   const env = { PATH: process.env['PATH'], PGUSER, PGPASSWORD, PGHOST: realpathSync(join(home, 'postgres/socket')) };
-  return (await startProcess(['psql', '-Xwc', 'select', 'postgres'], folder, env).ended).code === 0;
+  const psql = join(process.env['DAS_PG_BIN'] ?? '', 'psql');
+  return (await startProcess([psql, '-Xwc', 'select', 'postgres'], folder, env).ended).code === 0;
 }
 
 /** Collects one credential of each kind. Returns a function that tells which of them work. */

@@ -12,10 +12,9 @@ const remainingSteps = {
   DAS_NATS_URL:
     'give your NATS server the new token or the output of `das setup --nats`, or replace its own credentials',
   DAS_NATS_TOKEN: 'change this token, from which the key of --env is derived',
-  DAS_MQTT_URL: 'change the password in the broker, as in docs/guides/cluster/mqtt.md',
+  DAS_MQTT_URL: 'give the broker a new password, and set DAS_MQTT_PASSWORD to it',
   DAS_GOSSIP_KEYRING_FILE: 'replace the keys in this file',
   DAS_TLS_KEY: 'replace this key and its certificate',
-  DAS_ALERT_WEBHOOK: 'replace the secret of the webhook',
 };
 
 /** `das authority rotate`: replaces every secret that the cluster has created. @throws UsageError, before anything has changed. */
