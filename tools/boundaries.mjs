@@ -40,7 +40,7 @@ export const projects = {
   },
   'libs/objects': { das: ['kernel', 'contracts', 'bundles', 'durable'], npm: ['@aws-sdk/client-s3'], node: true },
   'libs/authority': {
-    das: ['kernel', 'contracts', 'platform', 'messaging'],
+    das: ['kernel', 'contracts', 'platform', 'messaging', 'durable'],
     npm: ['zod', 'reflect-metadata', '@peculiar/x509', ...bus],
     node: true,
   },
@@ -72,7 +72,7 @@ export const projects = {
   },
   'apps/executor': {
     das: [...services, 'store-client', 'execution', 'workers', 'sandbox', 'bundles', 'objects', 'durable'],
-    npm: common,
+    npm: [...common, 'tar'],
     node: true,
   },
   'apps/results-store': {

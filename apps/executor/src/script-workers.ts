@@ -4,6 +4,7 @@ import {
   type FoundPython,
   type Sandbox,
   Scratch,
+  type ToolSandbox,
   WorkerReaper,
   findPython,
   openSandbox,
@@ -43,7 +44,8 @@ export class ScriptWorkers {
     /** The interpreter for Python scripts. */
     readonly python: FoundPython,
     readonly folders: FolderAccess,
-    private readonly reaper: WorkerReaper,
+    /** Confines the programs that the node runs for a job, such as pip. */
+    readonly tools: ToolSandbox,
   ) {}
 
   /**
@@ -90,7 +92,7 @@ export class ScriptWorkers {
         gpus.all.length,
       );
       await pools.open();
-      return new ScriptWorkers(pools, sandbox, python, folders, reaper);
+      return new ScriptWorkers(pools, sandbox, python, folders, { ...start, launcher });
     } catch (error) {
       await pools?.close();
       await sandbox?.close();
@@ -101,14 +103,14 @@ export class ScriptWorkers {
 
   /** The resources, such as memory, for which each worker has a limit in its cgroup. Undefined until the reaper has reported them. */
   get cgroupLimits(): readonly CgroupLimit[] | undefined {
-    return this.reaper.cgroupLimits;
+    return this.tools.reaper.cgroupLimits;
   }
 
   /** Resolves when all workers and their child processes have exited. */
   async close(): Promise<void> {
     await this.pools.close();
     await this.sandbox.close();
-    await this.reaper.close();
+    await this.tools.reaper.close();
   }
 }
 

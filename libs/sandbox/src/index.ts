@@ -35,3 +35,4 @@ export { ownPaths, workerHome } from './core/bwrap-args.js';
 export { getHandlePath, openExactly } from './launch/open-exactly.js';
 export { systemPaths } from './modes/system-folders.js';
 export { listSystemSettings } from './modes/system-settings.js';
+export { type ToolSandbox, runTool } from './launch/run-tool.js';

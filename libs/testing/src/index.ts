@@ -8,3 +8,4 @@ export { type TestDatabase, type TestPostgres, databasePerTest, queryOnce, start
 export { startClusterOnTestBus } from './test-bus.js';
 export { until } from './until.js';
 export { ReplicatedPostgres } from './replicated-postgres.js';
+export { createWheel } from './wheel.js';

@@ -97,7 +97,7 @@ export class AttemptResources {
     const code = await openJobCode(
       { node, clock, createId, log },
       settings,
-      python,
+      this.#workers,
       store,
       { objects: input, files },
       this.#stopped.signal,

@@ -7,25 +7,13 @@ import { type JobSpec, type Language, assignParts, functionsSchema, inspectScrip
 import { parseJobId, parseNodeId } from '@das/kernel';
 import type { TypedServiceBus } from '@das/messaging';
 import type { RunningService } from '@das/platform';
-import { natsServer } from '@das/testing';
+import { createWheel, natsServer } from '@das/testing';
 import { needs } from '@das/testing/run';
-import { strToU8, zipSync } from 'fflate';
 import { createAssignment, node } from '../testing/fixtures.js';
 import { connectFake, startExecutor } from '../testing/test-executor.js';
 import { FakeStore } from '../testing/fake-store.js';
 
 const none = { split: false, map: false, combine: false, reduce: false, gather: false, main: false };
-
-/** The smallest wheel that pip accepts (PEP 427). */
-const wheel = (): Uint8Array => {
-  const info = 'tiny_das-1.0.dist-info';
-  return zipSync({
-    'tiny_das.py': strToU8('ANSWER = 42\n'),
-    [`${info}/METADATA`]: strToU8('Metadata-Version: 2.1\nName: tiny-das\nVersion: 1.0\n'),
-    [`${info}/WHEEL`]: strToU8('Wheel-Version: 1.0\nGenerator: test\nRoot-Is-Purelib: true\nTag: py3-none-any\n'),
-    [`${info}/RECORD`]: strToU8(`tiny_das.py,,\n${info}/METADATA,,\n${info}/WHEEL,,\n${info}/RECORD,,\n`),
-  });
-};
 
 /** Runs only the executor, with a real NATS server. The leader and the store are fakes. */
 describe('the executor and code bundles', () => {
@@ -48,7 +36,7 @@ describe('the executor and code bundles', () => {
     await chmod(home, 0o711);
     wheels = join(home, 'wheels');
     await mkdir(wheels);
-    await writeFile(join(wheels, 'tiny_das-1.0-py3-none-any.whl'), wheel());
+    createWheel(wheels);
     storeBus = await connectFake(nats(), 'results-store');
     store = new FakeStore();
     await store.open(storeBus);

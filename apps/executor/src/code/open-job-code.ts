@@ -2,7 +2,7 @@ import type { StoreClient } from '@das/store-client';
 import { join, resolve } from 'node:path';
 import { BundleCache, type FetchPack } from '@das/bundles';
 import type { ObjectClient } from '@das/objects';
-import type { FoundPython } from '@das/sandbox';
+import type { FoundPython, ToolSandbox } from '@das/sandbox';
 import type { ServiceContext } from '@das/platform';
 import { CodeCache } from './code-cache.js';
 import { type ExecutorConfig, getCodeCacheFolder } from '../config.js';
@@ -14,7 +14,7 @@ import { PackageLayers } from './package-layers.js';
 export async function openJobCode(
   { clock, createId, log, node }: Pick<ServiceContext, 'node' | 'clock' | 'createId' | 'log'>,
   config: ExecutorConfig,
-  python: FoundPython,
+  { python, tools: sandbox }: { readonly python: FoundPython; readonly tools: ToolSandbox },
   store: StoreClient,
   { objects, files }: { readonly objects: ObjectClient; readonly files: InputFiles },
   signal: AbortSignal,
@@ -37,7 +37,7 @@ export async function openJobCode(
   await largeBundles.open();
   const { DAS_PIP_FIND_LINKS: findLinks, DAS_PIP_INDEX_URL: indexUrl } = config;
   const sources = { findLinks: findLinks === undefined ? undefined : resolve(findLinks), indexUrl };
-  const layers = new PackageLayers({ ...base, folder: join(folder, 'packages'), python, sources });
+  const layers = new PackageLayers({ ...base, folder: join(folder, 'packages'), python, sources, sandbox });
   await layers.open();
   return new JobCode({ texts: new CodeCache(store, signal), bundles, largeBundles, layers, objects, files });
 }

@@ -1,4 +1,4 @@
-import { chmod, lstat, readdir, writeFile } from 'node:fs/promises';
+import { chmod, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   type CacheOptions,
@@ -11,13 +11,9 @@ import {
 } from '@das/bundles';
 import { Fault } from '@das/contracts';
 import { flushTree } from '@das/durable';
-import { type PackageSources, installPackages } from './pip.js';
+import { type PipOptions, installPackages } from './pip.js';
 
-export interface LayerOptions extends CacheOptions {
-  /** The interpreter for which the packages are installed. Interpreters of different versions need different wheels. */
-  readonly python: { readonly path: string; readonly version: string };
-  readonly sources: PackageSources;
-}
+type LayerOptions = CacheOptions & PipOptions;
 
 /** A folder of installed packages. The cache keeps the folder until `release` is called. */
 export interface Layer {
@@ -25,9 +21,6 @@ export interface Layer {
   /** Releases the folder. Can be called more than once. */
   readonly release: () => void;
 }
-
-/** Maximum size of one set of packages (bytes). */
-const layerBytesMax = 1024 * 1024 * 1024;
 
 /**
  * Caches sets of Python packages. The key of a set consists of the lines of `requirements.txt` and the interpreter. Each set is installed
@@ -84,15 +77,11 @@ export class PackageLayers {
   }
 
   #createInstaller(requirements: readonly string[]): MakeFolder<undefined> {
-    const { python, sources, clock } = this.options;
-    return async (home) => {
-      const [file, target] = [join(home, requirementsFile), join(home, 'packages')];
-      await writeFile(file, `${requirements.join('\n')}\n`);
-      const failure = await installPackages(python.path, { file, target, home }, sources, clock);
+    return async (empty) => {
+      const target = join(empty, 'packages');
+      const failure = await installPackages(`${requirements.join('\n')}\n`, target, this.options);
       if (failure !== undefined) throw createInstallFault(failure);
       const bytes = await makeReadable(target);
-      if (bytes > layerBytesMax)
-        throw createInstallFault(`they have ${bytes} bytes, but at most ${layerBytesMax} are allowed`);
       // Installed packages have no digest against which a node could verify them after a power cut.
       await flushTree(target);
       return { path: target, bytes, facts: undefined };
@@ -125,5 +114,5 @@ function parseLines(text: string): string[] {
 
 const createInstallFault = (words: string): Fault =>
   new Fault('REQUIREMENTS_UNAVAILABLE', `the packages of ${requirementsFile} cannot be installed: ${words}`, {
-    hint: 'only wheels can be installed; check whether DAS_PIP_FIND_LINKS or DAS_PIP_INDEX_URL of the node has wheels for its Python version',
+    hint: 'only wheels can be installed; check whether DAS_PIP_FIND_LINKS or DAS_PIP_INDEX_URL of the node has wheels for its Python version, and whether all users may read them',
   });

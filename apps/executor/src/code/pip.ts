@@ -1,79 +1,118 @@
-import { spawn } from 'node:child_process';
-import process from 'node:process';
+import { PassThrough, type Readable, pipeline } from 'node:stream';
+import { fileURLToPath } from 'node:url';
 import { type Clock, redactUrls } from '@das/kernel';
-import { createLibraryEnvironment } from '@das/sandbox';
+import {
+  type Command,
+  type LaunchContext,
+  type LaunchedProcess,
+  NotStartedError,
+  type ToolSandbox,
+  createScriptEnvironment,
+  runTool,
+} from '@das/sandbox';
+import { unpackPackages } from './unpack-packages.js';
 
 /** The package sources that the configuration of the node defines. */
-export interface PackageSources {
+interface PackageSources {
   /** A folder of wheels. */
   readonly findLinks: string | undefined;
   /** The URL of a package index. */
   readonly indexUrl: string | undefined;
 }
 
+export interface PipOptions {
+  /** The interpreter for which the packages are installed. Interpreters of different versions need different wheels. */
+  readonly python: { readonly path: string; readonly version: string };
+  readonly sources: PackageSources;
+  readonly sandbox: ToolSandbox;
+  readonly clock: Clock;
+}
+
+/** Maximum size of one set of packages (bytes). */
+const packagesBytesMax = 1024 * 1024 * 1024;
 /** Maximum run time of pip (ms). It is long, because some packages have several gigabytes. pip itself detects a silent server. */
 const pipMs = 3_600_000;
 /** Maximum length of pip's message (characters). Only the end of a longer message is kept, because the end contains the reason. */
 const messageCharsMax = 1_500;
 
+/** Runs in the sandbox. The requirements arrive on the channel, and the packages leave as an archive, so pip needs no folder of the node. */
+const installer = `
+import os, subprocess, sys, tarfile
+with open(3, 'rb') as channel, open('requirements.txt', 'wb') as file:
+    file.write(channel.read())
+os.mkdir('installed')
+pip = [sys.executable, '-I', '-m', 'pip', 'install', '--target', 'installed', '-r', 'requirements.txt']
+code = subprocess.call(pip + sys.argv[1:], stdout=subprocess.DEVNULL)
+if code != 0:
+    sys.exit(code)
+with tarfile.open(fileobj=sys.stdout.buffer, mode='w|', format=tarfile.GNU_FORMAT) as archive:
+    archive.add('installed', '.')
+`;
+
 /**
- * Installs wheels into a folder, only from the configured sources. pip builds no packages, so no code of a package runs.
- * Resolves with the message of pip if the installation fails, otherwise with undefined.
+ * Installs wheels into the new folder `target`. pip runs in a sandbox that shows only the system and the package sources. It has the network
+ * only for an index. Resolves with the reason if the packages cannot be installed, otherwise with undefined.
+ * @throws NotStartedError if pip did not start or was killed; file system errors.
  */
-export function installPackages(
-  python: string,
-  { file, target, home }: { readonly file: string; readonly target: string; readonly home: string },
-  { findLinks, indexUrl }: PackageSources,
-  clock: Clock,
+export async function installPackages(
+  requirements: string,
+  target: string,
+  options: PipOptions,
 ): Promise<string | undefined> {
-  const quiet = ['--quiet', '--no-input', '--disable-pip-version-check', '--no-cache-dir', '--progress-bar', 'off'];
-  const from = [
-    ...(indexUrl === undefined ? ['--no-index'] : []),
-    ...(findLinks === undefined ? [] : ['--find-links', findLinks]),
-  ];
-  const args = ['-m', 'pip', 'install', ...quiet, '--only-binary', ':all:', '--target', target, ...from, '-r', file];
-  return new Promise((resolve) => {
-    const child = spawn(python, ['-I', ...args], {
-      cwd: home,
-      // Pass the URL of the index as an environment variable, because it may contain a password, and other users can see the arguments of a
-      // process. pip gets no settings of this process.
-      env: { ...createEnvironment(home), ...(indexUrl !== undefined && { PIP_INDEX_URL: indexUrl }) },
-      stdio: ['ignore', 'ignore', 'pipe'],
-      detached: true,
-    });
-    let output = '';
-    child.stderr
-      .setEncoding('utf8')
-      .on('data', (text: string) => (output = `${output}${text}`.slice(-messageCharsMax * 4)));
-    const finish = (failure: string | undefined): void => {
-      cancel();
-      resolve(failure === undefined ? undefined : cleanMessage(failure, indexUrl));
-    };
-    const cancel = clock.callAfter(pipMs, () => {
-      if (child.pid !== undefined) killGroup(child.pid);
-      finish(`pip was stopped after ${pipMs / 1_000} s`);
-    });
-    child.once('error', ({ message }) => finish(message));
-    child.once('close', (code) => finish(code === 0 ? undefined : output || `pip exited with code ${code ?? 'none'}`));
+  const { indexUrl } = options.sources;
+  const failure = await runTool(options.sandbox, {
+    network: indexUrl !== undefined && !isLocal(indexUrl),
+    createCommand: (place) => createCommand(options, place),
+    use(process) {
+      // If the process exits before it has read the text, its exit code reports that.
+      process.channel.on('error', () => undefined).end(requirements);
+      return receivePackages(process, target, options.clock);
+    },
   });
+  return failure === undefined ? undefined : cleanMessage(failure, indexUrl);
 }
 
-const createEnvironment = (home: string): Record<string, string> => ({
-  PATH: '/usr/local/bin:/usr/bin:/bin',
-  ...createLibraryEnvironment(),
-  HOME: home,
-  TMPDIR: home,
-  LANG: 'C.UTF-8',
-  PIP_CONFIG_FILE: '/dev/null',
-  PIP_ROOT_USER_ACTION: 'ignore',
-});
+const isLocal = (url: string | undefined): url is `file:${string}` => url?.startsWith('file:') === true;
 
-function killGroup(pid: number): void {
-  try {
-    process.kill(-pid, 'SIGKILL');
-  } catch {
-    // The process has already exited, so there is nothing to kill.
-  }
+function createCommand({ python, sources: { findLinks, indexUrl } }: PipOptions, place: LaunchContext): Command {
+  const quiet = ['--quiet', '--no-input', '--disable-pip-version-check', '--no-cache-dir', '--progress-bar', 'off'];
+  const from = findLinks === undefined ? [] : ['--find-links', findLinks];
+  return {
+    file: python.path,
+    args: ['-I', '-c', installer, ...quiet, '--only-binary', ':all:', ...from],
+    env: {
+      ...createScriptEnvironment(python.path, place),
+      PIP_CONFIG_FILE: '/dev/null',
+      // The URL may contain a password, and other users can see the arguments of a process.
+      ...(indexUrl === undefined ? { PIP_NO_INDEX: '1' } : { PIP_INDEX_URL: indexUrl }),
+    },
+    mounts: [findLinks ?? [], isLocal(indexUrl) ? fileURLToPath(indexUrl) : []].flat(),
+  };
+}
+
+async function receivePackages(process: LaunchedProcess, target: string, clock: Clock): Promise<string | undefined> {
+  let isLate = false;
+  const cancel = clock.callAfter(pipMs, () => {
+    isLate = true;
+    process.signal('SIGKILL');
+  });
+  // Node.js discards the output of an exited child process if nothing reads it yet.
+  const archive = pipeline(process.stdout, new PassThrough(), () => undefined);
+  const [{ code }, output, refusal] = await Promise.all([
+    process.exited,
+    readEnd(process.stderr),
+    unpackPackages(archive, target, packagesBytesMax),
+  ]).finally(cancel);
+  if (isLate) return `pip was stopped after ${pipMs / 1_000} s`;
+  // The node may be stopping, which is no fault of the job.
+  if (code === null) throw new NotStartedError('pip was killed');
+  return code === 0 ? refusal : output || `pip exited with code ${code}`;
+}
+
+async function readEnd(stream: Readable): Promise<string> {
+  let end = '';
+  for await (const text of stream.setEncoding('utf8')) end = (end + String(text)).slice(-messageCharsMax * 4);
+  return end;
 }
 
 /**

@@ -62,7 +62,8 @@ const temporaryPrefix = 't-';
 
 /**
  * A cache of folders by digest. Concurrent requests for the same folder create it only once. A folder gets its final name only when it is
- * complete, so that a crash leaves no incomplete folder under that name.
+ * complete, so that a crash leaves no incomplete folder under that name. The cache flushes nothing. To survive a power cut, either `make`
+ * flushes the folder, or `check` verifies its content.
  */
 export class FolderCache<Facts> {
   readonly #entries = new Map<string, Entry<Facts>>();

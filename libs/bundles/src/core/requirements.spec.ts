@@ -26,6 +26,11 @@ describe('requirements.txt', () => {
     'x; y --find-links /',
     '${HOME}',
     'a b/c',
+    'x; os_name=="none"\rfile:%2Fother',
+    'x; os_name=="none"\fother',
+    'x\u2028>1',
+    'x; os_name=="posix" -f ..',
+    'x; "secret" in "${PIP_INDEX_URL}"',
     `x${'1'.repeat(1_000)}`,
   ])('rejects %s', (line) => {
     expect(() => parseRequirements(line)).toThrow('an unsupported line');

@@ -12,6 +12,10 @@ const comment = /(?:^|\s)#/;
 const name = /^[A-Za-z0-9][A-Za-z0-9._-]*/;
 const extras = /^\[[A-Za-z0-9._,\s-]*\]/;
 const version = /^(?:===|[=~!<>]=|[<>])\s*[A-Za-z0-9*][A-Za-z0-9.*+!_-]*$/;
+/** pip also ends a line at a carriage return, a form feed and several other characters. */
+const printable = /^[\t -~]*$/;
+/** pip reads a word that begins with `-` as an option, and replaces `${NAME}` by a variable, such as the secret URL of the index. */
+const notInMarker = /[#@/\\$]|\s-/;
 const hash = /^--hash=sha(?:256|384|512):[0-9a-f]+$/;
 
 /**
@@ -49,9 +53,10 @@ function isRequirement(line: string): boolean {
   const [named, conditions] =
     marker < 0 ? [requirement, ''] : [requirement.slice(0, marker), requirement.slice(marker)];
   return (
+    printable.test(line) &&
     name.test(named) &&
     areVersions(named.replace(name, '').trim().replace(extras, '').trim()) &&
-    !/[#@/\\]/.test(conditions) &&
+    !notInMarker.test(conditions) &&
     hashes.every((option) => hash.test(option.trim()))
   );
 }

@@ -1,4 +1,5 @@
 import type { Readable, Duplex } from 'node:stream';
+import type { SharedFolders } from '../core/bwrap-args.js';
 import type { NodeLimits } from '../core/node-limits.js';
 import type { WorkerGpu } from '../core/gpu-access.js';
 import type { JobFolders } from '../core/job-folders.js';
@@ -35,10 +36,12 @@ export interface LaunchContext {
   readonly network?: boolean;
   /** The folders of the worker's job. */
   readonly folders?: JobFolders | undefined;
+  /** Replaces the folders that the operator shares with all scripts. */
+  readonly shared?: SharedFolders | undefined;
 }
 
 /** A worker gets this access only if it is started for one job. */
-export type JobAccess = Pick<LaunchContext, 'folders' | 'gpus'>;
+export type JobAccess = Pick<LaunchContext, 'folders' | 'gpus' | 'shared'>;
 
 /**
  * The content of a mounted folder. `code`, `packages`: the files of a job and its packages, in the code cache. `files`: the input files of

@@ -46,8 +46,8 @@ export class BubblewrapSandbox implements Launcher {
   /** Starts a worker in a suitable sandbox. @throws NotStartedError. After an error, no process is left. */
   async launch(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
     await mkdir(this.options.codeRoot, { recursive: true });
-    const { network = false, folders, gpus } = context;
-    const process = await ((folders ?? gpus) === undefined
+    const { network = false, folders, gpus, shared } = context;
+    const process = await ((folders ?? gpus ?? shared) === undefined
       ? this.#getForkServer(network, command.mounts ?? []).launch(command, context)
       : this.#launchForJob(command, context));
     return Object.assign(process, {
@@ -63,11 +63,11 @@ export class BubblewrapSandbox implements Launcher {
   }
 
   async #launchForJob(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
-    const { network = false, folders, gpus } = context;
+    const { network = false, folders, gpus, shared } = context;
     const { mounts = [] } = command;
-    const name = JSON.stringify([network, mounts, folders, gpus]);
+    const name = JSON.stringify([network, mounts, folders, gpus, shared]);
     const entry = this.#jobSandboxes.get(name) ?? {
-      forkServer: this.#createForkServer(network, mounts, { folders, gpus }),
+      forkServer: this.#createForkServer(network, mounts, { folders, gpus, shared }),
       workers: 0,
     };
     this.#jobSandboxes.set(name, entry);
@@ -100,8 +100,9 @@ export class BubblewrapSandbox implements Launcher {
     return new ForkServerLauncher({ interpreter, loadModules, root, clock, sandbox });
   }
 
-  #createSandbox(network: boolean, mounts: readonly string[], { folders, gpus }: JobAccess): ForkServerSandbox {
-    const { bwrap: file, users, proc, root: scratchRoot, codeRoot, prefixes, shared } = this.options;
+  #createSandbox(network: boolean, mounts: readonly string[], access: JobAccess): ForkServerSandbox {
+    const { folders, gpus, shared = this.options.shared } = access;
+    const { bwrap: file, users, proc, root: scratchRoot, codeRoot, prefixes } = this.options;
     const shown = listSystemFolders([...prefixes, ...mounts]);
     const settings = listSystemSettings(network);
     const plan = { network, users, proc, shown, settings, shared, folders, gpus, scratchRoot, codeRoot };

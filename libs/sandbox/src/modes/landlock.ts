@@ -47,7 +47,8 @@ export class LandlockSandbox implements Launcher {
   }
 
   async #launchConfined(command: Command, context: LaunchContext, view: WorkerView): Promise<LaunchedProcess> {
-    const { launcher, interpreter, shared } = this.options;
+    const { launcher, interpreter } = this.options;
+    const { shared = this.options.shared } = context;
     const readable = [...this.#listReadable(command, context), view.folder, ...shared.readable];
     const { shown: exact = [], hidden = [] } = context.folders ?? {};
     if (hidden[0] !== undefined) throw new NotStartedError(`Landlock cannot hide ${hidden[0].path}`);
