@@ -8,3 +8,4 @@ export { issueOwnCredential, listOwnHosts } from './own-credential.js';
 export { revokeNatsKeys } from './revoke.js';
 export { createRenewalRequest, renewNodeCredential } from './renewal.js';
 export { formatCreds } from './nats-claims.js';
+export { recordRevokedKeys, recoverRevokedKeys } from './revoked-keys.js';

@@ -60,6 +60,16 @@ export function signAccount({ nats }: Authority, revocations: Revocations): Prom
   return encodeAccount('das', toNatsKey(nats.account), account, { signer: toKeyPair(nats.operator) });
 }
 
+/** Returns whether the text of an account is complete and matches its signature. */
+export function isIntactAccount(jwt: string): boolean {
+  try {
+    decode<Account>(jwt);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Returns the revocations of a signed account. @throws Error unless this authority has signed it. */
 export function readRevocations({ nats }: Authority, jwt: string): Revocations {
   const claims = decode<Account>(jwt);

@@ -72,12 +72,18 @@ interface NatsPaths {
 /**
  * Returns the part of a NATS configuration that enables accounts and TLS. It contains no secret. The server prefers the newer of the account
  * in this text and the stored one. So the text takes over the revocations from `accountsFolder`, if this process can see the folder.
+ * It also revokes `revokedKeys`.
  * @throws Error if the stored account is unreadable, because revoked keys would become valid again.
  */
-export async function renderNatsAccess(authority: Authority, paths: NatsPaths): Promise<string> {
+export async function renderNatsAccess(
+  authority: Authority,
+  paths: NatsPaths,
+  revokedKeys: readonly string[] = [],
+): Promise<string> {
   const [accountKey, systemKey] = [toNatsKey(authority.nats.account), toNatsKey(authority.nats.system)];
   const stored = await readStoredAccounts(authority, [paths.accountsFolder, ...(paths.otherFolders ?? [])]);
   const revocations = stored.flatMap((jwt) => Object.entries(readRevocations(authority, jwt)));
+  for (const key of revokedKeys) revocations.push([key, forever]);
   const signed = await signAccount(authority, Object.fromEntries(revocations));
   // A new signature would also replace the account of the other servers, which may have revoked keys while this one was stopped.
   const account = stored.find((jwt) => isSameAccount(jwt, signed)) ?? signed;

@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import {
   type JoinRequest,
   type ReplyOf,
@@ -101,9 +102,14 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
   /** Returns false if the broker does not know the keys, because it has a shared password. */
   async #revoke(path: string, keys: readonly string[], forMs?: number): Promise<boolean> {
     if (this.credential.current?.natsJwt === undefined) return false;
-    const { loadAuthority, revokeNatsKeys } = await import('@das/authority');
+    const { loadAuthority, recordRevokedKeys, revokeNatsKeys } = await import('@das/authority');
     const server = readNatsOptions(this.settings, this.credential);
-    await revokeNatsKeys(await loadAuthority(path), keys, server, this.clock.now(), forMs);
+    // Neither step waits for the other, so the access ends even if the disk is full. The record has only revocations without an end.
+    const authority = await loadAuthority(path);
+    await Promise.all([
+      recordRevokedKeys(join(this.settings.DAS_HOME, 'nats'), forMs === undefined ? keys : []),
+      revokeNatsKeys(authority, keys, server, this.clock.now(), forMs),
+    ]);
     return true;
   }
 }

@@ -32,7 +32,8 @@ export async function secureHome(home: string, env: Env, now: number): Promise<S
     const [keyFile, certificateFile] = [join(folder, 'bus.key'), join(folder, 'bus.crt')];
     const { key, certificate } = await library.issueBusIdentity(authority, now);
     await Promise.all([replaceFile(keyFile, key), replaceFile(certificateFile, certificate)]);
-    return library.renderNatsAccess(authority, { accountsFolder: join(folder, 'accounts'), keyFile, certificateFile });
+    const paths = { accountsFolder: join(folder, 'accounts'), keyFile, certificateFile };
+    return library.renderNatsAccess(authority, paths, await library.recoverRevokedKeys(authority, folder));
   };
   return { prepareNats };
 }
@@ -41,6 +42,6 @@ export async function secureHome(home: string, env: Env, now: number): Promise<S
 export async function replaceAuthority(home: string, env: Env, now: number): Promise<void> {
   const { createAuthority, saveAuthority } = await import('@das/authority');
   await saveAuthority(getAuthorityFile(home, env), await createAuthority(now));
-  for (const name of ['ca.crt', 'credentials', 'nats/accounts'])
+  for (const name of ['ca.crt', 'credentials', 'nats/accounts', 'nats/revoked'])
     await rm(join(home, name), { recursive: true, force: true });
 }

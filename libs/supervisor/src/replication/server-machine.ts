@@ -69,7 +69,6 @@ export class ServerMachine {
     const onCannotStart = (error: StartError): void => machine.#reportFailedStart(error);
     const processes = new ServerProcesses(home, tools, { ...options, onCannotStart });
     const machine = new ServerMachine(record, options, client, processes, tools.programs['nats-server']);
-    await machine.#authority.readRevocations();
     return machine;
   }
 

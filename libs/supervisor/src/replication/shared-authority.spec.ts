@@ -1,5 +1,5 @@
 // @tier always
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createNatsKeys, listRevokedKeys, loadAuthority, revokeNatsKeys } from '@das/authority';
@@ -20,8 +20,12 @@ it('revokes a key again if an account without it has replaced the stored one', a
     const shared = new SharedAuthority({ home, authorityFile, natsUrl: server.url, clock });
     await revokeNatsKeys(authority, [natsKey], { url: server.url }, clock.now());
     await shared.restoreRevocations();
+    // The server starts as if it were a machine that has never heard of the key.
+    const [record, aside] = [join(home, 'nats', 'revoked'), join(home, 'aside')];
     await rm(accounts, { recursive: true });
+    await rename(record, aside);
     await server.restart();
+    await rename(aside, record);
     expect(await listRevokedKeys(authority, accounts)).toEqual([]);
     await shared.restoreRevocations();
     expect(await listRevokedKeys(authority, accounts)).toEqual([natsKey]);

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { listRevokedKeys, loadAuthority, revokeNatsKeys } from '@das/authority';
+import { listRevokedKeys, loadAuthority, recordRevokedKeys, revokeNatsKeys } from '@das/authority';
 import type { Clock } from '@das/kernel';
 
 interface Options {
@@ -11,22 +11,14 @@ interface Options {
 
 /** Keeps the revoked keys the same on all server machines, also on one that was away during a change. */
 export class SharedAuthority {
-  readonly #revoked = new Set<string>();
-
   constructor(private readonly options: Options) {}
-
-  /** Remembers the revoked keys of this machine's NATS server, and returns their number. Call it before that server starts. */
-  async readRevocations(): Promise<number> {
-    const { home, authorityFile } = this.options;
-    const stored = await listRevokedKeys(await loadAuthority(authorityFile), join(home, 'nats', 'accounts'));
-    for (const key of stored) this.#revoked.add(key);
-    return stored.length;
-  }
 
   /** NATS servers keep the newest account, even if a machine has signed it without knowing all revocations. This adds the lost ones again. */
   async restoreRevocations(): Promise<void> {
-    const { authorityFile, natsUrl, clock } = this.options;
-    if ((await this.readRevocations()) < this.#revoked.size)
-      await revokeNatsKeys(await loadAuthority(authorityFile), [...this.#revoked], { url: natsUrl }, clock.now());
+    const { home, authorityFile, natsUrl, clock } = this.options;
+    const authority = await loadAuthority(authorityFile);
+    const stored = await listRevokedKeys(authority, join(home, 'nats', 'accounts'));
+    const recorded = await recordRevokedKeys(join(home, 'nats'), stored);
+    if (stored.length < recorded.length) await revokeNatsKeys(authority, recorded, { url: natsUrl }, clock.now());
   }
 }

@@ -3,6 +3,7 @@ import { type FileHandle, access, constants, open, readlink, realpath, rename, r
 import { dirname, resolve } from 'node:path';
 import { finished, pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { flushFolder } from '@das/durable';
 import { parseOutputName } from '../../core/output-name.js';
 import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
 import { type FreshFile, discard, createFreshFile, cannotReplaceFile } from './fresh-file.js';
@@ -182,8 +183,10 @@ class NewFile implements Destination {
   }
   async finish(): Promise<void> {
     try {
+      await this.fresh.handle.sync();
       await this.fresh.handle.close();
       await rename(this.fresh.path, this.path).catch((thrown: unknown) => this.#writeInto(thrown));
+      await flushFolder(dirname(this.path));
     } catch (thrown) {
       throw toOutputError(this.name, thrown);
     }
@@ -194,7 +197,7 @@ class NewFile implements Destination {
 
   async #writeInto(thrown: unknown): Promise<void> {
     if (!this.replaces || !cannotReplaceFile(thrown)) throw thrown;
-    await pipeline(createReadStream(this.fresh.path), createWriteStream(this.path));
+    await pipeline(createReadStream(this.fresh.path), createWriteStream(this.path, { flush: true }));
     await rm(this.fresh.path, { force: true });
   }
 }
