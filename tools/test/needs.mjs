@@ -55,6 +55,7 @@ export const table = {
   },
   nftables: { programs: ['nft'], apt: ['nftables'] },
   iproute: { programs: ['ip'], apt: ['iproute2'] },
+  ext4: { paths: ['/sbin/mkfs.ext4'], apt: ['e2fsprogs'] },
   wget: { programs: ['wget'], apt: ['wget'] },
   slurm: {
     programs: ['munged', 'sbatch', 'slurmctld', 'slurmd', 'ps'],
@@ -112,6 +113,7 @@ export const table = {
   // Root in a container usually may not mount.
   mount: { ability: true, isMet: () => isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0 },
   linux: { ability: true, isMet: () => process.platform === 'linux' },
+  loop: { ability: true, paths: ['/dev/loop-control'] },
   tun: { ability: true, paths: ['/dev/net/tun'] },
 };
 

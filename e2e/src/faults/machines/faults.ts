@@ -17,15 +17,15 @@ const reboot = async (servers: Servers, machine: string): Promise<void> => {
 /** The faults of a whole machine. */
 export const faults = {
   'loses power': { begin: (servers, machine) => servers.cutPower(machine), end: reboot },
-  'is killed': { begin: (servers, machine) => servers.kill(machine), end: reboot },
+  'is killed': { begin: (servers, machine) => servers.site.halt(machine), end: reboot },
   'is cut off': { begin: (servers, machine) => servers.isolate(machine), end: heal },
   'loses one link': {
     begin: (servers, machine) => servers.site.network.between([machine], listOthers(machine).slice(0, 1), 'cut'),
     end: heal,
   },
   freezes: {
-    begin: (servers, machine) => servers.signal(machine, 'SIGSTOP'),
-    end: (servers, machine) => servers.signal(machine, 'SIGCONT'),
+    begin: (servers, machine) => servers.site.signal(machine, 'SIGSTOP'),
+    end: (servers, machine) => servers.site.signal(machine, 'SIGCONT'),
   },
 } as const satisfies Record<string, MachineFault>;
 export type FaultName = keyof typeof faults;

@@ -14,7 +14,7 @@ describe('no acknowledged job is lost', () => {
   check('if all machines lose power, and boot 60 s apart', (servers, primary) =>
     expectNoLoss(servers, primary, async (small) => {
       await Promise.all(machines.map((machine) => servers.isolate(machine)));
-      for (const machine of machines) await servers.kill(machine);
+      for (const machine of machines) await servers.cutPower(machine);
       await servers.site.network.heal();
       const [first = '', second = ''] = listOthers(primary);
       servers.boot(first);

@@ -1,4 +1,4 @@
-import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -7,7 +7,7 @@ import { findServerPrograms, getTokenFile } from '@das/supervisor';
 import { needs } from '@das/testing/run';
 import { allowGates } from '../../gate.js';
 import { dasProgram, needsCluster, until } from '../../harness.js';
-import { listDescendants, readLines } from '../../processes.js';
+import { readLines } from '../../processes.js';
 import type { Rest } from '../../rest.js';
 import type { Command } from '../../two-machines.js';
 import { User, firstWord, onHost } from '../network/programs.js';
@@ -25,10 +25,8 @@ export const listOthers = (machine: string): string[] => machines.filter((other)
 /** Timeout for a cluster to become complete (ms). */
 const completeMs = 240_000;
 const routineLine = /no action|Lock owner|checkpoint|"audit"|"service":"membership"|^\s/;
-/** Each boot gets its own shared memory, so that a killed Postgres leaves none behind. */
-const freshMemory = ['unshare', '--ipc', '--mount', 'sh', '-c', 'mount -t tmpfs shm /dev/shm && exec "$@"', 'sh'];
 
-/** Three server machines in network namespaces, started with the commands that a user types. */
+/** Three server machines with their own network namespaces and disks, started with the commands that a user types. */
 export class Servers {
   readonly #supervisors = new Map<string, Command>();
   readonly #urls = new Map<string, string>();
@@ -39,7 +37,7 @@ export class Servers {
 
   /** Resolves when the cluster survives the loss of a machine. After an error, nothing is left. */
   static async start(): Promise<Servers> {
-    const servers = new Servers(await Site.of([...machines, client], { ...allowGates, DAS_SLOTS: '2' }));
+    const servers = new Servers(await Site.of([...machines, client], { ...allowGates, DAS_SLOTS: '2' }, machines));
     await servers.#form().catch(async (error: unknown) => {
       await servers.abandon(error);
     });
@@ -73,7 +71,7 @@ export class Servers {
 
   /** Starts the supervisor of a machine, and does not wait for it. */
   boot(machine: string, args: readonly string[] = ['up']): Command {
-    const supervisor = this.site.start(machine, [...freshMemory, process.execPath, dasProgram, ...args]);
+    const supervisor = this.site.boot(machine, args);
     this.#supervisors.set(machine, supervisor);
     return supervisor;
   }
@@ -140,25 +138,7 @@ export class Servers {
   /** The packets are dropped first, because closed sockets would tell the other machines at once. */
   async cutPower(machine: string): Promise<void> {
     await this.isolate(machine);
-    await this.kill(machine);
-  }
-
-  /** Kills all processes of a machine. They are stopped first, so that none reacts to the end of another one. */
-  async kill(machine: string): Promise<void> {
-    this.signal(machine, 'SIGSTOP');
-    await until(`${machine} has no process`, async () => this.signal(machine, 'SIGKILL') === 0);
-  }
-
-  /** Sends a signal to the processes in the network namespace of a machine, and to their descendants. Returns their number. */
-  signal(machine: string, signal: NodeJS.Signals): number {
-    const space = readlinkSync(this.site.network.getNamespace(machine));
-    const inside = readdirSync('/proc').filter(
-      (pid) => /^\d+$/.test(pid) && attempt(() => readlinkSync(`/proc/${pid}/ns/net`)) === space,
-    );
-    const { child } = this.#supervisors.get(machine) ?? {};
-    const below = child?.pid && child.exitCode === null && child.signalCode === null ? listDescendants(child.pid) : [];
-    for (const pid of [...inside.map(Number), ...below]) attempt(() => process.kill(pid, signal));
-    return inside.length;
+    await this.site.cutPower(machine, 'names');
   }
 
   eraseDisk(machine: string): Promise<void> {
@@ -195,7 +175,7 @@ export class Servers {
   async remove(): Promise<void> {
     await this.site.network.heal();
     const supervisors = [...this.#supervisors.values()];
-    for (const machine of machines) this.signal(machine, 'SIGCONT');
+    for (const machine of machines) this.site.signal(machine, 'SIGCONT');
     for (const { child } of supervisors) child.kill('SIGTERM');
     const giveUp = new AbortController();
     await Promise.race([
@@ -204,23 +184,14 @@ export class Servers {
     ]);
     giveUp.abort();
     await this.#user?.close();
-    for (const host of this.site.network.hosts) await this.kill(host);
+    for (const host of this.site.network.hosts) await this.site.halt(host);
     await this.site.remove();
-  }
-}
-
-/** Returns undefined if the process has exited in the meantime. */
-function attempt<T>(act: () => T): T | undefined {
-  try {
-    return act();
-  } catch {
-    return undefined;
   }
 }
 
 /** Returns a function that runs a test on a shared cluster. After a failure, it prints the logs, and the next test gets a new cluster. */
 export function serversForTests(): (test: (servers: Servers) => Promise<void>) => Promise<void> {
-  needs('root', 'tun', 'iproute', 'nftables', 'patroni');
+  needs('mount', 'loop', 'ext4', 'tun', 'iproute', 'nftables', 'patroni');
   needsCluster();
   let servers: Servers | undefined;
   afterAll(() => servers?.remove(), completeMs);
