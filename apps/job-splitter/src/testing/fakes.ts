@@ -40,7 +40,7 @@ export async function startFakeCluster(bus: ServiceBus, leader: () => NodeId | u
     { ...alive, ...says, node: parseNodeId('node-2') },
   ];
   await bus.handle(listMembers, async () => ({ members }));
-  const rows = members.map(({ node, ...report }) => ({ name: node, role: 'authority' as const, report }));
+  const rows = members.map(({ node, ...report }) => ({ name: node, role: 'control' as const, report }));
   await bus.handle(listNodeRows, async () => ({ nodes: rows }));
   await bus.handle(getLeader, async () => {
     const node = leader();

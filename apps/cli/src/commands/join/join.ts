@@ -6,7 +6,6 @@ import { z } from 'zod';
 import { resolveHomes } from '../../client/endpoint.js';
 import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
-import { UsageError } from '../../core/parse.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { parseRelayOptions } from '../up/relay-options.js';
