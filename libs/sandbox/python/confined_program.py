@@ -15,6 +15,6 @@ install(texts, from_text)
 request = json.loads(sys.argv[1])
 from das_sandbox import confine, limits  # noqa: E402
 
-limits.confine(request['limits'])
 confine.confine(request['confine'])
+limits.confine(request['limits'])
 limits.become(request['exec'], os.environ)

@@ -18,8 +18,7 @@ while (Atomics.wait(over, 0, 0, Math.min(lookMs, leaseMs / 10)) === 'timed-out')
   const now = confirmations();
   if (now !== seen) { seen = now; since = performance.now(); }
   else if (performance.now() - since > leaseMs) {
-    try { process.kill(-process.pid, 'SIGKILL'); } catch {}
-    process.kill(process.pid, 'SIGKILL');
+    process.kill(0, 'SIGKILL');
   }
 }`;
 
@@ -43,10 +42,7 @@ export class Lease {
 
 /** Kills the worker and the background processes that the script started, because their results are no longer needed. */
 export function endGroup() {
-  try {
-    process.kill(-process.pid, 'SIGKILL');
-  } catch {
-    // The signal cannot be sent if this process does not lead a process group.
-  }
+  // Each launcher gives the worker its own process group.
+  process.kill(0, 'SIGKILL');
   process.reallyExit(70);
 }

@@ -99,6 +99,7 @@ def namespaces_are_counted() -> bool:
 
 def end_group() -> NoReturn:
     """Kills the worker and the background processes of its script, because their results are no longer needed."""
-    if os.getpgrp() == os.getpid():
+    # The group is led by the worker or by its guard.
+    if os.getpgrp() in (os.getpid(), os.getppid()):
         os.killpg(0, signal.SIGKILL)
     os._exit(70)

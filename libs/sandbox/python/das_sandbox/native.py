@@ -30,9 +30,9 @@ def syscall(number: int, what: str, *arguments: int | ctypes.c_char_p | None) ->
     return checked(libc.syscall(ctypes.c_long(number), *wide), what)
 
 
-def prctl(option: int, value: int, more: int = 0) -> None:
+def prctl(option: int, value: int) -> None:
     checked(
-        libc.prctl(option, ctypes.c_ulong(value), ctypes.c_ulong(more), ctypes.c_ulong(0), ctypes.c_ulong(0)),
+        libc.prctl(option, ctypes.c_ulong(value), ctypes.c_ulong(0), ctypes.c_ulong(0), ctypes.c_ulong(0)),
         'prctl %d' % option,
     )
 

@@ -6,11 +6,12 @@ import ctypes
 import errno
 import os
 import socket
+import stat
 import struct
 from functools import lru_cache
 
 from . import native
-from .seccomp_calls import CALLER_ONLY, DENIED, HIGHEST, JUDGED, SHARED_OBJECTS
+from .seccomp_calls import CALLER_ONLY, DENIED, HIGHEST, JUDGED, OPENAT2, SECCOMP, SHARED_OBJECTS, WITH_FLAGS, WITH_MODE
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -29,7 +30,9 @@ X32 = 0x40000000
 NEW_NAMESPACES = 0x7E020000
 TYPE_MASK = 0xF
 NETLINK_ROUTE = 0
-PR_SET_SECCOMP, FILTER = 22, 2
+SET_MODE_FILTER = 1
+# O_CREAT and __O_TMPFILE. Without them, `open` ignores its mode.
+CREATING = 0o20000100
 
 
 class Program:
@@ -70,6 +73,7 @@ def filter_for(machine: str, network: bool, namespaces: bool) -> bytes:
     if machine == 'x86_64':
         program.put(ABOVE, X32, yes='kill')
     program.put(ABOVE, HIGHEST + 1, yes='unknown')
+    check_files(program, column)
     for name, numbers in JUDGED.items():
         program.put(EQUAL, numbers[column], yes=name)
     for numbers in DENIED.values():
@@ -95,6 +99,30 @@ def filter_for(machine: str, network: bool, namespaces: bool) -> bytes:
         program.here(place)
         program.put(RETURN, answer)
     return program.assemble()
+
+
+def check_files(program: Program, column: int) -> None:
+    """Denies set-uid files, with which another user of the machine would get the rights of the worker's user. Also
+    denies two ways to open a file that Landlock does not count as writing."""
+    for kind, table in (('flags', WITH_FLAGS), ('mode', WITH_MODE)):
+        for place, calls in table.items():
+            for number in filter(None, (numbers[column] for numbers in calls.values())):
+                program.put(EQUAL, number, yes=(kind, place))
+    # The arguments of openat2 are in memory, which the filter cannot read.
+    program.put(EQUAL, OPENAT2, yes='unknown', no='other call')
+    for place in WITH_FLAGS:
+        program.here(('flags', place))
+        program.put(LOAD, ARGUMENTS + 8 * place)
+        program.put(AND, os.O_ACCMODE | os.O_TRUNC)
+        for flags in (os.O_RDONLY | os.O_TRUNC, os.O_ACCMODE, os.O_ACCMODE | os.O_TRUNC):
+            program.put(EQUAL, flags, yes='denied')
+        program.put(LOAD, ARGUMENTS + 8 * place)
+        program.put(ANY_BIT, CREATING, yes=('mode', place + 1), no='allowed')
+    for place in (1, 2, 3):
+        program.here(('mode', place))
+        program.put(LOAD, ARGUMENTS + 8 * place)
+        program.put(ANY_BIT, stat.S_ISUID, yes='denied', no='allowed')
+    program.here('other call')
 
 
 def confine_to_caller(program: Program, column: int) -> None:
@@ -157,7 +185,16 @@ def check_type(program: Program, types: tuple[int, ...]) -> None:
 
 def apply(network: bool, namespaces: bool = True) -> None:
     """Applies the filter to this process and its child processes. Requires no_new_privs."""
-    program = filter_for(os.uname().machine, network, namespaces)
+    install(filter_for(os.uname().machine, network, namespaces))
+
+
+def get_column() -> int:
+    """Returns the position of this machine's architecture in the tables of numbers."""
+    return list(ARCHITECTURES).index(os.uname().machine)
+
+
+def install(program: bytes, flags: int = 0) -> int:
+    """Adds a filter. Returns the descriptor of its listener if the flags request one. Raises OSError."""
     steps = ctypes.create_string_buffer(program, len(program))
-    header = ctypes.create_string_buffer(struct.pack('@HP', len(program) // 8, ctypes.addressof(steps)))
-    native.prctl(PR_SET_SECCOMP, FILTER, ctypes.addressof(header))
+    header = ctypes.c_char_p(struct.pack('@HP', len(program) // 8, ctypes.addressof(steps)))
+    return native.syscall(SECCOMP[get_column()], 'seccomp', SET_MODE_FILTER, flags, header)

@@ -81,6 +81,16 @@ JUDGED = {
     'socketpair': (53, 199),
 }
 
+IOCTL, SECCOMP, OPENAT2 = (16, 29), (317, 277), 437
+
+# Calls that set the mode of a file, by the position of this argument.
+WITH_MODE = {
+    1: {'chmod': (90, None), 'fchmod': (91, 52), 'creat': (85, None), 'mknod': (133, None)},
+    2: {'fchmodat': (268, 53), 'mknodat': (259, 33)},
+}
+# Calls that open a file, by the position of their flags. The next argument is the mode.
+WITH_FLAGS = {1: {'open': (2, None)}, 2: {'openat': (257, 56)}}
+
 # Calls for IPC objects that outlive their creator. Without an IPC namespace, any process of the machine can reach such
 # an object by number or name.
 SHARED_OBJECTS = {

@@ -11,7 +11,17 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 export type PythonModule = readonly [name: string, code: string];
 
 /** The modules that {@link readConfineSource} needs. Each comes after the modules that it imports. */
-const confineModules = ['native', 'limits', 'seccomp_calls', 'seccomp', 'landlock', 'confine'];
+const confineModules = [
+  'native',
+  'limits',
+  'seccomp_calls',
+  'seccomp',
+  'landlock',
+  'metadata_calls',
+  'metadata_change',
+  'metadata_guard',
+  'confine',
+];
 const forkServerModules = ['remove_folder', 'become_worker', 'worker_identity', 'worker_namespace', 'sandbox_init'];
 const readModules = (names: readonly string[]): readonly PythonModule[] =>
   names.map((name) => [`das_sandbox.${name}`, read(join('das_sandbox', `${name}.py`))]);

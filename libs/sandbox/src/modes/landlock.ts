@@ -52,22 +52,26 @@ export class LandlockSandbox implements Launcher {
     const readable = [...this.#listReadable(command, context), view.folder, ...shared.readable];
     const { shown: exact = [], hidden = [] } = context.folders ?? {};
     if (hidden[0] !== undefined) throw new NotStartedError(`Landlock cannot hide ${hidden[0].path}`);
-    const writable = [...shared.writable, ...listGpuAccess(context.gpus).devices];
-    const confine = { readable, writable, exact, network: context.network ?? false };
-    if (command.forkable === true) {
-      const process = await launcher.launch(command, context);
-      return Object.assign(process, { isOffline: !confine.network, start: { ...process.start, confine } });
-    }
+    const { devices } = listGpuAccess(context.gpus);
+    // A worker with its own user ID owns no file of the node, so it needs no guard (das_sandbox/metadata_guard.py).
+    const hasGuard = context.account === undefined;
+    const confine = {
+      readable,
+      writable: shared.writable,
+      devices,
+      exact,
+      hasGuard,
+      network: context.network ?? false,
+    };
     // Only the Python worker can confine itself. For any other program, a Python interpreter first confines its own process and then
     // executes the program.
-    const request = JSON.stringify({
-      confine,
-      limits: context.limits,
-      exec: [command.file, ...command.args],
-    });
-    const program = { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request] };
+    const request = JSON.stringify({ confine, limits: context.limits, exec: [command.file, ...command.args] });
+    const program = command.forkable
+      ? command
+      : { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request] };
     const process = await launcher.launch(program, context);
-    return Object.assign(process, { isOffline: !confine.network });
+    const start = { ...process.start, ...(command.forkable && { confine }), ...(hasGuard && { parent: process.pid }) };
+    return Object.assign(process, { isOffline: !confine.network, start });
   }
 
   #listReadable({ mounts = [] }: Command, { network = false, gpus }: LaunchContext): string[] {

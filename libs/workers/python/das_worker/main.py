@@ -181,10 +181,10 @@ def flush_prints() -> None:
 
 
 def start(head: JsonObject) -> NoReturn:
-    limits.die_with(head['parent'])
-    limits.confine(head['limits'])
     if head.get('confine'):
         confine(head['confine'])
+    limits.die_with(head['parent'])
+    limits.confine(head['limits'])
     channel = Channel()
     state = State(Locks(channel))
     signal.signal(signal.SIGTERM, state.cancel)

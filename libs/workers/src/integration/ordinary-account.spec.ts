@@ -10,7 +10,7 @@ import { needs } from '@das/testing/run';
 const nonRootUid = 61_234;
 const repository = resolve(__dirname, '../../../..');
 const timeoutMs = 600_000;
-const files = ['escapes', 'limits', 'memory', 'shared-folders', 'system-programs', 'worker-identity'].map(
+const files = ['escapes', 'limits', 'memory', 'metadata', 'shared-folders', 'system-programs', 'worker-identity'].map(
   (name) => `libs/workers/src/integration/${name}.spec.ts`,
 );
 

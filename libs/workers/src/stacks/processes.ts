@@ -53,12 +53,12 @@ async function readProcess(pid: number): Promise<ProcessNode & { readonly parent
 }
 
 /**
- * Returns the process of a worker. In a PID namespace, the launched process is the sandbox init. The init also adopts the processes whose
- * parent has exited, so they count as children of the worker.
+ * Returns the process of a worker. In a PID namespace, the launched process is the sandbox init. Under Landlock, it can be the guard. Both
+ * adopt the processes whose parent has exited, so they count as children of the worker.
  */
 export function findWorker(table: ProcessTable, { pid, start }: LaunchedProcess): ProcessNode | undefined {
   const launched = table.get(pid);
-  if (start?.['parent'] !== 1) return launched;
+  if (start?.['parent'] === undefined) return launched;
   const [worker, ...adopted] = launched?.children ?? [];
   return worker && { ...worker, children: [...worker.children, ...adopted] };
 }
