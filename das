@@ -13,6 +13,9 @@ if [ -r "/proc/$$/status" ]; then
 fi
 export DAS_IGNORED_SIGNALS
 
+# Node.js reserves 10 GiB of addresses for each WebAssembly memory, and `fetch` needs one. The nodes inherit this option.
+[ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS="--disable-wasm-trap-handler ${NODE_OPTIONS-}"
+
 # Succeeds if the paths that tools/prepare.mjs has listed exist, and no source has changed since its last check.
 is_built() {
   read -r paths <"$folder/dist/.checked" &&

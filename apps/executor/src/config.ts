@@ -1,7 +1,7 @@
-import { availableParallelism } from 'node:os';
 import { resolve } from 'node:path';
 import { labelsSetting, limits, sandboxSchema, variableNameRule, variableNameSchema } from '@das/contracts';
 import { createSettings, integerSetting, optionalIntegerSetting, textSetting } from '@das/platform';
+import { countCores } from '@das/platform/basics';
 import { z } from 'zod';
 
 const mib = 1024 * 1024;
@@ -20,7 +20,7 @@ const folders = (meaning: string) =>
 /** The configuration of the executor. */
 export const executorConfig = z.object({
   DAS_SLOTS: integerSetting(
-    { min: 0, max: limits.slotsMax, default: availableParallelism() },
+    { min: 0, max: limits.slotsMax, default: countCores() },
     'Number of attempts that run at the same time on this node. Default: the number of CPU cores; the nodes of one `das up` divide them. With 0, the node runs no scripts.',
   ),
   DAS_IDLE_EXIT_MS: optionalIntegerSetting(

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { availableParallelism } from 'node:os';
 import process from 'node:process';
 import {
   AttemptLister,
@@ -16,6 +15,7 @@ import { type Cancel, type Clock, withTimeout } from '@das/kernel';
 import { countFreeSlots, drainMs, heartbeatMs } from '@das/execution';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
+import { countCores } from '@das/platform/basics';
 import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy } from '@nestjs/common';
 import { AttemptResources } from './attempts/attempt-resources.js';
 import { ExecutorSettings, getAllocatorFolder, getSpoolFolder } from './config.js';
@@ -238,7 +238,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       }),
       labels: this.settings.DAS_LABELS,
       limits: context.limits,
-      cores: availableParallelism(),
+      cores: countCores(),
       workerMemoryBytes: context.limits.total.memoryBytes,
       gpus: context.pools.gpus,
       python: context.python,

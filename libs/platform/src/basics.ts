@@ -10,6 +10,7 @@ export { SystemClock } from './clock.js';
 export { createId, createUuid, createRandomKey } from './ids.js';
 export { ConfigError, type InvalidSetting, type Env, loadConfig, readSecretSetting, secretSettings } from './config.js';
 export { readEnvironment } from './environment.js';
+export { countCores } from './machine/cores.js';
 export { findProgram, listProgramFolders } from './machine/find-program.js';
 export { suggestInstall } from './machine/install-hint.js';
 export { type Program, programs } from './machine/programs.js';

@@ -1,9 +1,8 @@
-import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ServerRecord } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import type { Gpu } from '@das/platform/basics';
+import { type Gpu, countCores } from '@das/platform/basics';
 import type { JoinedCluster } from './home/home-record.js';
 import type { RelayChoices } from './relay/cluster-relay.js';
 import { getAuthorityFile } from './home/secured-home.js';
@@ -158,8 +157,7 @@ export function createNodeEnvironment(
     DAS_NODE: node.name,
     DAS_NATS_CREDS: options.natsUrl === undefined ? undefined : options.env['DAS_NATS_CREDS'],
     ...createAuthorityEnvironment(options, node.home),
-    DAS_SLOTS:
-      options.env['DAS_SLOTS'] || String(divideCores(availableParallelism(), options.nodes.length, node.index)),
+    DAS_SLOTS: options.env['DAS_SLOTS'] || String(divideCores(countCores(), options.nodes.length, node.index)),
     DAS_GPUS: divideGpus(node.gpus, options.nodes.length, node.index),
     DAS_HOME: node.home,
     DAS_BIND: options.bind ?? '127.0.0.1',

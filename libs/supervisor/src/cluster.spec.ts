@@ -2,10 +2,9 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { parseNodeId } from '@das/kernel';
-import { SystemClock } from '@das/platform/basics';
+import { SystemClock, countCores } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { type Cluster, StartAbortedError, startCluster } from './cluster.js';
@@ -206,7 +205,7 @@ describe('a local cluster', () => {
   it('divides the cores among its nodes, unless DAS_SLOTS is set', async () => {
     const readSlots = async ({ urls }: Cluster) =>
       Promise.all(urls.map(async (url) => Number((await readEnvironment(url))['DAS_SLOTS'])));
-    expect(await readSlots(await start())).toEqual([0, 1].map((i) => divideCores(availableParallelism(), 2, i)));
+    expect(await readSlots(await start())).toEqual([0, 1].map((i) => divideCores(countCores(), 2, i)));
     expect(await readSlots(await start({ home: join(folder, 'other'), env: { DAS_SLOTS: '7' } }))).toEqual([7, 7]);
     expect([128, 2].map((cores) => [0, 1, 2].map((index) => divideCores(cores, 3, index)))).toEqual([
       [43, 43, 42],

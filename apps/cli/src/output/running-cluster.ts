@@ -6,6 +6,7 @@ import { CliClient } from '../client/cli-client.js';
 import { type GlobalOptions, resolveEndpoint } from '../client/endpoint.js';
 import { type Reach, formatJoinCommand, formatServerCommand, isReachable } from './join-command.js';
 import type { Context } from '../context.js';
+import { warnOfNoexec } from './noexec-warning.js';
 import { repeatSandboxWarning, warnOfWeakSandboxes } from './sandbox-warnings.js';
 
 type StartOptions = GlobalOptions & Omit<Reach, 'settings'> & { readonly supervised?: boolean };
@@ -28,6 +29,7 @@ export async function printCluster(
   const isJoined = tokenFile === undefined;
   if (isJoined) for (const { name } of nodes) await repeatSandboxWarning(context, home, name);
   else await warnOfWeakSandboxes(context, home, nodes);
+  await warnOfNoexec(context, home);
   const { command, text } = isJoined ? {} : await inviteMachines(context, home);
   const servers = isJoined ? [] : await inviteServers(context, home);
   const lines = [

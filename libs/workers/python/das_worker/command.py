@@ -18,9 +18,10 @@ from .files import File, open_files
 from .hints import explain_command
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
+from .once import NOT_EXECUTABLE
 from .output_folder import link_files
 from .piping import Run, how_it_ended
-from .program import FOLDER, BadItem, Program, environment, part_environment
+from .program import FOLDER, BadItem, Program, environment, explain_noexec, part_environment
 from .stderr import FAILURE_LINES, choose_headline, create_logger, split_lines
 from .temp_folders import TempFolders
 from .time_slice import begin_slice
@@ -46,6 +47,7 @@ class Command:
         self.node = head['node']
         self.state = state
         self.program = Program(head)
+        self._noexec_hint = explain_noexec(head.get('folder'))
         self.as_json = self.spec['results'] == 'json'
         self.files = open_files(head)
         self._env = environment(head)
@@ -81,7 +83,8 @@ class Command:
         except (OSError, ValueError) as fault:
             reason = fault.strerror if isinstance(fault, OSError) else fault
             shown = failures.short(str(argv[0]), 200)
-            raise Hopeless('%s cannot be started on %s: %s' % (shown, self.node, reason)) from None
+            hints = [self._noexec_hint] if self._noexec_hint and isinstance(fault, PermissionError) else []
+            raise Hopeless('%s cannot be started on %s: %s' % (shown, self.node, reason), *hints) from None
 
     def finish(self, run: Run) -> None:
         """Waits until a run has ended. Subtracts its CPU time from the remaining CPU time of the part, because all runs
@@ -109,7 +112,7 @@ class Command:
             failure = {**failed(message), 'unexplained': True}
             if run.exit in failures.KILLED:
                 failure['retry'] = 'memory'
-            hint = explain_command(run.exit, lines)
+            hint = (run.exit == NOT_EXECUTABLE and self._noexec_hint) or explain_command(run.exit, lines)
             if hint:
                 failure['hint'] = failures.scrub(hint)
         if len(lines) > 1:

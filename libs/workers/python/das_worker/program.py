@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import os
 import re
@@ -125,6 +126,14 @@ def check_executable(name: str, env: dict[str, str]) -> None:
     if not any(os.access(path, os.X_OK) and os.path.isfile(path) for path in paths):
         code = errno.EACCES if any(map(os.path.exists, paths)) else errno.ENOENT
         raise OSError(code, os.strerror(code))
+
+
+def explain_noexec(bundle: str | None) -> str | None:
+    """Returns a hint if the working directory or the folder of the bundle is on a disk that runs no programs."""
+    with contextlib.suppress(OSError):
+        if any(os.statvfs(folder).f_flag & os.ST_NOEXEC for folder in ('.', bundle or '.')):
+            return 'the disk of the node is mounted with noexec; start the node with DAS_SCRATCH and DAS_CODE_CACHE on another disk'
+    return None
 
 
 def find_shell() -> str:

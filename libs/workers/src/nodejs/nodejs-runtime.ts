@@ -12,6 +12,8 @@ const mib = 1024 * 1024;
  */
 const confine =
   'exec 4>&2 2>/dev/null; ulimit -c 0; ulimit -f "$1"; ulimit -u "$2" || ulimit -p "$2"; umask 077; shift 2; exec "$@" 2>&4 4>&-';
+/** Without this option, each WebAssembly memory reserves 10 GiB of addresses. The option makes WebAssembly slower. */
+const fitAddressLimit = '[ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS=--disable-wasm-trap-handler';
 const blockBytes = 512;
 
 /** Runs JavaScript, TypeScript and WebAssembly with the Node.js that runs this process. */
@@ -31,7 +33,7 @@ export class NodeRuntime implements Runtime {
       file: '/bin/sh',
       args: [
         '-c',
-        confine,
+        `${fitAddressLimit}; ${confine}`,
         'sh',
         ...most,
         this.interpreter,

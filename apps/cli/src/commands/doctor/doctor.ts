@@ -19,8 +19,9 @@ import { api, serverRecordName } from '@das/contracts';
 import { resolveEndpoint, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
+import { findNoexecWarning } from '../../output/noexec-warning.js';
 import { describeSurvival, listLeaderProblems, readSurvival } from '../cluster.js';
-import { describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
+import { checkAddressSpace, describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
 import { checkDisk } from './doctor-disk.js';
@@ -67,6 +68,7 @@ async function checkMachine(context: Context, usesNats: boolean): Promise<Findin
   const isServer = home !== undefined && existsSync(join(home, serverRecordName));
   const command = isServer ? 'server' : record?.join && !record.up ? 'join' : 'up';
   const checks = [
+    runCheck('machine', () => checkRestrictions(context, home)),
     runCheck('python', () => checkScriptTools(context)),
     ...(command === 'up' ? checkServers(context, usesNats) : []),
     ...(isServer ? [...checkServers(context, false), runCheck('servers', () => checkServerPrograms(context))] : []),
@@ -75,6 +77,12 @@ async function checkMachine(context: Context, usesNats: boolean): Promise<Findin
   const missing = (await listMissingPrograms(io.env, command)).filter((name) => usesNats || name !== 'nats-server');
   if (missing.length > 0) findings.push({ level: 'warning', what: 'install', says: suggestInstall(missing, io.env) });
   return findings;
+}
+
+async function checkRestrictions({ io }: Context, home: string | undefined): Promise<Finding[]> {
+  checkAddressSpace();
+  const says = home && (await findNoexecWarning(home, io.env));
+  return says ? [{ level: 'warning', what: 'disk', says }] : [];
 }
 
 async function checkServerPrograms({ io }: Context): Promise<Finding[]> {

@@ -1,8 +1,8 @@
 import { chmod, mkdtemp, rm } from 'node:fs/promises';
-import { availableParallelism, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getErrorMessage } from '@das/kernel';
-import { createUuid } from '@das/platform/basics';
+import { countCores, createUuid } from '@das/platform/basics';
 import type { Context } from '../../context.js';
 import { planLifetime } from '../../core/lifetime.js';
 import { UsageError } from '../../core/parse.js';
@@ -55,7 +55,7 @@ export async function planStay(context: Context<JoinOptions>): Promise<Stay> {
   const drainTime = job !== undefined && (options.timeLimit ?? leftMs) === undefined ? undefined : options.drainTime;
   const { idleMs, drainAfterMs, stopAfterMs } = planLifetime({ ...options, drainTime }, leftMs);
   const env = {
-    ...(job !== undefined && toSlurmSettings(job, io.env, availableParallelism())),
+    ...(job !== undefined && toSlurmSettings(job, io.env, countCores())),
     ...(idleMs !== undefined && { DAS_IDLE_EXIT_MS: String(idleMs) }),
     ...(drainAfterMs !== undefined && { DAS_DRAIN_AT_MS: String(now + drainAfterMs) }),
   };

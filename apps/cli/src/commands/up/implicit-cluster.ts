@@ -12,6 +12,7 @@ import {
 import { type GlobalOptions, type Homes, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError } from '../../errors.js';
+import { warnOfNoexec } from '../../output/noexec-warning.js';
 import { warnOfWeakSandboxes } from '../../output/sandbox-warnings.js';
 import { detachedReadyMs } from './detached-start.js';
 import { idleCheckMs, idleStopMs, postponeIdleStop } from './idle-stop.js';
@@ -78,6 +79,7 @@ async function ensureCluster(context: Context, home: string): Promise<void> {
     const { nodes } = await startSupervisor(context, home, ['up', '--home', home, '--stop-when-idle']);
     context.note(`started a cluster on this machine; it stops after ${idleStopMs / 60_000} minutes without work`);
     await warnOfWeakSandboxes(context, home, nodes);
+    await warnOfNoexec(await withSavedSettings(context), home);
   } catch (thrown) {
     if (thrown instanceof ExitError || !(await waitForRunningCluster(context, home))) throw thrown;
   }

@@ -12,6 +12,9 @@ import { findPostgres } from '@das/supervisor';
 import type { Homes } from '../../client/endpoint.js';
 import type { ProcessIo } from '../../process-io.js';
 
+/** The types of Node.js lack this global. */
+declare const WebAssembly: { readonly Memory: new (pages: { initial: number }) => object };
+
 /** A server machine finds its own NATS, because it needs a newer one. */
 type Command = keyof Homes | 'server';
 
@@ -25,6 +28,16 @@ export function describeUnsupportedSystem(): { says: string; hint: string } | un
   };
 }
 
+/** @throws StartError if this process cannot create a WebAssembly memory, which each node needs for `fetch`. */
+export function checkAddressSpace(): void {
+  try {
+    void new WebAssembly.Memory({ initial: 1 });
+  } catch {
+    const remedy = 'raise the limit, or set NODE_OPTIONS=--disable-wasm-trap-handler';
+    throw new StartError(`the limit of virtual memory (ulimit -v) is too low for a node; ${remedy}`);
+  }
+}
+
 /**
  * Checks that this machine can run the nodes of `das up` or `das join`. In a clone, installs missing programs if it may.
  * @throws StartError with one command that installs all missing programs.
@@ -32,6 +45,7 @@ export function describeUnsupportedSystem(): { says: string; hint: string } | un
 export async function prepareMachine(io: Pick<ProcessIo, 'env' | 'installPackages'>, command: Command): Promise<void> {
   const unsupported = describeUnsupportedSystem();
   if (unsupported) throw new StartError(unsupported.says, { hint: unsupported.hint });
+  checkAddressSpace();
   let missing = await listMissingPrograms(io.env, command);
   if (missing.some(isRequired) && io.installPackages?.(missing.map((name) => programs[name].apt)) === true)
     missing = await listMissingPrograms(io.env, command);
