@@ -64,7 +64,8 @@ describe.each(['bwrap', 'landlock'] as const)('a script (%s)', (how) => {
   beforeEach(() => {
     root = createTestFolder();
     for (const name of ['in', 'out']) mkdirSync(join(root, name));
-    for (const name of ['', 'out']) chmodSync(join(root, name), 0o777);
+    chmodSync(root, 0o755);
+    chmodSync(join(root, 'out'), 0o777);
   });
 
   async function run(text: string): Promise<unknown> {
