@@ -1,3 +1,4 @@
+/* oxlint-disable no-restricted-properties -- This file reads no variable. It hides them from the driver. */
 import pg from 'pg';
 
 /**
