@@ -8,11 +8,14 @@ const decode = (bytes: Uint8Array | undefined) => bytes && decoder.decode(bytes)
 const dayMs = 86_400_000;
 const secondNs = 1_000_000_000n;
 
+// eslint-disable-next-line no-restricted-globals -- This formats a given time, and reads no clock.
+const formatIso = (epochMs: number): string => new Date(epochMs).toISOString();
+
 /** With these parsers, the library returns times and JSON as text. */
 export const parsers: Partial<ParquetParsers> = {
   stringFromBytes: decode,
   jsonFromBytes: decode,
-  dateFromDays: (days) => new Date(days * dayMs).toISOString().split('T')[0],
+  dateFromDays: (days) => formatIso(days * dayMs).split('T')[0],
   timestampFromMilliseconds: (ms) => formatTime(ms * 1_000_000n),
   timestampFromMicroseconds: (us) => formatTime(us * 1_000n),
   timestampFromNanoseconds: formatTime,
@@ -69,7 +72,7 @@ function toInteger(value: unknown): bigint {
 
 function formatTime(epochNs: bigint): string {
   const fraction = ((epochNs % secondNs) + secondNs) % secondNs;
-  const seconds = new Date(Number((epochNs - fraction) / 1_000_000n)).toISOString().replace('.000Z', '');
+  const seconds = formatIso(Number((epochNs - fraction) / 1_000_000n)).replace('.000Z', '');
   return fraction === 0n
     ? seconds
     : `${seconds}.${String(fraction)
