@@ -19,7 +19,7 @@ it.each([
     const { jobs } = listJobs.reply.parse(await store.listJobs({ limit: 10 }));
     expect(jobs).toMatchObject([{ spec: { job: other } }, { spec: { job, owner: 'ann' }, failure }]);
     expect(loadJobs.reply.parse(await store.loadJobs({})).jobs).toHaveLength(2);
-    await expect(store.changeJob({ job, changes: { paused: true } })).rejects.toMatchObject(failure);
+    await expect(store.changeJob({ job, changes: { priority: 2 } })).rejects.toMatchObject(failure);
     expect(await store.cancelJob({ job, reason: 'unreadable' })).toMatchObject({ outcome: 'cancelled' });
     expect(await store.deleteJob({ job })).toEqual({ outcome: 'deleted' });
   } finally {
