@@ -15,6 +15,7 @@ import { type CommandOptions, isCommand, resolveProgram } from '../input/program
 import { type Upload, parseFormat } from '../input/input.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { separateScript } from '../input/separate-script.js';
+import { checkSentFiles } from '../input/private-files.js';
 import { readFileText } from '../input/text.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { findActiveVenv, resolveVenv } from '../input/venv.js';
@@ -202,14 +203,15 @@ export async function createSpec({ options, io }: Context<RunOptions>): Promise<
     ...resolveFolders(options, io),
     // Piped input is opened only for a job that needs items. For other jobs, the cluster refuses the format.
     input: range === undefined ? (grid ? { grid } : parseFormat(options)) : { range: parseRange(range) },
-    params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, io.cwd)),
+    params: parseParams(options.param ?? [], await readParamsFile(options.paramJson, io)),
     env: await readVariables(options, io),
     venv: venv === undefined ? undefined : await resolveVenv(venv, io.cwd),
   };
 }
 
-async function readParamsFile(file: string | undefined, cwd: string): Promise<Record<string, unknown>> {
+async function readParamsFile(file: string | undefined, { cwd, env }: Context['io']): Promise<Record<string, unknown>> {
   if (file === undefined) return {};
+  await checkSentFiles([resolve(cwd, file)], env, '--param-json');
   return parseParamsFile(await readFileText(resolve(cwd, file), file, '--param-json'), file);
 }
 
