@@ -27,6 +27,9 @@ describe('a placement', () => {
     [{ toString: [] }, []],
   ])('%j permits %j', (placement, names) => expect(permitted(placement)).toEqual(names));
 
+  it('does not take the label of a node for its ID', () =>
+    expect(isPermitted({ id: ['id-1'] }, toLabelledNode('thief', undefined, { id: 'id-1' }))).toBe(false));
+
   it.each<[Placement, boolean]>([
     [{ name: ['a'] }, true],
     [{ id: ['a'] }, true],

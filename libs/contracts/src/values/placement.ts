@@ -75,8 +75,12 @@ export interface LabelledNode {
   readonly labels: Labels;
 }
 
-/** Returns a node with its labels, `name` and `id`. */
-export const toLabelledNode = (name: string, id: string | undefined, labels: Labels = {}): LabelledNode => ({
+/** Returns a node with its labels, `name` and `id`. A node without an ID cannot take that of another node as a label. */
+export const toLabelledNode = (
+  name: string,
+  id: string | undefined,
+  { id: _, ...labels }: Labels = {},
+): LabelledNode => ({
   name,
   labels: { ...labels, name, ...(id === undefined ? {} : { id }) },
 });
