@@ -8,6 +8,7 @@ import { needs } from '@das/testing/run';
 import { createTestFolder } from '@das/testing/folder';
 import { migrations } from '../database/migrations.js';
 import { type Entry, packEntries, readEntries } from './archive.js';
+import { replaceStoredSecrets } from './replace-secrets.js';
 import { checkBackup, restoreBackup } from './restore-backup.js';
 import { listTables, useDatabase } from './session.js';
 import { writeBackup } from './write-backup.js';
@@ -104,4 +105,12 @@ it('refuses truncated and changed files, hostile names, and the tables of anothe
   writeFileSync(file, good);
   await rewrite(file, ([first]) => [{ ...first!, data: Buffer.from(String(first?.data).replace('Initial', 'Other')) }]);
   await expect(checkBackup(file)).rejects.toThrow('does not know');
+});
+
+it('replaces the secrets although a job is damaged', async () => {
+  const { url } = await postgres.freshDatabase();
+  const specs = `update jobs set spec = '{"sealedEnv":"old"' || case id when 'a' then '' else '}' end`;
+  await queryOnce(url, [...migrations.flatMap(({ statements }) => statements), rows, specs].join(';'));
+  expect(await useDatabase(url, (db) => replaceStoredSecrets(db, () => 'new', 0))).toBe(1);
+  expect(await queryOnce(url, `select spec from jobs where id = 'b'`)).toEqual([{ spec: '{"sealedEnv":"new"}' }]);
 });

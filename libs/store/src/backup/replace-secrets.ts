@@ -18,7 +18,7 @@ export async function replaceStoredSecrets(db: pg.Client, reseal: Reseal, now: n
   await db.query('update tokens set revoked_at = $1 where revoked_at is null', [Math.floor(now)]);
   let unreadable = 0;
   for await (const { id, sealedEnv } of listSealedJobs(db)) {
-    const resealed = reseal(id, sealedEnv);
+    const resealed = sealedEnv === null ? undefined : reseal(id, sealedEnv);
     if (resealed === undefined) unreadable += 1;
     else await db.query('update jobs set spec = replace(spec, $2, $3) where id = $1', [id, sealedEnv, resealed]);
   }
@@ -26,14 +26,24 @@ export async function replaceStoredSecrets(db: pg.Client, reseal: Reseal, now: n
   return unreadable;
 }
 
-async function* listSealedJobs(db: pg.Client): AsyncGenerator<{ id: string; sealedEnv: string }> {
+async function* listSealedJobs(db: pg.Client): AsyncGenerator<{ id: string; sealedEnv: string | null }> {
   await db.query(`declare sealed cursor for select id, spec from jobs where spec like '%"sealedEnv"%'`);
   for (;;) {
     const { rows } = await db.query<{ id: string; spec: string }>(`fetch ${jobsPerFetch} from sealed`);
     if (rows.length === 0) return;
     for (const { id, spec } of rows) {
-      const { sealedEnv } = JSON.parse(spec) as { sealedEnv?: string };
+      const sealedEnv = readSealedEnv(spec);
       if (sealedEnv !== undefined) yield { id, sealedEnv };
     }
+  }
+}
+
+/** Returns null for a damaged job, which must not keep the old secrets valid. */
+function readSealedEnv(spec: string): string | null | undefined {
+  try {
+    const { sealedEnv } = JSON.parse(spec) as { sealedEnv?: unknown };
+    return sealedEnv === undefined || typeof sealedEnv === 'string' ? sealedEnv : null;
+  } catch {
+    return null;
   }
 }

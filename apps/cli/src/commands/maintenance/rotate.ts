@@ -31,8 +31,9 @@ export async function rotateSecrets(given: Context): Promise<void> {
   const tokenFile = getTokenFile(home);
   await context.print({ home, tokenFile }, `replaced the secrets of the cluster; its new token is in ${tokenFile}`);
   context.note('after `das up`, other machines must join again, and each user needs a new token');
+  context.note('jobs and the webhook stay; after a break-in, check `das jobs` and set alert-webhook with `das config`');
   if (unreadable > 0)
-    context.note(`jobs whose --env has another key than the token's, and is unchanged: ${unreadable}`);
+    context.note(`jobs whose --env is damaged or has another key than the token's, and is unchanged: ${unreadable}`);
   for (const [name, step] of Object.entries(remainingSteps))
     if (env[name] || env[`${name}_FILE`]) context.io.err(`warning: ${name} is set, so also ${step}`);
 }
