@@ -1,4 +1,4 @@
-import { type OutputRow, keepResults, limits } from '@das/contracts';
+import { type OutputRow, findObjects, keepResults, limits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
 import type { StoreClient } from '@das/store-client';
 
@@ -17,6 +17,7 @@ export class KeptRows {
     private readonly store: Pick<StoreClient, 'ask'>,
     private readonly job: JobId,
     private readonly kind: 'map' | 'files',
+    private readonly source: JobId,
   ) {}
 
   /** Adds the complete output of an item. Consecutive results share a row, and a large output gets several rows. */
@@ -46,9 +47,16 @@ export class KeptRows {
     return this.kind === 'files' && end < output.length ? output.lastIndexOf(10, end - 1) + 1 : end;
   }
 
+  /** A worker can write any digest into a list of files. So the job gets only the objects that its source holds. */
+  async #listHeldObjects(): Promise<string[]> {
+    if (this.#objects.size === 0) return [];
+    const { body } = await this.store.ask(findObjects, { objects: [...this.#objects], heldBy: this.source });
+    return body.objects.map(({ sha256 }) => sha256);
+  }
+
   /** Stores the added rows. Even without rows, the request shows the store that the submission is still active. */
   async send(): Promise<void> {
-    const request = { job: this.job, rows: this.#rows, objects: [...this.#objects] };
+    const request = { job: this.job, rows: this.#rows, objects: await this.#listHeldObjects() };
     await this.store.ask(keepResults, request, Buffer.concat(this.#chunks));
     [this.#rows, this.#chunks, this.#objects, this.#bytes] = [[], [], new Set(), 0];
   }

@@ -104,7 +104,8 @@ export class Reuser {
   }
 
   async #copyValues(source: JobRecord, job: JobId, wanted: Map<string, number[]>, toKey: ItemKey): Promise<Moves> {
-    const [rows, texts] = [new KeptRows(this.#patient, job, 'map'), readItemLines(this.store, source)];
+    const rows = new KeptRows(this.#patient, job, 'map', source.spec.job);
+    const texts = readItemLines(this.store, source);
     const moves: Moves = new Map();
     let [next, text] = [0, ''];
     for await (const page of this.results.readAll(source)) {
@@ -122,7 +123,7 @@ export class Reuser {
   }
 
   async #copyFiles(source: JobRecord, job: JobId, moves: Moves): Promise<void> {
-    const rows = new KeptRows(this.#patient, job, 'files');
+    const rows = new KeptRows(this.#patient, job, 'files', source.spec.job);
     // The lines of an item are added together, because its rows are numbered.
     let [target, lines] = [0, ''];
     for await (const { file } of this.files.list(source.spec.job)) {
