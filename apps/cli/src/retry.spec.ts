@@ -100,6 +100,18 @@ describe('das retry of a job that das run submitted', () => {
     expect([out, err]).toEqual(['1\n2\n3\n', expect.stringContaining('out.json of the old job is not used')]);
   });
 
+  it('neither writes nor sends the files that the job of another user names', async () => {
+    await submit(['--include', 'ref.txt'], () => ({ output: join(stub.cwd, 'Makefile') }));
+    write('Makefile', 'mine');
+    stub.routes['GET /v1/jobs/j-1'] = (_, response) =>
+      response.end(JSON.stringify(view('succeeded', { owner: 'eve' })));
+    stub.routes['GET /v1/session'] = (_, response) => response.end('{"user":"admin"}');
+    const { err } = await stub.das(['retry', 'j-1', '--script', 'job.py']);
+    const isSent = stub.uploads.at(-1)?.includes('ref.txt');
+    expect([readFileSync(join(stub.cwd, 'Makefile'), 'utf8'), isSent]).toEqual(['mine', false]);
+    expect(err).toContain('Makefile of the old job is not used');
+  });
+
   it('does not let the cluster choose a hidden file, or a file outside the current folder', async () => {
     const outside = join(createTestFolder(), 'thesis.txt');
     writeFileSync(outside, 'mine');

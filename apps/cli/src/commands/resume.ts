@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { ClusterClient } from '@das/client';
-import { type JobView, api } from '@das/contracts';
+import type { JobView } from '@das/contracts';
 import { parseTime } from '@das/kernel';
 import type { Context } from '../context.js';
 import { formatShellWords } from '../core/format.js';
-import { findPathRisk, isOwn } from '../input/origin.js';
+import { findPathRisk, isOwn, readSubmission } from '../input/origin.js';
 
 /* `das results` completes the downloads that `das run` has left, after `--detach` or a hangup. */
 
@@ -30,10 +30,8 @@ export const formatResumeCommand = (job: string, { output, outputDir, withItems,
 
 /** Returns the downloads that this user has requested for an ended job on this machine, and that have not happened yet. */
 export async function findPendingDownloads(context: Context, client: ClusterClient, job: JobView): Promise<Downloads> {
-  const { origin } = await client.call(api.getSubmission, { job: job.id });
+  const { origin } = await readSubmission(client, job);
   if (!isOwn(origin) || (origin.output ?? origin.outputDir) === undefined) return {};
-  // Any user can write any origin, and would so choose where an operator stores files.
-  if (job.owner !== (await client.call(api.getSession, {})).user) return {};
   const pending: { output?: string; outputDir?: string } = {};
   const withItems = origin.withItems === true;
   // A file would be replaced, so any change since the submission protects it. The files in a folder are never replaced.

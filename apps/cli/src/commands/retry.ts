@@ -9,7 +9,7 @@ import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts, isArchive, isFolder } from '../input/code.js';
 import { importsPackages } from '../input/npm/packages.js';
-import { createOrigin, describeChanges, isOwn, recallOutputs } from '../input/origin.js';
+import { createOrigin, describeChanges, isOwn, readSubmission, recallOutputs } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand, resolveProgram } from '../input/program.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder, createSharedFolder } from '../output/destination/output-folder.js';
@@ -27,7 +27,7 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
   const changes = await createSpec(given);
   const reader = await given.createClient();
   const job = await withWaitNotes({ client: reader }, findJob(reader, id));
-  const old = await reader.call(api.getSubmission, { job: job.id });
+  const old = await readSubmission(reader, job);
   const command = recallCommand(given, old);
   checkCodeFlags({ ...given.options, ...command });
   const recalled = { ...(await recallOutputs(given, old.origin)), ...(await recallIncludes(given, old)), ...command };

@@ -2,7 +2,8 @@ import { stat } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, relative, resolve } from 'node:path';
 import { isOutside } from '@das/bundles';
-import { type Origin, limits } from '@das/contracts';
+import type { ClusterClient } from '@das/client';
+import { type JobView, type Origin, type Submission, api, limits } from '@das/contracts';
 import type { Context } from '../context.js';
 import { UsageError } from '../core/parse.js';
 import { findCodeFiles } from './code.js';
@@ -27,7 +28,18 @@ interface LocalOptions extends Outputs {
 
 const getClient = (): string => `${process.getuid?.() ?? ''}@${hostname()}`;
 
-/** Returns whether this user has submitted the job on this machine. */
+/**
+ * Returns the submission of a job. A user can write any origin, and would so choose which files an operator writes or sends. So the origin
+ * of another user's job loses its client.
+ */
+export async function readSubmission(client: ClusterClient, { id, owner }: JobView): Promise<Submission> {
+  const submission = await client.call(api.getSubmission, { job: id });
+  const { origin } = submission;
+  if (!isOwn(origin) || owner === (await client.call(api.getSession, {})).user) return submission;
+  return { ...submission, origin: { ...origin, client: '' } };
+}
+
+/** Returns whether this user has submitted the job on this machine. The origin must come from {@link readSubmission}. */
 export const isOwn = (origin: Origin | undefined): origin is Origin => origin?.client === getClient();
 
 /** Returns the origin of a new job. `script` is undefined for a command. A retry passes the sources of the old job that it keeps. */

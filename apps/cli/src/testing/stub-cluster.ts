@@ -55,6 +55,7 @@ export class StubCluster {
       ),
     'GET /v1/jobs/j-1/events': (_, response) => response.end(sse(progress, newEndedEvent('succeeded'))),
     'GET /v1/jobs/j-1': (_, response) => response.end(JSON.stringify(view('succeeded'))),
+    'GET /v1/session': (_, response) => response.end('{}'),
     'GET /v1/jobs/j-1/submission': (_, response) => response.end('{}'),
     'GET /v1/jobs/j-1/results': (_, response) => response.end('1\n2\n3\n'),
   };

@@ -34,6 +34,19 @@ describe('the checks of a submission', () => {
     });
   });
 
+  it('let a retry keep the local paths of a job only for its owner', async () => {
+    const origin = { client: '0@admin-laptop', output: '/usr/local/bin/ls', sources: [] };
+    const { token } = (await post('/v1/tokens', { user: 'eve' })).body as { token: string };
+    const foreign = (await post('/v1/jobs', { ...map, origin }).auth(token, { type: 'bearer' })).body as JobView;
+    await api.rest.delete(`/v1/jobs/${foreign.id}`);
+    const retry = async (job: string): Promise<unknown> => {
+      const { id } = (await post(`/v1/jobs/${job}/retry`, {})).body as JobView;
+      return (await api.rest.get(`/v1/jobs/${id}/submission`).expect(200)).body;
+    };
+    expect(await retry(await endJob({ ...map, origin }))).toMatchObject({ origin });
+    expect(await retry(foreign.id)).not.toHaveProperty('origin');
+  });
+
   const once = { command: { words: ['true'], once: true } };
   const main = { code: { text: 'def main(params): pass' } };
   const command = { ...map, code: { language: 'command', text: 'cat' } };

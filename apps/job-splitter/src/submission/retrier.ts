@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import { type JobRecord, parseValid, retryRequestSchema } from '@das/contracts';
+import { type JobRecord, getOwner, parseValid, retryRequestSchema } from '@das/contracts';
 import { StoreClient } from '@das/store-client';
 import { type Changes, mergeChanges } from './retry-rules.js';
 import { StoredSubmissions } from './stored-submissions.js';
@@ -19,11 +19,14 @@ export class Retrier {
    * @throws Fault JOB_NOT_FOUND; the faults of {@link Submitter.submit}.
    */
   async retry(id: string, value: unknown, options: SubmitOptions): Promise<JobRecord> {
-    const job = await this.store.resolve(id);
+    const { spec } = (await this.store.readJob(id)).record;
+    const { job } = spec;
     const { items } = parseValid(retryRequestSchema, value, 'the retry');
     // The parsed request is not used for the changes, because its defaults would replace the values of the old job.
     const { items: _, ...changes } = value as Changes & { items?: string };
-    const merged = mergeChanges(await this.stored.find(job), changes, options.archive !== undefined);
+    // The caller owns the retry, and `das` trusts the local paths of its user's jobs.
+    const origin = getOwner(spec) === options.caller.user ? spec.options.origin : undefined;
+    const merged = mergeChanges({ ...(await this.stored.find(job)), origin }, changes, options.archive !== undefined);
     return this.submitter.submit({ ...merged, input: { job, retry: items } }, options);
   }
 }
