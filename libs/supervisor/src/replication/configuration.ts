@@ -70,6 +70,8 @@ const createSharedSettings = (postgresVersion: number) => ({
     use_pg_rewind: true,
     use_slots: true,
     remove_data_directory_on_rewind_failure: true,
+    // A power cut can empty the settings that Patroni has just written. The recovery then turns `wal_log_hints` off, so no rewind is tried.
+    remove_data_directory_on_diverged_timelines: true,
     parameters: {
       ...createServerSettings(postgresVersion),
       ...walSettings,
