@@ -176,7 +176,7 @@ describe('a machine that joins', () => {
   });
 
   it('can return as a control node, whose removal ends all sessions', async () => {
-    const joined = await das('far', 'join', ...(await invite('--role', 'control')), '--detach');
+    const joined = await das('far', 'join', ...(await invite('--role', 'control')), '--name', 'far', '--detach');
     expect(joined).toMatchObject({ code: 0 });
     await runJobAt('far', joined.stdout);
     const [{ url }, { ca }] = [await ask<{ url: string }>('whoami'), await readCredential(far, 'far')];
