@@ -3,7 +3,7 @@
  * main entry point also loads Nest and OpenTelemetry. That takes half a second of CPU time, which is too long for short commands.
  */
 export { type Actor, type AuditEntry, writeAudit } from './access/audit.js';
-export { SecretBox, deriveVariablesKey } from './access/secret-box.js';
+export { SecretBox, deriveVariablesKey } from './secret-box.js';
 export { generateToken, hashToken, isSignedToken } from './access/token-text.js';
 export { frozenAfterMs, replyToPings, watchChild } from './service/child-watch.js';
 export { SystemClock } from './clock.js';

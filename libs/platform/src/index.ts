@@ -36,7 +36,7 @@ export {
 } from './service/service.js';
 export { BUS, CLOCK, DESCRIBE_NODE, ENVIRONMENT, EVENT_LOG, LOGGER, NEW_ID, NODE_ID } from './service/tokens.js';
 export { CommonSettings, createSettings } from './service/settings.js';
-export { SecretBox } from './access/secret-box.js';
+export { SecretBox } from './secret-box.js';
 export { loadSecretBox, loadVariablesKey } from './credentials/variables-key.js';
 export { integerSetting, optionalIntegerSetting, textSetting } from './setting-types.js';
 export { type Health, checkHealth, createListenError, getBaseUrl } from './service/health.js';

@@ -1,5 +1,5 @@
 import { type CommonConfig, loadTokens } from '../common-config.js';
-import { SecretBox, deriveVariablesKey } from '../access/secret-box.js';
+import { SecretBox, deriveVariablesKey } from '../secret-box.js';
 import { getCredentialPath, readCredential } from './credential-file.js';
 
 /**
