@@ -24,10 +24,11 @@ function createControllers() {
   writeFileSync(join(home, serverRecordName), JSON.stringify(servers));
   const common = { DAS_HOME: home, DAS_AUTHORITY: 'authority.json', DAS_TOKEN: clusterToken } as never;
   const bus = { request: async () => ({ body: {} }) } as never;
+  const credential = { current: { busToken: 'password' } } as never;
   const logins = { count: (_: unknown, check: unknown) => check } as never;
   return {
     now: clock.now(),
-    joining: new JoiningController(unused, bus, clock, unused, { current: {} } as never, common, unused, logins),
+    joining: new JoiningController(unused, bus, clock, unused, credential, common, unused, logins, unused),
     admitting: new ServersController(bus, clock, unused, common, logins),
   };
 }
