@@ -39,8 +39,8 @@ function short(effect: ElectionEffect): Short {
 class TestNode {
   state: BullyState;
   now = 0;
-  constructor(priorities: Record<string, number> = {}, storeSeen = true) {
-    this.state = bully.createState(config({ priorities }));
+  constructor(priorities: Record<string, number> = {}, storeSeen = true, timings = defaultTimings) {
+    this.state = bully.createState(config({ priorities, timings }));
     this.feed({ kind: 'started' });
     if (storeSeen) this.feed({ kind: 'termSeen', term: 0 });
     for (const node of ['a', 'b', 'c']) this.feed({ kind: 'memberAlive', node: id(node) });
@@ -570,6 +570,14 @@ describe('following', () => {
     disconnected.coordinator('c', 1);
     disconnected.feed({ kind: 'disconnected' });
     expect(disconnected.at(600).feed({ kind: 'memberDead', node: id('c') })).toEqual([]);
+  });
+  it('ignores reports of membership for half of a long election timeout', () => {
+    const node = new TestNode({}, true, { ...defaultTimings, leaderTimeoutMs: 60_000 });
+    const report = { kind: 'memberDead', node: id('c') } as const;
+    node.coordinator('c', 1);
+    node.at(29_999).heartbeat();
+    expect(node.feed(report)).toEqual([]);
+    expect(node.at(30_000).feed(report)).toContainEqual({ kind: 'claimTerm', above: 1 });
   });
   it('remembers a limited number of nodes', () => {
     const node = new TestNode();
