@@ -1,4 +1,5 @@
 """CPython's tests of executors, with das_node.Executor. Debian ships them in libpython3.11-testsuite."""
+import gc
 import subprocess
 import sys
 from pickle import PicklingError, UnpicklingError
@@ -8,6 +9,13 @@ from das_node import Executor, WorkerCrashed
 from test import test_concurrent_futures as cpython
 
 TIMEOUT_SECONDS = 60
+
+
+class BaseTestCase(cpython.BaseTestCase):
+    def tearDown(self):
+        # CPython's check for leftover threads can itself keep an ended thread alive. It then collects the garbage 100 times.
+        gc.collect()
+        super().tearDown()
 
 
 class DasMixin(cpython.ExecutorMixin):
@@ -20,15 +28,15 @@ class DasMixin(cpython.ExecutorMixin):
             list(self.executor.map(abs, range(self.worker_count)))
 
 
-class TestExecutor(DasMixin, cpython.ExecutorTest, cpython.BaseTestCase):
+class TestExecutor(DasMixin, cpython.ExecutorTest, BaseTestCase):
     pass
 
 
-class TestWait(DasMixin, cpython.WaitTests, cpython.BaseTestCase):
+class TestWait(DasMixin, cpython.WaitTests, BaseTestCase):
     pass
 
 
-class TestAsCompleted(DasMixin, cpython.AsCompletedTests, cpython.BaseTestCase):
+class TestAsCompleted(DasMixin, cpython.AsCompletedTests, BaseTestCase):
     pass
 
 
@@ -53,7 +61,7 @@ executor.submit(id, 42).result()
 """
 
 
-class TestShutdown(DasMixin, cpython.ExecutorShutdownTest, cpython.BaseTestCase):
+class TestShutdown(DasMixin, cpython.ExecutorShutdownTest, BaseTestCase):
     """Replaces the three tests that import the executor from concurrent.futures in a new interpreter."""
 
     def test_interpreter_shutdown(self):
