@@ -121,7 +121,8 @@ def map(file):
   });
   const run = (file: string, node: string) =>
     das('first', 'run', 'project', '--files', file, '--node', node, '--output-dir', `of-${node}`);
-  expect(await run('input.bin', worker)).toContain('[0,1048576,1500000]');
+  await run('input.bin', worker);
+  expect(await das('first', 'results', 'last')).toContain('[0,1048576,1500000]');
   await run('foreign.bin', victim);
   const { bus } = await connectAs(far, worker);
   const objects = [sha256(Buffer.alloc(300_000, 'f'))];
