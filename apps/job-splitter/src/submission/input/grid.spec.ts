@@ -17,6 +17,9 @@ describe('a grid', () => {
   it.each([
     ['0.5,1.0,.5,1e-3,12345678901234567890', '0.5 1.0 0.5 1e-3 12345678901234567890'],
     ['1..2, 3.10,X,true,null', '"1" "2" "3.10" "X" "true" null'],
+    ['3.1,3.10,null', '"3.1" "3.10" null'],
+    ['3.1..3.2..0.1,3.10', '"3.1" "3.2" "3.10"'],
+    ['1,1.0,1,9007199254740992,9007199254740993', '1 1.0 1 9007199254740992 9007199254740993'],
     ['007,10', '"007" "10"'],
     ['it"s,"a,\\"]","0:3",../a', '"it\\"s" "a,\\"]" "0:3" "../a"'],
     ['[1,[2.0]],[],null', '[1,[2.0]] [] null'],
@@ -27,6 +30,8 @@ describe('a grid', () => {
   ])('gives the values %s one type', (list, values) => expect(listValues(list)).toBe(values));
 
   it('keeps the typed text for a command', () => expect(listValues('.5,1.10,null', true)).toBe('".5" "1.10" "null"'));
+
+  it('keeps 1 and 1.0 apart for a command', () => expect(listValues('1,1.0', true)).toBe('"1" "1.0"'));
 
   it.each(['1..3', '3..3', '2..-2', '0..10..3', '9..1..4', '08..11', '-02..1'])('counts %s as bash does', (range) =>
     expect(`${listValues(range).replaceAll('"', '')}\n`).toBe(

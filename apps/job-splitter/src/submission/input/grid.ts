@@ -19,6 +19,9 @@ const gridLimits = { names: 64, items: 10_000_000, bytes: 2 ** 30 } as const;
 /** Maximum number of values of a name that a description lists completely, and of characters of each. */
 const shownMax = { values: 8, chars: 40 } as const;
 
+/** Maximum number of values of a name that are compared with each other. */
+const comparedMax = 10_000;
+
 const forms = 'NAME=A,B,C, or a range such as NAME=1..3';
 
 /** Checks a grid without creating its items. With `keepsText`, a command must get each value as it was typed. @throws Fault REQUEST_INVALID. */
@@ -65,10 +68,30 @@ function parseAxis(text: string, keepsText: boolean): Axis {
       `the values of ${name} have different types (${[...types].join(', ')})`,
       'values of one type; for other items, use --input with JSON lines',
     );
+  const parsed = toAxis(
+    name,
+    values.map(({ sequence }) => sequence),
+  );
+  const isText = types.has('string') || (types.has('number') && mergesAsNumbers(parsed, keepsText));
   const sequences = values.map(({ typed, sequence, type }) =>
-    types.has('string') && type !== 'string' && type !== 'null' ? toText(typed, sequence) : sequence,
+    isText && type !== 'string' && type !== 'null' ? toText(typed, sequence) : sequence,
   );
   return toAxis(name, sequences);
+}
+
+/** Returns whether two different texts are the same number, as the versions 3.1 and 3.10 are. */
+function mergesAsNumbers(axis: Axis, keepsText: boolean): boolean {
+  const texts = new Map<number, string>();
+  let count = 0;
+  for (const json of formatValues(axis)) {
+    if ((count += 1) > comparedMax) break;
+    const value = Number(json);
+    // Long integers keep their digits, and a script may need both the integer 1 and the fraction 1.0.
+    if (/^-?\d+$/.test(json) && !(keepsText && Number.isSafeInteger(value))) continue;
+    if ((texts.get(value) ?? json) !== json) return true;
+    texts.set(value, json);
+  }
+  return false;
 }
 
 function parseValue(typed: string, keepsText: boolean): Sequence {
