@@ -63,7 +63,7 @@ it.each([
   ['t', '{"price (EUR)":2}\n', [{ 'price (EUR)': 2 }]],
   ['t.csv', 'a,b\n1,price (EUR)\n', ['a,b', '1,price (EUR)']],
 ])('a command gets rows instead of lines if it names a column: %s with %j', async (name, text, items) =>
-  expect((await readFiles({ [name]: text }, { readsLines: true, possibleFields: ['price (EUR)'] })).items).toEqual(
-    items,
-  ),
+  expect(
+    (await readFiles({ [name]: text }, { readsLines: true, isNamedField: (field) => field === 'price (EUR)' })).items,
+  ).toEqual(items),
 );

@@ -27,8 +27,8 @@ export interface InputFile {
 export interface ReadOptions extends FormatOptions {
   /** True if the job is a command that gets each line unchanged. */
   readonly readsLines: boolean;
-  /** Names in the command that may be fields. If the first file has one of them, the command gets rows instead of lines. */
-  readonly possibleFields?: readonly string[] | undefined;
+  /** Returns whether the command names a field. If the first file has such a field, the command gets rows instead of lines. */
+  readonly isNamedField?: ((field: string) => boolean) | undefined;
   readonly itemBytesMax: number;
   /** True if the source may pause for a long time. Then no more than the first line is awaited before its item is returned. */
   readonly isLive?: boolean;
@@ -59,7 +59,7 @@ export async function* readItems(
   let waitingBytes = 0;
   for await (const { name, bytes } of files) {
     const file = await openInput(name, bytes, options.isLive);
-    if (waitingBytes === 0 && hasField(file, options.possibleFields))
+    if (waitingBytes === 0 && hasField(file, options.isNamedField))
       choice = getKnownChoice({ ...options, readsLines: false });
     waitingBytes += Buffer.byteLength(file.head);
     if (choice === undefined && file.isWhole && waitingBytes < headBytesMax && waiting.length < waitingFilesMax) {
@@ -113,7 +113,7 @@ function toLines(file: OpenedInput, format: InputFormat, options: ReadOptions): 
   const { header, itemBytesMax, summary } = options;
   const dialect = unwrap(detectDialect(file, options));
   const records = readRecords(bytes, { ...dialect, name, rowBytesMax: itemBytesMax });
-  const isNamed = hasMarkedNames(file.head) || hasField(file, options.possibleFields);
+  const isNamed = hasMarkedNames(file.head) || hasField(file, options.isNamedField);
   return formatRows(records, {
     name,
     header: header ?? (isNamed || undefined),

@@ -9,6 +9,7 @@ import { createItemTooLargeFault, isItemTooLarge } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
 import { cutFileRows } from './input/file-rows.js';
+import { createFieldTest } from './input/fields.js';
 import { describeGrid, formatGridItems, parseGrid } from './input/grid.js';
 import type { InputBlocks } from './input/uploads.js';
 
@@ -67,9 +68,7 @@ function cutItems(
     ...input,
     format: input.format,
     readsLines: readsLines(submission, fieldUses),
-    possibleFields: fieldUses?.flatMap(({ name, modifier, kind }) =>
-      kind === 'possible' ? [name, name + modifier] : [],
-    ),
+    isNamedField: createFieldTest(fieldUses),
     summary,
     clock,
   });

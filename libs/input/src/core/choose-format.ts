@@ -61,10 +61,16 @@ export function applyChoice({ format, source }: Choice, file: FileHead): FileFor
   };
 }
 
-/** Returns whether a file is a table or a list of JSON objects, and has a field with one of these names. */
-export function hasField(file: FileHead, names: readonly string[] = []): boolean {
-  if (names.length === 0) return false;
+/** Returns whether a file is a table or a list of JSON objects, and has a field that `isNamed` accepts. */
+export function hasField(file: FileHead, isNamed?: (field: string) => boolean): boolean {
+  if (isNamed === undefined) return false;
   const [format = 'lines'] = detectFormats(file);
-  if (format === 'csv') return listNames(listLines(file)).some((name) => names.includes(name));
-  return format !== 'lines' && names.some((name) => file.head.includes(`${JSON.stringify(name)}:`));
+  if (format === 'csv') return listNames(listLines(file)).some(isNamed);
+  return format !== 'lines' && listKeys(file.head).some(isNamed);
 }
+
+/** Returns the keys in JSON text, which may be incomplete. Only quotes, slashes and backslashes are unescaped. */
+const listKeys = (json: string): string[] =>
+  [...json.matchAll(/"((?:[^"\\]|\\.)*)"?(:?)/g)].flatMap(([, text = '', colon]) =>
+    colon === ':' ? text.replaceAll(/\\(["/\\])/g, '$1') : [],
+  );

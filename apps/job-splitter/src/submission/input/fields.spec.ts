@@ -1,5 +1,8 @@
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { findWordFields } from '@das/contracts';
-import { listFields, resolveFields } from './fields.js';
+import { InputSummary, readItems } from '@das/input';
+import { createFieldTest, listFields, resolveFields } from './fields.js';
 
 const known = listFields(Buffer.from('{"a":1}\n"text"\n{"n":2,"b":3}\n'));
 const resolve = (...words: string[]) => resolveFields(findWordFields(words), known);
@@ -30,4 +33,38 @@ describe('the fields of a command', () => {
       expect.stringContaining('{a} is not replaced'),
       expect.stringContaining('DAS_ITEM_NUMBER'),
     ]));
+});
+
+describe('the columns of a table', () => {
+  const samples = 'zip,Sample ID,ab,N\n01067,s1,x,y\n';
+  const years = 'name,2020,2021\nann,1,2\n';
+
+  async function submit(table: string, ...words: string[]) {
+    const uses = findWordFields(words);
+    const files = Readable.from([{ name: 't.csv', bytes: Readable.from([Buffer.from(table)]) }]);
+    const readsLines = !uses.some(({ kind }) => kind === 'required');
+    const options = { readsLines, isNamedField: createFieldTest(uses), itemBytesMax: 100, summary: new InputSummary() };
+    for await (const { format, lines } of readItems(files, { format: 'auto', ...options }))
+      if (format === 'csv') return resolveFields(uses, listFields(await buffer(Readable.from(lines)))).fields;
+    return 'lines';
+  }
+
+  it.each([
+    ['{zip} {Sample Id}', 'no field Sample Id', samples],
+    ['{Sample Id}', 'no field Sample Id', samples],
+    ['{Smaple ID/.}', 'no field Smaple ID', samples],
+    ['{name} {2022}', 'no field 2022', years],
+    ['{name} {1999}', 'no field 1999', years],
+    ['{nmae}', 'no field nmae', years],
+  ])('must not be misspelled: %s', (word, reason, table) =>
+    expect(submit(table, 'echo', word)).rejects.toThrow(reason),
+  );
+
+  it('are recognized if the command names one', async () =>
+    expect(await submit(years, 'echo', '{name}')).toEqual(['name']));
+
+  it.each(['{print $1}', '{print NR}', '{a,b}', 'x{2}', '{n}'])('are not confused with %s', async (word) => {
+    expect(await submit(samples, 'echo', word)).toBe('lines');
+    expect(await submit(samples, 'echo', word, '{zip}')).toEqual(['zip']);
+  });
 });

@@ -1,6 +1,7 @@
 /* A command names fields of its items as `{NAME}`. The first items show which fields exist, before the job is created. */
 import { Fault, type FieldUse, findField } from '@das/contracts';
 import { listMembers } from '@das/input';
+import { isSimilar } from '@das/kernel';
 import type { Block } from './block-builder.js';
 import type { InputBlocks } from './uploads.js';
 
@@ -8,6 +9,11 @@ import type { InputBlocks } from './uploads.js';
 const shownMax = 40;
 /** Matches texts in braces that are probably no misspelled names: `{n}`, `{a,b}`, `{1..3}`, JSON and programs. */
 const isCode = /^n$|\.\.|[,:;$"=]/;
+
+/** Shorter texts, as in `x{2}`, are similar to too many names. */
+const misspelledCharsMin = 4;
+/** Maximum number of names that are checked for misspellings, because each is compared with every field. */
+const comparedMax = 20;
 
 /** Reads the first block of an input. Returns its items as NDJSON, and all blocks including the first one. */
 export async function peekItems(
@@ -36,9 +42,28 @@ export function listFields(lines: Uint8Array): string[] | undefined {
   return items.length === 0 ? undefined : [...new Set(items.flatMap((item) => [...(listMembers(item)?.keys() ?? [])]))];
 }
 
+const listComparable = (uses: readonly FieldUse[]): FieldUse[] =>
+  uses.filter(({ name }) => name.length >= misspelledCharsMin).slice(0, comparedMax);
+
+/** Returns whether a name is probably meant as a field like this one: it is misspelled, or it is another year. */
+function isNearMiss(name: string, field: string): boolean {
+  if (Math.abs(name.length - field.length) > 1) return false;
+  if (isCode.test(name) && !isCode.test(field)) return false;
+  return isSimilar(name, field) || [name, field].every((text) => /^(19|20)\d\d$/.test(text));
+}
+
+/** Returns a test of whether a command names a field. A near miss counts, so that {@link resolveFields} gets the fields and refuses it. */
+export function createFieldTest(uses: readonly FieldUse[] = []): ((field: string) => boolean) | undefined {
+  const replaced = uses.filter(({ kind }) => kind === 'required' || kind === 'possible');
+  if (replaced.length === 0) return undefined;
+  const names = new Set(replaced.flatMap(({ name, modifier }) => [name, name + modifier]));
+  const comparable = listComparable(replaced);
+  return (field) => names.has(field) || comparable.some(({ name }) => isNearMiss(name, field));
+}
+
 /**
  * Returns the fields that a command uses, and notes about them. `known` is undefined if the job has no items.
- * @throws Fault REQUEST_INVALID if the command requires a field that the items do not have.
+ * @throws Fault REQUEST_INVALID if the command requires a field that the items do not have, or misspells one.
  */
 export function resolveFields(
   uses: readonly FieldUse[],
@@ -46,7 +71,10 @@ export function resolveFields(
 ): { fields: string[] | undefined; notes: string[] } {
   if (known === undefined) return { fields: undefined, notes: [] };
   const found = uses.map((use) => ({ ...use, field: findField(use.name, use.modifier, known) }));
-  const unknown = found.find(({ field, kind }) => kind === 'required' && field === undefined);
+  const texts = found.filter(({ field, kind }) => kind === 'possible' && field === undefined);
+  const unknown =
+    found.find(({ field, kind }) => kind === 'required' && field === undefined) ??
+    listComparable(texts).find(({ name }) => known.some((field) => isNearMiss(name, field)));
   if (unknown !== undefined) throw createUnknownFieldFault(unknown.name, known);
   const select = (isQuoted: boolean): string[] =>
     known.filter((name) => found.some(({ field, kind }) => name === field && (kind === 'quoted') === isQuoted));
@@ -56,7 +84,7 @@ export function resolveFields(
       `{${name}} is not replaced in single quotes, in a quoted here-document or after $. ` +
       `If you want the field, write {${name}} outside of the quotes, as in sh -c 'echo "$1"' sh {${name}}`,
   );
-  const left = found.find(({ name, field, kind }) => kind === 'possible' && field === undefined && !isCode.test(name));
+  const left = texts.find(({ name }) => !isCode.test(name));
   if (left !== undefined)
     notes.push(`{${left.name}} stays in the command as text, because it is no known field of the items`);
   if (fields.includes('n')) notes.push('{n} is the field n of the item; the number of the item is in $DAS_ITEM_NUMBER');
