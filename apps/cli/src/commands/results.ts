@@ -68,7 +68,7 @@ async function downloadAfterEnd(
   const { io, options } = context;
   const job = await waitForEnd(context, client, given);
   if (job.state === 'failed' && options.json !== true) {
-    for (const line of [...formatOutcome(job), ...formatNextSteps(job)]) io.err(line);
+    for (const line of [...formatOutcome(job), ...formatNextSteps(job, options.outputDir)]) io.err(line);
     throw new ExitError(exitCodes.failed);
   }
   const hasFlags = (options.output ?? options.outputDir ?? options.withItems) !== undefined;

@@ -161,7 +161,8 @@ async function finish(
     if (options.outputDir !== undefined && options.output === undefined && options.withItems !== true) return;
     return copyResults(context, client, job, options.output);
   }
-  if (options.json !== true && job.state === 'failed') for (const line of formatNextSteps(job)) io.err(line);
+  if (options.json !== true && job.state === 'failed')
+    for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
   if (job.state === 'cancelled' && options.repeats !== true) await keepFinishedWork(context, job);
   // The folder of a job with committed files stays for `das retry` and `das files`.
   if (job.sharedOutput !== undefined && (await listFiles(client, job.id).next()).done === true)

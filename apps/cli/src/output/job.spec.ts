@@ -1,5 +1,5 @@
 import type { JobView } from '@das/contracts';
-import { formatJob, formatOutcome } from './job.js';
+import { formatJob, formatNextSteps, formatOutcome } from './job.js';
 
 const functions = { split: false, map: true, combine: false, reduce: false, gather: false, main: false };
 const job = {
@@ -42,4 +42,15 @@ describe('das job', () => {
 
   it('prints the virtual environment', () =>
     expect(formatJob({ ...job, venv: '/srv/green' })).toContain('venv        /srv/green'));
+});
+
+it.each([
+  [2, 1, ["2 of 3 items succeeded; to get their files: das files j-1 --output-dir 'my obj'", 'das retry']],
+  [1, 2, ['das failures', '1 of 3 items succeeded']],
+  [0, 1, ['das logs', 'das retry']],
+])('a job with files has two next steps after %i successes and %i failures', (committed, failed, steps) => {
+  const items = { total: 3, final: true, committed, failed };
+  expect(formatNextSteps({ ...job, outputFiles: true, items }, 'my obj')).toEqual(
+    steps.map((step) => expect.stringContaining(step)),
+  );
 });

@@ -21,12 +21,18 @@ export function formatOutcome(job: JobView): string[] {
 }
 
 /** Returns the most likely next steps after a failed job, at most two. */
-export function formatNextSteps({ id, items }: JobView): string[] {
+export function formatNextSteps({ id, items, outputFiles }: JobView, outputDir = 'DIR'): string[] {
+  const succeeded = `${formatNumber(items.committed)} of ${formatCount(items.total, 'item')} succeeded`;
+  const download = formatShellWords(['das', 'files', id, '--output-dir', outputDir]);
+  const steps = [
+    ...(items.failed > 1 ? [`  to see all failures: das failures ${id}`] : []),
+    ...(outputFiles === true && items.committed > 0 ? [`  ${succeeded}; to get their files: ${download}`] : []),
+  ];
   return [
-    items.failed > 1 ? `  to see all failures: das failures ${id}` : `  to see all that it printed: das logs ${id}`,
+    ...(steps.length > 0 ? steps : [`  to see all that it printed: das logs ${id}`]),
     // A job cannot continue if it failed before all of its items were known.
     ...(items.final ? [`  to run only what is missing: das retry ${id}`] : []),
-  ];
+  ].slice(0, 2);
 }
 
 /** Returns a warning if some parts ran without the full sandbox. */
