@@ -5,7 +5,7 @@ import { createId } from '@das/platform';
 import { sleep } from '@das/platform/basics';
 import { FakeClock } from '@das/testing';
 import { z } from 'zod';
-import { StoreClient } from './store-client.js';
+import { StoreClient, createUnknownJobFault } from './store-client.js';
 
 const write = defineOperation('store.write', z.object({}), z.object({ run: z.int() }));
 
@@ -38,3 +38,6 @@ describe('StoreClient', () => {
     expect(await send(3_600_000)).toEqual({ runs: 2, failures: 1, repliedRun: 2 });
   });
 });
+
+it('the fault for an unknown job names the retention', () =>
+  expect(createUnknownJobFault('j-1').hint).toContain('das config get job-retention'));

@@ -15,6 +15,8 @@ describe('policies', () => {
 
   it.each([
     ['job-retention=8760', 'with its unit'],
+    ['job-retention=2w', 's, m, h or d'],
+    ['objects-size=2P', 'K, M, G or T'],
     ['job-retention=0d', 'from 1m to 3650d'],
     ['job-retention=long', 'a duration'],
     ['job-retention=1d job-retention=2d', 'more than once'],

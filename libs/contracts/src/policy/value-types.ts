@@ -16,11 +16,13 @@ export const none = 'none';
 const list = z.string().transform((text) => (text === none ? [] : text.split(',').map((entry) => entry.trim())));
 const areDistinct = (names: readonly string[]): boolean => new Set(names).size === names.length;
 
+const suffixes = { duration: 'ms, s, m, h or d', size: 'K, M, G or T' } as const;
+
 /** Returns the type of a duration (ms) or a size (bytes). It requires a unit, so that nobody takes `8760` seconds for hours. */
 export function defineAmount(unit: 'duration' | 'size', min: string, max: string): ValueType<number> {
   const parse = (text: string): number => Number(optionUnits[unit].parse(text));
   return {
-    expected: `${optionUnits[unit].noun} with its unit, from ${min} to ${max}`,
+    expected: `${optionUnits[unit].noun} with its unit (${suffixes[unit]}), from ${min} to ${max}`,
     schema: z
       .string()
       .regex(/[a-z]$/i)
