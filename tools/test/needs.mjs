@@ -64,7 +64,7 @@ export const table = {
   zsh: { programs: ['zsh'], apt: ['zsh'] },
   fish: { programs: ['fish'], apt: ['fish'] },
   systemd: { programs: ['systemd-analyze'], apt: ['systemd'] },
-  imagemagick: { programs: ['convert'], apt: ['imagemagick'] },
+  imagemagick: { programs: ['convert', 'mogrify'], apt: ['imagemagick'] },
   java: { programs: ['javac'], apt: ['default-jdk-headless'] },
   gcc: { programs: ['gcc'], apt: ['gcc'] },
   r: { programs: ['Rscript'], apt: ['r-base-core'] },
