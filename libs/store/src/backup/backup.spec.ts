@@ -14,6 +14,7 @@ import { listTables, useDatabase } from './session.js';
 import { writeBackup } from './write-backup.js';
 
 const large = randomBytes(5_000_000);
+const createKey = (letter: string): string => 'U'.padEnd(56, letter);
 const rows = `
   create table das_migrations (id serial primary key, "timestamp" bigint not null, name varchar not null);
   insert into das_migrations ("timestamp", name) values (1, '${migrations[0]?.name}');
@@ -72,6 +73,22 @@ it('always includes the objects of unfinished jobs, and forgets the omitted ones
   expect(backup.counts).toEqual({ included: 2, omitted: 1, missing: 0 });
   expect(await restore(url, backup)).toEqual({ lost: 1, needed: 0 });
   expect(await queryOnce(url, 'select key from objects order by 1')).toEqual([{ key: 'code' }, { key: 'input' }]);
+});
+
+it('revokes the NATS keys of removed nodes and revoked tokens again', async () => {
+  const [present, removed, ended, valid, revoked] = ['A', 'B', 'C', 'D', 'E'].map(createKey);
+  await queryOnce(
+    source,
+    `insert into nodes (nats_key, name, role, removed_at, temporary) values
+       ('${present}', 'a', 'worker', null, null), ('${removed}', 'b', 'worker', 1, null), ('${ended}', 'c', 'worker', 1, 'revoked');
+     insert into tokens (id, hash, user_name, scopes, created_by, created_at, revoked_at, nats_key) values
+       ('d', 'd', '', '', '', 0, null, '${valid}'), ('e', 'e', '', '', '', 0, 1, '${revoked}'), ('f', 'f', '', '', '', 0, 1, null)`,
+  );
+  const [backup, { url }] = [await backUp(), await postgres.freshDatabase()];
+  await queryOnce(source, 'truncate nodes, tokens');
+  await restore(url, backup);
+  expect(readdirSync(join(backup.home, 'nats/revoked'))).toEqual([removed, revoked]);
+  expect(await queryOnce(url, `select nats_key from nodes where temporary = 'valid'`)).toEqual([{ nats_key: ended }]);
 });
 
 it('refuses a used database before it writes a file', async () => {

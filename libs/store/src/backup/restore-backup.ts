@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { natsKeySchema } from '@das/contracts';
 import { replaceFile } from '@das/durable';
 import type pg from 'pg';
 import copyStreams from 'pg-copy-streams';
@@ -12,6 +13,8 @@ import { listOuterObjects, listTables, recordBackup } from './session.js';
 
 /** More than the number of fences that a cluster gives between two backups. */
 const fenceStep = 1_000_000;
+/** NATS keeps the revocations of this many temporary nodes. */
+const temporaryKeysMax = 5_000;
 
 /** Reads a whole backup, and writes nothing. @throws BackupError if the file is damaged, or if this version cannot restore it. */
 export async function checkBackup(file: string, signal?: AbortSignal): Promise<Manifest> {
@@ -61,6 +64,7 @@ export async function restoreBackup(db: pg.Client, options: RestoreOptions): Pro
     await loadEntries(db, options, created);
     for (const { name, value } of manifest.sequences) await db.query('select setval($1, $2)', [name, value]);
     await raiseFences(db);
+    await restoreRevocations(db, options.home, created);
     await recordBackup(db, manifest.createdAt);
     const counts = manifest.storage.startsWith('/') ? await forgetLostObjects(db, storage) : { lost: 0, needed: 0 };
     await db.query('commit');
@@ -114,7 +118,22 @@ async function loadEntries(db: pg.Client, options: RestoreOptions, created: Set<
   }
 }
 
-async function restoreFile(path: string, data: AsyncIterable<Buffer>, mode: number, created: Set<string>) {
+/**
+ * A new NATS server knows no revocations. It starts with those of the keys in `nats/revoked`. The keys of temporary nodes count as valid
+ * again, so the running cluster repeats their revocation.
+ */
+async function restoreRevocations(db: pg.Client, home: string, created: Set<string>): Promise<void> {
+  const { rows } = await db.query<{ key: string }>(
+    `select nats_key as key from nodes where removed_at is not null and temporary is null
+     union select nats_key from tokens where revoked_at is not null and nats_key is not null`,
+  );
+  for (const { key } of rows)
+    await restoreFile(join(home, 'nats/revoked', natsKeySchema.parse(key)), '', 0o600, created);
+  await db.query(`update nodes set temporary = 'valid' where nats_key in (
+    select nats_key from nodes where temporary = 'revoked' order by removed_at desc limit ${temporaryKeysMax})`);
+}
+
+async function restoreFile(path: string, data: AsyncIterable<Buffer> | string, mode: number, created: Set<string>) {
   if (existsSync(path)) throw new BackupError(`${path} exists already`, { hint: 'choose another --home' });
   created.add((await mkdir(dirname(path), { recursive: true, mode: 0o700 })) ?? path);
   await replaceFile(path, data, mode);
