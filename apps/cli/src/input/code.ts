@@ -64,7 +64,8 @@ export async function openBundle(
     if (!whole && isArchive(path)) return { ...(await readArchive(await readArchiveBytes(path, given))), objects: [] };
     const files = whole ? await listFolder(path) : await withScript(path, given, include, note);
     const script = findScript(files, entry, language);
-    return readBundle(await listSentFiles(files, script, env, language), script?.path);
+    const named = [cwd, path, ...include.map((name) => resolve(dirname(path), name))];
+    return readBundle(await listSentFiles(files, script, { env, named }, language), script?.path);
   });
   for (const [a, b] of findCaseConflicts(bundle.files.map((file) => file.path)))
     note(`${a} and ${b} are the same file on case-insensitive file systems`);
@@ -95,7 +96,7 @@ function findScript(
 async function listSentFiles(
   files: readonly FoundFile[],
   script: FoundFile | undefined,
-  env: ProcessIo['env'],
+  { env, named }: Pick<ProcessIo, 'env'> & { readonly named: readonly string[] },
   language?: Language,
 ): Promise<readonly FoundFile[]> {
   const hasPackages = script !== undefined && (language ?? detectLanguage(script.path)) === 'javascript';
@@ -105,6 +106,7 @@ async function listSentFiles(
     sent.map(({ full }) => full),
     env,
     script === undefined ? '--include' : 'SCRIPT',
+    { named, packages: new Set(packages.map(({ full }) => full)) },
   );
   return sent;
 }
@@ -123,7 +125,8 @@ export async function withIncludedFiles(
   const remarks: string[] = [];
   const read = async (): Promise<LocalBundle> => {
     const files = await findIncludedFiles(folder, include ?? [], (text) => remarks.push(text));
-    return readBundle(await listSentFiles(files, program, env));
+    const named = [folder, program?.full ?? [], include ?? []].flat().map((name) => resolve(folder, name));
+    return readBundle(await listSentFiles(files, program, { env, named }));
   };
   return { ...code, bundle: await withUsageError('--include', read, '--include'), language: 'command', remarks };
 }

@@ -27,9 +27,11 @@ export async function listFiles(
 ): Promise<FileList> {
   const files = new Map<string, FileItem>();
   const skipped: string[] = [];
+  const roots = [cwd];
   let hasFolder = false;
   for (const argument of given) {
     const found = await findFiles(argument, cwd, option);
+    roots.push(resolve(cwd, found.kind === 'file' ? argument : found.base));
     const prefix = isSingle && found.kind !== 'file' ? '.' : found.base;
     // The arguments for files whose names are not UTF-8 can have the same text. Each of them then matches all these files.
     const isAmbiguous = found.kind === 'file' && found.files.length > 1;
@@ -49,6 +51,7 @@ export async function listFiles(
     found.map(({ path }) => path),
     env,
     option,
+    { named: roots },
   );
   const named = new Set(found.map(({ name }) => `${name} (hidden)`));
   return { files: withDistinctNames(found), skipped: skipped.filter((note) => !named.has(toName(note))), hasFolder };

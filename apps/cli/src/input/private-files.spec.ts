@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { createSpec } from '../commands/run.js';
@@ -33,9 +33,40 @@ const ways: Record<string, (io: ProcessIo) => Promise<unknown>> = {
 };
 
 it.each(Object.entries(ways))('%s follows links, but not to keys', async (_, send) => {
-  await send(createProject('.ssh-notes'));
+  await send(createProject('notes/.ssh-notes'));
   for (const place of ['.ssh', '.aws', 'other/.das/credentials'])
     await expect(send(createProject(place))).rejects.toThrow('is never sent');
+});
+
+describe('a hidden entry of the home', () => {
+  it.each(['a package', '--files', '--input'])('is not sent through a link that %s finds', (way) =>
+    expect(ways[way]!(createProject('.mozilla/profile'))).rejects.toThrow('is hidden in your home folder'),
+  );
+
+  it('is not sent through a link to a file', async () => {
+    const io = createProject('notes');
+    writeFileSync(join(io.env['HOME']!, '.bash_history'), '');
+    symlinkSync('../.bash_history', join(io.cwd, 'data/photo.jpg'));
+    await expect(openFiles(['data'], io)).rejects.toThrow('is hidden in your home folder');
+    await expect(resolveProgram(['data'], {}, io)).rejects.toThrow(/photo\.jpg/);
+    await openFiles([join(io.env['HOME']!, '.bash*')], io);
+  });
+
+  it.each(['a script', 'a folder', '--include of a script', '--include of a command'])(
+    'is sent if %s names it',
+    (way) => expect(ways[way]!(createProject('.ssh-notes'))).resolves.toBeDefined(),
+  );
+
+  it.each(['.nvm/versions/node/v24/lib', '.local/share/pnpm/store/links/x'])('is sent as a package in %s', (store) =>
+    expect(ways['a package']!(createProject(`${store}/node_modules/x`))).resolves.toBeDefined(),
+  );
+
+  it.each(Object.entries(ways))('is sent by %s if it contains the project', async (_, send) => {
+    const io = createProject('.work/library');
+    const cwd = join(io.env['HOME']!, '.work/project');
+    cpSync(io.cwd, cwd, { recursive: true });
+    await expect(send({ ...io, cwd })).resolves.toBeDefined();
+  });
 });
 
 it('the home folder is no package', () =>
