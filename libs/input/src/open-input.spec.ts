@@ -3,6 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { openInput } from './open-input.js';
 import { splitArray } from './split-array.js';
+import { readFiles } from './testing/read-files.js';
 
 const text = '{"a":"é"}\n{"a":2}\n';
 async function* chunks(bytes: Uint8Array, size = 3): AsyncGenerator<Uint8Array, void> {
@@ -15,6 +16,13 @@ describe('an opened input', () => {
   it('is refused if a small gzip file unpacks to a huge size', async () => {
     const { bytes } = await openInput('x.tar', chunks(gzipSync(Buffer.alloc(60 * 2 ** 20, '1\n')), 10_000));
     await expect(read(bytes).then(({ length }) => length)).rejects.toThrow('more than 200 times its size');
+  });
+
+  it('is refused if its small gzip files together unpack to a huge size', async () => {
+    const [file, options] = [gzipSync('a'.repeat(1_000_000)), { format: 'lines', chunkBytes: 10_000 } as const];
+    const count = async (files: Record<string, Buffer>) => (await readFiles(files, options)).items.length;
+    expect(await count({ a: file })).toBe(1);
+    await expect(count({ a: file, b: file })).rejects.toThrow('b unpacks to more than 200 times its size');
   });
 
   it.each([

@@ -19,13 +19,18 @@ export const headBytesMax = 64 * 1024;
 
 /**
  * Opens an input. Unpacks gzip, and converts text to UTF-8. Rejects other compression formats, because some of them can need a lot of
- * memory. With `isLive`, the head can end after the first line.
+ * memory. With `isLive`, the head can end after the first line. All files of one input must share one `allowance`.
  * @throws InputError if the input is not text; any error of the stream.
  */
-export async function openInput(name: string, source: Bytes, isLive = false): Promise<OpenedInput> {
+export async function openInput(
+  name: string,
+  source: Bytes,
+  isLive = false,
+  allowance = createGrowthAllowance(),
+): Promise<OpenedInput> {
   const packed = await peek(source, { bytesMax: signatureBytes, isLive });
   try {
-    const peeked = await peek(unpack(name, packed), { bytesMax: headBytesMax, isLive });
+    const peeked = await peek(unpack(name, packed, allowance), { bytesMax: headBytesMax, isLive });
     const close = (): void => [peeked, packed].forEach((stream) => stream.close());
     // Cut the head to a fixed length, so that the detected format does not depend on the sizes of the chunks.
     const start = peeked.head.subarray(0, headBytesMax);
@@ -58,10 +63,10 @@ const isParquet = (head: Uint8Array): boolean => Buffer.from('PAR1\x15').equals(
 const createNotTextError = (name: string): InputError =>
   new InputError(`${name} is not text`, { hint: formatFilesHint(name) });
 
-function unpack(name: string, { head, bytes }: Peeked): Bytes {
+function unpack(name: string, { head, bytes }: Peeked, allowance: GrowthAllowance): Bytes {
   const packing = detectPacking(head);
   if (packing === undefined) return bytes;
-  if (packing === 'gzip') return gunzip(name, bytes);
+  if (packing === 'gzip') return gunzip(name, bytes, allowance);
   const command = `${unpackers[packing]} ${name === standardInputName ? 'FILE' : name}`;
   throw new InputError(`${name} is compressed with ${packing}`, {
     expected: 'text, or gzip',
@@ -71,23 +76,32 @@ function unpack(name: string, { head, bytes }: Peeked): Bytes {
 
 /** Limits how much gzip data may grow. Ordinary text grows about 10 times, and data that is made to fill a disk 1,000 times. */
 const growthMax = 200;
-/** Each file may grow by this size in addition (bytes), because small generated files can be very uniform. */
+/** A whole input may grow by this size in addition (bytes), because small generated files can be very uniform. */
 const freeGrowthBytes = 2 ** 20;
+
+/** The size that the gzip files of an input may still produce. It rises with each packed byte. */
+interface GrowthAllowance {
+  bytes: number;
+}
+
+/** Creates the allowance of a new input. */
+export const createGrowthAllowance = (): GrowthAllowance => ({ bytes: freeGrowthBytes });
 
 const createGrowthError = (name: string): InputError =>
   new InputError(`${name} unpacks to more than ${growthMax} times its size`, {
     hint: `unpack it first: gzip -dc < ${name === standardInputName ? 'FILE' : name} | das run …`,
   });
 
-async function* gunzip(name: string, source: Bytes): AsyncGenerator<Uint8Array, void> {
+async function* gunzip(name: string, source: Bytes, allowance: GrowthAllowance): AsyncGenerator<Uint8Array, void> {
   const unzip = createGunzip();
   // If reading `source` fails, the loop below throws the error. So ignore it here.
   pipeline(source, unzip).catch(() => undefined);
-  let bytes = 0;
+  let packedBytes = 0;
   try {
     for await (const chunk of unzip as Bytes) {
-      bytes += chunk.length;
-      if (bytes > freeGrowthBytes + growthMax * unzip.bytesWritten) throw createGrowthError(name);
+      allowance.bytes += growthMax * (unzip.bytesWritten - packedBytes) - chunk.length;
+      packedBytes = unzip.bytesWritten;
+      if (allowance.bytes < 0) throw createGrowthError(name);
       yield chunk;
     }
   } catch (error) {

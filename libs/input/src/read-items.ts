@@ -15,7 +15,7 @@ import { type FormatOptions, detectDialect } from './core/table-dialect.js';
 import { readRecords } from './csv-records.js';
 import { formatRows } from './csv-rows.js';
 import { InputError } from './input-error.js';
-import { type OpenedInput, headBytesMax, openInput } from './open-input.js';
+import { type OpenedInput, createGrowthAllowance, headBytesMax, openInput } from './open-input.js';
 import { splitArray } from './split-array.js';
 
 /** A file of an input, or a stream such as standard input. */
@@ -57,8 +57,9 @@ export async function* readItems(
   let choice = getKnownChoice(options);
   const waiting: OpenedInput[] = [];
   let waitingBytes = 0;
+  const allowance = createGrowthAllowance();
   for await (const { name, bytes } of files) {
-    const file = await openInput(name, bytes, options.isLive);
+    const file = await openInput(name, bytes, options.isLive, allowance);
     if (waitingBytes === 0 && hasField(file, options.isNamedField))
       choice = getKnownChoice({ ...options, readsLines: false });
     waitingBytes += Buffer.byteLength(file.head);

@@ -3,14 +3,14 @@ import { text } from 'node:stream/consumers';
 import { InputSummary } from '../core/input-summary.js';
 import { type ReadOptions, readItems } from '../read-items.js';
 
-async function* toChunks(content: string, size: number): AsyncGenerator<Uint8Array, void> {
+async function* toChunks(content: string | Buffer, size: number): AsyncGenerator<Uint8Array, void> {
   const bytes = Buffer.from(content);
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
 }
 
 /** Opens files, given by name and content. They arrive in chunks of `chunkBytes`. */
 export function openFiles(
-  contents: Readonly<Record<string, string>>,
+  contents: Readonly<Record<string, string | Buffer>>,
   { chunkBytes = 5, ...options }: Partial<ReadOptions> & { readonly chunkBytes?: number } = {},
 ) {
   const files = Object.entries(contents).map(([name, content]) => ({ name, bytes: toChunks(content, chunkBytes) }));
