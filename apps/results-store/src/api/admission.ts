@@ -75,6 +75,9 @@ export class Admission implements OnApplicationBootstrap, OnModuleDestroy {
       { name, role, natsKey, certificateRequest },
       this.#createTerms(),
     );
+    // NATS identifies a sender by its name. So a temporary node that has just ended could speak for its successor.
+    const { keys } = await this.store.retireNodes({ revoked: [], name });
+    if (keys.length > 0) await this.#revoke(path, keys, this.settings.DAS_CREDENTIAL_LIFETIME_MS);
     // Only a request that gets its credential uses up the invitation.
     await this.store.admitNode(admission);
     return { ...issued, role };

@@ -95,7 +95,7 @@ export const listNodeRows: StoreOperation<'listNodeRows'> = async (db, { after =
   return { nodes: entries, ...position };
 };
 
-export const retireNodes: StoreOperation<'retireNodes'> = async (db, { silentMs, revoked }) => {
+export const retireNodes: StoreOperation<'retireNodes'> = async (db, { silentMs, revoked, name = null }) => {
   if (revoked.length > 0)
     await db.query(
       sql`update nodes set temporary = 'revoked' where temporary = 'valid' and nats_key = any(${revoked})`,
@@ -104,7 +104,8 @@ export const retireNodes: StoreOperation<'retireNodes'> = async (db, { silentMs,
     await db.query(sql`update nodes set removed_at = ${nowMs}
       where temporary = 'valid' and removed_at is null and seen_at <= ${nowMs} - ${silentMs}`);
   const rows = await db.query<Pick<NodeEntity, 'nats_key'>>(
-    sql`select nats_key from nodes where temporary = 'valid' and removed_at is not null limit ${inline(pageRows)}`,
+    sql`select nats_key from nodes where temporary = 'valid' and removed_at is not null
+      and name = coalesce(${name}, name) limit ${inline(pageRows)}`,
   );
   return { keys: rows.map((row) => row.nats_key) };
 };

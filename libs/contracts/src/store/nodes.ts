@@ -71,6 +71,7 @@ export const retireNodes = defineOperation(
   z.object({
     silentMs: count('time without a contact after which a temporary node has ended; default: never').optional(),
     revoked: z.array(natsKeySchema),
+    name: nodeIdSchema.optional().describe('returns only the keys of nodes with this name'),
   }),
   z.object({ keys: z.array(natsKeySchema) }),
   { from: 'authority' },

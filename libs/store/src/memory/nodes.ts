@@ -74,13 +74,16 @@ export const listNodeRows: MemoryOperation<'listNodeRows'> = ({ data }, page) =>
   return { nodes: entries.map((row) => ({ ...row })), ...position };
 };
 
-export const retireNodes: MemoryOperation<'retireNodes'> = ({ data, clock }, { silentMs = Infinity, revoked }) => {
+export const retireNodes: MemoryOperation<'retireNodes'> = (
+  { data, clock },
+  { silentMs = Infinity, revoked, name },
+) => {
   const keys: string[] = [];
   for (const row of data.nodes.values()) {
     if (row.temporary !== 'valid') continue;
     row.isRemoved ||= clock.now() - row.seenAt! >= silentMs;
     if (revoked.includes(row.natsKey)) row.temporary = 'revoked';
-    else if (row.isRemoved) keys.push(row.natsKey);
+    else if (row.isRemoved && (name === undefined || row.name === name)) keys.push(row.natsKey);
   }
   return { keys };
 };

@@ -79,6 +79,8 @@ export function accessRules(given: NewScenario): void {
         expect(await s.store.retireNodes({ revoked: [], silentMs: hasLeft ? undefined : 0 })).toEqual({
           keys: [natsKey],
         });
+        expect(await s.store.retireNodes({ revoked: [], name: node1 })).toEqual({ keys: [] });
+        expect(await s.store.retireNodes({ revoked: [], name: node2 })).toEqual({ keys: [natsKey] });
         expect(await s.store.retireNodes({ revoked: [natsKey] })).toEqual({ keys: [] });
         expect(await list()).toMatchObject([{ name: node1 }]);
         await failsWith(admit('A'), 'NODE_REMOVED');
