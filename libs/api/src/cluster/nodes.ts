@@ -83,7 +83,8 @@ export class Nodes {
   /** @throws Fault NODE_NOT_FOUND. */
   private async find(word: string): Promise<NodeView> {
     const { nodes } = await this.cluster.readNodes();
-    const node = nodes.find(({ name, id }) => name === word || id === word);
+    // IDs come first, because a machine can choose the ID of another node as its name.
+    const node = nodes.find(({ id }) => id === word) ?? nodes.find(({ name }) => name === word);
     if (node === undefined) throw createUnknownNodeFault(word, nodes);
     return node;
   }
