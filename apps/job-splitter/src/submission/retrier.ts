@@ -1,5 +1,5 @@
 import { Injectable } from '@nestjs/common';
-import { type JobRecord, getOwner, parseValid, retryRequestSchema } from '@das/contracts';
+import { type JobRecord, getOwner, hasScope, jobDefaults, parseValid, retryRequestSchema } from '@das/contracts';
 import { StoreClient } from '@das/store-client';
 import { type Changes, mergeChanges } from './retry-rules.js';
 import { StoredSubmissions } from './stored-submissions.js';
@@ -26,7 +26,10 @@ export class Retrier {
     const { items: _, ...changes } = value as Changes & { items?: string };
     // The caller owns the retry, and `das` trusts the local paths of its user's jobs.
     const origin = getOwner(spec) === options.caller.user ? spec.options.origin : undefined;
-    const merged = mergeChanges({ ...(await this.stored.find(job)), origin }, changes, options.archive !== undefined);
+    // An operator may have raised the priority, which must not prevent the retry of the owner.
+    const priorityMax = hasScope(options.caller.scopes, 'operate') ? Infinity : jobDefaults.priority;
+    const old = { ...(await this.stored.find(job)), origin, priority: Math.min(spec.options.priority, priorityMax) };
+    const merged = mergeChanges(old, changes, options.archive !== undefined);
     return this.submitter.submit({ ...merged, input: { job, retry: items } }, options);
   }
 }
