@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { serverRecordName, softwareVersion } from '@das/contracts';
+import { api, serverRecordName, softwareVersion } from '@das/contracts';
 import { generateToken, hashToken } from '@das/platform';
 import { FakeClock } from '@das/testing';
 import { createTestFolder } from '@das/testing/folder';
@@ -32,6 +32,12 @@ function createControllers() {
     admitting: new ServersController(bus, clock, unused, common, logins),
   };
 }
+
+it('has no invitation for the database alone, because a removal could not end that access', () => {
+  const roles = ['worker', 'control', 'server', 'store', 'authority'];
+  const accepted = roles.filter((role) => api.inviteNode.request.safeParse({ role }).success);
+  expect(accepted).toEqual(['worker', 'control', 'server']);
+});
 
 it.each([
   ['for a server with the token of an admin', 'das_admin', {}, 'needs the token of the cluster'],
