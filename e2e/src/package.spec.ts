@@ -145,8 +145,8 @@ describe('the installed package', () => {
     const { first, second, firstAddress, secondAddress } = machines;
     await installed.run('das down');
     const up = machines.on(first, ['up', '--nodes', '1', '--bind', firstAddress]);
-    const [line] = await up.printed(/join https:\S+ das_\S+/);
-    await machines.on(second, [...line.split(' '), '--name', 'far', '--bind', secondAddress]).printed(/ready/);
+    const [, invitation = '', url = ''] = await up.printed(/echo (\S+) \| das join (\S+) -/);
+    await machines.on(second, ['join', url, invitation, '--name', 'far', '--bind', secondAddress]).printed(/ready/);
     const run = machines.on(first, ['exec', '--node', 'far', '--', 'printenv', 'DAS_NODE']);
     await run.printed(/^far$/m);
     expect(await run.ended).toBe(0);
