@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { findLeftovers } from '../leftovers.mjs';
 import { formatFailure } from './failures.mjs';
 import { programEnv, root } from './needs.mjs';
@@ -12,6 +13,18 @@ import { programEnv, root } from './needs.mjs';
 function chooseSeed() {
   const { stdout } = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
   return process.env.DAS_TEST_SEED ?? String(Number.parseInt(stdout?.slice(0, 7), 16) || 1);
+}
+
+const killRoundsMax = 5;
+/** Time for killed processes to exit (ms). */
+const exitMs = 200;
+
+function kill({ pid }) {
+  try {
+    process.kill(pid, 'SIGKILL');
+  } catch {
+    // The process has just exited.
+  }
 }
 
 export class Scratch {
@@ -45,12 +58,11 @@ export class Scratch {
   async close(graceMs) {
     const running = await findLeftovers({ ...this.#run, graceMs });
     const files = readdirSync(this.#run.temp);
-    for (const { pid } of running) {
-      try {
-        process.kill(pid, 'SIGKILL');
-      } catch {
-        // The process has just exited.
-      }
+    // A server with a cleared environment is found only after its parent has died.
+    for (let found = running, round = 0; found.length > 0 && round < killRoundsMax; round += 1) {
+      found.forEach(kill);
+      await pause(exitMs);
+      found = await findLeftovers({ ...this.#run, graceMs: 0 });
     }
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
     return [
