@@ -44,12 +44,13 @@ describe('the web page below a path of a proxy', () => {
     expect([...hosts]).toEqual([new URL(proxy.url).host]);
   });
 
-  it('offers to try again if the editor cannot be loaded', async () => {
+  it('offers to reload if the editor cannot be loaded', async () => {
     await page.route(/editor-[^/]*\.js$/, (route) => route.abort());
     await page.getByRole('link', { name: 'Submit a job' }).click();
     await page.getByRole('alert').getByText('The editor cannot be shown').waitFor();
     await page.unroute(/editor-[^/]*\.js$/);
-    await page.getByRole('button', { name: 'Try again' }).click();
+    // Some browsers, such as Chromium 150, remember a failed import until the page is reloaded.
+    await page.getByRole('button', { name: 'Reload' }).click();
     await page.getByRole('textbox', { name: 'Script', exact: true }).waitFor();
   });
 

@@ -38,7 +38,7 @@ export class ErrorBoundary extends Component<Props, State> {
     return (
       <div className={ui.message} role="alert">
         <Heading>{what} cannot be shown</Heading>
-        <p>Try again when the node responds. If the node was updated, reload the page.</p>
+        <p>Try again when the node responds. If that does not help, reload the page.</p>
         <p className={ui.quiet}>{String(this.state.error)}</p>
         <Button small onClick={() => this.setState({ hasFailed: false })}>
           Try again
