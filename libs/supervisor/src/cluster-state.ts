@@ -16,7 +16,7 @@ import {
   sharesProcesses,
 } from './home/machine.js';
 import { waitUntil } from './wait-until.js';
-import { type ProcessIdentity, identify, isAlive, signalProcess } from './process-identity.js';
+import { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
 
 const identitySchema = z.object({ pid: z.number().int(), started: z.string() });
 const serverSchema = z.object({ url: z.string(), process: identitySchema.optional() });

@@ -15,7 +15,7 @@ import { lockHome } from './home/home-lock.js';
 import { type Machine, identifyMachine } from './home/machine.js';
 import { NodeProcess } from './node-process.js';
 import { waitUntil } from './wait-until.js';
-import { identify } from './process-identity.js';
+import { identify } from './processes/process-identity.js';
 
 /** A program that replaces a node. It reports its environment in reply to every request, and exits when the supervisor disconnects. */
 const program = `

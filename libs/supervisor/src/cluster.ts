@@ -24,7 +24,7 @@ import { ServerReaper } from './server-reaper.js';
 import { type NatsServerOptions, startNatsServer } from './nats/nats.js';
 import { type NodeHandle, NodeProcess } from './node-process.js';
 import { startPostgres } from './postgres/postgres.js';
-import { identify } from './process-identity.js';
+import { identify } from './processes/process-identity.js';
 import { type Server, type WatchOptions, WatchedServer } from './server-watch.js';
 import { openSocketFolder, removeSocketFolder } from './postgres/socket-folder.js';
 import { StateFile } from './state-file.js';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { SystemClock } from '@das/platform/basics';
 import { createTestFolder } from '@das/testing/folder';
 import { HomeWatch, type HomeWatchOptions } from './home-watch.js';
-import { openLog } from './log-file.js';
+import { openLog } from './processes/log-file.js';
 
 describe('HomeWatch', () => {
   let home: string;

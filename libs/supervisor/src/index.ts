@@ -24,11 +24,11 @@ export { HomeAccessError, checkHome, createHome, isOwnHome } from './home/home-a
 export { getJoinHome, identifyMachine } from './home/machine.js';
 export { waitUntil } from './wait-until.js';
 export { ServerReaper, type ReapedServer } from './server-reaper.js';
-export { readLastLine, openLog } from './log-file.js';
+export { readLastLine, openLog } from './processes/log-file.js';
 export { findServerPrograms } from './replication/programs.js';
 export { findPostgres } from './postgres/binaries.js';
 export { type NodeHandle, type NodeState } from './node-process.js';
-export { type ProcessIdentity, identify, isAlive, signalProcess } from './process-identity.js';
+export { type ProcessIdentity, identify, isAlive, signalProcess } from './processes/process-identity.js';
 export { type Server } from './server-watch.js';
 export { isHomeLocked } from './home/home-lock.js';
 export { hasStaleLock } from './postgres/lock.js';

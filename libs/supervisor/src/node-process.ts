@@ -4,8 +4,8 @@ import { type Cancel, type NodeId, getErrorMessage } from '@das/kernel';
 import { CredentialError, frozenAfterMs, watchChild, sleep } from '@das/platform/basics';
 import { z } from 'zod';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
-import { readLastLine, openLog } from './log-file.js';
-import { endProcess } from './process-identity.js';
+import { readLastLine, openLog } from './processes/log-file.js';
+import { endProcess } from './processes/process-identity.js';
 import { ReadyProbe } from './ready-probe.js';
 import type { WatchOptions } from './server-watch.js';
 

@@ -1,8 +1,8 @@
 import type { Cancel, Clock } from '@das/kernel';
 import { StartError } from '@das/platform/basics';
 import { type Backoff, planRestart, noFailures } from './core/backoff.js';
-import { readLastLine } from './log-file.js';
-import { identify } from './process-identity.js';
+import { readLastLine } from './processes/log-file.js';
+import { identify } from './processes/process-identity.js';
 
 const checkIntervalMs = 1_000;
 /** Number of early exits in a row after which a server is considered unable to start. */

@@ -4,7 +4,7 @@ import { getErrorMessage } from '@das/kernel';
 import { checkDiskSpace, readState } from '@das/supervisor';
 import { resolveOwnHome } from '../client/endpoint.js';
 import type { Context } from '../context.js';
-import { formatSummary } from '../output/node-summary.js';
+import { formatSummary } from '../output/cluster/node-summary.js';
 import { formatNodes, listWarnings } from './nodes.js';
 
 /** Maximum number of jobs that the API returns at a time. */

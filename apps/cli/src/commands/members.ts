@@ -1,7 +1,7 @@
 import { type Member, type MembersView, api } from '@das/contracts';
 import type { Context } from '../context.js';
 import { formatDuration, formatTable } from '../core/format.js';
-import { addSummary } from '../output/node-summary.js';
+import { addSummary } from '../output/cluster/node-summary.js';
 import { type ListOptions, readList } from './nodes.js';
 
 export interface MembersOptions extends ListOptions {

@@ -3,7 +3,7 @@ import { formatBytes } from '@das/kernel';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatTable } from '../core/format.js';
-import { addSummary } from '../output/node-summary.js';
+import { addSummary } from '../output/cluster/node-summary.js';
 
 /** The options of `das nodes` and `das members`. */
 export type ListOptions = GlobalOptions & NodeFilter & { readonly all?: boolean };

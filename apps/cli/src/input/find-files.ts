@@ -2,9 +2,9 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
 import { isDynamicPattern } from 'tinyglobby';
 import { UsageError } from '../core/parse.js';
-import { matchPattern, splitPattern } from './match-pattern.js';
-import { findRawPaths, nameFile } from './raw-path.js';
-import { type Matches, walkFolder } from './walk-folder.js';
+import { matchPattern, splitPattern } from './paths/match-pattern.js';
+import { findRawPaths, nameFile } from './paths/raw-path.js';
+import { type Matches, walkFolder } from './paths/walk-folder.js';
 
 /** A file of an input. */
 export interface FileItem {

@@ -4,7 +4,7 @@ import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
 import { type FileItem, type FileOption, type FoundFiles, findFiles } from './find-files.js';
 import { checkSentFiles } from './private-files.js';
-import { nameFile } from './raw-path.js';
+import { nameFile } from './paths/raw-path.js';
 
 /** Maximum number of files in an input, because their list is kept in memory. */
 const filesMax = 1_000_000;

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { UsageError } from '../core/parse.js';
-import { findRawPaths } from './raw-path.js';
+import { findRawPaths } from './paths/raw-path.js';
 
 /** Returns the text of a file that the user specified with an option. @throws UsageError if the file cannot be read. */
 export const readFileText = async (path: string, shown: string, field: string): Promise<string> =>

@@ -4,7 +4,7 @@ import { type RequestOf, type ScriptInspection, api, optionFields } from '@das/c
 import { formatExactJson } from '@das/input';
 import { getErrorMessage } from '@das/kernel';
 import type { Response } from 'express';
-import { toParamsSchema } from '../submission/params.js';
+import { toParamsSchema } from '../submission/params/params.js';
 import { Scripts } from '../submission/scripts.js';
 import { StoredSubmissions } from '../submission/stored-submissions.js';
 import { CodeBundles } from '../submission/code-bundles.js';

@@ -3,7 +3,7 @@ import type { Caller } from '@das/api';
 import { Fault, type FieldUse, type Functions, type JobSpec, type StoredObject } from '@das/contracts';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
-import type { ParamsSchema } from './params.js';
+import type { ParamsSchema } from './params/params.js';
 import { Scripts, lacksInterpreter, sha256Hex } from './scripts.js';
 
 /** The code of a job, as stored in its specification. */

@@ -18,7 +18,7 @@ import { NODE_ID, CLOCK, BUS, LOGGER, type Logger } from '@das/platform';
 import type { ServiceBus } from '@das/messaging';
 import { listCommandFunctions } from './command.js';
 import { type FailedRequests, findFirstSuccess } from './first-success.js';
-import { type ParamsSchema, toParamsSchema } from './params.js';
+import { type ParamsSchema, toParamsSchema } from './params/params.js';
 import type { CheckedSubmission } from './checked-submission.js';
 
 type Readers = Parameters<Nodes['listCodeReaders']>[0];

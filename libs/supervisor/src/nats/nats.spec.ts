@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
-import { identify } from '../process-identity.js';
+import { identify } from '../processes/process-identity.js';
 import { type NatsServer, startNatsServer } from './nats.js';
 import { findNatsServer } from './binary.js';
 

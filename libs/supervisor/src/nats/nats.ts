@@ -4,11 +4,11 @@ import { StartError, SystemClock, readEnvironment, createId, sleep } from '@das/
 import { type ChildProcess, spawn } from 'node:child_process';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { endProcess } from '../process-identity.js';
+import { endProcess } from '../processes/process-identity.js';
 import type { Server } from '../server-watch.js';
 import { findNatsServer } from './binary.js';
 import { findStablePort, readNatsInfo } from './probe.js';
-import { createServerEnvironment } from '../server-environment.js';
+import { createServerEnvironment } from '../processes/server-environment.js';
 
 export interface NatsServerOptions {
   /** Folder for the configuration and the log. It is created if it is missing (mode 0700), and is not deleted when the server stops. */

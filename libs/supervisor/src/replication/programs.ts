@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { createServerEnvironment } from '../server-environment.js';
+import { createServerEnvironment } from '../processes/server-environment.js';
 
 /** The oldest versions that survive the loss of a machine. */
 const required = {

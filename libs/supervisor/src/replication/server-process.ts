@@ -2,10 +2,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync } from 'node:fs';
 import type { Clock } from '@das/kernel';
-import { openLog } from '../log-file.js';
+import { openLog } from '../processes/log-file.js';
 import type { PostgresAccount } from '../postgres/account.js';
-import { createServerEnvironment } from '../server-environment.js';
-import { endProcess, hasExited } from '../process-identity.js';
+import { createServerEnvironment } from '../processes/server-environment.js';
+import { endProcess, hasExited } from '../processes/process-identity.js';
 import type { Server } from '../server-watch.js';
 
 interface Program {

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ServerRecord } from '@das/contracts';
 import type { PostgresAccount } from '../postgres/account.js';
 import { findRunningPostgres, removeStaleLock } from '../postgres/lock.js';
-import { signalProcess } from '../process-identity.js';
+import { signalProcess } from '../processes/process-identity.js';
 import { type WatchOptions, WatchedServer } from '../server-watch.js';
 import { waitUntil } from '../wait-until.js';
 import { formatUrl, listEtcdArguments } from './configuration.js';

@@ -10,7 +10,7 @@ import { formatShellWords, formatTable } from '../../core/format.js';
 import { planLifetime } from '../../core/lifetime.js';
 import { UsageError, parseDuration, parseInteger } from '../../core/parse.js';
 import { checkSbatchArguments } from '../../core/slurm.js';
-import { isReachable } from '../../output/join-command.js';
+import { isReachable } from '../../output/cluster/join-command.js';
 import {
   type Allocator,
   type SavedLedger,

@@ -19,7 +19,7 @@ import {
 } from '../../core/allocations.js';
 import { formatShellWords } from '../../core/format.js';
 import { findLogReason, formatBatchScript, toSlurmLabel } from '../../core/slurm.js';
-import { type Reach, formatJoinCommand } from '../../output/join-command.js';
+import { type Reach, formatJoinCommand } from '../../output/cluster/join-command.js';
 import {
   type Allocator,
   type SavedLedger,

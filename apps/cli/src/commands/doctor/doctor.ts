@@ -19,7 +19,7 @@ import { api, serverRecordName } from '@das/contracts';
 import { resolveEndpoint, resolveHome, resolveOwnHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { findNoexecWarning } from '../../output/noexec-warning.js';
+import { findNoexecWarning } from '../../output/cluster/noexec-warning.js';
 import { describeSurvival, listLeaderProblems, readSurvival } from '../cluster.js';
 import { checkAddressSpace, describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';

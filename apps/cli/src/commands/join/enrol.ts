@@ -11,7 +11,7 @@ import type { Context } from '../../context.js';
 import { UsageError } from '../../core/parse.js';
 import type { JoinOptions } from '../up/up-options.js';
 import { type Invitation, inviteHint } from './invitation.js';
-import { isLoopback } from '../../output/join-command.js';
+import { isLoopback } from '../../output/cluster/join-command.js';
 import { isRemovedKey, requestCredential } from './request-credential.js';
 
 /** The name and the keys of a node that is not admitted yet. They are saved first, so that a lost reply does not use up the invitation. */

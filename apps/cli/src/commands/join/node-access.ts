@@ -4,7 +4,7 @@ import { loadServerAdministration, readHomeRecord } from '@das/supervisor';
 import { type GlobalOptions, resolveEndpoint, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { parseDuration, parseInteger } from '../../core/parse.js';
-import { formatJoinCommand, formatServerCommand, isLoopback } from '../../output/join-command.js';
+import { formatJoinCommand, formatServerCommand, isLoopback } from '../../output/cluster/join-command.js';
 
 type Wanted = InputOf<typeof api.inviteNode>;
 

@@ -12,8 +12,8 @@ import {
 import { type GlobalOptions, type Homes, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { ExitError } from '../../errors.js';
-import { warnOfNoexec } from '../../output/noexec-warning.js';
-import { warnOfWeakSandboxes } from '../../output/sandbox-warnings.js';
+import { warnOfNoexec } from '../../output/cluster/noexec-warning.js';
+import { warnOfWeakSandboxes } from '../../output/cluster/sandbox-warnings.js';
 import { detachedReadyMs } from './detached-start.js';
 import { idleCheckMs, idleStopMs, postponeIdleStop } from './idle-stop.js';
 import { prepareMachine } from './prepare-machine.js';

@@ -1,4 +1,4 @@
-import { formatJoinCommand, isReachable } from '../../output/join-command.js';
+import { formatJoinCommand, isReachable } from '../../output/cluster/join-command.js';
 import { parseRelayOptions } from './relay-options.js';
 
 describe('the options of relays', () => {

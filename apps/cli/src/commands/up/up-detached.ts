@@ -8,7 +8,7 @@ import type { Homes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { formatShellWords } from '../../core/format.js';
 import { ExitError, formatError, toExitCode, exitCodes } from '../../errors.js';
-import { printCluster } from '../../output/running-cluster.js';
+import { printCluster } from '../../output/cluster/running-cluster.js';
 import { detachedReadyMs, waitForStart } from './detached-start.js';
 import { ignoredSignalsVariable } from '../../process-io.js';
 import type { JoinOptions, StartOptions, UpOptions } from './up-options.js';

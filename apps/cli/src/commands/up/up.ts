@@ -15,7 +15,7 @@ import { readHomeCa, resolveHomes } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
 import { UsageError, parseInteger } from '../../core/parse.js';
 import { ExitError, exitCodes } from '../../errors.js';
-import { printCluster } from '../../output/running-cluster.js';
+import { printCluster } from '../../output/cluster/running-cluster.js';
 import { countJobs, watchIdleCluster } from './idle-stop.js';
 import { checkMqttChoice, findGossipBind } from './mqtt-start.js';
 import { withNodeSettings } from './node-settings.js';

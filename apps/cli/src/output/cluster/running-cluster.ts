@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { api, limits } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { readServerRecord } from '@das/supervisor';
-import { CliClient } from '../client/cli-client.js';
-import { type GlobalOptions, resolveEndpoint } from '../client/endpoint.js';
+import { CliClient } from '../../client/cli-client.js';
+import { type GlobalOptions, resolveEndpoint } from '../../client/endpoint.js';
 import { type Reach, formatJoinCommand, formatServerCommand, isReachable } from './join-command.js';
-import type { Context } from '../context.js';
+import type { Context } from '../../context.js';
 import { warnOfNoexec } from './noexec-warning.js';
 import { repeatSandboxWarning, warnOfWeakSandboxes } from './sandbox-warnings.js';
 

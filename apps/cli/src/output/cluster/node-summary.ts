@@ -1,5 +1,5 @@
 import type { NodeSummary } from '@das/contracts';
-import { formatCount, formatNumber } from '../core/format.js';
+import { formatCount, formatNumber } from '../../core/format.js';
 
 /** Formats the totals of a list of nodes, and its groups. */
 export function formatSummary({ nodes, problems, slots, states, roles, versions, labels }: NodeSummary): string[] {

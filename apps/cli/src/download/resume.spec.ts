@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { toDurationMs } from '@das/kernel';
 import { SystemClock } from '@das/platform/basics';
-import { StubCluster, newEndedEvent, sse, view } from './testing/stub-cluster.js';
+import { StubCluster, newEndedEvent, sse, view } from '../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();
 const run = (...flags: string[]) => stub.das(['run', 'job.py', '--range', '0:3', ...flags]);

@@ -1,6 +1,6 @@
 import { formatExactJson, parseTypedValue } from '@das/input';
 import { completeParams, toParamsSchema } from './params.js';
-import { catchFault } from '../testing/catch-fault.js';
+import { catchFault } from '../../testing/catch-fault.js';
 
 const declared = {
   url: { type: 'string', description: 'server to ask' },

@@ -1,7 +1,7 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { formatAddress, toLocalHost } from '@das/kernel';
-import { formatShellWords } from '../core/format.js';
-import { formatWithSecret } from './secret-words.js';
+import { formatShellWords } from '../../core/format.js';
+import { formatWithSecret } from '../secret-words.js';
 
 /** The options and settings of a start that decide how other machines reach its nodes. */
 export interface Reach {

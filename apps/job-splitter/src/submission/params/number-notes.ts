@@ -1,6 +1,6 @@
 import { formatExactJson } from '@das/input';
-import type { CheckedSubmission } from './checked-submission.js';
-import { parseGrid } from './input/grid.js';
+import type { CheckedSubmission } from '../checked-submission.js';
+import { parseGrid } from '../input/grid.js';
 import type { ParamsSchema } from './params.js';
 
 /** Matches a number that may be a version, whose last zero has a meaning. */

@@ -1,8 +1,8 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Env } from '@das/platform/basics';
-import type { Context } from '../context.js';
-import { findExisting } from './destination/output-folder.js';
+import type { Context } from '../../context.js';
+import { findExisting } from '../destination/output-folder.js';
 
 /** The settings for the folders from which jobs run programs, and their defaults in the home. */
 const programFolders = { DAS_SCRATCH: 'scratch', DAS_CODE_CACHE: 'code' };

@@ -2,9 +2,9 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type NodeView, api } from '@das/contracts';
 import { waitUntil } from '@das/supervisor';
-import { CliClient } from '../client/cli-client.js';
-import { readHomeCa, resolveToken } from '../client/endpoint.js';
-import type { Context } from '../context.js';
+import { CliClient } from '../../client/cli-client.js';
+import { readHomeCa, resolveToken } from '../../client/endpoint.js';
+import type { Context } from '../../context.js';
 
 /** Maximum time until the first heartbeats of ready nodes have arrived (ms). They are sent every second. */
 const heartbeatsWithinMs = 5_000;
