@@ -15,7 +15,7 @@ export default {
   testEnvironment: `${root}/tools/test/environment.mjs`,
   cacheDirectory: `${root}/node_modules/.cache/jest`,
   // Stops tests that hang. The timeout is long, so that tests also pass on a busy machine. Tests check durations with a virtual clock.
-  testTimeout: 30_000,
+  testTimeout: 120_000,
   roots: ['<rootDir>', `${root}/tools/test`],
   testMatch: ['<rootDir>/**/*.spec.ts', ...(process.env.DAS_TEST_FILES ? [`${root}/tools/test/entry.cjs`] : [])],
   testPathIgnorePatterns: ['/node_modules/', '/dist/'],
