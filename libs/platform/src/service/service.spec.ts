@@ -253,15 +253,16 @@ describe('over NATS', () => {
   it.each([[1], [2]])(
     'stops after a signal during or after the start, and at once after a second signal (%i)',
     async (signals) => {
-      const env = {
-        DAS_NODE: 'n1',
+      // A fake exit ends no service, so the previous one may still hold its name.
+      const toEnv = (name: string) => ({
+        DAS_NODE: `${name}-${signals}`,
         DAS_NATS_URL: server().url,
         DAS_NATS_TOKEN: server().token,
         DAS_LOG_LEVEL: 'error',
-      };
+      });
       const code = signals === 1 ? 0 : 1;
-      expect(await main(env, { during: signals })).toEqual({ code, lines: [] });
-      expect(await main(env, { after: signals })).toEqual({ code, lines: [] });
+      expect(await main(toEnv('during'), { during: signals })).toEqual({ code, lines: [] });
+      expect(await main(toEnv('after'), { after: signals })).toEqual({ code, lines: [] });
     },
   );
 });
