@@ -51,6 +51,7 @@ export const projects = {
   'libs/election': { das: ['kernel', 'contracts', 'durable'], npm: [], node: true },
   'libs/execution': { das: ['kernel', 'contracts', 'durable'], npm: ['zod'], node: true },
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
+  'libs/workspace': { das: ['kernel', 'contracts', 'platform', 'durable'], npm: ['zod'], node: true },
   'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
   'libs/api': {
     das: [...services, 'store-client', 'store', 'bundles', 'objects', 'input'],
@@ -71,7 +72,7 @@ export const projects = {
     node: true,
   },
   'apps/executor': {
-    das: [...services, 'store-client', 'execution', 'workers', 'sandbox', 'bundles', 'objects', 'durable'],
+    das: [...services, 'store-client', 'execution', 'workers', 'sandbox', 'workspace', 'bundles', 'objects', 'durable'],
     npm: [...common, 'tar'],
     node: true,
   },
@@ -91,6 +92,7 @@ export const projects = {
       'platform',
       'supervisor',
       'sandbox',
+      'workspace',
       'bundles',
       'input',
       'store',
@@ -202,6 +204,7 @@ export const folders = {
     'fork-server': ['core', 'launch'],
     modes: ['core', 'launch', 'fork-server'],
   },
+  'libs/workspace': { core: [], machine: ['core'], proofs: ['core'] },
   'libs/workers': {
     core: [],
     ports: ['core'],

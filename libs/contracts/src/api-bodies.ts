@@ -26,6 +26,7 @@ import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
+import { ownNodesSchema } from './values/workspace.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 
 /* The bodies of requests and replies of the public API. The folder `api` declares the operations. */
@@ -113,6 +114,7 @@ export const submissionSchema = z
       .describe('omitted if the script defines split(params) or only main(params)'),
     params: z.record(z.string(), z.unknown()).default({}),
     ...jobOptionsSchema.shape,
+    ownNodes: ownNodesSchema,
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
     preferredVenv: venvSchema
       .optional()
@@ -134,6 +136,9 @@ export const jobViewSchema = z.object({
   id: jobIdSchema,
   name: z.string(),
   owner: z.string().optional().describe('user who submitted the job'),
+  workspace: digestSchema
+    .optional()
+    .describe('ID of the workspace, if the job runs in the environment of its submitter; omitted for a sandbox job'),
   retryOf: jobIdSchema.optional().describe('ended job that this job continues'),
   reused: z
     .object({ of: z.string().describe('the earlier job'), items: z.int() })

@@ -129,6 +129,7 @@ export const inspectScript = defineNodeOperation(
     pack: storedObjectSchema.optional().describe('stored copy of the bundle, which a worker cannot find without a job'),
     venv: venvSchema.optional(),
     python: pythonSchema.optional(),
+    workspace: digestSchema.optional().describe('the interpreter of this workspace parses the script'),
     entry: bundlePathSchema.optional().describe('entry of the bundle (default: detected)'),
   }),
   z.object({

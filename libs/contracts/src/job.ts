@@ -6,6 +6,7 @@ import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
+import { workspaceSchema } from './values/workspace.js';
 
 /** States of a job. Diagram: docs/internals/architecture.md#jobs. */
 export const jobTransitions = {
@@ -159,6 +160,7 @@ export const jobSpecSchema = z.object({
     .optional()
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
+  workspace: workspaceSchema.optional(),
   paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
   revision: count('number of changes since the creation').optional(),
   sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),

@@ -34,7 +34,7 @@ export type PackPlace = z.infer<typeof packPlaceSchema>;
 /** The longest path that Linux accepts. */
 const pathCharsMax = 4_095;
 
-/** An item that is a file. Its content is an object, is in a shared folder, or if it is small, is in a pack or included as text or base64. */
+/** An item that is a file. Its content is an object, stays in the workspace, or if it is small, is in a pack or included as text or base64. */
 export const fileItemSchema = z
   .strictObject({
     name: fileNameSchema.describe('path of the file, as the script sees it'),
@@ -54,16 +54,16 @@ export const fileItemSchema = z
     path: z
       .string()
       .max(pathCharsMax)
-      .regex(/^\/[^\0]+$/, 'expected an absolute path')
+      .regex(/^[^\0]+$/, 'expected a path')
       .optional()
-      .describe(
-        'path on the nodes, in a folder of `read`; the item fails unless the file has `bytes` and `modifiedMs`',
-      ),
+      .describe('only for a job with a workspace: the path as the submitter has typed it'),
+    stamp: z
+      .string()
+      .max(100)
+      .optional()
+      .describe('for `path`: size and times of the file; `reuse` keeps a result only if they are equal'),
   })
-  .refine(
-    ({ path, bytes, modifiedMs }) => path === undefined || (bytes !== undefined && modifiedMs !== undefined),
-    'an item with a path needs bytes and modifiedMs',
-  )
+  .refine(({ path, bytes }) => path === undefined || bytes !== undefined, 'an item with a path needs bytes')
   .refine(
     ({ object, pack, text, base64, path }) =>
       [object, pack, text, base64, path].filter((content) => content !== undefined).length === 1,

@@ -34,6 +34,11 @@ export class SecretBox {
     }
   }
 
+  /** Identifies the cluster, because all its nodes have the same key. It does not reveal the key. */
+  get clusterId(): string {
+    return this.digest('das cluster');
+  }
+
   /** Returns a digest with which nobody can test guesses of the text without the key. */
   digest(text: string): string {
     return createHmac('sha256', this.#digestKey).update(text).digest('hex');

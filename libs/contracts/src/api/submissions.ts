@@ -6,6 +6,7 @@ import { retryRequestSchema } from '../retry.js';
 import { idempotencyKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import type { OptionField } from '../values/option-text.js';
+import { workspaceKeyHeader, workspaceKeySchema } from '../values/workspace.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { binary, digest, flag, limit, noFields, ofJob, text, wholeNumber } from './fields.js';
 
@@ -33,6 +34,7 @@ const creation = {
   scope: 'submit',
   headers: z.object({
     traceparent: text.optional().describe('W3C trace context; the trace of the job continues it'),
+    [workspaceKeyHeader]: workspaceKeySchema,
     'Idempotency-Key': idempotencyKeySchema.describe(
       'A random value for each submission, so that a retry on any node returns the same job. It is valid for one day ' +
         'and until the job is deleted. With a different body: 422. While the first submission is still being uploaded: ' +
@@ -104,6 +106,17 @@ export const listJobOptions = defineApiOperation('jobs.options', {
   scope: 'read',
   request: noFields,
   reply: z.object({ options: z.array(z.unknown() as z.ZodType<OptionField>) }),
+});
+
+export const getJobDefaults = defineRoute({
+  summary: 'Get what a client must know to choose between a sandbox and its own environment.',
+  http: 'GET /v1/job-defaults',
+  scope: 'submit',
+  request: noFields,
+  reply: z.object({
+    sandbox: z.boolean().describe('value of the policy `sandbox`'),
+    cluster: text.describe('identity of the cluster, for the proof of a workspace; it changes with its secrets'),
+  }),
 });
 
 export const inspectScript = defineApiOperation('scripts.inspect', {

@@ -32,6 +32,11 @@ export const policies = {
     defaultText: '10G',
     help: 'maximum size of all objects, if they are stored in Postgres',
   },
+  sandbox: {
+    type: toggle,
+    defaultText: 'off',
+    help: 'whether jobs of das and of the Python client run in a sandbox, unless they choose otherwise',
+  },
   'alert-webhook': {
     type: optionalUrl,
     defaultText: none,

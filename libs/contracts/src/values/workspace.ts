@@ -1,0 +1,27 @@
+import { z } from 'zod';
+import { digestSchema, nodeIdSchema } from './ids.js';
+
+/** The header with which a client presents the key of a workspace. Only REST has it, so the key never reaches the message bus. */
+export const workspaceKeyHeader = 'Das-Workspace-Key';
+
+export const workspaceKeySchema = z
+  .string()
+  .regex(/^[\da-f]{64}$/, 'expected 64 hexadecimal digits')
+  .optional()
+  .describe(
+    'Secret of a job that runs in the environment of its submitter. `das` and the Python client send it. Without it, a new job runs in a sandbox',
+  );
+
+/** The nodes of the submitter's own machine. */
+export const ownNodesSchema = z
+  .array(nodeIdSchema)
+  .max(64)
+  .optional()
+  .describe('for a job with a workspace: the nodes of the submitter. While one of them is down, the job waits for it');
+
+/** A job with this field runs in the environment of its submitter. A job without it runs in a sandbox (ADR 82). */
+export const workspaceSchema = z.object({
+  id: digestSchema.describe('SHA-256 of the key, and the name of the proof on the machine of the submitter'),
+  ownNodes: ownNodesSchema,
+});
+export type WorkspaceRef = z.infer<typeof workspaceSchema>;

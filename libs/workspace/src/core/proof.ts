@@ -1,0 +1,96 @@
+import type { CommandSpec, JobSpec, Language, Variables } from '@das/contracts';
+import type { Place } from './places.js';
+
+/** The code that a person has submitted. */
+export interface ProvenCode {
+  readonly language: Language;
+  readonly filename: string;
+  /** The digest under which the cluster stores the text or the bundle. */
+  readonly digest: string;
+  readonly command?: Pick<CommandSpec, 'run' | 'words' | 'once' | 'stdin'> | undefined;
+}
+
+/** The soft and the hard value of each resource limit, by its name in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
+export type ProcessLimits = Readonly<Record<string, readonly [soft: number | null, hard: number | null]>>;
+
+/** What the client remembers of a job, also after its end. It contains no variable and no key. */
+export interface JobNote {
+  /** The identity of the cluster, from `GET /v1/job-defaults`. */
+  readonly cluster: string;
+  /** Added when the cluster has accepted the job. */
+  readonly job?: string | undefined;
+  /** The working directory of the items. */
+  readonly folder: string;
+  /** The folder to which `code.filename` is relative. Omitted for shell text, for words and for a bundle. */
+  readonly codeFolder?: string | undefined;
+  readonly code: ProvenCode;
+  /** The parameters as the person has given them, before the script declares their types and defaults. */
+  readonly params: Readonly<Record<string, unknown>>;
+}
+
+/** A private file of the submitter. Only the submitter can have written it, so it proves to a node of the same user who wants the job. */
+export interface Proof extends JobNote {
+  readonly key: string;
+  readonly place: Place;
+  /** The program that runs a script. Omitted for a command. */
+  readonly interpreter?: string | undefined;
+  /** Replaces `sys.path` of a Python worker. */
+  readonly modulePath?: readonly string[] | undefined;
+  /** The complete environment. */
+  readonly variables: Variables;
+  readonly umask: number;
+  readonly limits: ProcessLimits;
+  /** The absolute paths and the names of variables that the person permits to leave this machine. */
+  readonly grants: { readonly paths: readonly string[]; readonly variables: readonly string[] };
+}
+
+/** The fields of a job that a proof covers. */
+export type ProvenJob = Pick<JobSpec, 'language' | 'filename' | 'code' | 'command' | 'params' | 'exactParams'> & {
+  readonly job: string;
+};
+
+/** Returns what differs between a job and the note of its submitter, or undefined if the submitter has asked for exactly this job. */
+export function findForgery(note: JobNote, job: ProvenJob): 'job' | 'code' | 'parameters' | undefined {
+  if ((note.job ?? job.job) !== job.job) return 'job';
+  if (describeCode(note.code) !== describeCode({ ...job, digest: job.code })) return 'code';
+  const forms = [job.params, ...(job.exactParams === undefined ? [] : [parseParams(job.exactParams)])];
+  return forms.every((params) => params !== undefined && hasGivenParams(note, params)) ? undefined : 'parameters';
+}
+
+/** Returns a text that is equal for codes that run the same. A program runs from its own file, so its stored text does not count. */
+export function describeCode({ language, filename, digest, command }: ProvenCode): string {
+  if (command === undefined) return JSON.stringify([language, filename, digest]);
+  const { run, words, once = false, stdin } = command;
+  return JSON.stringify([language, run, { shell: digest, file: filename, words: '' }[run], words, once, stdin]);
+}
+
+function parseParams(text: string): JobNote['params'] | undefined {
+  try {
+    return { ...(JSON.parse(text) as object) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The constant PARAMS of a script can add defaults and change the type of a value. A command has no such declaration. */
+function hasGivenParams({ params: given, code }: JobNote, params: JobNote['params']): boolean {
+  const names = Object.keys(code.command === undefined ? given : { ...given, ...params });
+  return names.every((name) => isSameValue(given[name], params[name]));
+}
+
+function isSameValue(given: unknown, actual: unknown): boolean {
+  if (toSortedJson(given) === toSortedJson(actual)) return true;
+  const [text, value] = typeof given === 'string' ? [given, actual] : [actual, given];
+  if (typeof text !== 'string') return false;
+  return typeof value === 'number'
+    ? text !== '' && Number(text) === value
+    : typeof value === 'boolean' && text === `${value}`;
+}
+
+/** The database does not keep the order of keys. */
+export const toSortedJson = (value: unknown): string =>
+  JSON.stringify(value, (_, inner: unknown) =>
+    typeof inner === 'object' && inner !== null && !Array.isArray(inner)
+      ? Object.fromEntries(Object.entries(inner).sort(([one], [other]) => (one < other ? -1 : 1)))
+      : inner,
+  );

@@ -1,0 +1,58 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { stat, statfs } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import type { Inode, NodePlace, Place } from '../core/places.js';
+import { parseProcessLimits } from '../core/process-limits.js';
+import type { Proof } from '../core/proof.js';
+
+/** The types of statfs(2) for file systems that several hosts mount. */
+const networkTypes: ReadonlySet<number> = new Set(
+  Object.values({
+    afs: 0x53_46_41_4f,
+    beegfs: 0x19_83_03_26,
+    ceph: 0x00_c3_64_00,
+    cifs: 0xff_53_4d_42,
+    fuse: 0x65_73_55_46,
+    gfs2: 0x01_16_19_70,
+    gpfs: 0x47_50_46_53,
+    lustre: 0x0b_d0_0b_d0,
+    nfs: 0x69_69,
+    ocfs2: 0x74_61_63_6f,
+    panfs: 0xaa_d7_aa_ea,
+    smb2: 0xfe_53_4d_42,
+    weka: 0x18_03_19_77,
+  }),
+);
+/** Docker, Podman and Apptainer create these files. */
+const containerMarks = ['/.dockerenv', '/run/.containerenv', '/.singularity.d'];
+
+const readText = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8').trim() : '');
+
+async function readInode(path: string): Promise<Inode> {
+  const { dev, ino } = await stat(path, { bigint: true });
+  return { device: `${dev}`, inode: `${ino}` };
+}
+
+/** Describes the machine of this process, and its view of `folder`. @throws file system errors if the folder is missing. */
+export async function readPlace(folder: string): Promise<Place> {
+  return {
+    boot: readText('/proc/sys/kernel/random/boot_id'),
+    host: `${hostname()} ${readText('/etc/machine-id')}`,
+    root: await readInode('/'),
+    usr: await readInode('/usr'),
+    folder: await readInode(folder),
+  };
+}
+
+/** Like {@link readPlace}, for a node. */
+export async function readNodePlace(folder: string): Promise<NodePlace> {
+  const type = Number(BigInt.asUintN(32, (await statfs(folder, { bigint: true })).type));
+  const isContainer = containerMarks.some((path) => existsSync(path));
+  return { ...(await readPlace(folder)), isContainer, isNetworkFolder: networkTypes.has(type) };
+}
+
+/** Returns the umask and the resource limits that this process has inherited. */
+export function readProcessSettings(): Pick<Proof, 'umask' | 'limits'> {
+  const umask = /^Umask:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? '022';
+  return { umask: Number.parseInt(umask, 8), limits: parseProcessLimits(readText('/proc/self/limits')) };
+}

@@ -1,0 +1,130 @@
+import { createHash, randomBytes } from 'node:crypto';
+import { type Stats, constants } from 'node:fs';
+import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
+import { join } from 'node:path';
+import process from 'node:process';
+import { createFile, replaceFile } from '@das/durable';
+import { type Env, getUserFolder } from '@das/platform/basics';
+import type { z } from 'zod';
+import type { JobNote, Proof } from '../core/proof.js';
+import { jobNoteSchema, proofSchema } from './schema.js';
+
+/** Draws the secret of a new workspace. */
+export const createWorkspaceKey = (): string => randomBytes(32).toString('hex');
+
+/** Returns the name under which the cluster knows a workspace. */
+export const toWorkspaceId = (key: string): string => createHash('sha256').update(key).digest('hex');
+
+/** `open`: the proofs of jobs that may still run. `ended`: the notes that remain of them. */
+export type Shelf = 'open' | 'ended';
+
+/** A file of a shelf, and the time at which it was last written or checked (ms since 1970). */
+export interface ShelfEntry {
+  readonly id: string;
+  readonly touchedAt: number;
+}
+
+const isId = (name: string): boolean => /^[\da-f]{64}$/.test(name);
+const isOwn = ({ uid, mode }: Stats, forbidden: number): boolean =>
+  uid === process.getuid?.() && (mode & forbidden) === 0;
+
+/** The proofs of one user. No sandbox shows this folder, because it is a private place. All methods throw file system errors. */
+export class ProofFolder {
+  readonly path: string;
+
+  constructor(env: Env) {
+    this.path = join(getUserFolder(env), '.local/state/das/workspaces');
+  }
+
+  /** Stores a new proof. It survives a power cut, as its job does. */
+  async create(proof: Proof): Promise<void> {
+    // The parents can also contain the homes of clusters, which the workers of root must reach.
+    await mkdir(join(this.path, '..'), { recursive: true, mode: 0o711 });
+    await mkdir(this.#getFolder('ended'), { recursive: true, mode: 0o700 });
+    await createFile(this.#getFile('open', toWorkspaceId(proof.key)), JSON.stringify(proof));
+  }
+
+  /** Replaces a proof. A node reads either the old or the new one. */
+  async replace(proof: Proof): Promise<void> {
+    await replaceFile(this.#getFile('open', toWorkspaceId(proof.key)), JSON.stringify(proof));
+  }
+
+  /** Returns undefined unless the proof exists, is complete, and no other user can have written or read it. */
+  async readProof(id: string): Promise<Proof | undefined> {
+    const proof = await this.#read('open', id, proofSchema);
+    return proof !== undefined && toWorkspaceId(proof.key) === id ? proof : undefined;
+  }
+
+  /** Returns the note of a job, whether it has ended or not. Returns undefined if this user has not submitted the job. */
+  async readNote(id: string): Promise<JobNote | undefined> {
+    return (await this.#read('open', id, jobNoteSchema)) ?? this.#read('ended', id, jobNoteSchema);
+  }
+
+  /** Erases the key and the variables of a job that has ended, and keeps its note. Several processes may do this at once. */
+  async end(id: string): Promise<void> {
+    const note = await this.#read('open', id, jobNoteSchema);
+    if (note !== undefined)
+      await createFile(this.#getFile('ended', id), JSON.stringify(note)).catch((error: NodeJS.ErrnoException) => {
+        if (error.code !== 'EEXIST') throw error;
+      });
+    await this.#delete('open', id);
+  }
+
+  /** Deletes all that is stored about a workspace. */
+  async remove(id: string): Promise<void> {
+    await Promise.all([this.#delete('open', id), this.#delete('ended', id)]);
+  }
+
+  /** Lists a shelf, the least recently touched file first. */
+  async list(shelf: Shelf): Promise<ShelfEntry[]> {
+    const ids = (await readdir(this.#getFolder(shelf)).catch(() => [])).filter(isId);
+    const times = await Promise.all(ids.map((id) => stat(this.#getFile(shelf, id)).catch(() => undefined)));
+    return ids
+      .flatMap((id, at) => (times[at] === undefined ? [] : { id, touchedAt: times[at].mtimeMs }))
+      .sort((one, other) => one.touchedAt - other.touchedAt);
+  }
+
+  /** Records that the job still existed at `now` (ms since 1970). */
+  async touch(shelf: Shelf, id: string, now: number): Promise<void> {
+    await utimes(this.#getFile(shelf, id), now / 1_000, now / 1_000);
+  }
+
+  #getFolder(shelf: Shelf): string {
+    return shelf === 'open' ? this.path : join(this.path, shelf);
+  }
+
+  #getFile(shelf: Shelf, id: string): string {
+    if (!isId(id)) throw new RangeError(`${JSON.stringify(id)} is not the ID of a workspace`);
+    return join(this.#getFolder(shelf), id);
+  }
+
+  /** Also deletes the temporary file of a client that was killed in {@link replace}. */
+  async #delete(shelf: Shelf, id: string): Promise<void> {
+    const file = this.#getFile(shelf, id);
+    await Promise.all([file, `${file}.new`].map((path) => rm(path, { force: true })));
+  }
+
+  async #read<T>(shelf: Shelf, id: string, schema: z.ZodType<T>): Promise<T | undefined> {
+    const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+    const file = await open(this.#getFile(shelf, id), flags).catch((error: NodeJS.ErrnoException) => {
+      if (!['ENOENT', 'EACCES', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error;
+    });
+    if (file === undefined) return undefined;
+    try {
+      const [stats, folder] = await Promise.all([file.stat(), stat(this.#getFolder(shelf))]);
+      if (!stats.isFile() || !isOwn(stats, 0o077) || !isOwn(folder, 0o022)) return undefined;
+      return schema.safeParse(parseJson(await file.readFile('utf8'))).data;
+    } finally {
+      await file.close();
+    }
+  }
+}
+
+/** The message of a syntax error would quote the text, which contains secrets. */
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

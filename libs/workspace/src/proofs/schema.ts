@@ -1,0 +1,36 @@
+import { commandSchema, languageSchema } from '@das/contracts';
+import { z } from 'zod';
+import type { JobNote, Proof } from '../core/proof.js';
+
+/* The Python client writes the same files: sdk/python/src/das_node/workspace.py. */
+
+const path = z.string().startsWith('/');
+const inode = z.object({ device: z.string(), inode: z.string() });
+const limit = z.number().min(0).nullable();
+const { run, words, once, stdin } = commandSchema.shape;
+
+/** Parsing a proof with this schema removes its key and its variables. */
+export const jobNoteSchema = z.object({
+  cluster: z.string(),
+  job: z.string().optional(),
+  folder: path,
+  codeFolder: path.optional(),
+  code: z.object({
+    language: languageSchema,
+    filename: z.string(),
+    digest: z.string(),
+    command: z.object({ run, words, once, stdin }).optional(),
+  }),
+  params: z.record(z.string(), z.unknown()),
+}) satisfies z.ZodType<JobNote>;
+
+export const proofSchema = jobNoteSchema.extend({
+  key: z.string(),
+  place: z.object({ boot: z.string(), host: z.string(), root: inode, usr: inode, folder: inode }),
+  interpreter: path.optional(),
+  modulePath: z.array(z.string()).optional(),
+  variables: z.record(z.string(), z.string()),
+  umask: z.int().min(0).max(0o777),
+  limits: z.record(z.string(), z.tuple([limit, limit])),
+  grants: z.object({ paths: z.array(path), variables: z.array(z.string()) }),
+}) satisfies z.ZodType<Proof>;
