@@ -27,7 +27,7 @@ export default defineConfig({
   ignoreDeadLinks: true,
   markdown: {
     anchor: { slugify: toAnchor },
-    // This extension would remove placeholders such as {n} from the text.
+    // This extension would remove placeholders such as {#} from the text.
     attrs: { disable: true },
     config: (markdown) => markdown.use(adaptGitHubMarkdown, { docs, sourceUrl }),
   },

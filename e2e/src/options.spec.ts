@@ -496,7 +496,7 @@ describe('--reuse', () => {
   it('keeps the results and files of equal items at their new positions, and runs the others', async () => {
     const old = await run('a large b bad a c', '--output-dir', 'old');
     expect(old.err).toMatch(/succeeded in .*: 5 items, 1 failed/);
-    const { err, lines, id } = await run('new c a a a bad large b end', '--output-dir', 'new/{n}', '--reuse', 'last');
+    const { err, lines, id } = await run('new c a a a bad large b end', '--output-dir', 'new/{#}', '--reuse', 'last');
     expect(err).toMatch(new RegExp(`^5 of 9 items reused from job ${old.id}\n`));
     // Each result is used once, so the third `a` runs.
     expect(lines.map((line) => (line.startsWith('[') ? old.lines.indexOf(line) : 'failed'))).toEqual([
@@ -511,10 +511,11 @@ describe('--reuse', () => {
       -1,
     ]);
     expect((await das('delete', old.id)).code).toBe(0);
-    expect((await das('files', id, '--output-dir', 'later/{n}')).code).toBe(0);
+    expect((await das('files', id, '--output-dir', 'later/{#}')).code).toBe(0);
     for (const [n, line] of lines.entries()) {
       const [item, token] = line.startsWith('[') ? (JSON.parse(line) as string[]) : [];
-      if (item !== undefined) expect(await readFile(join(folder, `later/${n}/${item}-${token}`), 'utf8')).toBe(token);
+      if (item !== undefined)
+        expect(await readFile(join(folder, `later/${n + 1}/${item}-${token}`), 'utf8')).toBe(token);
     }
     const retried = await das('retry', id, '--output', '-');
     expect(retried.out.split('\n').slice(0, 5)).toEqual(lines.slice(0, 5));
@@ -539,7 +540,7 @@ describe('--reuse', () => {
       return [out, err.slice(0, 6)];
     };
     expect(await reuse('echo {} of')).toEqual(['2 of\n3 of\n4 of\n', '2 of 3']);
-    expect(await reuse('echo {} {n}')).toEqual(['2 0\n3 1\n4 2\n', '0 of 3']);
+    expect(await reuse('echo {} {#}')).toEqual(['2 1\n3 2\n4 3\n', '0 of 3']);
   });
 
   it('compares files by name and content, and not by their time', async () => {

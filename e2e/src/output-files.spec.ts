@@ -71,12 +71,12 @@ describe('the files that a script writes', () => {
   });
 
   it('have the same bytes on every node, as files, by range and as an archive', async () => {
-    const job = await succeed('run', 'sizes.js', '--range', '0:4', '--output-dir', 'sizes/{n}');
-    expect(await list('sizes')).toEqual(['0/data.bin', '1/data.bin', '2/data.bin', '3/data.bin']);
+    const job = await succeed('run', 'sizes.js', '--range', '0:4', '--output-dir', 'sizes/{#}');
+    expect(await list('sizes')).toEqual(['1/data.bin', '2/data.bin', '3/data.bin', '4/data.bin']);
     const { files } = await running.node(2).call(api.listFiles, { job });
     expect(files).toHaveLength(4);
     for (const { item, sha256, bytes } of files as OutputFile[]) {
-      const content = await readFile(join(folder, `sizes/${item}/data.bin`));
+      const content = await readFile(join(folder, `sizes/${Number(item) + 1}/data.bin`));
       expect([content.length, createHash('sha256').update(content).digest('hex')]).toEqual([bytes, sha256]);
     }
     const range = { headers: { range: 'bytes=1399998-' } };
@@ -96,11 +96,11 @@ describe('the files that a script writes', () => {
       '--output-dir',
       'same',
     );
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir 'same\/\{n\}'/)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/das files j-\w+ --output-dir 'same\/\{#\}'/)]);
     const job = readJobId({ stderr });
     await expect(stat(join(folder, 'same'))).rejects.toThrow('ENOENT');
-    expect((await das('files', job, '--output-dir', 'same/{n}')).code).toBe(0);
-    expect(await list('same')).toEqual(['0/same.txt', '1/same.txt', '2/same.txt']);
+    expect((await das('files', job, '--output-dir', 'same/{#}')).code).toBe(0);
+    expect(await list('same')).toEqual(['1/same.txt', '2/same.txt', '3/same.txt']);
     // The name of a file does not determine its type, so that no browser runs it.
     const { headers } = await running.node(1).raw(`/v1/jobs/${job}/files/same.txt?item=0`);
     expect(headers.get('content-type')).toBe('application/octet-stream');
@@ -150,12 +150,12 @@ describe('the files that a script writes', () => {
   });
 
   it('do not include anything that a script links to, and are kept if another item ends the worker', async () => {
-    const args = ['--range', '0:6', '--tolerate', '1', '--retries', '0', '--output-dir', 'hostile/{n}'];
+    const args = ['--range', '0:6', '--tolerate', '1', '--retries', '0', '--output-dir', 'hostile/{#}'];
     expect((await das('run', 'hostile.py', ...args)).code).toBe(0);
     const names = await list('hostile');
     // A file is skipped if its folder is being renamed.
-    const others = names.filter((name) => !/^[01245]\/(folder|old)\/passwd$/.test(name));
-    expect(others).toEqual([0, 1, 2, 4, 5].map((item) => `${item}/stays`));
+    const others = names.filter((name) => !/^[12356]\/(folder|old)\/passwd$/.test(name));
+    expect(others).toEqual([1, 2, 3, 5, 6].map((number) => `${number}/stays`));
     for (const name of names) expect(await readFile(join(folder, 'hostile', name), 'utf8')).toBe('mine');
   });
 

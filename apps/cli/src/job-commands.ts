@@ -5,7 +5,7 @@ import type { Bind } from './context.js';
 import { outputHelp, quietHelp, unorderedHelp, withItemsHelp } from './job-options.js';
 
 const folderHelp =
-  'folder for the files; {n} is replaced by the number of the item. Existing files with the same content are skipped';
+  'folder for the files; {#} is replaced by the number of the item, from 1. Existing files with the same content are skipped';
 const overwriteHelp = 'replace files in --output-dir that have other content';
 
 /** Defines the commands that show or change existing jobs. */

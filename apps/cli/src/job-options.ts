@@ -93,7 +93,7 @@ const additions: Readonly<Record<string, string>> = {
   '--env': '. NAME alone takes the value from your shell; prefer it, because NAME=VALUE appears in process lists',
   '--label': ', written as K=V, K=V1,V2 or K',
   '--output-dir':
-    ', and download them to this folder; {n} is replaced by the number of the item. The result is then printed only if --output is also given',
+    ', and download them to this folder; {#} is replaced by the number of the item, from 1. The result is then printed only if --output is also given',
 };
 
 /** Adds the options of a job and the given flags to a command. The help shows them in groups. */

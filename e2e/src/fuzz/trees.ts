@@ -2,7 +2,7 @@ import fc from 'fast-check';
 
 /** Each character of a name stands for one byte, so a name need not be UTF-8. `data` and `kept.txt` exist on the client. */
 const name = fc.constantFrom(
-  ...['a', 'b', 'data', 'kept.txt', '.git', '.GIT', '.das', '..x', '-rf', '{n}', ' ', 'a\nb', '\u001b[2J', '..\\x'],
+  ...['a', 'b', 'data', 'kept.txt', '.git', '.GIT', '.das', '..x', '-rf', '{#}', ' ', 'a\nb', '\u001b[2J', '..\\x'],
   ...['\u00e9', '\u00e9'.repeat(255), 'x'.repeat(255)],
 );
 const target = fc.constantFrom('/', '/etc/passwd', '..', '.', 'a', '../../outside');

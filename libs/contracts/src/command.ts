@@ -22,7 +22,7 @@ export const commandOptionsSchema = z.strictObject({
     unit: 'switch',
     group: 'code',
     help: 'start a separate process for each item instead of writing the items as lines',
-    fallback: 'only if the command contains a placeholder such as {} (the item) or {n} (its number)',
+    fallback: 'only if the command contains a placeholder such as {} (the item) or {#} (its number)',
     needs: 'command',
   }),
   items: defineOption(lineFormatSchema, {

@@ -40,7 +40,7 @@ export async function findPendingDownloads(context: Context, client: ClusterClie
     ['outputDir', job.finishedAt ?? job.createdAt],
   ] as const) {
     const path = origin[key];
-    if (path === undefined || !(await isUnwritten(path.replaceAll('{n}', '0'), since))) continue;
+    if (path === undefined || !(await isUnwritten(path.replaceAll('{#}', '1'), since))) continue;
     if (key === 'output' && !existsSync(dirname(path))) continue;
     const risk = await findPathRisk(path, context.io.cwd);
     if (risk === undefined) pending[key] = path;

@@ -11,7 +11,7 @@ import { toOutputError } from '../process-io.js';
 /** Where the files of a job are saved. */
 export interface FileDestination {
   readonly job: string;
-  /** The destination folder. `{n}` is replaced by the number of the item, or by the name of the step. */
+  /** The destination folder. `{#}` is replaced by the number of the item, from 1, or by the name of the step. */
   readonly folder: string;
   readonly cwd: string;
   /** Permits replacing files that have other content. */
@@ -56,7 +56,8 @@ export class DownloadPlan {
 
   /** @throws ExitError if the file conflicts with another file of the job or of the user, after printing the reason; OutputError. */
   async add(file: ListedFile): Promise<void> {
-    const root = resolve(this.destination.cwd, this.destination.folder.replaceAll('{n}', formatOrigin(file)));
+    const number = file.item === undefined ? formatOrigin(file) : String(file.item + 1);
+    const root = resolve(this.destination.cwd, this.destination.folder.replaceAll('{#}', number));
     const target = join(root, file.path);
     if (target === root || isOutside(relative(root, target)))
       throw new Error(`the cluster sent an invalid path: ${file.path}`);
@@ -101,7 +102,7 @@ export class DownloadPlan {
     const other = this.#paths.get(path);
     if (other?.isFolder === true && isFolder) return undefined;
     if (other !== undefined) {
-      const hint = `use a folder for each item: ${this.#formatCommand(join(this.destination.folder, '{n}'))}`;
+      const hint = `use a folder for each item: ${this.#formatCommand(join(this.destination.folder, '{#}'))}`;
       this.#fail(`${describeOrigin(other.file)} and ${describeOrigin(file)} both wrote ${this.#quote(path)}`, hint);
     }
     this.#paths.set(path, { file, isFolder });

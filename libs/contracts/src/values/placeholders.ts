@@ -17,17 +17,19 @@ export const fieldUseSchema = z.object({
 });
 export type FieldUse = z.infer<typeof fieldUseSchema>;
 
-/** Returns whether a text that matches {@link placeholderPattern} is replaced. Without a field `n`, `{n}` is the number of the item. */
+/** Stands for the number of the item, from 1, as in GNU parallel. It never names a field. */
+export const numberPlaceholder = '{#}';
+
+/** Returns whether a text that matches {@link placeholderPattern} is replaced. */
 export const isPlaceholder = (name: string, modifier: string, fields: readonly string[]): boolean =>
-  name === '' || name + modifier === 'n' || findField(name, modifier, fields) !== undefined;
+  name === '' || name + modifier === '#' || findField(name, modifier, fields) !== undefined;
 
 /** Returns the field that a placeholder names. In `{No.}`, a field `No.` wins over the field `No` with a modifier. */
 export const findField = (name: string, modifier: string, fields: readonly string[]): string | undefined =>
-  name === '' ? undefined : [name + modifier, name].find((field) => fields.includes(field));
+  name === '' || name + modifier === '#' ? undefined : [name + modifier, name].find((field) => fields.includes(field));
 
-/** Returns whether a name in braces has a meaning even if it is no field: `{n}`, or code such as `{print NR}`, `{a,b}` and `x{2}`. */
-export const mayBeOther = (name: string, modifier: string): boolean =>
-  name + modifier === 'n' || !/^[\p{L}_][\p{L}\p{N}_-]*(?:\.[\p{L}\p{N}_-]+)*$/u.test(name);
+/** Returns whether a name in braces has a meaning even if it is no field: code such as `{print NR}`, `{a,b}` and `x{2}`. */
+export const mayBeOther = (name: string): boolean => !/^[\p{L}_][\p{L}\p{N}_-]*(?:\.[\p{L}\p{N}_-]+)*$/u.test(name);
 
 /**
  * Returns the names in braces in the arguments of a program. The user's shell has removed the quotes, so code is recognized by its position:
@@ -37,12 +39,12 @@ export function findWordFields(words: readonly string[]): FieldUse[] {
   const takesCode = /(^|\/)(.?awk|[jy]q)$/.test(words[0] ?? '');
   return words.flatMap((word, at) => {
     const isCode = (takesCode && !/^\w+=/.test(word)) || /^-[a-z]{0,2}[ce]$/.test(words[at - 1] ?? '');
-    return [...word.matchAll(placeholderPattern)].flatMap(({ 1: name = '', 2: suffix = '', index }): FieldUse[] => {
-      if (name === '') return [];
-      if (word[index - 1] === '$') return [{ name, modifier: suffix, kind: 'quoted' }];
-      return [
-        { name, modifier: suffix, kind: isCode ? 'optional' : mayBeOther(name, suffix) ? 'possible' : 'required' },
-      ];
-    });
+    return [...word.matchAll(placeholderPattern)].flatMap(
+      ({ 0: text, 1: name = '', 2: suffix = '', index }): FieldUse[] => {
+        if (name === '' || text === numberPlaceholder) return [];
+        if (word[index - 1] === '$') return [{ name, modifier: suffix, kind: 'quoted' }];
+        return [{ name, modifier: suffix, kind: isCode ? 'optional' : mayBeOther(name) ? 'possible' : 'required' }];
+      },
+    );
   });
 }

@@ -75,7 +75,7 @@ class Command:
         """Starts the command and returns the started `Run`. Raises BadItem, or Hopeless if the command cannot be
         started."""
         argv, variables = self.program.prepare(item or b'', number or 0, path, row)
-        env = self.env if number is None else {**self.env, **variables, 'DAS_ITEM_NUMBER': str(number)}
+        env = self.env if number is None else {**self.env, **variables}
         log = create_logger(number, item or b'')
         env = {**env, 'TMPDIR': self.temp_folders.take()}
         try:

@@ -77,8 +77,8 @@ class Program:
             name, field = piece['name'], piece.get('field')
             if field is not None:
                 return format_field(field_of(row, field), piece)
-            if name == 'n':
-                return str(number)
+            if name == '#':
+                return str(number + 1)
             value = path if path is not None and not name else modify(to_argument(item, 'the item'), name)
             return format_value(value, piece, path is not None)
 

@@ -140,7 +140,7 @@ describe('shell text with placeholders', () => {
     },
   );
 
-  it.each(['find . -exec rm \\{} +', 'echo ${n} ${x:-${n}}', 'true # {}', "awk '{print}'", 'if'])(
+  it.each(['find . -exec rm \\{} +', 'echo ${#} ${x:-${#}}', 'true # {}', "awk '{print}'", 'if'])(
     'leaves %j unchanged, without a note',
     (text) => expect(compileShell(text)).toEqual({ text, variables: {}, notes: [] }),
   );
@@ -158,10 +158,11 @@ describe('names in braces', () => {
   it.each([
     ['cp {a} "{b.c/.}" $(( {größe} + 1 ))', 'a required, b.c required, größe required'],
     ["awk '{print}' ${HOME} # {a}", 'print quoted, HOME quoted'],
-    ['echo ${x:-{a}} {first name} {n}; exec {fd}>log', 'a optional, first name possible, n possible, fd optional'],
+    ['echo ${x:-{a}} {first name} {n}; exec {fd}>log', 'a optional, first name possible, n required, fd optional'],
     ['x=1; echo ${x} {a,b} {a..z} {1} \\{a} {}', 'a,b possible, a..z possible, 1 possible'],
     ["{ echo; }; echo {it's} {a} {price (EUR)}", "it's possible, a required, price (EUR) possible"],
     [`tr '{' "}" < {a}`, 'a required'],
+    [`echo {#} '{#}' $(( {#} + 1 )); tr '{' "}" < {a}`, 'a required'],
   ])('are found in %s', (source, expected) =>
     expect(
       findShellFields(source)

@@ -1,5 +1,5 @@
 /** Replaces the placeholders in shell text by variables. An item never becomes shell text. The reasons are in ADR 29. */
-import { type FieldUse, isPlaceholder, mayBeOther, placeholderPattern } from '@das/contracts';
+import { type FieldUse, isPlaceholder, mayBeOther, numberPlaceholder, placeholderPattern } from '@das/contracts';
 import type { ScriptSyntaxError } from '../ports/runtime.js';
 import { type Placeholder, namePlaceholder } from './placeholders.js';
 import { findShellUses } from './shell-uses.js';
@@ -37,13 +37,13 @@ const listCandidates = (source: string): Candidate[] =>
 /** Returns the names in braces in shell text, before it is known which of them are fields of the items. */
 export function findShellFields(source: string): FieldUse[] {
   const all = listCandidates(source).filter(({ field }) => field !== '' && !isGroup(field));
-  const certain = all.filter(({ field, modifier }) => !mayBeOther(field, modifier));
+  const certain = all.filter(({ field }) => !mayBeOther(field));
   if (certain.length > placeholdersMax)
     return certain.map(({ field, modifier }) => ({ name: field, modifier, kind: 'required' }));
   // Two unrelated braces can enclose a part of the syntax, as in `tr '{' "}"`. The text is then not valid without that part.
   const withAll = all.length > placeholdersMax ? undefined : findShellUses(mark(source, all));
   if (withAll !== undefined && withAll.error === undefined) return classify(source, all, withAll);
-  const words = all.filter(({ field }) => !hasShellSyntax(field));
+  const words = all.filter(({ text, field }) => text === numberPlaceholder || !hasShellSyntax(field));
   const named = words.length > placeholdersMax ? certain : words;
   return classify(source, named, findShellUses(mark(source, named)));
 }
@@ -61,12 +61,13 @@ function classify(
 ): FieldUse[] {
   const quoted = findMarkers(literals);
   const uses = named.flatMap(({ text, field: name, modifier, index }): FieldUse[] => {
+    if (text === numberPlaceholder) return [];
     const marker = toMarker(index);
-    if (quoted.has(marker)) return name === 'n' ? [] : [{ name, modifier, kind: 'quoted' }];
+    if (quoted.has(marker)) return [{ name, modifier, kind: 'quoted' }];
     // In `{fd}>file`, bash assigns a file descriptor to a variable.
-    const mayBeDescriptor = /[<>]/.test(source.charAt(index + text.length)) && !mayBeOther(name, modifier);
+    const mayBeDescriptor = /[<>]/.test(source.charAt(index + text.length)) && !mayBeOther(name);
     if (mayBeDescriptor || nested.has(marker)) return [{ name, modifier, kind: 'optional' }];
-    return expanded.has(marker) ? [{ name, modifier, kind: mayBeOther(name, modifier) ? 'possible' : 'required' }] : [];
+    return expanded.has(marker) ? [{ name, modifier, kind: mayBeOther(name) ? 'possible' : 'required' }] : [];
   });
   // Users of other tools write `${NAME}` for a field. This is a mistake unless the text assigns the variable.
   const words = new Set(source.match(/(?<![\w${])\w+/g));
@@ -74,7 +75,7 @@ function classify(
   return [...uses, ...variables.map((name) => ({ name, modifier: '', kind: 'quoted' as const }))];
 }
 
-/** Returns the template for shell text. The text need not be valid. Names in braces other than `fields` and `n` stay as they are. */
+/** Returns the template for shell text. The text need not be valid. Names in braces other than `fields` stay as they are. */
 export function compileShell(source: string, fields: readonly string[] = []): ShellTemplate {
   const candidates = listCandidates(source).filter(({ field, modifier }) => isPlaceholder(field, modifier, fields));
   const unchanged = { text: source, variables: {}, notes: [] };

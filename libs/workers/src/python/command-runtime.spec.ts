@@ -66,7 +66,7 @@ describe('a command', () => {
   });
 
   it.each([
-    [`basename -a -- {} "{}"x '$y "'{n}''`, ['"$(a) *\\n$(a) *x\\n$y \\"0"']],
+    [`basename -a -- {} "{}"x '$y "'{#}''`, ['"$(a) *\\n$(a) *x\\n$y \\"1"']],
     ['echo {}', ['"$(a) *"']],
     ['type -t {}', []],
     ['no-such-program {}', []],
@@ -146,12 +146,12 @@ describe('a command', () => {
 
   it('runs once per item if an argument contains a placeholder, and never uses items as shell text', async () => {
     const items = ['$(echo x)', "a'b", 'c"d', '; exit 9', '-n', 'two\nlines', '  '];
-    const output = await ran(`printf '%s|' {} "<{}>" '{}' a{}b {n}; cat`, toJsonItems(...items));
+    const output = await ran(`printf '%s|' {} "<{}>" '{}' a{}b {#}; cat`, toJsonItems(...items));
     expect(output.lines.map((line) => JSON.parse(line) as string)).toEqual(
-      items.map((item, n) => `${item}|<${item}>|{}|a${item}b|${n}|`),
+      items.map((item, n) => `${item}|<${item}>|{}|a${item}b|${n + 1}|`),
     );
-    const words = await ran('shown', toJsonItems(...items), { run: 'words', words: ['printf', '%s|', '{}', '{n}'] });
-    expect(words.lines.map((line) => JSON.parse(line) as string)).toEqual(items.map((item, n) => `${item}|${n}|`));
+    const words = await ran('shown', toJsonItems(...items), { run: 'words', words: ['printf', '%s|', '{}', '{#}'] });
+    expect(words.lines.map((line) => JSON.parse(line) as string)).toEqual(items.map((item, n) => `${item}|${n + 1}|`));
   });
 
   it.each([
@@ -159,7 +159,8 @@ describe('a command', () => {
     ['echo $(( {} * 2 ))', -21, '-42'],
     ['f() { echo {}; }; f x', 'a  b', 'a  b'],
     ["cat <<END\nit's {}\nEND", 'a  b', "it's a  b"],
-    ['set -- x y; shift; echo {n} {} $#', 'a', '0 a 1'],
+    ['set -- x y; shift; echo {#} {} $# ${#} # {#}', 'a', '1 a 1 1'],
+    ['echo $(( {#} * 2 )) "$(echo {#})" x{#}', 'a', '2 1 x1'],
   ])('replaces the placeholder in %j', async (text, item, result) => {
     const output = await ran(text, toJsonItems(item));
     expect(output).toMatchObject({ lines: [JSON.stringify(result)], failures: [], end: { kind: 'ended' } });
@@ -209,7 +210,7 @@ describe('a command', () => {
   });
 
   it('can read one item as its input, and return any output', async () => {
-    const output = await ran('[ $DAS_ITEM_NUMBER = 2 ] && exit 4; wc -c; echo', toJsonItems('a\nb', 'c', 'd', 'e'), {
+    const output = await ran('n=$(wc -c); [ $n = 3 ] && exit 4; echo $n; echo', toJsonItems('a\nb', 'c', 'dd', 'e'), {
       perItem: true,
     });
     expect(output.lines).toEqual(['"4\\n"', '"2\\n"', '"2\\n"']);

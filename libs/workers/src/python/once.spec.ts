@@ -30,7 +30,7 @@ describe('a command that runs once', () => {
   });
 
   it('gets its words unchanged, because {} has no special meaning', async () => {
-    expect(await run(['sh', '-c', 'test "$1 $2" = "{} {n}"', 'x', '{}', '{n}'])).toMatchObject({ exitCode: 0 });
+    expect(await run(['sh', '-c', 'test "$1 $2" = "{} {#}"', 'x', '{}', '{#}'])).toMatchObject({ exitCode: 0 });
   });
 
   it('reads its standard input, which it may also ignore', async () => {

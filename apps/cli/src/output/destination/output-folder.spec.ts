@@ -12,12 +12,12 @@ describe('the check of the folder for output files', () => {
     writeFileSync(join(cwd, 'file'), '');
   });
 
-  it.each([undefined, '.', 'new', 'new/{n}/deep'])('accepts %s and creates nothing', async (folder) => {
+  it.each([undefined, '.', 'new', 'new/{#}/deep'])('accepts %s and creates nothing', async (folder) => {
     await checkOutputFolder({ outputDir: folder }, { cwd });
     expect(readdirSync(cwd)).toEqual(['file']);
   });
 
-  it.each(['file', 'file/{n}'])('rejects %s, because a file has this name', async (folder) => {
+  it.each(['file', 'file/{#}'])('rejects %s, because a file has this name', async (folder) => {
     const message = `${folder} cannot be written (${join(cwd, 'file')} is a file)`;
     await expect(checkOutputFolder({ outputDir: folder }, { cwd })).rejects.toThrow(new OutputError(message));
   });

@@ -18,7 +18,7 @@ export async function checkOutputFolder(
   if (folder === undefined && overwrite === true)
     throw new UsageError('--overwrite has no effect without --output-dir', { field: '--overwrite' });
   if (folder === undefined) return;
-  const existing = findExisting(resolve(cwd, folder.replaceAll('{n}', '0')));
+  const existing = findExisting(resolve(cwd, folder.replaceAll('{#}', '1')));
   if (!(await stat(existing)).isDirectory())
     throw new OutputError(`${folder} cannot be written (${existing} is a file)`);
   try {
@@ -33,10 +33,10 @@ export async function checkOutputFolder(
 
 /**
  * Creates the folder of `--shared --output-dir`, because the nodes never create it. Returns its absolute path, up to the first name with
- * `{n}`. @throws OutputError.
+ * `{#}`. @throws OutputError.
  */
 export async function createSharedFolder(folder: string, cwd: string): Promise<string> {
-  const numbered = folder.indexOf('{n}');
+  const numbered = folder.indexOf('{#}');
   const fixed = resolve(cwd, numbered < 0 ? folder : folder.slice(0, folder.lastIndexOf('/', numbered) + 1));
   await mkdir(fixed, { recursive: true }).catch((thrown: unknown) => {
     throw toOutputError(folder, thrown);

@@ -28,11 +28,15 @@ describe('the fields of a command', () => {
     expect(resolve('perl', '-ne', '{print}').fields).toBeUndefined();
   });
 
-  it('get a note if they hide the number of the item, or are not replaced', () =>
-    expect(resolve('echo', '{n}', '${a}').notes).toEqual([
-      expect.stringContaining('{a} is not replaced'),
-      expect.stringContaining('DAS_ITEM_NUMBER'),
-    ]));
+  it('get a note if they are not replaced', () =>
+    expect(resolve('echo', '{n}', '${a}').notes).toEqual([expect.stringContaining('{a} is not replaced')]));
+
+  it('do not include the number of the item, whose placeholder the error for {n} names', () => {
+    expect(resolveFields(findWordFields(['echo', '{#}']), ['#'])).toEqual({ fields: undefined, notes: [] });
+    expect(() => resolveFields(findWordFields(['echo', '{n}']), [])).toThrow(
+      expect.objectContaining({ details: expect.objectContaining({ hint: expect.stringContaining('{#}') }) }),
+    );
+  });
 });
 
 describe('the columns of a table', () => {
@@ -63,7 +67,7 @@ describe('the columns of a table', () => {
   it('are recognized if the command names one', async () =>
     expect(await submit(years, 'echo', '{name}')).toEqual(['name']));
 
-  it.each(['{print $1}', '{print NR}', '{a,b}', 'x{2}', '{n}'])('are not confused with %s', async (word) => {
+  it.each(['{print $1}', '{print NR}', '{a,b}', 'x{2}', '{#}'])('are not confused with %s', async (word) => {
     expect(await submit(samples, 'echo', word)).toBe('lines');
     expect(await submit(samples, 'echo', word, '{zip}')).toEqual(['zip']);
   });

@@ -7,8 +7,8 @@ import type { InputBlocks } from './uploads.js';
 
 /** Maximum number of fields that an error lists. */
 const shownMax = 40;
-/** Matches texts in braces that are probably no misspelled names: `{n}`, `{a,b}`, `{1..3}`, JSON and programs. */
-const isCode = /^n$|\.\.|[,:;$"=]/;
+/** Matches texts in braces that are probably no misspelled names: `{a,b}`, `{1..3}`, JSON and programs. */
+const isCode = /\.\.|[,:;$"=]/;
 
 /** Shorter texts, as in `x{2}`, are similar to too many names. */
 const misspelledCharsMin = 4;
@@ -87,7 +87,6 @@ export function resolveFields(
   const left = texts.find(({ name }) => !isCode.test(name));
   if (left !== undefined)
     notes.push(`{${left.name}} stays in the command as text, because it is no known field of the items`);
-  if (fields.includes('n')) notes.push('{n} is the field n of the item; the number of the item is in $DAS_ITEM_NUMBER');
   return { fields: fields.length === 0 ? undefined : fields, notes };
 }
 
@@ -100,6 +99,9 @@ function createUnknownFieldFault(name: string, known: readonly string[]): Fault 
       known.length === 0
         ? '{} for the whole item, or items with fields: a table (--format csv), JSON objects or --grid'
         : `one of the fields ${shown.join(', ')}${more}`,
-    hint: 'if the braces are meant for the program, write the command as shell text and put them in single quotes',
+    hint:
+      name === 'n'
+        ? 'for the number of the item, from 1, write {#}'
+        : 'if the braces are meant for the program, write the command as shell text and put them in single quotes',
   });
 }

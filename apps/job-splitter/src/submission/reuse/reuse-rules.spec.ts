@@ -21,13 +21,13 @@ it('ignores the time of a file in a row, but not a field with the same name', ()
   expect([find(2, 1), find(1, 2), find(1, 1, 'b')].map((key) => key === find(1, 1))).toEqual([true, false, false]);
 });
 
-it('compares positions for {n}, unless it is a field', () => {
-  const ignoresPosition = (fields: string[]): boolean => {
-    const spec = { input: { kind: 'blocks' }, options: {}, command: { words: [] }, fields };
-    const toKey = createItemKey(spec as unknown as JobSpec, 'echo {n}');
+it('compares positions only for {#}', () => {
+  const ignoresPosition = (text: string): boolean => {
+    const spec = { input: { kind: 'blocks' }, options: {}, command: { words: [] } };
+    const toKey = createItemKey(spec as unknown as JobSpec, text);
     return toKey('{"n":7}', 0) === toKey('{"n":7}', 1);
   };
-  expect([ignoresPosition([]), ignoresPosition(['n'])]).toEqual([false, true]);
+  expect([ignoresPosition('echo {#}'), ignoresPosition('echo {n}')]).toEqual([false, true]);
 });
 
 it('ignores the order of the fields of an item', () => {

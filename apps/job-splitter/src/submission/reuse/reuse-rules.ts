@@ -7,6 +7,7 @@ import {
   type JobSpec,
   type Range,
   type StoredOptions,
+  numberPlaceholder,
   optionFields,
 } from '@das/contracts';
 import { formatMembers, listMembers } from '@das/input';
@@ -105,8 +106,7 @@ function normalizeItem(spec: JobSpec, item: string): string {
  */
 export function createItemKey(spec: JobSpec, codeText: string): (text: string, item: number) => string {
   const texts = spec.command === undefined ? [] : [codeText, spec.commandText ?? '', ...spec.command.words];
-  const position = spec.fields?.includes('n') === true ? /DAS_ITEM_NUMBER/ : /\{n[}/.]|DAS_ITEM_NUMBER/;
-  const usesPosition = texts.some((text) => position.test(text));
+  const usesPosition = texts.some((text) => text.includes(numberPlaceholder));
   return (text, item) => {
     const hash = createHash('sha256').update(`${usesPosition ? item : ''} ${normalizeItem(spec, text)}`);
     return hash.digest().toString('latin1', 0, 16);
