@@ -138,15 +138,6 @@ export const workloads = [
   { id: 'B', title: '100 files of 5 MB, the same command', goal: 1.3, ...compareWithServer() },
   { id: 'B-joined', title: 'B on a joined node', goal: 1.75, isJoined: true, ...compareWithServer('--node', 'joined') },
   {
-    id: 'B-shared',
-    title: 'B on a shared folder',
-    goal: 1.15,
-    flag: '--shared',
-    limitName: 'GNU parallel',
-    limit: (trial) => measureCopy(trial, large, shell(`ls in | parallel --will-cite -j${slots} cp in/{} out/{}`)),
-    ours: (trial) => measureCopy(trial, large, copyWithDas(trial, '--shared')),
-  },
-  {
     id: 'C',
     title: 'word count of 2,785 files',
     goal: 1.1,

@@ -35,8 +35,6 @@ export const inputFlags: Flags = {
     '--range <a:b>': 'integers a to b-1 as input items, e.g. 0:1000; a..b includes b',
   },
   input: {
-    '--shared':
-      'all nodes see the folders of --files and --output-dir at the same path, so the files are used in place; needs the permissions of --read and --write',
     '--grid <name=values>': [
       'values of a field, as a,b,c, 1..3 (with the end), 0:3 (without) or 0:1:0.25; can be repeated; the items are objects with all combinations',
       collect,

@@ -100,11 +100,6 @@ export const submissionSchema = z
               .describe(
                 'for csv and auto: whether the first row of a table contains the names; without names, each item is an array (default: true, unless the row looks like data)',
               ),
-            columnFiles: z
-              .array(fileItemSchema)
-              .max(limits.blockItemsMax)
-              .optional()
-              .describe('stored files that the columns in `fileColumns` can name with a text'),
           })
           .describe(
             'the items are in the `input` parts of a multipart request, one for each file. auto: detects the format; ndjson: a JSON value on each line; json: one array; csv: rows with the names of the first row; lines: text; files: a tar archive of the files, or a JSON value for each file, as in `files`',
@@ -116,11 +111,6 @@ export const submissionSchema = z
     ...jobOptionsSchema.shape,
     ownNodes: ownNodesSchema,
     envFrom: jobIdSchema.optional().describe('job from which the cluster copies the variables that are null in `env`'),
-    preferredVenv: venvSchema
-      .optional()
-      .describe(
-        'becomes `venv` if the code is a Python script and a node has this environment; a note says whether it did',
-      ),
   })
   .describe('a job to submit');
 export type Submission = z.infer<typeof submissionSchema>;
@@ -149,7 +139,6 @@ export const jobViewSchema = z.object({
     .describe('kept results that come from other code, parameters or variables'),
   notes: notesSchema.optional(),
   outputFiles: z.boolean().optional().describe('whether the files that the script writes are kept'),
-  sharedOutput: z.string().optional().describe('the shared folder in which these files are kept'),
   state: jobStateSchema,
   generation: z.int(),
   contact: nodeIdSchema,

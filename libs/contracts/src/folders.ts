@@ -13,13 +13,9 @@ export const nodePathSchema = z
   .regex(/^(\/(?!\.{1,2}(\/|$))[^/\p{Cc}]+)+$/u, 'expected an absolute path below /, like /srv/data');
 export const nodePathsSchema = z.array(nodePathSchema).min(1).max(foldersMax);
 
-/** Returns the folder in which the nodes keep the files of a job with the option `sharedOutput`. */
-export const toSharedJobFolder = (sharedOutput: string, job: string): string => `${sharedOutput}/.das-${job}`;
-
 const folderRequestSchema = z.object({
   read: nodePathsSchema.optional(),
   write: nodePathsSchema.optional(),
-  sharedOutput: nodePathSchema.optional(),
 });
 /** The options of a job that request folders. */
 export type FolderRequest = z.infer<typeof folderRequestSchema>;

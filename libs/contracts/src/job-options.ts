@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { nodePathSchema, nodePathsSchema } from './folders.js';
+import { nodePathsSchema } from './folders.js';
 import { digestSchema, jobIdSchema } from './values/ids.js';
 import { jobDefaults } from './values/job-defaults.js';
 import { limits } from './values/limits.js';
@@ -100,14 +100,6 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'they are discarded',
     needs: 'native',
   }),
-  fileColumns: defineOption(z.array(z.string().min(1).max(100)).min(1).max(64), {
-    flag: '--file-columns',
-    unit: 'columns',
-    group: 'input',
-    help: 'columns of the input that name files, relative to the table; the files are sent with their row',
-    fallback: 'none',
-    needs: 'rows',
-  }),
   strictJson: defineOption(z.boolean(), {
     flag: '--strict-json',
     unit: 'switch',
@@ -194,11 +186,6 @@ export const jobOptionsSchema = z.strictObject({
     .max(limits.objectsPerSubmissionMax)
     .optional()
     .describe('objects that the script opens with `das.object`; they are kept as long as the job'),
-  sharedOutput: nodePathSchema
-    .optional()
-    .describe(
-      'folder that all nodes see and permit for `write`; with `outputFiles`, the files stay in its subfolder `.das-JOB`, and the list of files has their paths',
-    ),
   origin: originSchema.optional(),
 });
 export type JobOptions = z.infer<typeof jobOptionsSchema>;

@@ -88,7 +88,3 @@ export type ObjectView = z.infer<typeof objectViewSchema>;
 
 /** A list of digests. In the request, it names objects. In the response, it contains only the objects that are not stored. */
 export const missingObjectsSchema = z.strictObject({ sha256: z.array(digestSchema).max(1_000) });
-
-/** Returns the files of a stored row whose `columns` name files. An empty field names no file. */
-export const listRowFiles = (row: Readonly<Record<string, unknown>>, columns: readonly string[]): FileItem[] =>
-  columns.flatMap((column) => (row[column] as FileItem | '' | null) || []);

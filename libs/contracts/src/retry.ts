@@ -4,7 +4,7 @@ import { retrySchema } from './job.js';
 
 /** A retry of an ended job. Omitted fields are copied from the ended job, also within `params`, `env`, `limits` and `command`. */
 export const retryRequestSchema = submissionSchema
-  .omit({ input: true, sample: true, preferredVenv: true })
+  .omit({ input: true, sample: true })
   .partial()
   .extend({
     params: z

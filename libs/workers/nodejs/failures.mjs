@@ -65,16 +65,9 @@ function tracebackOf(thrown, sources, depth = 0) {
   return cause === undefined ? text : `${text}\nCaused by: ${cause}`;
 }
 
-let inputFolders = [];
-
-/** Sets the folders with the files of the items. */
-export const setInputFolders = (folders) => void (inputFolders = folders);
-
 function hintOf(thrown) {
   const text = String(thrown?.message);
   if (thrown instanceof RangeError && text.includes('call stack')) return 'nested too deeply';
-  if (/^(EACCES|EPERM|EROFS)$/.test(thrown?.code) && inputFolders.some((folder) => thrown.path?.startsWith(folder)))
-    return 'the folder of an input file is read-only: write to the working directory instead, for example to the path `${file.name}.out`';
   return explainAddon(thrown);
 }
 

@@ -7,13 +7,11 @@ import {
   openSync,
   readFileSync,
   readSync,
-  statSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { setInputFolders } from './failures.mjs';
 import { removeFolder } from './remove-folder.mjs';
 
 /** Folder for small files. The worker creates such a file only if the script uses its path. */
@@ -57,27 +55,13 @@ function decode(content) {
   return new TextDecoder(encoding, { fatal: true }).decode(bytes);
 }
 
-/** Returns why a file in a shared folder is not the one that was submitted, or undefined. */
-function findChange({ path, bytes, modifiedMs }) {
-  try {
-    const { size, mtimeMs } = statSync(path);
-    if (size === bytes && Math.abs(mtimeMs - modifiedMs) < 1) return undefined;
-    return `${path} has changed since the job was submitted, or this node has another file there; submit a new job`;
-  } catch ({ code }) {
-    return `${path} is unavailable on this node (${code}); if it is a link, give the folder of its target with --read`;
-  }
-}
-
 /** The files of the items. `folder`: the folder where the executor provides larger files, as `<number>/<base name>`. */
 export class Files {
   #last;
   #small = join(process.cwd(), smallFolder);
 
-  /** `columns`: if the items are rows, the columns that contain files. */
-  constructor(folder, columns) {
-    this.columns = columns;
+  constructor(folder) {
     this.folder = folder;
-    setInputFolders([folder, this.#small]);
   }
 
   /** Keeps the file of the last item even if later items open their files. Returns a function that deletes it. */
@@ -89,10 +73,9 @@ export class Files {
 
   /** Returns the file of an item. Deletes the file of the previous item if this worker has created that file. */
   open(number, item) {
-    if (this.columns !== undefined) return this.#openRow(join(this.folder, String(number)), item);
     if (this.#last !== undefined) removeFolder(dirname(this.#last));
     this.#last = undefined;
-    if (item.path !== undefined) return createFile({ ...item, unavailable: findChange(item) }, item.path);
+    if (item.path !== undefined) return createFile(item, item.path);
     const where = join(String(number), basename(item.name));
     if ((item.object ?? item.unavailable) !== undefined) return createFile(item, join(this.folder, where));
     this.#last = join(this.#small, where);
@@ -110,12 +93,5 @@ export class Files {
     } finally {
       closeSync(descriptor);
     }
-  }
-
-  #openRow(folder, row) {
-    const files = this.columns
-      .filter((name) => row[name])
-      .map((name) => [name, createFile(row[name], join(folder, row[name].name))]);
-    return { ...row, ...Object.fromEntries(files) };
   }
 }

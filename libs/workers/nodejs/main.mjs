@@ -19,13 +19,6 @@ import { State } from './state.mjs';
 import { gather, hook, hookName, mainStep, reduceBucket, stepFailure } from './steps.mjs';
 import { WasmProgram } from './wasm.mjs';
 
-const importHint = ({ node, filename, folder }) =>
-  `this ran on ${node} (Node.js ${process.versions.node}); ${
-    folder === undefined
-      ? `only ${filename} was sent to the node; add your own modules with --include, and install packages next to the script with npm install`
-      : 'only the files of the bundle were sent to the node; add your own modules with --include, install packages next to the script with npm install, and send a package whose name is computed with --include node_modules/NAME'
-  }`;
-
 function checkAccess(folder) {
   try {
     accessSync(folder);
@@ -80,9 +73,7 @@ class NodeWorker {
     } catch (thrown) {
       if (thrown instanceof Closed) throw thrown;
       const failure = describe(thrown, this.#sources);
-      const missing = /MODULE_NOT_FOUND|ERR_PACKAGE/.test(thrown?.code);
-      const hint = missing && failure.hint === undefined ? { hint: importHint(head) } : {};
-      return { ...failure, ...hint, message: `the script cannot be imported: ${failure.message}` };
+      return { ...failure, message: `the script cannot be imported: ${failure.message}` };
     }
   }
 

@@ -47,7 +47,7 @@ export class Script {
   constructor(head, state, sources) {
     this.params = head.params;
     /** Undefined if the items of the job are not files. */
-    this.files = head.files === undefined ? undefined : new Files(head.files, head.fileColumns);
+    this.files = head.files === undefined ? undefined : new Files(head.files);
     this.sources = sources;
     this.das = makeDas(head, state);
     process.exit = (code) => {

@@ -1,11 +1,10 @@
 import { NoClusterError } from '@das/client';
-import { type JobView, type ListedFile, api, isJobEnded } from '@das/contracts';
+import { type JobView, type OutputFile, api, isJobEnded } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 import { formatCount, formatShellWords, formatTable } from '../core/format.js';
 import { downloadFiles, listFiles } from '../download/download-files.js';
 import { formatOrigin } from '../download/download-plan.js';
-import { removeJobFolder } from '../download/shared-files.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { OutputError } from '../process-io.js';
@@ -24,7 +23,7 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
   if (!isJobEnded(job.state))
     context.note(`job ${job.id} is ${job.state}, so files may be missing; repeat this command after its end`);
   if (options.outputDir !== undefined) return saveFiles(context, job, options.outputDir);
-  const found: ListedFile[] = [];
+  const found: OutputFile[] = [];
   for await (const file of listFiles(client, job.id)) {
     if (options.json === true) await io.out(`${JSON.stringify(file)}\n`);
     else found.push(file);
@@ -45,15 +44,6 @@ export async function deliverFiles(
   if (folder !== undefined) return saveFiles(context, job, folder);
   if (job.outputFiles === true)
     context.note(`download the files of the job, if it wrote any: das files ${job.id} --output-dir DIR`);
-}
-
-/** Deletes what the nodes have left in the shared folder of a job. Call it only if no committed file is left there. */
-export async function removeSharedRest(context: Context<FilesOptions>, job: JobView): Promise<void> {
-  if (job.sharedOutput === undefined || !isJobEnded(job.state)) return;
-  const client = await context.createClient();
-  const rest = await removeJobFolder(job.sharedOutput, job.id, (ms) => client.pause(ms));
-  if (rest !== undefined)
-    context.note(`files of other users remain; delete them with: ${formatShellWords(['sudo', 'rm', '-rf', rest])}`);
 }
 
 /** Downloads the files of a job and reports their number. @throws ExitError if a file was refused. */
@@ -88,12 +78,8 @@ export async function saveFiles(context: Context<FilesOptions>, view: JobView, f
     .finally(removeListener);
   if (context.options.json === true) err(JSON.stringify({ event: 'files', folder, ...saved }));
   else err(`${formatCount(saved.files, 'file')} in ${folder} (${formatCount(saved.bytes, 'byte')})`);
-  if (refused === 0) return removeSharedRest(context, view);
+  if (refused === 0) return;
   err(`error: ${formatCount(refused, 'file')} of the job ${refused === 1 ? 'was' : 'were'} refused`);
-  const source =
-    view.sharedOutput === undefined
-      ? `get all files from GET /v1/jobs/${job}/files.tar`
-      : `find them with das files ${job} --json`;
-  err(`  hint: let the script pack them into an archive, or ${source}`);
+  err(`  hint: let the script pack them into an archive, or get all files from GET /v1/jobs/${job}/files.tar`);
   throw new ExitError(exitCodes.failed);
 }

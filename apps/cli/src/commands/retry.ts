@@ -12,7 +12,7 @@ import { importsPackages } from '../input/npm/packages.js';
 import { createOrigin, describeChanges, isOwn, readSubmission, recallOutputs } from '../input/origin.js';
 import { type Program, checkScriptArguments, isCommand, resolveProgram } from '../input/program.js';
 import { checkOutput } from '../output/destination/destination.js';
-import { checkOutputFolder, createSharedFolder } from '../output/destination/output-folder.js';
+import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { type RunOptions, createSpec, runJob } from './run.js';
 
 export interface RetryOptions extends RunOptions {
@@ -37,13 +37,10 @@ export async function retry(given: Context<RetryOptions>, id: string): Promise<v
   if (program === undefined && old.command === undefined) checkScriptArguments(job.name, [], options);
   await checkOutput(options.output, io);
   await checkOutputFolder(options, io);
-  const sharedOutput = old.sharedOutput && options.outputDir && (await createSharedFolder(options.outputDir, io.cwd));
   const kept = listKeptSources(old, program);
   for (const note of await describeChanges(kept)) context.note(note);
   const spec = {
     ...changes,
-    // Kept files stay in the shared folder of the old job until they are moved.
-    ...(options.all === true && { sharedOutput }),
     items: options.all === true ? 'all' : 'failed',
     origin: createOrigin(context, options.script, kept),
   };

@@ -2,7 +2,6 @@ import { resolve } from 'node:path';
 import type { ClusterClient } from '@das/client';
 import type { JobView } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
-import { listFiles } from '../download/download-files.js';
 import { withWaitNotes } from '../client/wait-notes.js';
 import type { Context } from '../context.js';
 import { formatCount, formatShellWords } from '../core/format.js';
@@ -12,18 +11,18 @@ import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/pa
 import { ExitError, exitCodes } from '../errors.js';
 import { createOrigin } from '../input/origin.js';
 import { type CommandOptions, isCommand, resolveProgram } from '../input/program.js';
-import { type Upload, parseFormat } from '../input/input.js';
+import { parseFormat } from '../input/input.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { separateScript } from '../input/separate-script.js';
 import { checkSentFiles } from '../input/private-files.js';
 import { readFileText } from '../input/text.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
-import { findActiveVenv, resolveVenv } from '../input/venv.js';
+import { resolveVenv } from '../input/venv.js';
 import { formatMixedResults, formatNextSteps, formatOutcome } from '../output/job.js';
-import { listVariableNotes, withLocalHint } from '../output/local-hints.js';
+import { listVariableNotes } from '../output/variable-notes.js';
 import { checkOutput } from '../output/destination/destination.js';
-import { checkOutputFolder, createSharedFolder } from '../output/destination/output-folder.js';
-import { deliverFiles, removeSharedRest, saveFiles } from './files.js';
+import { checkOutputFolder } from '../output/destination/output-folder.js';
+import { deliverFiles, saveFiles } from './files.js';
 import { checkUnordered, copyResults, listRowNotes, printFollowed } from './results.js';
 import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
@@ -59,26 +58,13 @@ export async function run(given: Context<RunOptions>, _: string, typed: readonly
   const fields = await createSpec(context);
   const commandText = isCommand(program) ? new TextDecoder().decode(program.code.bytes) : '';
   for (const note of listVariableNotes(commandText, fields['env'] ?? {}, io.env)) context.note(note);
-  const spec = {
-    ...fields,
-    preferredVenv: findActiveVenv(io),
-    origin: createOrigin(context, script),
-  };
+  const spec = { ...fields, origin: createOrigin(context, script) };
   const upload = await openRunInput(context, program);
   await checkOutput(options.output, io);
   await checkOutputFolder(options, io);
-  const sharedOutput = await prepareShared(context, upload);
   return runJob({ ...context, options: { ...options, script } }, (client, interrupt) =>
-    submitRun({ context, client, interrupt, spec: { ...spec, sharedOutput } }, program, upload),
+    submitRun({ context, client, interrupt, spec }, program, upload),
   );
-}
-
-/** Returns the option `sharedOutput` of the job. @throws UsageError if `--shared` has no effect; OutputError. */
-async function prepareShared({ options, io }: Context<RunOptions>, upload?: Upload): Promise<string | undefined> {
-  if (options.shared !== true) return undefined;
-  if (options.outputDir !== undefined) return createSharedFolder(options.outputDir, io.cwd);
-  if (upload?.sharedFolders !== undefined) return undefined;
-  throw new UsageError('--shared has no effect without --files or --output-dir', { field: '--shared' });
 }
 
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
@@ -152,7 +138,7 @@ async function finish(
 ): Promise<void> {
   const { io, options } = context;
   if (options.json === true) io.err(JSON.stringify(job));
-  else for (const line of formatOutcome(withLocalHint(job, options, io.cwd))) io.err(line);
+  else for (const line of formatOutcome(job)) io.err(line);
   if (job.state === 'succeeded') {
     if (job.items.failed > 0 && options.json !== true)
       context.note(`to see which items failed and why, run: das failures ${job.id}`);
@@ -164,9 +150,6 @@ async function finish(
   if (options.json !== true && job.state === 'failed')
     for (const line of formatNextSteps(job, options.outputDir)) io.err(line);
   if (job.state === 'cancelled' && options.repeats !== true) await keepFinishedWork(context, job);
-  // The folder of a job with committed files stays for `das retry` and `das files`.
-  if (job.sharedOutput !== undefined && (await listFiles(client, job.id).next()).done === true)
-    await removeSharedRest(context, job);
   throw new ExitError(interrupted || job.state === 'cancelled' ? exitCodes.cancelled : exitCodes.failed);
 }
 

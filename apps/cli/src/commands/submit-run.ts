@@ -12,22 +12,17 @@ import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError } from '../core/parse.js';
 import { createCodeParts } from '../input/code.js';
-import { openFileRows } from '../input/file-rows.js';
 import { formatSkipped } from '../input/find-files.js';
 import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
 import { liveInput } from '../input/pipe/live-items.js';
-import { openFileScope } from '../input/named-files.js';
-import type { FolderOptions } from '../input/node-paths.js';
 import { type Program, isCommand } from '../input/program.js';
 import type { RunInterrupt } from './run-interrupt.js';
 
-export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions, FolderOptions {
+export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions {
   readonly input?: readonly string[];
   readonly files?: readonly string[];
   readonly range?: string;
   readonly grid?: readonly string[];
-  readonly fileColumns?: string;
-  readonly shared?: boolean;
   readonly follow?: boolean;
 }
 
@@ -56,28 +51,15 @@ export function checkFormatFlags(
 
 /** Opens the input of `das run`: the files of `--input` or `--files`, or piped input for a command. @throws UsageError. */
 export async function openRunInput(context: Context<InputOptions>, program: Program): Promise<Upload | undefined> {
-  const { fileColumns } = parseJobOptions(context.options) as Pick<JobOptions, 'fileColumns'>;
-  if (fileColumns === undefined) return openItems(context, isCommand(program));
-  if (context.options.shared === true)
-    throw new UsageError('--shared cannot be used with --file-columns', {
-      field: '--shared',
-      hint: 'put absolute paths into the columns, and give their folder with --read instead',
-    });
-  const scope = await openFileScope(context.options, context.io);
-  return openFileRows(await openItems(context, true), fileColumns, context.io.cwd, scope);
-}
-
-async function openItems(context: Context<InputOptions>, needsItems: boolean): Promise<Upload | undefined> {
   const { options, io } = context;
   const { input, files, range, grid } = options;
   const given = files ?? input;
   const live = input?.join() === '-' ? openLiveInput(context) : undefined;
   if (live !== undefined) return live;
-  if (given === undefined) return needsItems && (range ?? grid) === undefined ? openStandardInput(context) : undefined;
+  if (given === undefined)
+    return isCommand(program) && (range ?? grid) === undefined ? openStandardInput(context) : undefined;
   const format = parseFormat(options);
-  const upload = await (files === undefined
-    ? openInput(given, format, io, options.shared)
-    : openFiles(given, io, options.shared));
+  const upload = await (files === undefined ? openInput(given, format, io) : openFiles(given, io));
   if (upload.skipped.length > 0) context.note(formatSkipped(upload.skipped));
   return upload;
 }
@@ -87,12 +69,11 @@ function openLiveInput(context: Context<InputOptions>): Upload | undefined {
   const { options, io } = context;
   if (io.streamed !== true || options.follow !== true) return undefined;
   const format = parseFormat(options);
-  const { halt, reuse, sample, fileColumns } = parseJobOptions(options) as JobOptions;
+  const { halt, reuse, sample } = parseJobOptions(options) as JobOptions;
   const obstacles = {
     '--halt': halt,
     '--reuse': reuse,
     '--sample': sample,
-    '--file-columns': fileColumns,
     '--format auto': options.format === 'auto' || undefined,
   };
   const [obstacle] = Object.entries(obstacles).find(([, value]) => value !== undefined) ?? [];
@@ -161,9 +142,8 @@ async function submit({ context, client, interrupt, spec }: Run, program: Progra
   // An open job tolerates all failures by default. On the command line, they count as in every other job.
   const { tolerate = jobDefaults.tolerate } = spec as JobOptions;
   const input = upload && { input: upload.input, ...(isOpen && { tolerate }) };
-  const read = [...((spec as JobOptions).read ?? []), ...(upload?.sharedFolders ?? [])];
   const parts = {
-    spec: { ...spec, ...(read.length > 0 && { read }), ...program.spec, ...input, ...sent.spec },
+    spec: { ...spec, ...program.spec, ...input, ...sent.spec },
     code: sent.code,
     input: isOpen ? undefined : upload?.parts,
     close: upload?.close,

@@ -4,7 +4,7 @@ import { type FileHandle, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { readChunks } from '@das/bundles';
 import { type ClusterClient, ProblemError, readBody } from '@das/client';
-import { type ListedFile, type OutputFile, api, hasOwnObject } from '@das/contracts';
+import { type OutputFile, api, hasOwnObject } from '@das/contracts';
 import pMap from 'p-map';
 import {
   continueOnNextNode,
@@ -15,14 +15,13 @@ import {
 } from './download-faults.js';
 import { downloadPacked } from './download-packs.js';
 import { DownloadPlan, type FileDestination, toPartPath } from './download-plan.js';
-import { moveSharedFiles } from './shared-files.js';
 import { toOutputError } from '../process-io.js';
 
 /** Number of files that are downloaded at the same time. */
 const filesAtOnce = 4;
 
 /** Yields the files that a job has written, ordered by item and path. */
-export async function* listFiles(client: ClusterClient, job: string): AsyncGenerator<ListedFile, void> {
+export async function* listFiles(client: ClusterClient, job: string): AsyncGenerator<OutputFile, void> {
   let after: string | undefined;
   do {
     const page = await client.call(api.listFiles, { job, after });
@@ -55,7 +54,6 @@ export async function downloadFiles(download: Download): Promise<DownloadPlan['c
   await pMap(plan.missing, ([target, file]) => downloadFile(client, file, target, signal), {
     concurrency: filesAtOnce,
   });
-  await moveSharedFiles(plan.shared, job, signal);
   return plan.counts;
 }
 

@@ -1,10 +1,9 @@
 import { type Stats, lstatSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { hashFile, isOutside, sha256 } from '@das/bundles';
-import { type ListedFile, type OutputFile, type SharedFile, limits } from '@das/contracts';
+import { type OutputFile, limits } from '@das/contracts';
 import { formatShellWords } from '../core/format.js';
 import { BareRepositories } from './bare-repositories.js';
-import { isCommitted } from './shared-files.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { toOutputError } from '../process-io.js';
 
@@ -32,30 +31,28 @@ const pathBytesMax = 4_000;
 const namedMax = 5;
 
 /** Returns the number of the item that wrote a file, or the name of the step that wrote it. */
-export const formatOrigin = ({ item, step = '' }: ListedFile): string => (item === undefined ? step : String(item));
+export const formatOrigin = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : String(item));
 
 /** Returns the path that a file has until it is complete. */
 export const toPartPath = (target: string, file: OutputFile): string =>
   join(dirname(target), `.das-${sha256(`${target} ${file.sha256}`).slice(0, 16)}.part`);
 
-const describeOrigin = (file: ListedFile): string => `${file.item === undefined ? '' : 'item '}${formatOrigin(file)}`;
+const describeOrigin = (file: OutputFile): string => `${file.item === undefined ? '' : 'item '}${formatOrigin(file)}`;
 
 /** Decides which files are downloaded, before the first one is written. A script chooses the paths, so none of them is trusted. */
 export class DownloadPlan {
   /** The files that are missing or must be replaced, by their local paths. */
   readonly missing = new Map<string, OutputFile>();
-  /** The files that wait in a shared folder, by their local paths. */
-  readonly shared = new Map<string, SharedFile>();
   /** `files`, `bytes`: the files that the folder will contain. `refused`: the number of files that are never downloaded. */
   readonly counts = { files: 0, bytes: 0, refused: 0 };
   /** The local paths that are needed, each with the first file that needs it. */
-  readonly #paths = new Map<string, { readonly file: ListedFile; readonly isFolder: boolean }>();
+  readonly #paths = new Map<string, { readonly file: OutputFile; readonly isFolder: boolean }>();
   readonly #repositories = new BareRepositories();
 
   constructor(private readonly destination: FileDestination) {}
 
   /** @throws ExitError if the file conflicts with another file of the job or of the user, after printing the reason; OutputError. */
-  async add(file: ListedFile): Promise<void> {
+  async add(file: OutputFile): Promise<void> {
     const number = file.item === undefined ? formatOrigin(file) : String(file.item + 1);
     const root = resolve(this.destination.cwd, this.destination.folder.replaceAll('{#}', number));
     const target = join(root, file.path);
@@ -71,34 +68,17 @@ export class DownloadPlan {
     const existingBytes = this.#claim(target, file, false);
     this.counts.files += 1;
     this.counts.bytes += file.bytes;
-    if ('shared' in file && (await this.#isMoved(file, target))) return;
     const isEqual = existingBytes === file.bytes && (await hasContent(target, file));
     const { overwrite, folder } = this.destination;
     if (existingBytes !== undefined && !isEqual && !overwrite) {
       const hint = `to replace existing files, run ${this.#formatCommand(folder)} --overwrite; or use another folder`;
       this.#fail(`${this.#quote(target)} exists and has other content`, hint);
     }
-    // A shared file also replaces an equal one, so that a repeated command recognizes it.
-    if ('shared' in file) this.shared.set(target, file);
-    else if (!isEqual) this.missing.set(target, file);
-  }
-
-  /** Returns whether an earlier command has moved a shared file to `target`. @throws ExitError if the file is at neither place. */
-  async #isMoved(file: SharedFile, target: string): Promise<boolean> {
-    if (await isCommitted(file.shared.path, file)) return false;
-    if (await isCommitted(target, file)) return true;
-    const { job, writeErr } = this.destination;
-    writeErr(
-      `error: ${JSON.stringify(file.path)} of ${describeOrigin(file)} is missing or changed, so no file was moved`,
-    );
-    writeErr(
-      `  hint: the node left it as ${file.shared.path}, and it can be moved only once. If all machines share this folder, \`das retry ${job} --all\` writes the files again`,
-    );
-    throw new ExitError(exitCodes.failed);
+    if (!isEqual) this.missing.set(target, file);
   }
 
   /** Reserves a local path for a file or for one of its folders. Returns the size of the existing file, or undefined if the path is free. */
-  #claim(path: string, file: ListedFile, isFolder: boolean): number | undefined {
+  #claim(path: string, file: OutputFile, isFolder: boolean): number | undefined {
     const other = this.#paths.get(path);
     if (other?.isFolder === true && isFolder) return undefined;
     if (other !== undefined) {
@@ -123,7 +103,7 @@ export class DownloadPlan {
     }
   }
 
-  #refuse(file: ListedFile, reason: string): void {
+  #refuse(file: OutputFile, reason: string): void {
     if ((this.counts.refused += 1) > namedMax) return;
     this.destination.writeErr(
       `error: ${JSON.stringify(file.path)} of ${describeOrigin(file)} was not downloaded: ${reason}`,
@@ -150,19 +130,15 @@ function findRefusal(path: string, target: string): string | undefined {
   const names = path.split('/');
   if (names.some((name) => protectedName.test(name.replace(invisible, ''))))
     return 'files in .git, .hg, .ssh and .das can run programs on this machine';
-  // A script can put links into the shared folder of its job, and the folder is deleted after the download.
-  if (names.slice(0, -1).some((name) => /^\.das-/i.test(name.replace(invisible, ''))))
-    return 'folders whose names begin with .das- are reserved for jobs';
   const isLong =
     Buffer.byteLength(target) > pathBytesMax || names.some((name) => Buffer.byteLength(name) > nameBytesMax);
   return isLong ? 'its path is too long' : undefined;
 }
 
-async function hasContent(path: string, file: ListedFile): Promise<boolean> {
-  const expected = 'shared' in file ? (await hashFile(file.shared.path)).sha256 : file.sha256;
+async function hasContent(path: string, file: OutputFile): Promise<boolean> {
   const isSmall = file.bytes <= limits.packedFileBytesMax;
   try {
-    return (isSmall ? sha256(readFileSync(path)) : (await hashFile(path)).sha256) === expected;
+    return (isSmall ? sha256(readFileSync(path)) : (await hashFile(path)).sha256) === file.sha256;
   } catch {
     return false;
   }

@@ -37,8 +37,7 @@ export class JobFiles {
    * @throws ProblemError, NoClusterError; UsageError if a file cannot be read or has changed.
    */
   async send(client: ClusterClient, signal: AbortSignal, itemsMax?: number): Promise<{ files: number; bytes: number }> {
-    // A row can have several files.
-    if (this.option !== '--file-columns') this.files = this.files.slice(0, itemsMax);
+    this.files = this.files.slice(0, itemsMax);
     const large: LargeFile[] = [];
     const packed = { files: 0, bytes: 0 };
     const sendPack = async ({ content, sha256, files }: BuiltPack<Head>): Promise<void> => {
@@ -57,14 +56,11 @@ export class JobFiles {
   /** Yields one line for each file. Call {@link send} first. */
   async *readLines(): AsyncGenerator<Uint8Array, void> {
     for (let at = 0; at < this.files.length; at += linesPerChunk) {
-      const lines = this.files.slice(at, at + linesPerChunk).map((file) => `${this.describe(file)}\n`);
+      const lines = this.files
+        .slice(at, at + linesPerChunk)
+        .map((file) => `${JSON.stringify(this.#items.get(file))}\n`);
       yield Buffer.from(lines.join(''));
     }
-  }
-
-  /** Returns the JSON text of one of the files. Call {@link send} first. */
-  describe(file: FileItem): string {
-    return JSON.stringify(this.#items.get(file) ?? { name: file.name });
   }
 
   /** Yields the small files as packs, and adds the other files to `large`. */

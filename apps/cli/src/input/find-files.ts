@@ -15,7 +15,7 @@ export interface FileItem {
 }
 
 /** The option that selects the files. Error messages contain its name. */
-export type FileOption = '--input' | '--files' | '--file-columns';
+export type FileOption = '--input' | '--files';
 
 export interface FoundFiles {
   /** Sorted by name. */

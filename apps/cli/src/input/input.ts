@@ -20,7 +20,6 @@ import type { ProcessIo } from '../process-io.js';
 import { JobFiles } from './file-items.js';
 import type { FileItem, FileOption } from './find-files.js';
 import { type FileList, listFiles, removeListedFolders } from './list-files.js';
-import { listSharedFolders, readSharedLines } from './node-paths.js';
 
 /** The input of a job. */
 export interface Upload {
@@ -32,8 +31,6 @@ export interface Upload {
   readonly close?: () => void;
   /** The files whose content must be sent before the job is submitted. */
   readonly files?: JobFiles;
-  /** The folders that contain the files, if the nodes read them in place. */
-  readonly sharedFolders?: readonly string[];
   /** Skipped files, with the reason. */
   readonly skipped: readonly string[];
 }
@@ -72,14 +69,13 @@ export async function openInput(
   given: readonly string[],
   format: FormatOptions | undefined,
   io: Pick<ProcessIo, 'cwd' | 'env' | 'stdin'>,
-  isShared = false,
 ): Promise<Upload> {
   if (given.includes('-')) {
     if (given.length === 1) return openStdin(io.stdin as unknown as Readable, format);
     throw new UsageError('standard input and files cannot be combined', { field: '--input', expected: 'one of them' });
   }
   const list = await listFiles(given, io, '--input');
-  if (list.hasFolder && format === undefined) return toFileItems(list, '--input', isShared);
+  if (list.hasFolder && format === undefined) return toFileItems(list, '--input');
   const parts = list.files.map(({ path }) => toPart(path, io.cwd));
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
   if (parts.some(({ name }) => isParquet(name)) && (format?.format ?? 'auto') !== 'auto')
@@ -102,20 +98,15 @@ function toPart(path: FileItem['path'], cwd: string): InputPart {
 export async function openFiles(
   given: readonly string[],
   { cwd, env, stdin }: Pick<ProcessIo, 'cwd' | 'env' | 'stdin'>,
-  isShared = false,
 ): Promise<Upload> {
-  if (!given.includes('-')) return toFileItems(await listFiles(given, { cwd, env }, '--files'), '--files', isShared);
+  if (!given.includes('-')) return toFileItems(await listFiles(given, { cwd, env }, '--files'), '--files');
   const piped = await removeListedFolders(await readNames(stdin as unknown as Readable), cwd);
   const paths = given.flatMap((path) => (path === '-' ? piped : path));
-  return toFileItems(await listFiles(paths, { cwd, env }, '--files', false), '--files', isShared);
+  return toFileItems(await listFiles(paths, { cwd, env }, '--files', false), '--files');
 }
 
-function toFileItems({ files: listed, skipped }: FileList, option: FileOption, isShared: boolean): Upload {
+function toFileItems({ files: listed, skipped }: FileList, option: FileOption): Upload {
   const name = listed.length === 1 ? (listed[0]?.name ?? '') : `${listed.length} files`;
-  if (isShared) {
-    const parts = [{ name, open: () => readSharedLines(listed) }];
-    return { input: { format: 'files' }, parts, sharedFolders: listSharedFolders(listed), skipped };
-  }
   const files = new JobFiles(listed, option);
   return { input: { format: 'files' }, parts: [{ name, open: () => files.readLines() }], files, skipped };
 }

@@ -2,7 +2,6 @@ import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { venvSchema } from '@das/contracts';
 import { UsageError } from '../core/parse.js';
-import type { ProcessIo } from '../process-io.js';
 import { isFolder } from './code.js';
 
 const field = '--venv';
@@ -22,12 +21,6 @@ export async function resolveVenv(given: string, cwd: string): Promise<string> {
     field,
     expected: 'a folder created by `python3 -m venv` or by conda',
   });
-}
-
-/** Returns the environment that is active in the shell. A virtual environment wins, because it can be activated inside one of conda. */
-export function findActiveVenv({ env, cwd }: Pick<ProcessIo, 'env' | 'cwd'>): string | undefined {
-  const active = env['VIRTUAL_ENV'] || env['CONDA_PREFIX'];
-  return active ? resolve(cwd, active) : undefined;
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { ListedFile, OutputFile } from '@das/contracts';
+import type { OutputFile } from '@das/contracts';
 
 /** Maximum size of a picture that the list shows without a click (bytes). A page of the list loads all of its visible pictures. */
 const thumbnailBytesMax = { raster: 4 * 2 ** 20, svg: 256 * 2 ** 10 };
@@ -27,7 +27,7 @@ export const formatPath = (path: string): string =>
   );
 
 /** Returns who wrote a file: `item 7` or `gather`. */
-export const nameWriter = ({ item, step = '' }: ListedFile): string => (item === undefined ? step : `item ${item}`);
+export const nameWriter = ({ item, step = '' }: OutputFile): string => (item === undefined ? step : `item ${item}`);
 
 /** Returns the start of a file as text, or undefined if it is binary. A character that is cut at the end is omitted. */
 export function decodeStart(bytes: Uint8Array): string | undefined {

@@ -1,4 +1,4 @@
-import type { JobView, OutputFile, SharedFile } from '@das/contracts';
+import type { JobView, OutputFile } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -51,14 +51,9 @@ export function FilesPanel({ job }: { readonly job: JobView }) {
         <div className={`${ui.end} ${styles.filters}`}>
           {renderFilter('search', 'Name')}
           {renderFilter('item', 'From item')}
-          {job.sharedOutput === undefined && (
-            <a
-              className={`${ui.button} ${ui.small}`}
-              href={toSessionUrl('GET /v1/jobs/{id}/files.tar', { job: job.id })}
-            >
-              Download all
-            </a>
-          )}
+          <a className={`${ui.button} ${ui.small}`} href={toSessionUrl('GET /v1/jobs/{id}/files.tar', { job: job.id })}>
+            Download all
+          </a>
         </div>
       }
     >
@@ -113,34 +108,7 @@ function Pages({ job, search, item }: PagesProps) {
           </>
         )}
       </div>
-      {files.length > 0 &&
-        (job.sharedOutput === undefined ? (
-          <Cards files={files.filter((file) => 'sha256' in file)} />
-        ) : (
-          <SharedCards job={job} files={files.filter((file) => 'shared' in file)} />
-        ))}
-    </>
-  );
-}
-
-/** The cluster does not have the bytes of files in a shared folder, so they have no preview and no download. */
-function SharedCards({ job, files }: { readonly job: JobView; readonly files: readonly SharedFile[] }) {
-  return (
-    <>
-      <p className={ui.message}>
-        The files are in the shared folder <code>{job.sharedOutput}</code>. If they do not have their names yet, run{' '}
-        <code>das files {job.id} --output-dir DIR</code>.
-      </p>
-      <ul className={styles.cards}>
-        {files.map((file) => (
-          <li key={file.shared.path}>
-            <b>{formatPath(file.path)}</b>
-            <p>
-              {nameWriter(file)}, {formatBytes(file.bytes)}
-            </p>
-          </li>
-        ))}
-      </ul>
+      {files.length > 0 && <Cards files={files} />}
     </>
   );
 }

@@ -3,28 +3,28 @@ import { useLive } from '../live/connection.js';
 import { formatCount } from '../format.js';
 import { CommandLine } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
-import { AttachedFields, type AttachedProps } from './attached-fields.js';
-import { listRoots } from './attached-files.js';
+import { IncludedField, type IncludedProps } from './included-field.js';
+import { listRoots } from './included-files.js';
 import { toCommandLine } from './command-line.js';
 import { InputFields, type InputProps } from './input-fields.js';
 import { OptionFields } from './option-fields.js';
 import { ParamFields } from './param-fields.js';
 import styles from './submit.module.css';
 
-interface Props extends InputProps, AttachedProps {
+interface Props extends InputProps, IncludedProps {
   readonly fields: readonly OptionField[];
   /** JSON Schema of the parameters that the script describes. */
   readonly schema: Readonly<Record<string, unknown>> | undefined;
 }
 
 /** The input, the options, and the command line that submits the same job. */
-export function Options({ draft, change, input, files, setFiles, attached, setAttached, fields, schema }: Props) {
+export function Options({ draft, change, input, files, setFiles, included, setIncluded, fields, schema }: Props) {
   const { slots, jobs } = useLive('cluster') ?? {};
   return (
     <section className={`${ui.panel} ${styles.options}`} aria-label="Input and rules">
       {schema !== undefined && <ParamFields schema={schema} params={draft.params} change={change} />}
       <InputFields draft={draft} change={change} input={input} files={files} setFiles={setFiles} />
-      <AttachedFields draft={draft} input={input} attached={attached} setAttached={setAttached} />
+      <IncludedField draft={draft} included={included} setIncluded={setIncluded} />
       <OptionFields draft={draft} fields={fields} change={change} />
       {slots !== undefined && jobs !== undefined && (
         <p>
@@ -38,7 +38,7 @@ export function Options({ draft, change, input, files, setFiles, attached, setAt
           fields,
           input,
           files.map(({ name }) => name),
-          listRoots(attached.included),
+          listRoots(included),
         )}
       />
     </section>

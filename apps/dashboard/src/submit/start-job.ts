@@ -1,7 +1,7 @@
 import type { JobView, OptionField } from '@das/contracts';
 import { client } from '../api.js';
 import { type KeyHeader, submitOnce } from '../submit-once.js';
-import { type Attached, getFilePath, packIncluded } from './attached-files.js';
+import { getFilePath, packIncluded } from './included-files.js';
 import { type Draft, type InputKind, listGridLines, toCode, toSpec } from './draft.js';
 import { toInputFormat } from './input-format.js';
 
@@ -18,7 +18,7 @@ interface Form {
   readonly fields: readonly OptionField[];
   readonly input: InputKind;
   readonly files: readonly File[];
-  readonly attached: Attached;
+  readonly included: readonly File[];
 }
 
 /** The field `input` of a submission, and the files whose lines or rows are the items. */
@@ -54,8 +54,8 @@ export function startTrial(form: Form): Promise<JobView> {
 }
 
 /** Returns a text that identifies the content of a submission. A repeated submission has the same text. */
-function describeContent(what: string, { draft, input, files, attached }: Form): string {
-  const lists = [files, attached.included, attached.named];
+function describeContent(what: string, { draft, input, files, included }: Form): string {
+  const lists = [files, included];
   const described = lists.map((list) => list.map((file) => [getFilePath(file), file.size, file.lastModified]));
   return JSON.stringify([what, draft, input, described]);
 }
@@ -72,20 +72,19 @@ async function readItems({ id }: NonNullable<Draft['source']>, isOnlyFailed: boo
   return (await Promise.all(numbers.map((item) => read(item, 1)))).join('');
 }
 
-/** Uploads the files that are items, or that the columns of a table name. */
-async function prepareItems({ draft, input, files, attached }: Form): Promise<Items> {
+/** Uploads the files that are items. */
+async function prepareItems({ draft, input, files }: Form): Promise<Items> {
   if (input === 'grid') return { input: { grid: listGridLines(draft) } };
   if (input === 'numbers') return { input: { range: [Number(draft.from), Number(draft.to)] } };
   if (input !== 'lines' && input !== 'files') return {};
   if (input === 'files' && draft.isEachFile) return { input: { files: await storeFiles(files) } };
-  const columnFiles = 'fileColumns' in draft.options ? await storeFiles(attached.named) : undefined;
   const parts = input === 'lines' ? [new File([draft.lines], 'items.txt')] : files;
-  return { input: { ...toInputFormat(draft.format), columnFiles }, parts };
+  return { input: toInputFormat(draft.format), parts };
 }
 
 async function send(form: Form, { input, parts }: Items, headers: KeyHeader, isTrial = false): Promise<JobView> {
-  const { draft, fields, attached } = form;
-  const packed = attached.included.length > 0 && (await packIncluded(draft, toCode(draft).code, attached.included));
+  const { draft, fields, included } = form;
+  const packed = included.length > 0 && (await packIncluded(draft, toCode(draft).code, included));
   // The node validates the submission.
   const spec: object = {
     ...toSpec(draft, fields),

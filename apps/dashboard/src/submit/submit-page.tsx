@@ -37,15 +37,15 @@ interface FormProps {
 }
 
 function SubmitForm({ draft, fields, change }: FormProps) {
-  const { files, setFiles, attached, setAttached, notice, take, drop } = useFiles(change);
+  const { files, setFiles, included, setIncluded, notice, take, drop } = useFiles(change);
   const inspection = useInspection(draft);
   const input = toInputKind(draft, inspection.data?.functions);
   const form = useRef<HTMLFormElement>(null);
   const submission = useMutation({
-    mutationFn: () => startJob({ draft, fields, input, files, attached }),
+    mutationFn: () => startJob({ draft, fields, input, files, included }),
     onSuccess: ({ id }) => (window.location.hash = `/jobs/${id}`),
   });
-  const started = useMutation({ mutationFn: () => startTrial({ draft, fields, input, files, attached }) });
+  const started = useMutation({ mutationFn: () => startTrial({ draft, fields, input, files, included }) });
   const trial = useTrial(started.data);
   const { reset } = started;
   // When the user opens another script, the results of the last trial are removed, because they belong to the previous script.
@@ -91,8 +91,8 @@ function SubmitForm({ draft, fields, change }: FormProps) {
           input={input}
           files={files}
           setFiles={setFiles}
-          attached={attached}
-          setAttached={setAttached}
+          included={included}
+          setIncluded={setIncluded}
           fields={fields}
           schema={inspection.data?.params}
         />

@@ -1,14 +1,13 @@
 import { type DragEvent, useState } from 'react';
-import type { Attached } from './attached-files.js';
 import { type Draft, findKind, isScript } from './draft.js';
 
 /** Maximum size of a script (bytes). */
 const scriptBytesMax = 512 * 1024;
 
-/** The files of the input, and the attached files. A script among the opened or dropped files replaces the text of the editor. */
+/** The files of the input, and the included files. A script among the opened or dropped files replaces the text of the editor. */
 export function useFiles(change: (changes: Partial<Draft>) => void) {
   const [files, setFiles] = useState<readonly File[]>([]);
-  const [attached, setAttached] = useState<Attached>({ included: [], named: [] });
+  const [included, setIncluded] = useState<readonly File[]>([]);
   const [notice, setNotice] = useState('');
   const take = async (taken: readonly File[]): Promise<void> => {
     const [script, ...more] = taken.filter(({ name }) => isScript(name));
@@ -30,5 +29,5 @@ export function useFiles(change: (changes: Partial<Draft>) => void) {
     event.stopPropagation();
     void take([...event.dataTransfer.files]);
   };
-  return { files, setFiles, attached, setAttached, notice, take, drop };
+  return { files, setFiles, included, setIncluded, notice, take, drop };
 }

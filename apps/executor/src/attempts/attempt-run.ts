@@ -117,15 +117,12 @@ export class AttemptRun {
   prepare(): void {
     this.context.code.ensure(this.spec).catch(() => undefined);
     this.#pages?.fetchFirst();
-    if (this.#hasFiles)
-      this.#pages?.first
-        ?.then((page) => this.context.code.files.fetch(page, this.spec.options.fileColumns))
-        .catch(() => undefined);
+    if (this.#hasFiles) this.#pages?.first?.then((page) => this.context.code.files.fetch(page)).catch(() => undefined);
   }
 
   get #hasFiles(): boolean {
-    const { input, options } = this.spec;
-    return input.kind === 'blocks' && (input.files === true || options.fileColumns !== undefined);
+    const { input } = this.spec;
+    return input.kind === 'blocks' && input.files === true;
   }
 
   get isStopped(): boolean {
@@ -198,11 +195,9 @@ export class AttemptRun {
     this.#check();
     const { job, generation } = this.assignment;
     const { language } = this.spec;
-    const { network = false, venv, python, gpus, read, write, sharedOutput } = this.spec.options;
+    const { network = false, venv, python, gpus, read, write } = this.spec.options;
     const grantFolders =
-      (read ?? write ?? sharedOutput) === undefined
-        ? undefined
-        : () => this.context.folders.grant(job, { read, write, sharedOutput });
+      (read ?? write) === undefined ? undefined : () => this.context.folders.grant(job, { read, write });
     this.#attempt.enter('start');
     const keepMs = getOpenInput(this.spec)?.idleMs;
     const worker = await this.context.pools.acquire({
@@ -277,7 +272,7 @@ export class AttemptRun {
     try {
       await worker.limit(this.#bounds);
       const files = this.#hasFiles ? this.context.code.files : undefined;
-      const script = await bindScript(worker, this.spec, code, files, this.context);
+      const script = await bindScript(worker, this.spec, code, files);
       const failure = await worker.runtime.load({
         ...script,
         env: { ...script.env, ...this.#variables.env },
@@ -301,12 +296,7 @@ export class AttemptRun {
   async #work(worker: PooledWorker): Promise<RunResult> {
     const pages = this.#pages?.next;
     if (this.#hasFiles && pages !== undefined)
-      this.#files = await this.context.code.files.createPages(
-        worker,
-        pages,
-        this.assignment.from,
-        this.spec.options.fileColumns,
-      );
+      this.#files = await this.context.code.files.createPages(worker, pages, this.assignment.from);
     const { stdin } = this.spec.command ?? {};
     const work = toWork(this.spec, this.assignment, {
       store: this.context.store,

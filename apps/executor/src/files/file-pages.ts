@@ -1,5 +1,5 @@
 import type { PackedFile } from '@das/bundles';
-import { Fault, type FileItem, findFileObject, limits, listRowFiles } from '@das/contracts';
+import { Fault, type FileItem, findFileObject, limits } from '@das/contracts';
 import { NodeIncompatibleError, type Page, type Pages } from '@das/workers';
 import { isPacked } from './read-packed.js';
 import type { WorkerFiles } from './worker-files.js';
@@ -29,7 +29,7 @@ export class FilePages {
   readonly #waiting: Waiting[] = [];
   /** The files of the items that were sent to the worker, in order. */
   #given: Array<Pick<Waiting, 'number' | 'ready'>> = [];
-  /** The names or rows of the items from the first one of the part. */
+  /** The names of the items from the first one of the part. */
   readonly #names: string[] = [];
   #unread: Buffer[] = [];
   #bytes = 0;
@@ -38,12 +38,11 @@ export class FilePages {
 
   readonly #first: number;
 
-  /** `next`: the number of the first item. `columns`: if the items are rows, the columns that contain files. */
+  /** `next`: the number of the first item. */
   constructor(
     private readonly pages: Pages,
     private readonly files: WorkerFiles,
     private next: number,
-    private readonly columns?: readonly string[],
   ) {
     this.#first = next;
   }
@@ -63,7 +62,7 @@ export class FilePages {
     const [first] = items;
     if (first === undefined) return undefined;
     const raw = await this.#provide(first, items)
-      .catch((error: unknown) => markUnavailable(items, this.columns, error))
+      .catch((error: unknown) => markUnavailable(items, error))
       .catch((error: unknown) => this.#cutAt(first, error));
     return raw && { count: items.length, source: 0, raw };
   };
@@ -129,25 +128,18 @@ export class FilePages {
     while (!this.#isCut && !this.#isClosed && this.#waiting.length < aheadMax) {
       const line = await this.#readNextLine();
       if (line === undefined) return;
-      const files = listFiles(parseItem(line), this.columns);
-      const bytes = sumBytes(files);
+      const file = parseItem(line);
+      const { name, object, bytes = 0 } = file;
       this.#isCut = this.#bytes > 0 && this.#bytes + bytes > limits.inputFileBytesPerPartMax;
       if (this.#isCut) return;
       this.#bytes += bytes;
-      const ready = this.#fetch(files);
+      const ready = object === undefined ? undefined : this.files.add(this.next, name, object, file);
       ready?.catch(() => undefined);
-      const packed = this.columns === undefined && isPacked(files[0]) && { packed: files[0] };
+      const packed = isPacked(file) && { packed: file };
       this.#waiting.push({ number: this.next, line, ready, ...packed });
-      this.#names.push(this.columns === undefined ? (files[0]?.name ?? '') : formatRow(line, files));
+      this.#names.push(name);
       this.next += 1;
     }
-  }
-
-  #fetch(files: readonly FileItem[]): Waiting['ready'] {
-    const [file] = files;
-    if (file === undefined) return undefined;
-    if (this.columns !== undefined) return this.files.addAll(this.next, files);
-    return file.object === undefined ? undefined : this.files.add(this.next, file.name, file.object, file);
   }
 
   async #readNextLine(): Promise<Buffer | undefined> {
@@ -156,32 +148,19 @@ export class FilePages {
   }
 }
 
-type Item = Record<string, unknown>;
-
-const parseItem = (line: Buffer): Item => JSON.parse(line.toString('utf8')) as Item;
-
-const listFiles = (item: Item, columns: readonly string[] | undefined): FileItem[] =>
-  columns === undefined ? [item as FileItem] : listRowFiles(item, columns);
-
-/** Returns the beginning of a row, with each file replaced by its name. It edits the text, so that long numbers keep their digits. */
-function formatRow(line: Buffer, files: readonly FileItem[]): string {
-  let text = line.toString('utf8').trim();
-  for (const file of files) text = text.replace(JSON.stringify(file), () => JSON.stringify(file.name));
-  return [...text.slice(0, 2 * shownCharsMax)].slice(0, shownCharsMax).join('');
-}
-
-const sumBytes = (files: readonly FileItem[]): number => files.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+const parseItem = (line: Buffer): FileItem => JSON.parse(line.toString('utf8')) as FileItem;
 
 /** Returns the digests of the first files on a page, up to the maximum size of the files of one part. The part cannot use more files. */
-export function listFirstObjects({ raw }: Page, columns?: readonly string[]): string[] {
+export function listFirstObjects({ raw }: Page): string[] {
   const objects = new Set<string>();
   let left = limits.inputFileBytesPerPartMax;
   for (const line of splitLines(raw)) {
-    const files = listFiles(parseItem(line), columns);
-    const bytes = sumBytes(files);
+    const file = parseItem(line);
+    const { bytes = 0 } = file;
     if (bytes > left && objects.size > 0) break;
     left -= bytes;
-    for (const object of files.flatMap((file) => findFileObject(file) ?? [])) objects.add(object);
+    const object = findFileObject(file);
+    if (object !== undefined) objects.add(object);
   }
   return [...objects];
 }
@@ -190,15 +169,11 @@ export function listFirstObjects({ raw }: Page, columns?: readonly string[]): st
  * Returns the lines of items whose object is missing or damaged, with the reason. So only these items fail.
  * @throws NodeIncompatibleError if a file does not fit on the disk; `error` if it has another cause.
  */
-function markUnavailable(items: readonly Waiting[], columns: readonly string[] | undefined, error: unknown): Buffer {
+function markUnavailable(items: readonly Waiting[], error: unknown): Buffer {
   if (!(error instanceof Fault)) throw error;
   if (error.code === 'OBJECTS_FULL') throw new NodeIncompatibleError(error.code, error.message, error.hint ?? '');
   if (!error.code.startsWith('OBJECT_')) throw error;
-  const lines = items.map(({ line }) => {
-    const item = parseItem(line);
-    for (const file of listFiles(item, columns)) Object.assign(file, { unavailable: explain(error) });
-    return `${JSON.stringify(item)}\n`;
-  });
+  const lines = items.map(({ line }) => `${JSON.stringify({ ...parseItem(line), unavailable: explain(error) })}\n`);
   return Buffer.from(lines.join(''));
 }
 

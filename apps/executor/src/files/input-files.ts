@@ -112,13 +112,13 @@ export class InputFiles {
   }
 
   /** Fetches the first files of a part in advance, while the part waits for a slot. @throws the errors of {@link ObjectCache.lease}. */
-  async fetch(page: Page | undefined, columns?: readonly string[]): Promise<void> {
-    for (const object of page === undefined ? [] : listFirstObjects(page, columns)) await this.cache.ensure(object);
+  async fetch(page: Page | undefined): Promise<void> {
+    for (const object of page === undefined ? [] : listFirstObjects(page)) await this.cache.ensure(object);
   }
 
   /** Returns the items of a part whose items are files. */
-  async createPages(worker: PooledWorker, pages: Pages, from: number, columns?: readonly string[]): Promise<FilePages> {
-    return new FilePages(pages, (await this.#bind(worker)).files, from, columns);
+  async createPages(worker: PooledWorker, pages: Pages, from: number): Promise<FilePages> {
+    return new FilePages(pages, (await this.#bind(worker)).files, from);
   }
 }
 

@@ -1,11 +1,11 @@
 import { constants, statSync, utimesSync } from 'node:fs';
 import { chmod, copyFile, link, mkdir, rm, utimes, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { type PackedFile, cutFromPack } from '@das/bundles';
 import { Fault, type FileItem, type SandboxMode } from '@das/contracts';
 import type { ObjectCache } from '@das/objects';
 import { removeFolder } from '@das/sandbox';
-import { isPacked, readPackPiece } from './read-packed.js';
+import { readPackPiece } from './read-packed.js';
 
 type Attributes = Pick<FileItem, 'executable' | 'modifiedMs'>;
 
@@ -71,31 +71,6 @@ export class WorkerFiles {
   }
 
   /**
-   * Adds the files of a row as `item/<name>`, so that a file and its index stay next to each other. Returns a function that removes them.
-   * @throws the errors of {@link ObjectCache.lease}.
-   */
-  async addAll(item: number, files: readonly FileItem[]): Promise<() => Promise<void>> {
-    const removals: Array<() => Promise<void>> = [];
-    const remove = async (): Promise<void> => {
-      for (const removeFile of removals.splice(0)) await removeFile();
-      await removeFolder(join(this.folder, String(item)));
-    };
-    try {
-      for (const [name, file] of new Map(files.map((one) => [one.name, one]))) {
-        const folder = dirname(join(String(item), name));
-        if (isPacked(file)) await this.#unpack(file, join(this.folder, String(item), name));
-        else removals.push(await this.add(folder, name, file.object ?? '', file));
-        for (let parent = folder; parent !== '.'; parent = dirname(parent))
-          await chmod(join(this.folder, parent), 0o755);
-      }
-      return remove;
-    } catch (error) {
-      await remove();
-      throw error;
-    }
-  }
-
-  /**
    * Writes some files of one pack to a new file, one after the other. The worker never gets the pack itself, because the pack can
    * contain files that do not belong to the job.
    * @throws the errors of {@link ObjectCache.lease}.
@@ -116,20 +91,9 @@ export class WorkerFiles {
     });
     const name = `batch-${this.#batches++}`;
     const path = join(this.folder, name);
-    await this.#write(path, Buffer.concat(contents), 0o444);
+    await this.cache.space.use(end, () => writeFile(path, Buffer.concat(contents), { flag: 'wx' }));
+    await chmod(path, 0o444);
     return { name, places, remove: () => rm(path, { force: true }) };
-  }
-
-  async #unpack(file: FileItem & PackedFile, path: string): Promise<void> {
-    const { piece, start } = await readPackPiece(this.cache, [file]);
-    await mkdir(dirname(path), { recursive: true });
-    await this.#write(path, cutFromPack(piece, file, start), file.executable === true ? 0o555 : 0o444);
-    if (file.modifiedMs !== undefined) await utimes(path, toFileTime(file.modifiedMs), toFileTime(file.modifiedMs));
-  }
-
-  async #write(path: string, content: Uint8Array, mode: number): Promise<void> {
-    await this.cache.space.use(content.length, () => writeFile(path, content, { flag: 'wx' }));
-    await chmod(path, mode);
   }
 
   /** Deletes the folder. Call it when the worker has exited. */

@@ -2,7 +2,7 @@ import { constants, existsSync } from 'node:fs';
 import { access, lstat, mkdir, open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
-import { type FolderRefusal, type FolderRequest, toSharedJobFolder } from '@das/contracts';
+import type { FolderRefusal, FolderRequest } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import {
   type JobFolders,
@@ -42,7 +42,7 @@ export class FolderAccess {
 
   /** Returns why this node refuses the request, or undefined if it permits it. Changes nothing. @throws NotStartedError. */
   async check(request: FolderRequest): Promise<FolderRefusal | undefined> {
-    return (await this.#examine(request, 'JOB')).refusal;
+    return (await this.#examine(request)).refusal;
   }
 
   /** Like {@link check} for one path to read, which does not have to exist. */
@@ -56,7 +56,7 @@ export class FolderAccess {
    * @throws NodeIncompatibleError if this node refuses the request; NotStartedError.
    */
   async grant(job: string, request: FolderRequest): Promise<JobFolders> {
-    const { wanted, hidden, refusal } = await this.#examine(request, job);
+    const { wanted, hidden, refusal } = await this.#examine(request);
     if (refusal !== undefined) throw toError(refusal);
     const writable = wanted.flatMap(({ field, path }) => (field === 'write' ? [path] : []));
     const isWritable = (path: string): boolean => writable.some((folder) => isInsideFolder(path, folder));
@@ -81,12 +81,8 @@ export class FolderAccess {
     };
   }
 
-  async #examine({ read = [], write = [], sharedOutput }: FolderRequest, job: string) {
-    // The job gets only its own subfolder, so it cannot change the files of the user.
-    const paths = {
-      read,
-      write: sharedOutput === undefined ? write : [...write, toSharedJobFolder(sharedOutput, job)],
-    };
+  async #examine({ read = [], write = [] }: FolderRequest) {
+    const paths = { read, write };
     const given = (['read', 'write'] as const).flatMap((field) => paths[field].map((as) => ({ field, as })));
     const wanted = await Promise.all(given.map(async (one) => ({ ...one, path: await resolveLinks(one.as) })));
     const places = await this.#listHidden();
@@ -97,9 +93,9 @@ export class FolderAccess {
         findOldSandbox(one, this.rules) ??
         (await checkAccess(one)) ??
         (await this.#checkLinks(one, places));
-      if (refusal !== undefined) return { wanted, hidden, refusal: nameSharedOutput(refusal, sharedOutput, job) };
+      if (refusal !== undefined) return { wanted, hidden, refusal };
     }
-    return { wanted, hidden, refusal: findUnsafeMount(wanted, this.rules) ?? checkShared(sharedOutput) };
+    return { wanted, hidden, refusal: findUnsafeMount(wanted, this.rules) };
   }
 
   async #listHidden(): Promise<string[]> {
@@ -126,19 +122,6 @@ const listParents = (path: string): string[] =>
 
 const toError = ({ message, hint }: Omit<FolderRefusal, 'field'>): NodeIncompatibleError =>
   new NodeIncompatibleError('NODE_NONE_FITS', message, hint);
-
-/** The folder of the next job has another name. So the user must permit the shared folder itself. */
-function nameSharedOutput(refusal: FolderRefusal, sharedOutput: string | undefined, job: string): FolderRefusal {
-  if (sharedOutput === undefined) return refusal;
-  const rename = (text: string): string => text.replaceAll(toSharedJobFolder(sharedOutput, job), () => sharedOutput);
-  return { ...refusal, message: rename(refusal.message), hint: rename(refusal.hint) };
-}
-
-/** A shared folder is never created, because its files would then be on the disk of this node. */
-const checkShared = (folder: string | undefined): FolderRefusal | undefined =>
-  folder === undefined || existsSync(folder)
-    ? undefined
-    : { field: 'write', message: `${folder} does not exist`, hint: 'mount it at this path, or omit --shared' };
 
 /** Checks that the node's user can read a path, or can write or create it. */
 async function checkAccess({ field, as, path }: WantedFolder): Promise<FolderRefusal | undefined> {

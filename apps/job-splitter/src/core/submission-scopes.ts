@@ -7,14 +7,14 @@ interface NeededScope {
 }
 
 /** Every sandbox shows the system folders. */
-export const isSystemFolder = (path: string): boolean => path.startsWith('/usr/');
+const isSystemFolder = (path: string): boolean => path.startsWith('/usr/');
 
 /** Returns the scopes that a submission needs besides `submit`. */
-export function listNeededScopes({ network, command, read, write, sharedOutput, venv }: Submission): NeededScope[] {
+export function listNeededScopes({ network, command, read, write, venv }: Submission): NeededScope[] {
   const needed: NeededScope[] = [];
   if (network === true) needed.push({ scope: 'network', what: 'a job with network access' });
   if (command?.once === true) needed.push({ scope: 'operate', what: 'a command on a node' });
-  if (read ?? write ?? sharedOutput) needed.push({ scope: 'folders', what: 'a job with folders of the nodes' });
+  if (read ?? write) needed.push({ scope: 'folders', what: 'a job with folders of the nodes' });
   if (venv !== undefined && !isSystemFolder(venv))
     needed.push({ scope: 'folders', what: 'a virtual environment outside of /usr' });
   return needed;

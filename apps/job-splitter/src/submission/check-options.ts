@@ -30,7 +30,6 @@ export function checkOptions(submission: Submission, { language, functions, inpu
   const isCommand = language === 'command' && functions.map;
   const has: Record<OptionNeed, boolean> = {
     items: functions.map,
-    rows: input.kind === 'blocks' && input.files !== true && language !== 'wasm',
     singleItems: functions.map && language !== 'wasm',
     reduce: functions.reduce,
     python: language === 'python',
@@ -51,15 +50,6 @@ export function checkOptions(submission: Submission, { language, functions, inpu
       hint: `submit the job without this option${isRetry ? retryHint : ''}`,
     });
   }
-  if (submission.sharedOutput !== undefined && submission.outputFiles !== true)
-    throw new Fault(
-      'REQUEST_INVALID',
-      'sharedOutput: this option applies only to jobs that keep their files (--output-dir)',
-      {
-        field: 'sharedOutput',
-        hint: 'add "outputFiles": true',
-      },
-    );
   checkItemsPerSlot(submission, isCommand);
   if (getOpenInput({ input }) !== undefined) checkOpenJob(submission);
 }
@@ -69,7 +59,6 @@ const notForOpenJobs = {
   halt: 'failed items never end an open job',
   reuse: 'results are reused when a job is submitted, and an open job has no items then',
   sample: 'the client of an open job decides how many items it adds',
-  fileColumns: 'the items of an open job cannot contain files',
 } as const;
 
 function checkOpenJob(submission: Submission): void {

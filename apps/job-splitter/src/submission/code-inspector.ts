@@ -1,10 +1,10 @@
 import { Injectable } from '@nestjs/common';
 import type { Caller } from '@das/api';
-import { Fault, type FieldUse, type Functions, type JobSpec, type StoredObject } from '@das/contracts';
+import type { FieldUse, Functions, JobSpec } from '@das/contracts';
 import type { CheckedCode, CheckedSubmission } from './checked-submission.js';
 import { CodeBundles, type StoredBundle } from './code-bundles.js';
 import type { ParamsSchema } from './params/params.js';
-import { Scripts, lacksInterpreter, sha256Hex } from './scripts.js';
+import { Scripts, sha256Hex } from './scripts.js';
 
 /** The code of a job, as stored in its specification. */
 export type JobCode = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'commandText'>;
@@ -26,8 +26,6 @@ interface InspectedCode {
   readonly fieldUses: readonly FieldUse[];
 }
 
-type Inspected = Awaited<ReturnType<Scripts['inspect']>>;
-
 /** Checks the code of submissions, whether it is a text, an archive or a stored bundle. */
 @Injectable()
 export class CodeInspector {
@@ -42,9 +40,9 @@ export class CodeInspector {
     if (bundle) await this.bundles.checkObjects(bundle, caller);
     // Replace the code with the digest of its bundle. A client can then repeat the submission with only this digest, and gets the same job.
     const submission = bundle ? { ...given, code: toBundledCode(given.code, bundle.digest) } : given;
-    const inspected = await this.inspectInVenv(submission, bundle?.pack);
-    const { functions: defined, entry, language, params: schema, venv } = inspected;
-    const known = { ...submission, venv, code: { ...submission.code, language, filename: entry } };
+    const inspected = await this.scripts.inspect(submission, bundle?.pack);
+    const { functions: defined, entry, language, params: schema } = inspected;
+    const known = { ...submission, code: { ...submission.code, language, filename: entry } };
     const code: JobCode = bundle
       ? {
           language,
@@ -58,31 +56,6 @@ export class CodeInspector {
     const { notes = [], fieldUses = [] } = submission.command?.once === true ? {} : inspected;
     const objects = bundle?.objects.map(({ digest }) => digest) ?? [];
     return { submission, known, defined, code, objects, schema, notes, fieldUses };
-  }
-
-  /** Inspects the script in its preferred environment if a node has it, and otherwise as submitted. */
-  private async inspectInVenv(
-    submission: CheckedSubmission,
-    pack: StoredObject | undefined,
-  ): Promise<Inspected & Pick<CheckedSubmission, 'venv'>> {
-    const { venv, preferredVenv, code } = submission;
-    const inspect = async (venv: string | undefined, note?: string) => {
-      const found = await this.scripts.inspect({ ...submission, venv }, pack);
-      if (note === undefined) return { ...found, venv };
-      // The language of a bundle is known only now.
-      return found.language === 'python' ? { ...found, venv, notes: [...(found.notes ?? []), note] } : found;
-    };
-    if (venv !== undefined || preferredVenv === undefined || (code.language ?? 'python') !== 'python')
-      return inspect(venv);
-    try {
-      return await inspect(preferredVenv, `the job uses the active environment ${preferredVenv}`);
-    } catch (error) {
-      if (!(error instanceof Fault && lacksInterpreter(error))) throw error;
-      return inspect(
-        undefined,
-        `the job uses the Python of the nodes instead of the active environment: ${error.message}`,
-      );
-    }
   }
 
   private async resolveBundle(

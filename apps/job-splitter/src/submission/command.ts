@@ -88,14 +88,8 @@ export const listCommandFunctions = ({ command }: Submission): Functions => ({
 });
 
 /** Returns true if the command gets each line unchanged, which is the default. With `items: "json"` it gets JSON, and `{NAME}` needs fields. */
-export const readsLines = (
-  { command, fileColumns }: Pick<Submission, 'command' | 'fileColumns'>,
-  fieldUses: readonly FieldUse[] = [],
-): boolean =>
-  command !== undefined &&
-  command.items !== 'json' &&
-  fileColumns === undefined &&
-  !fieldUses.some(({ kind }) => kind === 'required');
+export const readsLines = ({ command }: Pick<Submission, 'command'>, fieldUses: readonly FieldUse[] = []): boolean =>
+  command !== undefined && command.items !== 'json' && !fieldUses.some(({ kind }) => kind === 'required');
 
 /** Words that can precede a program in shell text: assignments and keywords. */
 const prefix = /^(\w+=.*|[!{]|if|then|else|while|until|do|time|exec|env)$/;

@@ -8,7 +8,6 @@ import { type Block, BlockBuilder } from './input/block-builder.js';
 import { createItemTooLargeFault, isItemTooLarge } from './input/blocks.js';
 import { cutInput } from './input/cut-input.js';
 import { cutFiles, readFileItems } from './input/file-blocks.js';
-import { cutFileRows } from './input/file-rows.js';
 import { createFieldTest } from './input/fields.js';
 import { describeGrid, formatGridItems, parseGrid } from './input/grid.js';
 import type { InputBlocks } from './input/uploads.js';
@@ -25,19 +24,6 @@ type Source = UploadedInput & { readonly fieldUses?: readonly FieldUse[] };
 
 /** Cuts the inline or uploaded items of a submission into blocks. @throws Fault INPUT_UNEXPECTED, INPUT_MISSING. */
 export function cutBlocks(
-  submission: CheckedSubmission,
-  source: Source,
-  objects: ObjectClient,
-  clock: Clock,
-): InputBlocks {
-  const { fileColumns, input } = submission;
-  if (fileColumns === undefined) return cutItems(submission, source, objects, clock);
-  source.summary?.addList(`rows with the files ${fileColumns.join(', ')}`);
-  const rows = cutItems(submission, { ...source, summary: undefined }, objects, clock);
-  return cutFileRows(rows, fileColumns, objects, input !== undefined && 'format' in input ? input.columnFiles : []);
-}
-
-function cutItems(
   submission: CheckedSubmission,
   { upload, summary = new InputSummary(), fieldUses }: Source,
   objects: ObjectClient,

@@ -86,15 +86,6 @@ export function toRetry(
       field: 'sample',
       hint: `send some of the items of GET /v1/jobs/${old.job}/items`,
     });
-  if (!isDeepStrictEqual(spec.options.fileColumns, old.options.fileColumns))
-    throw new Fault(
-      'REQUEST_INVALID',
-      `fileColumns: the items of job ${old.job} are stored, so their files cannot change`,
-      {
-        field: 'fileColumns',
-        hint: 'submit a new job with das run',
-      },
-    );
   const kept = items === 'failed' ? (counts?.committed ?? 0) : 0;
   if (kept === 0) return { of: old.job, items };
   checkKeptResults(old, spec);
@@ -128,8 +119,6 @@ function checkKeptResults(old: JobSpec, now: JobSpec): void {
     );
   if (now.options.outputFiles === true && old.options.outputFiles !== true)
     refuse('outputFiles', `job ${old.job} kept no files, so the files of its finished items are missing`);
-  if (now.options.sharedOutput !== old.options.sharedOutput)
-    refuse('sharedOutput', `the files of the finished items of job ${old.job} are in another place`);
   if (now.options.buckets !== old.options.buckets)
     refuse('buckets', `the results of job ${old.job} are already divided into ${old.options.buckets} buckets`);
 }

@@ -134,7 +134,7 @@ export class Scripts {
 }
 
 /** Returns whether an error says that a node does not have the virtual environment or the version of Python. */
-export const lacksInterpreter = (error: unknown): boolean =>
+const lacksInterpreter = (error: unknown): boolean =>
   error instanceof Fault && (error.code === 'VENV_UNAVAILABLE' || error.code === 'PYTHON_UNAVAILABLE');
 
 /**

@@ -50,8 +50,6 @@ export interface SubmitOptions extends UploadedInput {
 /** W3C trace context. Invalid values are ignored, as the standard requires. */
 const traceparentPattern = /^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$/;
 
-const venvNote = 'the job uses the Python of the nodes, because the active environment needs the scope folders';
-
 /** Accepts jobs and retries from REST and NATS. Validates a submission before it creates the job. The store then notifies the leader. */
 @Injectable()
 export class Submitter {
@@ -94,11 +92,10 @@ export class Submitter {
     return withSpan('job.submit', span, async () => {
       const parsed = parseSubmission(value, options.archive !== undefined);
       const submission = await permitSubmission(parsed, options.caller, this.owners);
-      const skipped = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
+      const notes = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
       await this.nodes.checkFolders(submission);
       await checkObjects(this.objects.open(options.caller), listObjects(submission));
-      const notes = parsed.preferredVenv === submission.preferredVenv ? skipped : [...skipped, venvNote];
       const record = await this.accept(submission, { ...options, traceparent }, notes);
       if (record.spec.job !== options.job) return record;
       this.metrics.count('das_jobs_submitted_total');

@@ -125,8 +125,8 @@ export class Nodes {
   }
 
   /** @throws Fault NODE_NONE_FITS if all available nodes of the placement refuse the folders. */
-  async checkFolders({ placement, read, write, sharedOutput }: JobOptions): Promise<void> {
-    if ((read ?? write ?? sharedOutput) === undefined) return;
+  async checkFolders({ placement, read, write }: JobOptions): Promise<void> {
+    if ((read ?? write) === undefined) return;
     const { nodes } = await this.cluster.readNodes().catch(() => ({ nodes: [] }));
     if (canGetNodes(placement, nodes)) return;
     const names = nodes
@@ -134,11 +134,7 @@ export class Nodes {
       .filter(({ name, id, labels }) => isPermitted(placement, toLabelledNode(name, id, labels)))
       .map(({ name }) => name);
     await checkPermittedFolders(names, async (node) => {
-      const { body } = await this.bus.request(
-        checkFolders,
-        { read, write, sharedOutput },
-        { node, timeoutMs: checkFoldersMs },
-      );
+      const { body } = await this.bus.request(checkFolders, { read, write }, { node, timeoutMs: checkFoldersMs });
       return body.refusal;
     });
   }

@@ -1,5 +1,4 @@
 import { type FileItem, type JobRecord, readItems } from '@das/contracts';
-import { formatMembers, listMembers } from '@das/input';
 import type { StoreClient } from '@das/store-client';
 import { type BytesPage, readPages, splitPages } from '../shared/read-pages.js';
 import { parseCursor } from './results/cursor.js';
@@ -60,19 +59,10 @@ export async function* readItemLines(store: StoreClient, job: StoredItems): Asyn
 }
 
 /** Returns an item as the script sees it. A file has only its name and size, without its content. */
-export function toShownItem({ spec: { input, options } }: JobRecord, text: string | undefined): string | undefined {
-  if (text !== undefined && options.fileColumns !== undefined) return toShownRow(text, options.fileColumns);
+export function toShownItem({ spec: { input } }: JobRecord, text: string | undefined): string | undefined {
   if (text === undefined || input.kind !== 'blocks' || input.files !== true) return text;
   const { name, bytes } = JSON.parse(text) as FileItem;
   return JSON.stringify({ name, bytes });
-}
-
-/** Replaces each file of a row by its name. */
-function toShownRow(text: string, columns: readonly string[]): string {
-  const fields = [...(listMembers(text) ?? [])];
-  return formatMembers(
-    fields.map(([name, value]) => [name, (columns.includes(name) && listMembers(value)?.get('name')) || value]),
-  );
 }
 
 /** Finds the range of items for the next request. The range starts with `items[start]`. Returns its exclusive end. */

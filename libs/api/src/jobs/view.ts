@@ -26,7 +26,6 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(spec.options.reuse && { reused: { of: spec.options.reuse, items: record.kept ?? 0 } }),
     ...(spec.retry?.mixed && { mixedResults: spec.retry.mixed }),
     ...(spec.options.outputFiles === true ? { outputFiles: true } : {}),
-    ...(spec.options.sharedOutput === undefined ? {} : { sharedOutput: spec.options.sharedOutput }),
     ...(spec.notes && { notes: spec.notes }),
     state: record.state,
     generation: record.generation,

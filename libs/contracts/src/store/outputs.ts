@@ -13,7 +13,7 @@ import { type Range, attemptRefSchema, attemptTimingSchema, generation, rangeSch
  * Kind of an output row.
  * - `shuffle`: `[key,value]` lines of one bucket, in the order of the items.
  * - `command`: output of a command that runs once, as frames.
- * - `files`: the list of files that a part has written ({@link listedFileSchema}). The field `bucket` of this row is the position of the
+ * - `files`: the list of files that a part has written ({@link outputFileSchema}). The field `bucket` of this row is the position of the
  *   part's kind in {@link fileBuckets}.
  */
 export const outputKindSchema = z.enum(['map', 'shuffle', 'reduce', 'gather', 'main', 'command', 'files']);
@@ -54,28 +54,9 @@ export type OutputFile = z.infer<typeof outputFileSchema>;
 /** Returns whether a file is stored as the object `sha256`. */
 export const hasOwnObject = ({ bytes, pack }: OutputFile): boolean => bytes > 0 && pack === undefined;
 
-/** A file that a script has written to a shared folder. The cluster does not have its bytes. */
-const sharedFileSchema = outputFileSchema
-  .pick({ item: true, step: true, path: true, bytes: true, executable: true })
-  .extend({
-    shared: z.object({
-      // A client moves this file. So the path must not lead to a file of the user.
-      path: z
-        .string()
-        .regex(/^\/.*\/\.das-[^/]+\/[\w-]+$/)
-        .describe('where the node has left the complete file'),
-      modifiedMs: z.int().describe('time of its last modification (ms since 1970)'),
-    }),
-  });
-export type SharedFile = z.infer<typeof sharedFileSchema>;
-
-/** An entry in the list of the files of a job. */
-export const listedFileSchema = z.union([outputFileSchema, sharedFileSchema]);
-export type ListedFile = z.infer<typeof listedFileSchema>;
-
 /** A page of the files that a job has written. */
 export const fileListSchema = z.object({
-  files: z.array(listedFileSchema),
+  files: z.array(outputFileSchema),
   next: z.string().optional().describe('start of the next page; omitted on the last page'),
 });
 export type FileList = z.infer<typeof fileListSchema>;

@@ -18,7 +18,6 @@ export type OptionGroup = keyof typeof optionGroups;
 /** Properties that a job must have for an option to take effect. The texts complete the sentence "the option applies only to …". */
 export const optionNeeds = {
   items: 'jobs with items',
-  rows: 'items that are rows of a table or JSON objects, and not to WebAssembly modules',
   singleItems: 'jobs with items, except WebAssembly modules',
   reduce: 'scripts that define reduce',
   python: 'Python scripts',
@@ -130,13 +129,6 @@ const units = {
       return Number(percent) <= 100 ? `${percent}%` : parseCount(text);
     },
     format: String,
-  },
-  columns: {
-    placeholder: 'a,b',
-    noun: 'valid',
-    expected: 'names of columns, separated by commas',
-    parse: (text) => text.split(',').map((name) => name.trim()),
-    format: (names: readonly string[]) => names.join(','),
   },
   rate: {
     placeholder: 'rate',

@@ -54,10 +54,6 @@ export interface LaunchedProcess {
   readonly pid: number;
   /** The process was forked from an interpreter that has already loaded the worker's code. */
   readonly preloaded?: boolean;
-  /** True if a sandbox keeps the process from the network. */
-  readonly isOffline?: boolean;
-  /** In a sandbox: the path of the worker's own folder, and the folders that its job has requested. */
-  readonly view?: { readonly own: string; readonly shown: JobFolders['requested'] };
   /** Facts about the sandbox that the worker needs. The executor sends them in the first frame on {@link channel}. */
   readonly start?: Readonly<Record<string, unknown>>;
   /** The connection between the executor and the worker. The worker uses it as file descriptor 3. */

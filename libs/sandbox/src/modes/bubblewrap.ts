@@ -50,11 +50,7 @@ export class BubblewrapSandbox implements Launcher {
     const process = await ((folders ?? gpus ?? shared) === undefined
       ? this.#getForkServer(network, command.mounts ?? []).launch(command, context)
       : this.#launchForJob(command, context));
-    return Object.assign(process, {
-      isOffline: !network,
-      view: { own: workerHome, shown: folders?.requested ?? [] },
-      start: { ...process.start, within: { users: this.options.users } },
-    });
+    return Object.assign(process, { start: { ...process.start, within: { users: this.options.users } } });
   }
 
   async close(): Promise<void> {

@@ -32,8 +32,7 @@ export class LandlockSandbox implements Launcher {
     try {
       const process = await this.#launchConfined(withJavaFolders(command, context), context, view);
       void process.exited.then(() => view.remove());
-      const shown = context.folders?.requested ?? [];
-      return Object.assign(process, { bind: view.bind.bind(view), view: { own: context.folder, shown } });
+      return Object.assign(process, { bind: view.bind.bind(view) });
     } catch (error) {
       await view.remove();
       throw error;
@@ -71,7 +70,7 @@ export class LandlockSandbox implements Launcher {
       : { ...command, file: interpreter, args: ['-I', '-S', '-c', readConfineSource(), request] };
     const process = await launcher.launch(program, context);
     const start = { ...process.start, ...(command.forkable && { confine }), ...(hasGuard && { parent: process.pid }) };
-    return Object.assign(process, { isOffline: !confine.network, start });
+    return Object.assign(process, { start });
   }
 
   #listReadable({ mounts = [] }: Command, { network = false, gpus }: LaunchContext): string[] {

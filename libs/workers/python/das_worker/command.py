@@ -12,10 +12,9 @@ from time import monotonic
 from . import failures
 from .batches import PIECE, TICK_MS, Batches, Hopeless, Whole
 from .channel import U32, Channel
-from .encode import check_result, encode, to_bytes
+from .encode import check_result
 from .failures import Limit
-from .files import File, open_files
-from .hints import explain_command
+from .files import open_files
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
 from .once import NOT_EXECUTABLE
@@ -70,11 +69,10 @@ class Command:
         item: bytes | None = None,
         number: int | None = None,
         path: str | None = None,
-        row: JsonObject | None = None,
     ) -> Run:
         """Starts the command and returns the started `Run`. Raises BadItem, or Hopeless if the command cannot be
         started."""
-        argv, variables = self.program.prepare(item or b'', number or 0, path, row)
+        argv, variables = self.program.prepare(item or b'', number or 0, path)
         env = self.env if number is None else {**self.env, **variables}
         log = create_logger(number, item or b'')
         env = {**env, 'TMPDIR': self.temp_folders.take()}
@@ -112,9 +110,8 @@ class Command:
             failure = {**failed(message), 'unexplained': True}
             if run.exit in failures.KILLED:
                 failure['retry'] = 'memory'
-            hint = (run.exit == NOT_EXECUTABLE and self._noexec_hint) or explain_command(run.exit, lines)
-            if hint:
-                failure['hint'] = failures.scrub(hint)
+            if run.exit == NOT_EXECUTABLE and self._noexec_hint:
+                failure['hint'] = failures.scrub(self._noexec_hint)
         if len(lines) > 1:
             failure['traceback'] = failures.scrub('\n'.join(lines[-FAILURE_LINES:]))
         return failure
@@ -249,12 +246,9 @@ class CommandMapper:
 
     def _start(self, number: int, item: bytes, cleanup: ExitStack) -> tuple[Run, Whole]:
         """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file
-        from standard input. A row with files contains their paths. Close `cleanup` when the command has ended."""
-        files, path, row, source = self.command.files, None, None, None
-        if files is not None and files.columns is not None:
-            row = files.open(number, json.loads(item))
-            item = to_bytes(encode({name: one['path'] if isinstance(one, File) else one for name, one in row.items()}))
-        elif files is not None:
+        from standard input. Close `cleanup` when the command has ended."""
+        files, path, source = self.command.files, None, None
+        if files is not None:
             file = files.open(number, json.loads(item))
             files.keep_last(cleanup)
             item, path = file['name'].encode(), file['path']
@@ -262,10 +256,8 @@ class CommandMapper:
         out = Whole(item)
         source = None if self.command.program.has_placeholder else source or out.source
         if self.state.output:
-            self.state.output.enter(
-                number, row or (item if path is None else {'name': item.decode('utf-8', 'replace')})
-            )
-        return self.command.start(source, out.on_output, item, number, path, row), out
+            self.state.output.enter(number, item if path is None else {'name': item.decode('utf-8', 'replace')})
+        return self.command.start(source, out.on_output, item, number, path), out
 
 
 def failed(reason: Exception | str) -> JsonObject:

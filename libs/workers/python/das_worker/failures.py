@@ -7,9 +7,8 @@ import linecache
 import os
 import traceback
 
-from .hints import explain_file, explain_map
-from .missing import explain_import, explain_variable
 from .retrying import retry_wish
+from .shadowed_map import explain_map
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -133,12 +132,7 @@ def hint_of(thrown: BaseException) -> str | None:
         return 'the machine refused the memory, whatever the limit of the job is; request less at once'
     if isinstance(thrown, RecursionError):
         return 'nested too deeply'
-    return (
-        explain_map(thrown)
-        or explain_variable(thrown)
-        or explain_import(thrown)
-        or explain_file(thrown, starts_a_process(thrown))
-    )
+    return explain_map(thrown)
 
 
 def describe(thrown: BaseException, message: str | None = None, with_traceback: bool = True) -> JsonObject:

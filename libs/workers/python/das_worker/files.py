@@ -6,8 +6,6 @@ import base64
 import codecs
 import os
 
-from . import hints
-
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from contextlib import ExitStack
@@ -70,30 +68,24 @@ def decode(content: bytes) -> str:
 
 class Files:
     """The files of the items. `folder`: the folder where the executor provides larger files, as `<number>/<base
-    name>`. `columns`: if the items are rows, the columns that contain files."""
+    name>`."""
 
-    def __init__(self, folder: str, columns: list[str] | None = None) -> None:
-        self.columns = columns
+    def __init__(self, folder: str) -> None:
         self._folder = folder
         self._small = os.path.join(os.getcwd(), FOLDER)
         self._last = None
         # Whether the executor keeps a file for the last item alone.
-        self.is_provided = columns is not None
-        hints.input_folders = (self._folder, self._small)
+        self.is_provided = False
 
     def open(self, number: int, item: JsonObject) -> JsonObject:
         """Returns the file of an item. Deletes the file of the previous item, unless the executor has fetched that
-        file. For a row, returns the row with a file in each of its file columns."""
-        if self.columns is not None:
-            folder = os.path.join(self._folder, str(number))
-            files = {name: item[name] for name in self.columns if item[name]}
-            return {**item, **{name: File(f, os.path.join(folder, f['name']), None) for name, f in files.items()}}
+        file."""
         if self._last is not None:
             remove(self._last)
             self._last = None
         self.is_provided = 'object' in item
         if 'path' in item:
-            return File({**item, 'unavailable': find_change(item)}, item['path'], None)
+            return File(item, item['path'], None)
         where = os.path.join(str(number), item['name'].rpartition('/')[2])
         if 'object' in item or 'unavailable' in item:
             return File(item, os.path.join(self._folder, where), None)
@@ -117,21 +109,6 @@ class Files:
             self._last = None
 
 
-def find_change(item: JsonObject) -> str | None:
-    """Returns why a file in a shared folder is not the one that was submitted, or None."""
-    path = item['path']
-    try:
-        found = os.stat(path)
-    except OSError as error:
-        return (
-            f'{path} is unavailable on this node ({error.strerror}); '
-            'if it is a link, give the folder of its target with --read'
-        )
-    if found.st_size == item['bytes'] and abs(found.st_mtime_ns / 1e6 - item['modifiedMs']) < 1:
-        return None
-    return f'{path} has changed since the job was submitted, or this node has another file there; submit a new job'
-
-
 def create_folder(folder: str) -> None:
     try:
         os.rename(os.path.join(os.path.dirname(folder), SPARE), folder)
@@ -153,4 +130,4 @@ def remove(path: str) -> None:
 
 def open_files(head: JsonObject) -> Files | None:
     """Returns the files of the job, or None if its items are not files."""
-    return Files(head['files'], head.get('fileColumns')) if head.get('files') else None
+    return Files(head['files']) if head.get('files') else None

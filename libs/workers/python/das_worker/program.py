@@ -63,13 +63,10 @@ class Program:
         self.shell = find_shell()
         self._plain = parse_plain(self.text, self.variables) if self.run == 'shell' and self.per_item else None
 
-    def prepare(
-        self, item: bytes = b'', number: int = 0, path: str | None = None, row: object = None
-    ) -> tuple[list[str], dict[str, str]]:
+    def prepare(self, item: bytes = b'', number: int = 0, path: str | None = None) -> tuple[list[str], dict[str, str]]:
         """Returns the program with its arguments, and the environment variables for an item. `path`: the path of the
-        file, if the item is the name of a file. `row`: the item with its files, if it has file columns. Raises BadItem."""
-        if row is None and self.has_fields:
-            row = parse_row(item)
+        file, if the item is the name of a file. Raises BadItem."""
+        row = parse_row(item) if self.has_fields else None
 
         def fill(piece: str | JsonObject) -> str:
             if isinstance(piece, str):

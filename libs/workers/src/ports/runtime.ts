@@ -73,8 +73,6 @@ export interface ScriptJob extends ScriptText {
   readonly packages?: string | undefined;
   /** If the items of the job are files: the folder where the worker finds the file of item N as `N/<base name>`. */
   readonly files?: string | undefined;
-  /** If the items are rows: the columns that contain files. The files of item N are in `files` as `N/<name>`. */
-  readonly fileColumns?: readonly string[] | undefined;
   /** The folder for the files that the script writes, if the job returns them. Each item uses the subfolder with its number. */
   readonly output?: string | undefined;
   readonly params: Readonly<Record<string, unknown>>;

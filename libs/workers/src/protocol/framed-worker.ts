@@ -4,8 +4,6 @@ import { getErrorMessage } from '@das/kernel';
 import type { z } from 'zod';
 import type { Exit, LaunchedProcess } from '@das/sandbox';
 import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
-import { type FileView, addFileHint } from '../core/file-hint.js';
-import { addNetworkHint } from '../core/network-hint.js';
 import { WorkerExitedError } from '../ports/errors.js';
 import type {
   WorkerStateFile,
@@ -46,7 +44,6 @@ export class FramedWorker implements RuntimeWorker {
   readonly #reader = new FrameReader();
   #expect: { resolve(frame: Frame): void; reject(error: Error): void; mayFetch: boolean } | undefined;
   readonly #helperFiles: HelperFiles;
-  #view: FileView | undefined;
   #receiver: RunReceiver | undefined;
   #exit: Exit | undefined;
   /** Number of replies from the executor for which the worker waits. */
@@ -92,16 +89,9 @@ export class FramedWorker implements RuntimeWorker {
   }
 
   async load(script: ScriptJob): Promise<ScriptFailure | undefined> {
-    const { own = '', shown } = this.process.view ?? {};
-    this.#view = { text: script.text, code: script.folder, fileColumns: script.fileColumns, own, shown };
     this.#send(createJsonFrame('L', script));
     const { failure } = await this.#receiveReply('L', loadedSchema);
-    return failure ? this.#explain(failure) : undefined;
-  }
-
-  #explain(failure: ScriptFailure): ScriptFailure {
-    const explained = this.#view === undefined ? failure : addFileHint(failure, this.#view);
-    return this.process.isOffline === true ? addNetworkHint(explained) : explained;
+    return failure ?? undefined;
   }
 
   async run(work: Work, sink: WorkSink): Promise<RunResult> {
@@ -110,7 +100,6 @@ export class FramedWorker implements RuntimeWorker {
       confirmBlock: () => this.#send(createFrame('A')),
       onAsked: () => void (this.#pendingReplies += 1),
       onAnswered: (reply) => this.#sendReply(reply),
-      explain: (failure) => this.#explain(failure),
       pause: () => this.#pause(),
       resume: () => this.#resume(),
     });

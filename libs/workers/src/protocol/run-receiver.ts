@@ -13,8 +13,6 @@ interface Controls {
   onAsked(): void;
   /** Called with the reply, or with `undefined` if the worker no longer needs the reply. */
   onAnswered(reply: object | undefined): void;
-  /** Adds what only the executor knows to a failure that the worker has reported. */
-  explain(failure: ScriptFailure): ScriptFailure;
   /** `pause` stops the delivery of frames, and `resume` continues it. */
   pause(): void;
   resume(): void;
@@ -108,7 +106,7 @@ export class RunReceiver {
     const { item, ...failure } = itemFailedSchema.parse(JSON.parse(payload.toString()));
     if (item !== this.#next) throw new RangeError(`item ${item} reported instead of ${this.#next}`);
     this.#advance(1);
-    this.#wait(this.sink.addFailure(item, this.controls.explain(failure)));
+    this.#wait(this.sink.addFailure(item, failure));
   }
 
   #handleBlock(payload: Buffer): void {
@@ -148,7 +146,7 @@ export class RunReceiver {
   #handleEnd(payload: Buffer): void {
     const { items = 0, failure, fatal, differs, left, isSpent } = endSchema.parse(JSON.parse(payload.toString()));
     if (fatal !== undefined) return this.#finish({ kind: 'fatal', failure: fatal });
-    if (failure !== undefined) return this.#finish({ kind: 'failed', failure: this.controls.explain(failure) });
+    if (failure !== undefined) return this.#finish({ kind: 'failed', failure });
     if (differs !== undefined) return this.#finish({ kind: 'differs', reason: differs });
     this.#finish({ kind: 'ended', items, left, isSpent });
   }

@@ -48,7 +48,7 @@ def select_python(nodes: Sequence[Node], version: str, environment: str | None) 
     `environment` is the virtual environment of the client. The nodes use it if they have it, as with `das run`.
     """
     if list_fitting(nodes, version):
-        return {'preferredVenv': environment} if environment else {}
+        return {}
     if environment:
         return {'venv': environment}
     raise explain_no_python(nodes, version)

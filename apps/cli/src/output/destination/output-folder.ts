@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rmdir, stat } from 'node:fs/promises';
+import { mkdtemp, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '../../core/parse.js';
 import { OutputError, type ProcessIo, toOutputError } from '../../process-io.js';
@@ -29,19 +29,6 @@ export async function checkOutputFolder(
     // Some folders of the system, such as /proc, reject new folders with ENOENT.
     throw new OutputError(`${folder} cannot be written (cannot create a folder in ${existing})`);
   }
-}
-
-/**
- * Creates the folder of `--shared --output-dir`, because the nodes never create it. Returns its absolute path, up to the first name with
- * `{#}`. @throws OutputError.
- */
-export async function createSharedFolder(folder: string, cwd: string): Promise<string> {
-  const numbered = folder.indexOf('{#}');
-  const fixed = resolve(cwd, numbered < 0 ? folder : folder.slice(0, folder.lastIndexOf('/', numbered) + 1));
-  await mkdir(fixed, { recursive: true }).catch((thrown: unknown) => {
-    throw toOutputError(folder, thrown);
-  });
-  return fixed;
 }
 
 /** Returns the path, or its nearest parent that exists. */

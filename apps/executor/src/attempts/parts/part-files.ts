@@ -5,7 +5,6 @@ import type { Commit } from '@das/execution';
 import { OutputFilesError } from '../../files/collect-files.js';
 import { type DiscardReason, formatDiscarded } from '../../files/discarded-files.js';
 import type { AttemptContext } from '../attempt-context.js';
-import { findSharedOutput } from '../worker-folders.js';
 import type { PartRun } from './part-run.js';
 
 /** Stores the files that the script has written in one part, and reports files that are not returned. */
@@ -48,10 +47,7 @@ export class PartFiles {
       onDiscarded: (path: string, reason: DiscardReason) => this.#note(path, reason),
     };
     try {
-      const { job, kind } = this.assignment;
-      const collecting =
-        findSharedOutput(worker)?.collect({ ...source, job, kind }) ??
-        this.context.fileSpool.collect(this.assignment, source, this.signal);
+      const collecting = this.context.fileSpool.collect(this.assignment, source, this.signal);
       const rows = await waitUnlessStopped(this.signal, collecting);
       // The folder is deleted as soon as the worker exits, so the list may be incomplete.
       if (!worker.alive) throw this.#createExitError(worker, commit);

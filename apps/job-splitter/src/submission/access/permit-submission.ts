@@ -1,24 +1,21 @@
 import { type Caller, type Owners, permitPriority, requireScope } from '@das/api';
-import { type Submission, hasScope } from '@das/contracts';
-import { isSystemFolder, listNeededScopes } from '../../core/submission-scopes.js';
+import type { Submission } from '@das/contracts';
+import { listNeededScopes } from '../../core/submission-scopes.js';
 
 /**
  * Checks that the caller may use the options of a submission and the jobs that it names. Replaces `last` by the caller's newest job.
- * Removes a preferred environment that the caller may not use.
  * @throws Fault SCOPE_MISSING; JOB_NOT_FOUND.
  */
 export async function permitSubmission<S extends Submission>(given: S, caller: Caller, owners: Owners): Promise<S> {
-  const { preferredVenv, input, env = {}, reuse } = given;
+  const { input, env = {}, reuse } = given;
   for (const { scope, what } of listNeededScopes(given)) requireScope(caller, scope, what);
   permitPriority(caller, given.priority);
   const envFrom = given.envFrom && (await owners.resolve(caller, given.envFrom));
   if (envFrom !== undefined && Object.values(env).includes(null))
     await owners.requireOwner(caller, envFrom, "using the values of --env from another user's job");
   if (reuse !== undefined && reuse !== 'last') await owners.resolve(caller, reuse);
-  const mayPrefer = isSystemFolder(preferredVenv ?? '') || hasScope(caller.scopes, 'folders');
   return {
     ...given,
-    ...(preferredVenv !== undefined && !mayPrefer && { preferredVenv: undefined }),
     ...(envFrom !== undefined && { envFrom }),
     ...(input && 'job' in input && { input: { ...input, job: await owners.resolve(caller, input.job) } }),
   };

@@ -15,30 +15,9 @@ const newline = 0x0a;
  * Stops reading after `max` items. The result can contain more items, because they arrive in batches, which are not cut.
  * @throws Fault REQUEST_INVALID for an invalid item; OBJECT_NOT_FOUND with the name of the file; any error of the upload.
  */
-export function cutFiles(
+export async function* cutFiles(
   files: AsyncIterable<readonly FileItem[]> | Iterable<readonly FileItem[]>,
   objects: ObjectClient,
-  max = Infinity,
-): AsyncIterable<readonly Block[]> {
-  async function* read(): AsyncGenerator<readonly ItemWithObjects[], void> {
-    for await (const batch of files)
-      yield (await withSizes(batch, objects)).map((item) => ({
-        bytes: Buffer.from(JSON.stringify(item)),
-        objects: listObjects([item]),
-      }));
-  }
-  return cutItemsWithObjects(read(), max);
-}
-
-/** The JSON text of an item, and the objects to which it refers. */
-export interface ItemWithObjects {
-  readonly bytes: Uint8Array;
-  readonly objects: readonly string[];
-}
-
-/** Packs items into blocks that list their objects. Stops reading after the batch that reaches `max` items. */
-export async function* cutItemsWithObjects(
-  batches: AsyncIterable<readonly ItemWithObjects[]>,
   max = Infinity,
 ): AsyncIterable<readonly Block[]> {
   const builder = new BlockBuilder();
@@ -47,10 +26,10 @@ export async function* cutItemsWithObjects(
     const own = new Set(waiting.splice(0, block.to - block.from).flat());
     return own.size === 0 ? block : { ...block, objects: [...own] };
   };
-  for await (const batch of batches) {
-    for (const { bytes, objects } of batch) {
-      waiting.push(objects);
-      const complete = builder.add(bytes);
+  for await (const batch of files) {
+    for (const item of await withSizes(batch, objects)) {
+      waiting.push(listObjects([item]));
+      const complete = builder.add(Buffer.from(JSON.stringify(item)));
       if (complete.length > 0) yield complete.map(withObjects);
     }
     yield [];
@@ -60,11 +39,10 @@ export async function* cutItemsWithObjects(
 }
 
 /** Returns the objects that hold the content of some files. */
-export const listObjects = (files: readonly FileItem[]): string[] =>
-  files.flatMap((file) => findFileObject(file) ?? []);
+const listObjects = (files: readonly FileItem[]): string[] => files.flatMap((file) => findFileObject(file) ?? []);
 
 /** Adds the size to each file. @throws Fault OBJECT_NOT_FOUND; REQUEST_INVALID if a file is not inside of its pack. */
-export async function withSizes(batch: readonly FileItem[], objects: ObjectClient): Promise<FileItem[]> {
+async function withSizes(batch: readonly FileItem[], objects: ObjectClient): Promise<FileItem[]> {
   const found = await objects.find([...new Set(listObjects(batch))]);
   const stored = new Map(found.map(({ sha256, bytes }) => [sha256, bytes]));
   return batch.map((item) => {

@@ -41,9 +41,7 @@ const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks' && inp
 function listCauses(spec: JobSpec): Record<string, unknown> {
   const { options, command, params, exactParams } = spec;
   const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name as keyof StoredOptions));
-  const toFlag = (name: string): string =>
-    optionFields.find(({ path }) => path === name)?.flag ??
-    (name === 'sharedOutput' ? 'the folder of --shared --output-dir' : name);
+  const toFlag = (name: string): string => optionFields.find(({ path }) => path === name)?.flag ?? name;
   return {
     'the code or the included files': pickCode(spec),
     'the parameters': exactParams ?? { ...params },
@@ -80,24 +78,18 @@ export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }
 
-/** Removes the time and the place of a file. A file in a pack equals the same file as an object. An empty field stays as it is. */
+/** Removes the time and the place of a file. A file in a pack equals the same file as an object. */
 function normalizeFile(text: string): string {
-  if (!text.startsWith('{')) return text;
   const { modifiedMs: _time, pack: _place, sha256, object = sha256, bytes, ...rest } = JSON.parse(text) as FileItem;
   return JSON.stringify([object, bytes, rest]);
 }
 
-/** Normalizes the files of an item, and sorts the fields of an object. */
+/** Normalizes an item that is a file, and sorts the fields of an object. */
 function normalizeItem(spec: JobSpec, item: string): string {
-  const { fileColumns } = spec.options;
-  // An item in a shared folder has no digest, so only its time shows a change.
-  if (fileColumns === undefined && hasFiles(spec)) return item.includes(',"path":') ? item : normalizeFile(item);
+  if (hasFiles(spec)) return normalizeFile(item);
   const members = listMembers(item);
   if (members === undefined) return item;
-  const fields = [...members].sort(([one], [other]) => (one < other ? -1 : 1));
-  return formatMembers(
-    fields.map(([name, text]) => [name, fileColumns?.includes(name) === true ? normalizeFile(text) : text]),
-  );
+  return formatMembers([...members].sort(([one], [other]) => (one < other ? -1 : 1)));
 }
 
 /**

@@ -134,7 +134,7 @@ export class Reuser {
         [target, lines] = [item, ''];
       }
       lines += `${JSON.stringify({ ...file, item })}\n`;
-      if (!('shared' in file) && file.bytes > 0) await rows.addObject(file.pack?.object ?? file.sha256);
+      if (file.bytes > 0) await rows.addObject(file.pack?.object ?? file.sha256);
     }
     await rows.add(target, lines);
     await rows.send();

@@ -5,7 +5,7 @@ import { toDate } from '@das/kernel';
 import { PackReader } from '@das/objects';
 import { StoreClient } from '@das/store-client';
 import type { Request, Response } from 'express';
-import { JobFiles, createSharedFault } from './job-files.js';
+import { JobFiles } from './job-files.js';
 import { toTar } from './tar.js';
 import { sendContent, sendObject } from '../../objects/send-object.js';
 import { UserObjects } from '../../objects/user-objects.js';
@@ -30,8 +30,7 @@ export class FilesController {
   @Serves(api.getFilesAsTar)
   async getArchive({ job: id }: RequestOf<typeof api.getFilesAsTar>, @Res() response: Response): Promise<void> {
     const { spec, finishedAt, createdAt } = (await this.store.readJob(id)).record;
-    const { job, options } = spec;
-    if (options.sharedOutput !== undefined) throw createSharedFault(options.sharedOutput);
+    const { job } = spec;
     response.type('application/x-tar').attachment(`${job}.tar`);
     const objects = this.objects.open(getCaller(response.req));
     await sendPages(response, toTar(this.files.list(job), objects, toDate(finishedAt ?? createdAt)));

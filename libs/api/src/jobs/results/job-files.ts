@@ -1,14 +1,12 @@
-import { dirname } from 'node:path';
 import { Injectable } from '@nestjs/common';
 import {
   Fault,
   type FileList,
-  type ListedFile,
   type OutputFile,
   fileBuckets,
   findFileRowStart,
   limits,
-  listedFileSchema,
+  outputFileSchema,
   readOutput,
 } from '@das/contracts';
 import type { JobId } from '@das/kernel';
@@ -24,7 +22,7 @@ interface FilePosition {
 }
 
 interface PlacedFile {
-  readonly file: ListedFile;
+  readonly file: OutputFile;
   readonly position: FilePosition;
 }
 
@@ -57,7 +55,7 @@ export class JobFiles {
     { fromItem = 0, search = '' }: FileFilter = {},
     readMax = searchedMax,
   ): Promise<FileList> {
-    const files: ListedFile[] = [];
+    const files: OutputFile[] = [];
     const text = search.toLowerCase();
     let last: FilePosition | undefined;
     let [bytes, read] = [0, 0];
@@ -83,7 +81,7 @@ export class JobFiles {
     for await (const { file } of this.list(job, after)) {
       // The list is ordered by item, and the files of steps come last. So stop at the first file of a later item or of a step.
       if (item !== undefined && (file.item === undefined || file.item > item)) break;
-      if (file.path === path && (item === undefined || file.item === item)) return toStored(file);
+      if (file.path === path && (item === undefined || file.item === item)) return file;
     }
     const whose = item === undefined ? `job ${job}` : `item ${item} of job ${job}`;
     throw new Fault('NOT_FOUND', `${whose} has no file ${JSON.stringify(path.slice(0, 200))}`, {
@@ -113,7 +111,7 @@ export class JobFiles {
           at += bytes;
           for (const [line, text] of lines.entries())
             if (!isFirst || line > first.line)
-              yield { file: listedFileSchema.parse(JSON.parse(text)), position: { bucket, from, seq, line } };
+              yield { file: outputFileSchema.parse(JSON.parse(text)), position: { bucket, from, seq, line } };
           row = { from, seq };
         }
         more = body.more && body.rows.length > 0;
@@ -121,18 +119,6 @@ export class JobFiles {
     }
   }
 }
-
-/** @throws Fault NOT_FOUND for a file in a shared folder, because the cluster does not have its bytes. */
-export function toStored(file: ListedFile): OutputFile {
-  if ('shared' in file) throw createSharedFault(dirname(dirname(file.shared.path)));
-  return file;
-}
-
-/** Returns the error for a request for the content of files that are in the shared folder `folder`. */
-export const createSharedFault = (folder: string): Fault =>
-  new Fault('NOT_FOUND', `the cluster does not store the files of this job, because they are in ${folder}`, {
-    hint: 'GET /v1/jobs/{id}/files lists their paths, and `das files ID --output-dir DIR` gives them their names',
-  });
 
 const formatPosition = ({ bucket, from, seq, line }: FilePosition): string => [bucket, from, seq, line].join('.');
 

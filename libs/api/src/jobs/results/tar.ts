@@ -1,7 +1,6 @@
-import { type ListedFile, type OutputFile, hasOwnObject } from '@das/contracts';
+import { type OutputFile, hasOwnObject } from '@das/contracts';
 import { type ObjectClient, PackReader } from '@das/objects';
 import { Header, Pax } from 'tar';
-import { toStored } from './job-files.js';
 
 const blockBytes = 512;
 
@@ -10,13 +9,12 @@ const blockBytes = 512;
  * files, and unpacking keeps the last one. All entries get the time `mtime`.
  */
 export async function* toTar(
-  files: AsyncIterable<{ readonly file: ListedFile }>,
+  files: AsyncIterable<{ readonly file: OutputFile }>,
   objects: ObjectClient,
   mtime: Date,
 ): AsyncGenerator<Uint8Array, void> {
   const packs = new PackReader(objects);
-  for await (const listed of files) {
-    const file = toStored(listed.file);
+  for await (const { file } of files) {
     yield toHead(file, mtime);
     yield* hasOwnObject(file) ? objects.read(file.sha256) : [await packs.read(file)];
     yield Buffer.alloc((blockBytes - (file.bytes % blockBytes)) % blockBytes);

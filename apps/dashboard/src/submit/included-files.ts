@@ -1,13 +1,5 @@
 import type { Draft } from './draft.js';
 
-/** The files that the user has selected in addition to the input. */
-export interface Attached {
-  /** Files for all items, like `--include`. */
-  readonly included: readonly File[];
-  /** Files that the columns of `--file-columns` name. */
-  readonly named: readonly File[];
-}
-
 /** Maximum size of a code bundle (bytes). Only the command line can send larger files, because it lists them by their digests. */
 const bundleBytesMax = 64 * 1024 * 1024;
 

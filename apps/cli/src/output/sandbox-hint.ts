@@ -1,0 +1,14 @@
+import { type Failure, type JobView, detectLanguage } from '@das/contracts';
+
+const hint =
+  'a sandbox job has only what you send (--include, --read, --env, --network, --venv); --no-sandbox runs it in your own environment';
+
+/** Failures of the user's code. Only these can be caused by something that the sandbox lacks. */
+const codes: ReadonlySet<string> = new Set(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED']);
+
+/** Returns the failure of a job. If the code of a sandbox job has failed without a hint, adds what such a job lacks. */
+export function withSandboxHint({ failure, workspace, code }: JobView): Failure | undefined {
+  // A WebAssembly module has no files and no network in any mode.
+  if (failure === undefined || workspace !== undefined || detectLanguage(code?.entry ?? '') === 'wasm') return failure;
+  return failure.hint === undefined && codes.has(failure.code) ? { ...failure, hint } : failure;
+}
