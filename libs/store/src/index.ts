@@ -29,6 +29,7 @@ export {
   type StoredAttempt,
   type StoredPart,
   mayCommit,
+  getOpenFacts,
 } from './core/parts.js';
 export { decideAdvance, decideCancel, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
 export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';

@@ -7,6 +7,7 @@ import type { CallContext } from '@das/messaging';
 import { CLOCK } from '@das/platform';
 import type { Request } from 'express';
 import { OpenJobs, divideHint } from '../submission/input/open-jobs.js';
+import { readWorkspaceId } from './workspace-header.js';
 
 /** The requests of a client whose job accepts items while it runs. */
 @Controller()
@@ -23,6 +24,7 @@ export class OpenJobsController {
       query,
       await readBytes(request, this.clock, limits.pageBytesMax, divideHint),
       getCaller(request),
+      readWorkspaceId(request),
     );
   }
 

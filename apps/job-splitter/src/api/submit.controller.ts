@@ -30,6 +30,7 @@ import { jsonBodyBytesMax } from '../submission/submission.js';
 import { Retrier } from '../submission/retrier.js';
 import { type SubmitOptions, Submitter } from '../submission/submitter.js';
 import { RunningUploads } from '../submission/input/running-uploads.js';
+import { readWorkspaceId } from './workspace-header.js';
 
 const ndjson = 'application/x-ndjson';
 
@@ -164,17 +165,18 @@ export class SubmitController {
     const caller = getCaller(request);
     const key = request.get('idempotency-key');
     if (key !== undefined) parseKey(key);
+    const options = { job, caller, traceparent, key, workspace: readWorkspaceId(request) };
     if (request.is('multipart/form-data') !== false) {
       const enter = () => this.bundles.limiter.enter(caller.user);
       const { submission, input, archive, release } = await readMultipart(request, enter, this.clock);
       try {
-        return await submit(submission, { job, caller, traceparent, key, upload: input, summary, archive });
+        return await submit(submission, { ...options, upload: input, summary, archive });
       } finally {
         release();
       }
     }
     const body = await readJson(request, this.clock, jsonBodyBytesMax, manyItemsHint);
-    return submit(body, { job, caller, traceparent, key });
+    return submit(body, options);
   }
 
   /** Sends the result. If the job has not ended yet, sends the job instead. */

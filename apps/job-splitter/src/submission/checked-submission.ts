@@ -1,4 +1,5 @@
-import type { Language, Submission } from '@das/contracts';
+import type { Language } from '@das/contracts';
+import type { ModalSubmission } from '../core/job-modes.js';
 
 /** Code with a supported language, as either text or a bundle. */
 export interface CheckedCode {
@@ -10,4 +11,4 @@ export interface CheckedCode {
   readonly bundle?: string | undefined;
   readonly entry?: string | undefined;
 }
-export type CheckedSubmission = Submission & { readonly code: CheckedCode };
+export type CheckedSubmission = ModalSubmission & { readonly code: CheckedCode };

@@ -29,13 +29,13 @@ export function cutBlocks(
   objects: ObjectClient,
   clock: Clock,
 ): InputBlocks {
-  const { input } = submission;
+  const { input, workspace } = submission;
   if (input !== undefined && ('items' in input || 'files' in input || 'grid' in input)) {
     if (upload !== undefined)
       throw new Fault('INPUT_UNEXPECTED', 'the items were sent twice: in the submission and as the part `input`', {
         field: 'input',
       });
-    if ('files' in input) return cutFiles([input.files], objects);
+    if ('files' in input) return cutFiles([input.files], objects, submission);
     if ('items' in input) return inlineBlocks(input.items.map(formatItem));
     const axes = parseGrid(input.grid, submission.command !== undefined && submission.command.items !== 'json');
     summary.addList(describeGrid(axes));
@@ -49,7 +49,7 @@ export function cutBlocks(
     });
   }
   if (input.format === 'files')
-    return cutFiles(readFileItems(upload, summary, objects, clock), objects, submission.sample);
+    return cutFiles(readFileItems(upload, summary, objects, clock, workspace), objects, submission);
   return cutInput(upload, {
     ...input,
     format: input.format,

@@ -1,6 +1,7 @@
 import { Injectable } from '@nestjs/common';
 import { type JobRecord, getOwner, hasScope, jobDefaults, parseValid, retryRequestSchema } from '@das/contracts';
 import { StoreClient } from '@das/store-client';
+import { checkRetryMode } from '../core/job-modes.js';
 import { type Changes, mergeChanges } from './retry-rules.js';
 import { StoredSubmissions } from './stored-submissions.js';
 import { type SubmitOptions, Submitter } from './submitter.js';
@@ -21,6 +22,8 @@ export class Retrier {
   async retry(id: string, value: unknown, options: SubmitOptions): Promise<JobRecord> {
     const { spec } = (await this.store.readJob(id)).record;
     const { job } = spec;
+    // The options of the old job could cause another fault first, which would hide this reason.
+    checkRetryMode(spec, options.workspace);
     const { items } = parseValid(retryRequestSchema, value, 'the retry');
     // The parsed request is not used for the changes, because its defaults would replace the values of the old job.
     const { items: _, ...changes } = value as Changes & { items?: string };

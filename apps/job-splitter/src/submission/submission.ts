@@ -175,7 +175,7 @@ export function planJob(
   buckets: number,
   earlier?: JobSpec,
 ): JobPlan {
-  const { code, command, input: _, params: __, envFrom: _job, ownNodes: _nodes, ...given } = submission;
+  const { code, command, input: _, params: __, envFrom: _job, ownNodes: _nodes, workspace: _id, ...given } = submission;
   const selected = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);
   if (earlier !== undefined) checkFunctions(earlier.functions, selected, code.filename);
   const functions = earlier === undefined ? selected : { ...selected, split: false };

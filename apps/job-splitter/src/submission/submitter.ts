@@ -6,6 +6,7 @@ import {
   type JobRecord,
   type JobSpec,
   clusterStatus,
+  getJob,
   jobIdSchema,
   limits,
   noteLimits,
@@ -16,6 +17,7 @@ import type { JobId, NodeId, Clock } from '@das/kernel';
 import { beginJobTrace, withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platform';
 import { type ServiceBus, requestPages } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
+import { checkMode, checkRetryMode, checkVariableSource } from '../core/job-modes.js';
 import { createJobName } from './command.js';
 import { checkObjects } from './input/check-objects.js';
 import { explainConcurrency } from './check-options.js';
@@ -45,6 +47,8 @@ export interface SubmitOptions extends UploadedInput {
   readonly traceparent?: string | undefined;
   /** Idempotency-Key. The same submission with the same key returns the same job. */
   readonly key?: string | undefined;
+  /** Hash of the workspace key that the client has presented. With it, the job runs in place. */
+  readonly workspace?: string | undefined;
 }
 
 /** W3C trace context. Invalid values are ignored, as the standard requires. */
@@ -90,11 +94,12 @@ export class Submitter {
     const traceparent = beginJobTrace(options.job, client);
     const span = { traceparent, attributes: { 'das.job': options.job } };
     return withSpan('job.submit', span, async () => {
-      const parsed = parseSubmission(value, options.archive !== undefined);
+      const parsed = withWorkspace(parseSubmission(value, options.archive !== undefined), options.workspace);
+      checkMode(parsed);
       const submission = await permitSubmission(parsed, options.caller, this.owners);
       const notes = await this.nodes.checkPlacement(submission.placement, submission.command?.once === true);
       await this.nodes.checkLimits(submission);
-      await this.nodes.checkFolders(submission);
+      if (submission.workspace === undefined) await this.nodes.checkFolders(submission);
       await checkObjects(this.objects.open(options.caller), listObjects(submission));
       const record = await this.accept(submission, { ...options, traceparent }, notes);
       if (record.spec.job !== options.job) return record;
@@ -112,9 +117,11 @@ export class Submitter {
     earlierNotes: readonly string[],
   ): Promise<JobRecord> {
     const earlier = await this.readEarlierJob(given);
+    await this.checkEnvFrom(given);
     const { names, sealedEnv, digest } = await this.variables.seal(options.job, given);
     const inspected = await this.inspector.inspect({ ...given, env: names }, options.archive, options.caller);
     const { submission, known, defined, code, schema, notes, fieldUses } = inspected;
+    checkMode(known);
     const params = completeParams(schema, submission.params);
     const old = earlier?.record.spec;
     const buckets = old?.options.buckets ?? (defined.reduce ? getDefaultBuckets((await this.countSlots()) || 4) : 1);
@@ -184,11 +191,17 @@ export class Submitter {
   }
 
   /** Returns the ended job whose items the submission uses. @throws Fault JOB_NOT_FOUND; the faults of {@link checkEarlierJob}. */
-  private async readEarlierJob({ input }: CheckedSubmission): Promise<EarlierJob | undefined> {
+  private async readEarlierJob({ input, workspace }: CheckedSubmission): Promise<EarlierJob | undefined> {
     if (input === undefined || !('job' in input)) return undefined;
     const earlier = { ...(await this.store.readJob(input.job)), items: input.retry };
+    checkRetryMode(earlier.record.spec, workspace?.id);
     checkEarlierJob(earlier);
     return earlier;
+  }
+
+  private async checkEnvFrom({ envFrom }: CheckedSubmission): Promise<void> {
+    const source = envFrom && (await this.store.ask(getJob, { job: envFrom })).body.job;
+    if (source) checkVariableSource(source.spec);
   }
 
   private toSpec(
@@ -197,7 +210,7 @@ export class Submitter {
     plan: JobPlan,
     { job, traceparent, caller }: SubmitOptions,
   ): JobSpec {
-    const { code, command, name, params } = submission;
+    const { code, command, name, params, workspace } = submission;
     return {
       job,
       name: name ?? createJobName(code),
@@ -205,6 +218,7 @@ export class Submitter {
       ...stored,
       command,
       ...plan,
+      workspace,
       params: toPlainJson(params),
       exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,
       contact: this.node,
@@ -227,6 +241,9 @@ export class Submitter {
     }
   }
 }
+
+const withWorkspace = (submission: CheckedSubmission, id: string | undefined): CheckedSubmission =>
+  id === undefined ? submission : { ...submission, workspace: { id, ownNodes: submission.ownNodes } };
 
 /** Returns the notes within their limits. Returns undefined for an empty list. */
 function limitNotes(notes: readonly string[]): string[] | undefined {

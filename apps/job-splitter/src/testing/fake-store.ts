@@ -28,6 +28,7 @@ import {
   readBlob,
   readItems,
   readOutput,
+  readPolicies,
   startSession,
   redeemTicket,
   findSession,
@@ -81,6 +82,8 @@ export class FakeStore {
   answersLost = false;
   /** Like `answersLost`, but for one reply. */
   loseNextReply = false;
+  /** The policies that differ from their defaults. */
+  policies: Record<string, string> = {};
   /** Number of `get-job` requests. */
   gets = 0;
   /** Current and maximum number of concurrent requests that append a block. */
@@ -134,6 +137,7 @@ export class FakeStore {
     await bus.handle(createToken, (body) => store.createToken(body));
     await bus.handle(listTokens, (body) => store.listTokens(body));
     await bus.handle(revokeToken, (body) => store.revokeToken(body));
+    await bus.handle(readPolicies, async () => ({ texts: this.policies }));
     await bus.handle(currentTerm, async () => (this.#checkFault(), { term: 1, renewedAgoMs: 0 }));
     return this;
   }

@@ -1,5 +1,5 @@
-import { type BlockHead, type JobSpec, getOpenInput, getOwner, limits } from '@das/contracts';
-import { findOnlyPart, getDefinedHooks, type getFirstState } from '@das/store';
+import { type BlockHead, type JobSpec, getOwner, limits } from '@das/contracts';
+import { findOnlyPart, getDefinedHooks, type getFirstState, getOpenFacts } from '@das/store';
 import { type Sql, empty, inline, sql } from '../database/sql.js';
 import { encodePartKind } from '../tables/codes.js';
 import { toColumnText } from '../tables/job-rows.js';
@@ -47,7 +47,7 @@ export async function createJobInsert(request: Request, first: First, raw: Uint8
 
 function insertJob(spec: JobSpec, { state, sealed, items }: First, cut: number): Sql {
   const { job, name, code, functions, options, command } = spec;
-  const open = getOpenInput(spec);
+  const open = getOpenFacts(spec);
   const { onSuccess, onFailure } = getDefinedHooks(spec);
   return sql`
     insert into jobs (id, name, code, spec, state, sealed, items, cut,

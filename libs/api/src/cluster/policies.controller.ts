@@ -11,7 +11,7 @@ import {
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { ServiceBus } from '@das/messaging';
-import { BUS } from '@das/platform';
+import { BUS, CommonSettings, loadSecretBox } from '@das/platform';
 import { StoreClient } from '@das/store-client';
 import { Controller, Inject, Req } from '@nestjs/common';
 import type { Request } from 'express';
@@ -21,15 +21,26 @@ import { getCaller, requireProof } from '../shared/caller.js';
 /** Lists and changes the policies of the cluster. */
 @Controller()
 export class PoliciesController {
+  readonly #clusterId: string;
+
   constructor(
     @Inject(BUS) private readonly bus: ServiceBus,
     private readonly store: StoreClient,
-  ) {}
+    settings: CommonSettings,
+  ) {
+    this.#clusterId = loadSecretBox(settings)?.clusterId ?? '';
+  }
 
   @Serves(api.listPolicies)
   async list() {
     const { texts } = (await this.store.ask(readPolicies, {})).body;
     return { policies: policyNames.map((name) => toPolicyView(texts, name)) };
+  }
+
+  @Serves(api.getJobDefaults)
+  async getJobDefaults() {
+    const { texts } = (await this.store.ask(readPolicies, {})).body;
+    return { sandbox: parsePolicy(texts, 'sandbox'), cluster: this.#clusterId };
   }
 
   @Serves(api.setPolicy)

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { jobStateSchema } from '../job.js';
 import { limits } from '../values/limits.js';
+import { workspaceKeyHeader, workspaceKeySchema } from '../values/workspace.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { digest, ofJob, text, wholeNumber } from './fields.js';
 
@@ -19,6 +20,9 @@ const objectsMeaning = 'stored objects that the items need; they are kept as lon
 export const addItems = defineRoute({
   ...adding,
   http: 'POST /v1/jobs/{id}/items',
+  headers: z.object({
+    [workspaceKeyHeader]: workspaceKeySchema.describe('For a job in place: the key with which it was submitted'),
+  }),
   request: ofJob.extend({
     from,
     objects: text

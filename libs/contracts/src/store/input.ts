@@ -105,6 +105,9 @@ export const appendBlock = defineOperation(
     attempt: attemptRefSchema.optional(),
     objects: objectsSchema,
     isOpen,
+    workspace: digestSchema
+      .optional()
+      .describe('with `isOpen`: hash of the workspace key that the client has presented'),
     startOn: nodeIdSchema
       .optional()
       .describe('if the block is one item of an open job that has no other work, also assigns it to this node'),
@@ -112,9 +115,9 @@ export const appendBlock = defineOperation(
   z.object({
     /**
      * `different`: a later attempt of `split` returned other items; see {@link restartSplit}. For an open job: the block neither repeats a
-     * stored block nor follows the last one. `closed`: the job is not open, or no longer.
+     * stored block nor follows the last one. `closed`: the job is not open, or no longer. `otherWorkspace`: `workspace` is not the one of the job.
      */
-    outcome: z.enum(['stored', 'same', 'different', 'closed', 'staleAttempt', 'jobEnded']),
+    outcome: z.enum(['stored', 'same', 'different', 'closed', 'otherWorkspace', 'staleAttempt', 'jobEnded']),
     items: count('with `isOpen`: number of stored items').optional(),
     job: jobRecordSchema.optional().describe('set together with `started`'),
     started: startedSchema,

@@ -79,7 +79,7 @@ export interface AppendInput {
  * @throws InvalidRequestError if the block does not follow the stored blocks.
  */
 export function decideAppend({ job, stored, blocks, part, request }: AppendInput): AppendOutcome {
-  if (request.isOpen === true) return decideOpenAppend(job, stored, request.block);
+  if (request.isOpen === true) return decideOpenAppend(job, stored, request);
   if (isJobEnded(job.state)) return 'jobEnded';
   if (request.generation !== job.generation) return 'staleAttempt';
   if (request.attempt && !mayAppend(job, part, request.attempt.attempt)) return 'staleAttempt';
@@ -93,9 +93,14 @@ export function decideAppend({ job, stored, blocks, part, request }: AppendInput
 }
 
 /** A repeated block is confirmed even after the end of the job. So `closed` always means that the items were not added. */
-function decideOpenAppend(job: JobFacts, stored: BlockHead | undefined, block: BlockHead): AppendOutcome {
+function decideOpenAppend(
+  job: JobFacts,
+  stored: BlockHead | undefined,
+  { block, workspace }: AppendRequest,
+): AppendOutcome {
   if (block.no !== block.from) throw createRequestError('block.no', 'the number of the first item');
   if (!job.openInput) return 'closed';
+  if (job.openInput.workspace !== workspace) return 'otherWorkspace';
   if (stored && isSameBlock(stored, block)) return 'same';
   if (job.sealed || job.state !== 'running') return 'closed';
   return block.from === job.items ? 'stored' : 'different';

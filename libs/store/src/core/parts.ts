@@ -13,6 +13,8 @@ import {
   formatPartId,
   mayOverlap,
   spareReasons,
+  type JobSpec,
+  getOpenInput,
 } from '@das/contracts';
 import type { NodeId, PartId } from '@das/kernel';
 
@@ -70,13 +72,22 @@ export interface StoredPart {
   readonly fatal?: boolean | undefined;
 }
 
+/** The time limits of an open job, and the ID of the workspace whose key a client needs to add items. */
+export type OpenFacts = OpenInput & { readonly workspace?: string | undefined };
+
+/** Returns undefined unless the job was submitted as an open job. */
+export function getOpenFacts(spec: JobSpec): OpenFacts | undefined {
+  const open = getOpenInput(spec);
+  return open && { ...open, workspace: spec.workspace?.id };
+}
+
 /** The properties of a job on which the decisions in this folder depend. */
 export interface JobFacts {
   readonly state: JobState;
   readonly generation: number;
   readonly sealed: boolean;
   /** Set if the job was submitted as an open job. */
-  readonly openInput?: OpenInput | null | undefined;
+  readonly openInput?: OpenFacts | null | undefined;
   readonly items: number;
   readonly cut: number;
   readonly retries: number;

@@ -20,7 +20,7 @@ import {
 } from '@das/contracts';
 import { type Clock, type EpochMs, type JobId, type NodeId, type PartId, toEpochMs, move } from '@das/kernel';
 import type { TemporaryKey } from '../ports/joining/nodes.js';
-import { type JobFacts, type StoredPart, isPartOpen } from '../core/parts.js';
+import { type JobFacts, type StoredPart, isPartOpen, getOpenFacts } from '../core/parts.js';
 import { getAge } from '../core/input.js';
 import type { StoredLock } from '../core/locks.js';
 import { getOverdue } from '../core/open-jobs.js';
@@ -162,7 +162,7 @@ export function toJobFacts(job: MemoryJob): JobFacts {
   const { state, generation, sealed, items, cut, spec, decision } = job;
   const { retries } = spec.options;
   const facts = { state, generation, sealed, items, cut, retries, reduces: spec.functions.reduce };
-  return { ...facts, ...getDefinedHooks(spec), decision, openInput: getOpenInput(spec) };
+  return { ...facts, ...getDefinedHooks(spec), decision, openInput: getOpenFacts(spec) };
 }
 
 export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'clock'>): JobRecord {

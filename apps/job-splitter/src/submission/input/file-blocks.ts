@@ -2,6 +2,7 @@ import { Fault, type FileItem, fileItemSchema, findFileObject, limits, parseVali
 import { type InputFile, type InputSummary, peek } from '@das/input';
 import type { Clock } from '@das/kernel';
 import { type ObjectClient, createObjectNotFoundFault } from '@das/objects';
+import { type ModalSubmission, checkFileMode } from '../../core/job-modes.js';
 import { type Block, BlockBuilder } from './block-builder.js';
 import { createArchiveFault, isTar, readTarItems, tarHeadBytes } from './tar-files.js';
 
@@ -12,13 +13,13 @@ const newline = 0x0a;
 /**
  * Divides a list of items into blocks. Each item is a file. Checks that the object of each file is stored, and adds its size to the item.
  * Each block lists its objects, so that they are kept as long as the job. Yields an empty list for data that completes no block.
- * Stops reading after `max` items. The result can contain more items, because they arrive in batches, which are not cut.
+ * Stops reading after `sample` items. The result can contain more items, because they arrive in batches, which are not cut.
  * @throws Fault REQUEST_INVALID for an invalid item; OBJECT_NOT_FOUND with the name of the file; any error of the upload.
  */
 export async function* cutFiles(
   files: AsyncIterable<readonly FileItem[]> | Iterable<readonly FileItem[]>,
   objects: ObjectClient,
-  max = Infinity,
+  { sample = Infinity, workspace }: Pick<ModalSubmission, 'sample' | 'workspace'> = {},
 ): AsyncIterable<readonly Block[]> {
   const builder = new BlockBuilder();
   const waiting: Array<readonly string[]> = [];
@@ -27,13 +28,14 @@ export async function* cutFiles(
     return own.size === 0 ? block : { ...block, objects: [...own] };
   };
   for await (const batch of files) {
+    for (const item of batch) checkFileMode(item, workspace);
     for (const item of await withSizes(batch, objects)) {
       waiting.push(listObjects([item]));
       const complete = builder.add(Buffer.from(JSON.stringify(item)));
       if (complete.length > 0) yield complete.map(withObjects);
     }
     yield [];
-    if (builder.items >= max) break;
+    if (builder.items >= sample) break;
   }
   yield builder.flush().map(withObjects);
 }
@@ -77,6 +79,7 @@ export async function* readFileItems(
   summary: InputSummary,
   objects: ObjectClient,
   clock: Clock,
+  workspace?: ModalSubmission['workspace'],
 ): AsyncGenerator<readonly FileItem[], void> {
   let batch: FileItem[] = [];
   let line = 0;
@@ -84,6 +87,8 @@ export async function* readFileItems(
     summary.addList(name);
     const peeked = await peek(bytes, { bytesMax: tarHeadBytes });
     if (isTar(peeked.head)) {
+      // Reading the archive stores its files, so the check comes first.
+      checkFileMode({ name }, workspace);
       yield* readTarItems(peeked.bytes, objects, clock);
       continue;
     }

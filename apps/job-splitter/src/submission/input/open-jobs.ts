@@ -3,6 +3,7 @@ import { type Caller, Owners, UserObjects, apiLimits, createBodyTooLargeFault } 
 import { Fault, type ReplyOf, type RequestOf, type api, appendBlock, limits, sealJob } from '@das/contracts';
 import type { JobId, NodeId } from '@das/kernel';
 import { StoreClient } from '@das/store-client';
+import { createAppendKeyFault } from '../../core/job-modes.js';
 import { JobCreator } from '../job-creator.js';
 import { sha256Hex } from '../scripts.js';
 import { BlockCutter, itemsMax } from './blocks.js';
@@ -24,14 +25,15 @@ export class OpenJobs {
   ) {}
 
   /**
-   * Stores the lines of `body` as one block, so a request adds all of its items or none.
-   * @throws Fault ITEMS_CONFLICT, JOB_CLOSED, JOB_NOT_FOUND, OBJECT_NOT_FOUND, PAYLOAD_TOO_LARGE, SCOPE_MISSING;
+   * Stores the lines of `body` as one block, so a request adds all of its items or none. `workspace` is the hash of the presented key.
+   * @throws Fault ITEMS_CONFLICT, JOB_CLOSED, JOB_NOT_FOUND, OBJECT_NOT_FOUND, PAYLOAD_TOO_LARGE, SCOPE_MISSING, WORKSPACE_KEY_MISSING;
    * the faults of {@link BlockCutter} and of the store.
    */
   async add(
     { job: id, from, objects }: RequestOf<typeof api.addItems>,
     body: Uint8Array,
     caller: Caller,
+    workspace?: string,
   ): Promise<Total> {
     const job = await this.store.resolve(id);
     // An item can be code, such as a call of the Python client. It runs with the variables and folders of the job.
@@ -43,13 +45,14 @@ export class OpenJobs {
       throw createBodyTooLargeFault('the text of the items', limits.pageBytesMax, divideHint);
     const block = { no: from, from, to: from + texts.length, digest: sha256Hex(lines) };
     const store = async (startOn?: NodeId) => {
-      const request = { job, generation: 1, block, objects, isOpen: true, startOn };
+      const request = { job, generation: 1, block, objects, isOpen: true, workspace, startOn };
       return (await this.store.ask(appendBlock, request, lines)).body;
     };
     const { outcome, items = 0 } = await this.store.retry(apiLimits.storeTimeoutMs, () =>
       texts.length === 1 ? this.creator.startHere({ warmFor: job }, lines, store) : store(),
     );
     if (outcome === 'stored' || outcome === 'same') return { items };
+    if (outcome === 'otherWorkspace') throw createAppendKeyFault(job);
     if (outcome !== 'different') throw createClosedFault(job);
     const reason = from > items ? 'earlier items are missing' : 'other items have these numbers';
     throw new Fault('ITEMS_CONFLICT', `job ${job} cannot add items from ${from} on: ${reason}`, {

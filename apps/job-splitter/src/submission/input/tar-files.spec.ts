@@ -85,7 +85,7 @@ describe('a tar archive as input', () => {
     const find = (names: readonly string[]) => Promise.resolve(names.map((sha256) => ({ sha256, bytes: 300_000 })));
     const items = readTarItems(bytes, objects, new FakeClock());
     let last = 0;
-    for await (const blocks of cutFiles(items, { find } as never, 1)) last = blocks.at(-1)?.to ?? last;
+    for await (const blocks of cutFiles(items, { find } as never, { sample: 1 })) last = blocks.at(-1)?.to ?? last;
     expect([last, stored.size]).toEqual([1, 1]);
   });
 

@@ -32,8 +32,11 @@ const pickCode = ({ language, code, bundle, filename, commandText, command }: Jo
   [command?.run, command?.words],
 ];
 
-/** Returns whether two jobs run the same code with the same included files. */
-export const hasSameCode = (one: JobSpec, other: JobSpec): boolean => isDeepStrictEqual(pickCode(one), pickCode(other));
+const isInPlace = ({ workspace }: JobSpec): boolean => workspace !== undefined;
+
+/** Returns whether two jobs run the same code with the same included files, and in the same mode. */
+export const hasSameCode = (one: JobSpec, other: JobSpec): boolean =>
+  isInPlace(one) === isInPlace(other) && isDeepStrictEqual(pickCode(one), pickCode(other));
 
 const hasFiles = ({ input }: JobSpec): boolean => input.kind === 'blocks' && input.files === true;
 
@@ -43,6 +46,7 @@ function listCauses(spec: JobSpec): Record<string, unknown> {
   const relevant = Object.entries(options).filter(([name]) => !ignoredOptions.includes(name as keyof StoredOptions));
   const toFlag = (name: string): string => optionFields.find(({ path }) => path === name)?.flag ?? name;
   return {
+    '--sandbox': !isInPlace(spec),
     'the code or the included files': pickCode(spec),
     'the parameters': exactParams ?? { ...params },
     'the kind of items': hasFiles(spec),

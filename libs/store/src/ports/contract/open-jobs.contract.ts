@@ -8,10 +8,16 @@ const open = { idleMs: 600_000, leaseMs: 60_000 };
 const createOpenJob = (s: Scenario, more: Partial<JobSpec> = {}) =>
   s.create(createJobSpec({ input: { kind: 'blocks', open }, ...more }));
 
-function add(s: Scenario, job: JobId, from: number, to: number, more: { text?: string; startOn?: NodeId } = {}) {
+function add(
+  s: Scenario,
+  job: JobId,
+  from: number,
+  to: number,
+  more: { text?: string; startOn?: NodeId; workspace?: string } = {},
+) {
   const { head, lines } = createBlock(from, from, to, more.text);
   return s.store.appendBlock(
-    { job, generation: 1, block: head, isOpen: true, startOn: more.startOn },
+    { job, generation: 1, block: head, isOpen: true, startOn: more.startOn, workspace: more.workspace },
     encodeText(lines),
   );
 }
@@ -33,6 +39,16 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
       expect((await add(s, job, 2, 3)).outcome).toBe('closed');
       await s.store.cancelJob({ job, reason: 'enough' });
       expect([(await add(s, job, 0, 2)).outcome, await seal(s, job, 2)]).toEqual(['same', 'sealed']);
+    });
+
+    it('need the workspace of the job, also to be repeated', async () => {
+      const s = await setup();
+      const [own, other] = [{ workspace: 'a'.repeat(64) }, { workspace: 'b'.repeat(64) }];
+      const job = await createOpenJob(s, { workspace: { id: own.workspace } });
+      const outcomes = [];
+      for (const more of [{}, other, own, {}, own]) outcomes.push((await add(s, job, 0, 1, more)).outcome);
+      expect(outcomes).toEqual(['otherWorkspace', 'otherWorkspace', 'stored', 'otherWorkspace', 'same']);
+      expect(await add(s, await createOpenJob(s), 0, 1, own)).toEqual({ outcome: 'otherWorkspace', items: 0 });
     });
 
     it('cannot be added to an upload, nor can a client seal one', async () => {

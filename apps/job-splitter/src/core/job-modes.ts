@@ -1,0 +1,127 @@
+// A job with a workspace runs in place, and a job without one runs in a sandbox (ADR 82). This file says what each mode accepts.
+import { Fault, type FileItem, type JobSpec, type Submission, workspaceKeyHeader } from '@das/contracts';
+
+/** A submission, with the workspace whose key the client has presented. */
+export type ModalSubmission = Submission & Pick<JobSpec, 'workspace'>;
+type ModalJob = Pick<JobSpec, 'job' | 'workspace'>;
+
+interface Refusal {
+  readonly field: string;
+  readonly applies: (submission: Submission) => boolean;
+  readonly message: string;
+  readonly hint: string;
+}
+
+const refusedInPlace: readonly Refusal[] = [
+  {
+    field: 'env',
+    applies: ({ env = {} }) => Object.keys(env).length > 0,
+    message: 'env: the variables of a job in place do not pass through the cluster',
+    hint: 'set them in your shell, or use --sandbox',
+  },
+  {
+    field: 'envFrom',
+    applies: ({ envFrom }) => envFrom !== undefined,
+    message: 'envFrom: a job in place cannot take the variables of another job',
+    hint: 'set them in your shell, or use --sandbox',
+  },
+  {
+    field: 'venv',
+    applies: ({ venv }) => venv !== undefined,
+    message: '--venv needs --sandbox',
+    hint: 'without it, activate the environment: the job uses the python3 of your PATH',
+  },
+  {
+    field: 'outputFiles',
+    applies: ({ outputFiles }) => outputFiles === true,
+    message: '--output-dir needs --sandbox. Without it, write the files where you want them, such as out/{/}',
+    hint: 'remove --output-dir, or add --sandbox',
+  },
+  {
+    field: 'limits.scratchBytes',
+    applies: ({ limits }) => limits?.scratchBytes !== undefined,
+    message: 'limits.scratchBytes: a job in place writes to your own folders, whose size the nodes cannot limit',
+    hint: 'remove this limit, or add --sandbox',
+  },
+  {
+    field: 'code.language',
+    applies: ({ code }) => code?.language === 'wasm',
+    message: 'a WebAssembly module cannot run in place',
+    hint: 'use --sandbox',
+  },
+  {
+    field: 'code.bundle',
+    applies: ({ code }) => code?.bundle !== undefined && (code.language ?? 'python') !== 'python',
+    message: 'in place, only a Python script can be sent as a bundle',
+    hint: 'send only the script or the command, which reads its other files from your folder; or use --sandbox',
+  },
+];
+
+const refusedInSandbox: readonly Refusal[] = [
+  {
+    field: 'ownNodes',
+    applies: ({ ownNodes }) => ownNodes !== undefined,
+    message: 'ownNodes: this field applies only to a job in place',
+    hint: `omit it, or send the header ${workspaceKeyHeader}`,
+  },
+];
+
+/**
+ * Checks the options and the code. The language of a bundle may be known only after its inspection, so call this function again then.
+ * @throws Fault REQUEST_INVALID if the mode of the submission does not support one of them.
+ */
+export function checkMode(submission: ModalSubmission): void {
+  const refusals = submission.workspace === undefined ? refusedInSandbox : refusedInPlace;
+  const found = refusals.find(({ applies }) => applies(submission));
+  if (found !== undefined) throw new Fault('REQUEST_INVALID', found.message, { field: found.field, hint: found.hint });
+}
+
+/** @throws Fault REQUEST_INVALID unless the file is a path in a job in place, or has its content in a sandbox job. */
+export function checkFileMode({ name, path }: Pick<FileItem, 'name' | 'path'>, workspace: JobSpec['workspace']): void {
+  if (workspace !== undefined && path === undefined)
+    throw new Fault('REQUEST_INVALID', `${name}: a job in place takes the paths of its files, not their content`, {
+      field: 'input',
+      hint: 'send each file as {"name", "bytes", "path"}, or use --sandbox',
+    });
+  if (workspace === undefined && path !== undefined)
+    throw new Fault('REQUEST_INVALID', `${name}: a sandbox job takes the content of its files, not their paths`, {
+      field: 'input',
+      hint: 'store the content as an object, or send a tar archive of the files',
+    });
+}
+
+/**
+ * Checks that a new job with the workspace `id` may run the items of an earlier job.
+ * @throws Fault WORKSPACE_KEY_MISSING unless a job in place gets a new key; REQUEST_INVALID if a sandbox job gets a key.
+ */
+export function checkRetryMode({ job, workspace }: ModalJob, id: string | undefined): void {
+  if (workspace === undefined && id !== undefined)
+    throw new Fault('REQUEST_INVALID', `job ${job} ran in a sandbox, so its items cannot run in place`, {
+      field: workspaceKeyHeader,
+      hint: 'retry it without this header, or submit a new job with das run',
+    });
+  if (workspace !== undefined && (id === undefined || id === workspace.id))
+    throw new Fault('WORKSPACE_KEY_MISSING', `job ${job} ran in place, so a retry needs a new key of its submitter`, {
+      hint: `on the machine of the submitter, run das retry ${job}`,
+    });
+}
+
+/** @throws Fault REQUEST_INVALID if the job that `envFrom` names has run in place. */
+export function checkVariableSource({ job, workspace }: ModalJob): void {
+  if (workspace === undefined) return;
+  throw new Fault(
+    'REQUEST_INVALID',
+    `envFrom: job ${job} is a job in place, so the cluster does not have its variables`,
+    {
+      field: 'envFrom',
+      hint: 'give the values with --env or --env-file',
+    },
+  );
+}
+
+/** The fault if a request adds items with another key than the one of the job. A sandbox job has no key. */
+export const createAppendKeyFault = (job: string): Fault =>
+  new Fault('WORKSPACE_KEY_MISSING', `the items were not added, because they lack the workspace key of job ${job}`, {
+    field: workspaceKeyHeader,
+    hint: 'only the client that has submitted a job in place can add items to it, over REST; for a sandbox job, send no key',
+  });
