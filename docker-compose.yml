@@ -44,7 +44,8 @@ x-control: &control
   environment:
     <<: *environment
     DAS_TLS_NAMES: nodes
-    DAS_INITIAL_CONFIG:
+    # The containers have neither the files nor the programs of a user, so no job could run in place.
+    DAS_INITIAL_CONFIG: sandbox=on ${DAS_INITIAL_CONFIG:-}
     DAS_JAEGER_URL:
     DAS_MQTT_URL:
     DAS_NATS_URL:

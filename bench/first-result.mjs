@@ -24,7 +24,13 @@ function installPackage() {
 async function measure(home) {
   const options = {
     cwd: folder,
-    env: { PATH: process.env.PATH, DAS_PG_BIN: process.env.DAS_PG_BIN, HOME: folder, DAS_HOME: home },
+    env: {
+      PATH: process.env.PATH,
+      DAS_PG_BIN: process.env.DAS_PG_BIN,
+      HOME: folder,
+      DAS_HOME: home,
+      DAS_INITIAL_CONFIG: 'sandbox=on',
+    },
   };
   const began = performance.now();
   const child = spawn(das, ['run', 'square.py', '--range', '0:5'], { ...options, stdio: ['ignore', 'pipe', 'pipe'] });

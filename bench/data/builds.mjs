@@ -22,7 +22,10 @@ export async function installBuild(name, source, place) {
     das = join(folder, 'bin/das');
   }
   const env = { ...measuredEnv, DAS_SLOTS: String(slots) };
-  return { name, das, folder, env, help: await run([das, 'run', '--help'], { ...place, env }) };
+  const help = await run([das, 'run', '--help'], { ...place, env });
+  // A build without this flag has only sandbox jobs, and rejects the policy.
+  const policy = help.includes('--sandbox') ? { DAS_INITIAL_CONFIG: 'sandbox=on' } : {};
+  return { name, das, folder, env: { ...env, ...policy }, help };
 }
 
 /** Runs `das up` or `das join` in the foreground, so that all its processes are descendants of this one. */

@@ -21,7 +21,7 @@ const env = {
   DAS_NODE_PROGRAM: join(import.meta.dirname, '../../dist/node.js'),
   ...measuredEnv,
   DAS_SLOTS: '1',
-  DAS_INITIAL_CONFIG: `election-priority=leader=2,collector=1 ${process.env.DAS_INITIAL_CONFIG ?? ''}`,
+  DAS_INITIAL_CONFIG: `sandbox=on election-priority=leader=2,collector=1 ${process.env.DAS_INITIAL_CONFIG ?? ''}`,
 };
 
 /**

@@ -5,7 +5,14 @@ import { borrowCluster, shared } from './shared-clusters.js';
 import { TestCluster, type TestClusterOptions, testCluster } from './test-cluster.js';
 
 export { restoreCluster, shared } from './shared-clusters.js';
-export { TestCluster, type TestClusterOptions, patientDetectors, testCluster } from './test-cluster.js';
+export {
+  TestCluster,
+  type TestClusterOptions,
+  patientDetectors,
+  patientDetectorsInPlace,
+  sandboxPolicy,
+  testCluster,
+} from './test-cluster.js';
 export { until, waitForEnd } from './until.js';
 
 export const repository = resolve(__dirname, '../..');

@@ -1,7 +1,7 @@
 import { chown } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Ended, startProcess } from './command-line.js';
-import { repository } from './harness.js';
+import { repository, sandboxPolicy } from './harness.js';
 
 const nobody = 65_534;
 
@@ -37,7 +37,13 @@ export class InstalledPackage {
   /** Starts a shell command line as the user, in the home. */
   start(line: string, env: NodeJS.ProcessEnv = {}): ReturnType<typeof startProcess> {
     const { PATH, DAS_PG_BIN, DAS_PYTHON } = process.env;
-    return startProcess([...this.asUser, 'sh', '-c', line], this.home, { PATH, DAS_PG_BIN, DAS_PYTHON, ...env });
+    return startProcess([...this.asUser, 'sh', '-c', line], this.home, {
+      PATH,
+      DAS_PG_BIN,
+      DAS_PYTHON,
+      ...sandboxPolicy,
+      ...env,
+    });
   }
 
   /** Like {@link start}, but resolves with the standard output. @throws Error if the line fails. */

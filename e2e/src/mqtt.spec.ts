@@ -11,14 +11,27 @@ import { needs } from '@das/testing/run';
 import { inviteMachine } from './access/invite.js';
 import { requestOverBus } from './bus-requests.js';
 import { startProcess } from './command-line.js';
-import { type TestCluster, clusterForTests, dasProgram, repository, script, testCluster, until } from './harness.js';
+import {
+  type TestCluster,
+  clusterForTests,
+  dasProgram,
+  repository,
+  script,
+  testCluster,
+  until,
+  sandboxPolicy,
+} from './harness.js';
 
 describe('a cluster on mosquitto', () => {
   needs('mosquitto');
   const running = clusterForTests({ nodes: 2, env: { DAS_TEST_BUS: 'mqtt' } });
   const folder = createTestFolder();
   const startDas = (words: string, env: NodeJS.ProcessEnv = {}) =>
-    startProcess([process.execPath, dasProgram, ...words.split(' ')], folder, { ...process.env, ...env });
+    startProcess([process.execPath, dasProgram, ...words.split(' ')], folder, {
+      ...process.env,
+      ...sandboxPolicy,
+      ...env,
+    });
 
   it('returns the same bytes for the job das-quality as a cluster on NATS', async () => {
     const program = join(repository, 'examples/das-server/dist/main.js');

@@ -14,6 +14,8 @@ export interface TestClusterOptions {
   readonly split?: boolean;
   /** Tests of faults need the real timeouts, with which the cluster notices a lost node in seconds. @default 'patient' */
   readonly detectors?: 'patient' | 'real';
+  /** Keeps the default of the policy `sandbox`, so that the clients submit jobs in place. Give them their own `HOME` for the proofs. */
+  readonly inPlace?: boolean;
   /** Creates {@link TestCluster.scriptFolder}. */
   readonly hasScriptFolder?: boolean;
   readonly env?: Readonly<Record<string, string>>;
@@ -29,8 +31,11 @@ export interface TestClusterOptions {
 /** With `DAS_E2E_PROCESSES=split`, the clusters of all tests have one process for each service. */
 const splitByDefault = process.env['DAS_E2E_PROCESSES'] === 'split';
 
+/** The variables of a new cluster whose clients submit sandbox jobs. */
+export const sandboxPolicy = { DAS_INITIAL_CONFIG: 'sandbox=on' };
+
 /** A node counts as lost only after a minute of silence. Otherwise a busy machine would cause faults that the test does not expect. */
-export const patientDetectors = {
+export const patientDetectorsInPlace = {
   DAS_ELECTION_TIMEOUT_MS: '60000',
   DAS_INITIAL_CONFIG: 'election-preempt=off',
   DAS_HEARTBEAT_TIMEOUT_MS: '60000',
@@ -40,6 +45,13 @@ export const patientDetectors = {
   DAS_GOSSIP_PROBE_TIMEOUT_MS: '1000',
   DAS_GOSSIP_SUSPICION_MULT: '20',
 };
+
+/** {@link patientDetectorsInPlace} with {@link sandboxPolicy}. */
+export const patientDetectors = addSandboxPolicy(patientDetectorsInPlace);
+
+function addSandboxPolicy<Env extends NodeJS.ProcessEnv>(env: Env): Env {
+  return { ...env, DAS_INITIAL_CONFIG: `${sandboxPolicy.DAS_INITIAL_CONFIG} ${env['DAS_INITIAL_CONFIG'] ?? ''}` };
+}
 
 /**
  * Starts a cluster with its own NATS (with `DAS_TEST_BUS=mqtt`: mosquitto), Postgres and folder.
@@ -51,6 +63,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
   try {
     if (options.hasScriptFolder) Object.assign(running, { scriptFolder: await createScriptFolder() });
     if (options.databaseUrl === undefined) await copyEmptyPostgres(join(home, 'postgres'));
+    const env = createEnvironment(options, running);
     const cluster = await startClusterOnTestBus({
       home,
       nodes: Array.from({ length: options.nodes ?? 3 }, (_, index) => `node-${index + 1}`),
@@ -60,7 +73,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
       natsUrl: options.natsUrl,
       ...(options.token && { token: options.token }),
       ...(options.nodeEnv && { nodeEnv: options.nodeEnv }),
-      env: createEnvironment(options, running),
+      env: options.inPlace ? env : addSandboxPolicy(env),
     });
     Object.assign(running, { cluster, keepLogs: explainByLogs(cluster) });
     const ca = await readHomeCa(home);
@@ -73,7 +86,7 @@ export async function testCluster(options: TestClusterOptions = {}): Promise<Tes
 
 const createEnvironment = (options: TestClusterOptions, { scriptFolder }: TestCluster): NodeJS.ProcessEnv => ({
   ...process.env,
-  ...(options.detectors !== 'real' && patientDetectors),
+  ...(options.detectors !== 'real' && patientDetectorsInPlace),
   ...(scriptFolder && { DAS_SCRIPT_WRITE_PATHS: scriptFolder }),
   // A cluster with an external broker permits no folders by default, but jobs must read their gates.
   ...(process.env['DAS_TEST_BUS'] === 'mqtt' && { DAS_ALLOW_READ: tmpdir() }),

@@ -16,7 +16,7 @@ it('shows no secret of a secured cluster in logs, processes, events, traces or J
   const [receiver, password] = [await OtlpReceiver.listen(), createId()];
   await writeFiles(folder, {
     'job.py': 'def map(item): return item\n',
-    hook: `alert-webhook=http://u:${password}@127.0.0.1:1/`,
+    hook: `sandbox=on alert-webhook=http://u:${password}@127.0.0.1:1/`,
   });
   const env = {
     ...process.env,

@@ -18,7 +18,9 @@ export class SlurmUser {
 
   constructor() {
     afterAll(() => stopSlurm(this.terminal));
-    const openTerminal = machineForTests('DAS_SLOTS=0 DAS_TLS=on das up --detach');
+    const openTerminal = machineForTests(
+      'DAS_INITIAL_CONFIG="sandbox=on $DAS_INITIAL_CONFIG" DAS_SLOTS=0 DAS_TLS=on das up --detach',
+    );
     beforeAll(async () => {
       this.terminal = openTerminal();
       await writeFiles(this.terminal.folder, { 'gated.py': gated });

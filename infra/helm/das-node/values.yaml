@@ -9,6 +9,7 @@ imagePullSecrets: []
 seccompProfile: { type: RuntimeDefault }
 
 # Policies for the first start, such as "job-retention=30d election=lease". Afterwards, use `das config set`.
+# The chart adds sandbox=on, unless this text sets that policy.
 initialConfig: ''
 
 # Control nodes serve the API, elect the leader and hold the authority.

@@ -61,7 +61,7 @@ export class ReliabilityCluster {
       TMPDIR: temp,
       DAS_TEST_RUN: mark,
       DAS_SLOTS: String(options.slots),
-      DAS_INITIAL_CONFIG: `election=${options.strategy} election-voters=${options.strategy === 'raft' ? names.join(',') : 'none'}`,
+      DAS_INITIAL_CONFIG: `sandbox=on election=${options.strategy} election-voters=${options.strategy === 'raft' ? names.join(',') : 'none'}`,
     };
     const home = join(folder, 'home');
     const split = options.processes === 'split';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Member, api } from '@das/contracts';
 import { getJoinHome, getTokenFile } from '@das/supervisor';
-import { dasProgram, until } from '../../harness.js';
+import { dasProgram, until, sandboxPolicy } from '../../harness.js';
 import { listDescendants } from '../../processes.js';
 import type { Rest } from '../../rest.js';
 import { type Command, watchCommand } from '../../two-machines.js';
@@ -64,6 +64,7 @@ export class Site {
       PATH: `${process.env['PATH']}:/usr/sbin`,
       DAS_HOME: this.#getOwnHome(host),
       DAS_SLOTS: '1',
+      ...sandboxPolicy,
       ...this.env,
     };
     const child = spawn(file, args, { cwd: this.folder, env, stdio: ['ignore', 'pipe', 'pipe'] });

@@ -31,9 +31,9 @@ spec:
             - {name: DAS_REST_URL, value: "https://$(POD_NAME).{{ $name }}-control.{{ $domain }}:8080"}
             - {name: DAS_TLS_NAMES, value: {{ join "," $names | quote }}}
             - {name: DAS_AUTOSCALED, value: {{ .Values.autoscaling.enabled | quote }}}
-            {{- with .Values.initialConfig }}
-            - {name: DAS_INITIAL_CONFIG, value: {{ quote . }}}
-            {{- end }}
+            # The pods have neither the files nor the programs of a user, so no job could run in place.
+            {{- $sandbox := ternary "" "sandbox=on" (regexMatch "(^|\\s)sandbox=" .Values.initialConfig) }}
+            - {name: DAS_INITIAL_CONFIG, value: {{ printf "%s %s" $sandbox .Values.initialConfig | trim | quote }}}
             - {name: DAS_OBJECTS_PORT, value: "7947"}
             - name: DAS_NATS_URL
               value: {{ range $index := until 3 }}{{ if $index }},{{ end }}tls://{{ $name }}-bus-{{ $index }}.{{ $name }}-bus:4222{{ end }}
