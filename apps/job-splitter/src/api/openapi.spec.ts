@@ -75,6 +75,7 @@ describe('the OpenAPI document', () => {
       'wait',
       'results',
       'traceparent',
+      'Das-Workspace-Key',
       'Idempotency-Key',
     ]);
     expect(document.paths['/v1/jobs/{id}/parts']?.get?.parameters).toMatchObject([
