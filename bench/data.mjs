@@ -42,12 +42,11 @@ async function measureRounds(workload, clusters, place) {
 }
 
 async function measureWorkload(workload, clusters, place) {
-  const { id, title, limitName, goal, flag = '', isJoined } = workload;
-  const fitting = clusters.filter(({ help }) => help.includes(flag));
-  const able = isJoined ? [] : fitting;
+  const { id, title, limitName, goal, isJoined } = workload;
+  const able = isJoined ? [] : clusters;
   const stops = [];
   try {
-    for (const build of isJoined ? fitting : []) {
+    for (const build of isJoined ? clusters : []) {
       // Only a cluster with TLS admits machines.
       const cluster = await startCluster({ ...build, env: { ...build.env, DAS_TLS: 'on' } }, place, 'secured');
       able.push(cluster);

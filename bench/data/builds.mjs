@@ -8,7 +8,7 @@ export const slots = 2;
 
 /**
  * Packs the clone `source` and installs the package below `place.cwd`. If `source` is a file, it is used as the launcher instead.
- * Resolves with the launcher and with the help of its `das run`.
+ * Resolves with the launcher.
  */
 export async function installBuild(name, source, place) {
   const folder = join(place.cwd, name);
@@ -25,7 +25,7 @@ export async function installBuild(name, source, place) {
   const help = await run([das, 'run', '--help'], { ...place, env });
   // A build without this flag has only sandbox jobs, and rejects the policy.
   const policy = help.includes('--sandbox') ? { DAS_INITIAL_CONFIG: 'sandbox=on' } : {};
-  return { name, das, folder, env: { ...env, ...policy }, help };
+  return { name, das, folder, env: { ...env, ...policy } };
 }
 
 /** Runs `das up` or `das join` in the foreground, so that all its processes are descendants of this one. */

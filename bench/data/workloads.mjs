@@ -123,8 +123,8 @@ const compareWithServer = (...flags) => ({
 });
 
 /**
- * `goal`: the highest acceptable ratio of the wall times. `flag`: a build can only run the workload if `das run` has this option.
- * @type {{ id: string, title: string, goal: number, limitName: string, limit: Function, ours: Function, flag?: string, isJoined?: boolean }[]}
+ * `goal`: the highest acceptable ratio of the wall times.
+ * @type {{ id: string, title: string, goal: number, limitName: string, limit: Function, ours: Function, isJoined?: boolean }[]}
  */
 export const workloads = [
   {

@@ -37,7 +37,7 @@ describe('das run', () => {
       const refused = await das(['run', script]);
       expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('url')]);
       const offline = await das(['run', script, '--retries', '0', '--param', `url=${url}`]);
-      expect(offline.stderr).toContain('das run --network');
+      expect([offline.code, offline.stderr]).toEqual([1, expect.stringContaining('--network')]);
       const { code, stdout } = await das(['run', script, '--network', '--param', `url=${url}`]);
       const ranked = parseLines<{ quality: number }>(stdout);
       expect(code).toBe(0);

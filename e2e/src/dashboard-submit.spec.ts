@@ -128,23 +128,15 @@ describe('the web page below a path of a proxy', () => {
     await page.getByText('101+5.5').waitFor();
   });
 
-  it('sends included files, and the files that the columns of a table name', async () => {
-    const add = async (group: string, name: string, text: string): Promise<void> => {
-      const chooser = page.waitForEvent('filechooser');
-      await page.getByRole('group', { name: group }).getByRole('button', { name: 'Add files' }).click();
-      await (await chooser).setFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });
-    };
-    await type('def map(row):\n    return open("réf.txt").read() + open(row["data"]).read()\n');
-    await page.getByRole('textbox', { name: 'Lines' }).fill('id,data\n1,./a.bin');
+  it('sends included files', async () => {
+    await type('def map(row):\n    return open("réf.txt").read() + row["data"]\n');
+    await page.getByRole('textbox', { name: 'Lines' }).fill('id,data\n1,own');
     await page.getByRole('combobox', { name: 'First row' }).selectOption('header');
-    await page.locator('summary', { hasText: 'Input' }).click();
-    await page.getByLabel('--file-columns').fill('data');
-    await add('Included files', 'réf.txt', 'shared+');
+    const chooser = page.waitForEvent('filechooser');
+    await page.getByRole('group', { name: 'Included files' }).getByRole('button', { name: 'Add files' }).click();
+    await (await chooser).setFiles({ name: 'réf.txt', mimeType: 'text/plain', buffer: Buffer.from('included+') });
     await page.getByRole('button', { name: 'Try 10 items' }).click();
-    await page.getByText('names "./a.bin", but no file with this path was sent').waitFor();
-    await add('Files that the table names', 'a.bin', 'own');
-    await page.getByRole('button', { name: 'Try 10 items' }).click();
-    await page.getByText('shared+own').waitFor();
+    await page.getByText('included+own').waitFor();
   });
 
   it('shows the files of a job under the security policy, and runs none of them', async () => {

@@ -54,26 +54,24 @@ const das = (line: string): Promise<Ended> => {
 };
 const once = '--range 0:1 --retries 0';
 
-describe('a hint that is followed literally', () => {
+describe('a job that needs more than its code', () => {
   it.each([
-    ['read.py', '--read', 1],
-    ['home.py', '--read', 1],
-    ['home.py', '--read', 2],
-    ['write.py', '--write', 2],
-    ['near.py', '--include', 1],
+    ['read.py', '--read $ROOT/in', 1],
+    ['home.py', '--read ~/data', 1],
+    ['home.py', '--read ~/data', 2],
+    ['write.py', '--write $ROOT/out', 2],
+    ['near.py', '--include a.txt', 1],
     ['socket.py --param port=$PORT', '--network', 1],
-    ['read.js', '--read', 2],
-    ['write.js', '--write', 1],
+    ['read.js', '--read $ROOT/in', 2],
+    ['write.js', '--write $ROOT/out', 1],
     ['socket.js --param port=$PORT', '--network', 1],
-    ['--command "cat $ROOT/in/a"', '--read', 1],
-    ['--command "echo > $ROOT/out/{} && echo found"', '--write', 1],
-    ['--command "cat a.txt"', '--include', 1],
+    ['--command "cat $ROOT/in/a"', '--read $ROOT/in', 1],
+    ['--command "echo > $ROOT/out/{} && echo found"', '--write $ROOT/out', 1],
+    ['--command "cat a.txt"', '--include a.txt', 1],
     ['--command "echo > /dev/tcp/127.0.0.1/$PORT && echo found"', '--network', 2],
-  ])('makes das run %s succeed with %s on node-%i', async (job, flag, node) => {
+  ])('das run %s succeeds only with %s on node-%i', async (job, option, node) => {
     const line = `run ${job} ${once} --node node-${node}`;
-    const { stderr } = await das(line);
-    const option = new RegExp(`hint: .*(${flag}.*)`).exec(stderr)?.[1];
-    expect([stderr, option]).toEqual([stderr, expect.any(String)]);
+    expect(await das(line)).toMatchObject({ code: 1, stderr: expect.stringContaining('hint: a sandbox job has only') });
     expect(await das(`${line} ${option}`)).toMatchObject({ code: 0, stdout: expect.stringContaining('found') });
   });
 });

@@ -60,7 +60,6 @@ beforeAll(() =>
     'items.txt': '1\n',
     'rows.txt': 'a|b\nx|y\n',
     'numbers.csv': '1,2\n3,4\n',
-    'files.csv': 'a,b\nref.txt,x\n',
     'ref.txt': 'included\n',
     'job.env': 'KEY=value\n',
     'params.json': '{"k": 7}',
@@ -109,7 +108,6 @@ const samples: Record<OptionUnit, readonly [text: string, value: unknown]> = {
   count: ['37', 37],
   duration: ['9m', 540_000],
   size: ['48M', 48 * 2 ** 20],
-  columns: ['a,b', ['a', 'b']],
   share: ['7%', '7%'],
   variables: ['KEY=value', { KEY: null }],
   rate: ['90/m', '90/m'],
@@ -154,13 +152,6 @@ const cases: Record<string, Case> = {
   '--param-json': { words: ['--param-json', 'params.json'], check: has({ params: { k: 7 } }) },
   '--input': hasItems('"a|b"\n"x|y"\n', '--input', 'rows.txt'),
   '--files': hasItems(expect.stringContaining('"name":"ref.txt"'), '--files', 'ref.txt'),
-  '--file-columns': hasItems(
-    expect.stringContaining('{"a":{"name":"ref.txt"'),
-    '--input',
-    'files.csv',
-    '--file-columns',
-    'a',
-  ),
   '--range': hasItems('4\n5\n', '--range', '4:6'),
   '--grid': hasItems('{"a":"x","b":0}\n{"a":"x","b":1}\n', '--grid', 'a=x', '--grid', 'b=0:2'),
   '--format': hasItems('"1"\n', '--input', 'items.txt', '--format', 'lines'),
@@ -193,7 +184,6 @@ const others = [
   '--follow',
   '--unordered',
   '--quiet',
-  '--shared',
 ];
 
 it('has a case for every option of das run', () => {
@@ -354,59 +344,6 @@ describe('a command with fields', () => {
       code: 0,
       out: 'x/y.z\n',
     });
-  });
-});
-
-describe('the files of --file-columns', () => {
-  const table = ['--input', 'lab/samples.csv', '--file-columns'];
-  beforeAll(() =>
-    writeFiles(folder, {
-      'lab/samples.csv': 'id,data,index\none,a/x.bin,a/x.bin.idx\ntwo,../b/x.bin,a/x.bin\nthree,empty,\n',
-      'lab/a/x.bin': 'x'.repeat(100_000),
-      'lab/a/x.bin.idx': 'i',
-      'lab/empty': '',
-      'b/x.bin': 'bb',
-      'size.py':
-        'def map(row): return len(open(row["data"]).read()) + len(row["index"]["text"] if row["index"] else "")\n',
-      'size.mjs': 'export const map = ({ data, index }) => data.text.length + (index ? index.text.length : 0);\n',
-    }),
-  );
-
-  it('are next to each other for a command', async () => {
-    const { out } = await das(
-      'run',
-      ...table,
-      'data,index',
-      '--command',
-      'echo {id} {data.} $(ls "$(dirname {data})")',
-    );
-    expect(out).toBe('one a/x x.bin x.bin.idx\ntwo b/x x.bin\nthree empty empty\n');
-  });
-
-  it.each(['size.py', 'size.mjs'])('are files for %s, and names in a table', async (script) => {
-    await das('run', script, ...table, 'data,index', '--output', 'sizes.csv');
-    expect(await readFile(join(folder, 'sizes.csv'), 'utf8')).toBe(
-      'id,data,index,result\none,a/x.bin,a/x.bin.idx,100001\ntwo,b/x.bin,a/x.bin,100002\nthree,empty,,0\n',
-    );
-  });
-
-  it('are equal for --reuse if only their time has changed', async () => {
-    await das('run', 'size.py', ...table, 'data,index');
-    await writeFiles(folder, { 'lab/a/x.bin.idx': 'i', 'b/x.bin': 'cc' });
-    expect((await das('run', 'size.py', ...table, 'data,index', '--reuse', 'last')).err).toContain('2 of 3 items');
-  });
-
-  it('are named by the hint if the option is missing, and appear in the row of a failure', async () => {
-    const command = ['--retries', '0', '--command', 'cat {data}; false'];
-    expect((await das('run', ...table.slice(0, 2), ...command)).err).toContain('--file-columns data');
-    expect((await das('run', ...table, 'data', ...command)).err).toMatch(/\{"id":"\w+","data":"[\w/.]+","index"/);
-  });
-
-  it('must exist, like their columns', async () => {
-    expect((await das('run', 'size.py', ...table, 'date')).err).toContain('id, data, index');
-    expect((await das('run', 'size.py', ...table, 'id')).err).toContain('lab/one is not a file');
-    const submission = { code: { text: scriptText }, input: { items: [{ a: 'x.bin' }] }, fileColumns: ['a'] };
-    await expect(running.node(1).submit(submission)).rejects.toMatchObject({ problem: { field: 'fileColumns' } });
   });
 });
 

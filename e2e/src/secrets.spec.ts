@@ -82,10 +82,12 @@ async function listResponsesWithSecret(job: string): Promise<string[]> {
 }
 
 describe('the value of a variable', () => {
-  it('reaches the script if the user follows the hint', async () => {
-    const failed = await run('das run job.py --range 0:1');
-    const option = /add (--env \w+)/.exec(failed.stderr)?.[1];
-    expect(await run(`das run job.py --range 0:1 ${option}`)).toMatchObject({ code: 0, stdout: `"${reversed}"\n` });
+  it('reaches the script only with --env', async () => {
+    expect(await run('das run job.py --range 0:1')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('--env'),
+    });
+    expect(await run('das run job.py --range 0:1 --env API_KEY')).toMatchObject({ code: 0, stdout: `"${reversed}"\n` });
   });
 
   it('is hidden in logs and failures, and is copied for retries and clones', async () => {

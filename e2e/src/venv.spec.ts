@@ -80,28 +80,17 @@ describe('jobs with a virtual environment', () => {
 
   describe('on the command line', () => {
     const project = join(folder, 'project');
-    const env = { VIRTUAL_ENV: '', CONDA_PREFIX: '', PIP_NO_INDEX: '1', PIP_FIND_LINKS: project };
-    const run = (line: string) => startLine(running, project, `PATH=/usr/bin:/bin; ${line}`, [], { env }).ended;
+    const run = (line: string) => startLine(running, project, `PATH=/usr/bin:/bin; ${line}`).ended;
     beforeAll(() =>
       writeFiles(project, {
         'prefix.py': 'import sys\ndef main(params): return sys.prefix\n',
-        'job.py': 'import helper\ndef main(params):\n    import shades\n    return helper.N + shades.N\n',
-        'helper.py': 'N = 1\n',
         'wheel/shades.py': 'N = 2\n',
-        'wheel/shades-1.dist-info/METADATA': 'Metadata-Version: 2.1\nName: shades\nVersion: 1\n',
-        'wheel/shades-1.dist-info/WHEEL': 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n',
-        'wheel/shades-1.dist-info/RECORD': '',
       }),
     );
 
-    it('use the active environment if the nodes have it, with a note in both cases', async () => {
-      const used = await run(`CONDA_PREFIX=/nowhere VIRTUAL_ENV=${green} das run prefix.py`);
-      expect([used.stdout, used.stderr]).toEqual([
-        `"${green}"\n`,
-        expect.stringContaining(`active environment ${green}`),
-      ]);
-      const missing = await run('CONDA_PREFIX=/usr/nowhere das run prefix.py');
-      expect(missing).toMatchObject({ code: 0, stderr: expect.stringMatching(/instead of the active.*nowhere/) });
+    it('never get the active environment without --venv', async () => {
+      const { code, stdout } = await run(`VIRTUAL_ENV=${green} das run prefix.py`);
+      expect([code, stdout]).toEqual([0, expect.not.stringContaining(green)]);
     });
 
     it('get no other folder through pyvenv.cfg, but those that they request', async () => {
@@ -112,15 +101,6 @@ describe('jobs with a virtual environment', () => {
         'list.py': `import colours, os\ndef main(params): return sorted(os.listdir("${project}"))\n`,
       });
       expect((await run('das run list.py --venv own --read wheel')).stdout).toBe('"own"\n"wheel"\n');
-    });
-
-    it('succeed if the user follows the hints for a module and for a package', async () => {
-      needs('venv');
-      await run('cd wheel && python3 -m zipfile -c ../shades-1-py3-none-any.whl *');
-      const first = 'das run job.py --retries 0';
-      const second = `${first} ${/add (--include \S+)/.exec((await run(first)).stderr)?.[1]}`;
-      const [, install, option] = /`(.+)`, and add (--venv \S+)/.exec((await run(second)).stderr) ?? [];
-      expect(await run(`${install} >&2 && ${second} ${option}`)).toMatchObject({ code: 0, stdout: '3\n' });
     });
   });
 

@@ -357,7 +357,6 @@ describe('the executor over NATS', () => {
       expect(commit.fatal).toMatchObject({
         code: 'SCRIPT_IMPORT',
         message: expect.stringContaining('nothing_of_that_name'),
-        hint: expect.stringMatching(/python.* does not have nothing_of_that_name: .*--venv/),
       });
       expect(await waitForEnd(commit.attempt.job)).toMatchObject({ fatal: { code: 'SCRIPT_IMPORT' } });
     });

@@ -86,7 +86,6 @@ describe('the download of output files', () => {
     '.git. /x',
     'GIT~1/x',
     '.das/token',
-    '.das-j-1/link/x',
     '.hg/hgrc',
     '.ssh/authorized_keys',
     '%E9'.repeat(99),

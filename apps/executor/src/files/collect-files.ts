@@ -10,10 +10,6 @@ export interface FileSource {
   readonly folder: string;
   /** User ID of the worker. Undefined if workers run as the user of the node. */
   readonly owner: number | undefined;
-  /** Whether the folder can be on another machine. */
-  readonly isShared?: boolean;
-  /** The inodes of files of the worker that have got another owner. */
-  readonly givenAway?: ReadonlySet<number>;
   readonly job: JobId;
   readonly kind: PartKind;
   /** Ranges of the finished items. {@link collectFiles} stores their files. A step has no items, so this is the range of its part. */
@@ -100,14 +96,14 @@ function explainUnreadable(error: unknown, kind: PartKind, item: number): unknow
 }
 
 /** Returns the fields that say who wrote a file. */
-export const toOrigin = (kind: PartKind, item: number): Pick<OutputFile, 'item' | 'step'> =>
+const toOrigin = (kind: PartKind, item: number): Pick<OutputFile, 'item' | 'step'> =>
   kind === 'map' ? { item } : { step: kind === 'reduce' ? `reduce-${item}` : kind };
 
 /** Returns the name of an item or step for a message. */
-export const formatItem = (kind: PartKind, item: number): string => (kind === 'map' ? `item ${item}` : kind);
+const formatItem = (kind: PartKind, item: number): string => (kind === 'map' ? `item ${item}` : kind);
 
 /** Yields the files of one item or step. @throws OutputFilesError instead of yielding a file that exceeds a limit. */
-export async function* readWithinLimits(source: FileSource, item: number): AsyncGenerator<FoundFile, void> {
+async function* readWithinLimits(source: FileSource, item: number): AsyncGenerator<FoundFile, void> {
   const { kind, bytesMax } = source;
   let [files, bytes] = [0, 0];
   for await (const found of readItemFolder(source, item)) {
@@ -124,13 +120,11 @@ export async function* readWithinLimits(source: FileSource, item: number): Async
 }
 
 function readItemFolder(
-  { folder, owner, isShared, givenAway, codeFolder, onDiscarded }: FileSource,
+  { folder, owner, codeFolder, onDiscarded }: FileSource,
   item: number,
 ): AsyncGenerator<FoundFile, void> {
   return readFolder(folder, [outputFolder, String(item)], {
     owner,
-    isShared,
-    givenAway,
     onSkipped: ({ path, target }) => {
       // The worker itself links the files of the bundle into the folder.
       if (codeFolder === undefined || !target?.startsWith(`${codeFolder}/`)) onDiscarded(path, 'special');
@@ -139,7 +133,7 @@ function readItemFolder(
 }
 
 /** Reports the first file of a step that returns no files. */
-export async function reportDiscarded(source: FileSource): Promise<void> {
+async function reportDiscarded(source: FileSource): Promise<void> {
   try {
     for await (const { path } of readFolder(source.folder, [outputFolder], source))
       return source.onDiscarded(path.slice(path.indexOf('/') + 1), 'step');

@@ -38,14 +38,6 @@ const large = (bytes: number) => ({ name: 'a', bytes, object });
 const read = async (pages: FilePages) => (await pages.read())?.raw.toString();
 
 describe('FilePages', () => {
-  it('shows a row with the names of its files', async () => {
-    const given = [{ count: 1, source: 0, raw: Buffer.from(`${JSON.stringify({ id: 7, r1: large(1) })}\n`) }];
-    const files = { addAll: async () => undefined } as unknown as WorkerFiles;
-    const pages = new FilePages(async () => given.shift(), files, 0, ['r1']);
-    await pages.read();
-    expect(pages.findName(0)).toBe('{"id":7,"r1":"a"}');
-  });
-
   it('passes an item to the worker when its file has arrived, and fetches the next files at the same time', async () => {
     const { events, arrive, pages } = setUp([large(mib), large(mib)]);
     const first = pages.read();
@@ -134,7 +126,7 @@ describe('FilePages with files in packs', () => {
     pack: { object: pack, offset },
   });
 
-  function open(items: readonly object[], columns?: string[]) {
+  function open(items: readonly object[]) {
     const [folder, path] = [createTestFolder(), join(createTestFolder(), 'pack')];
     writeFileSync(path, 'oneSECRETtwo');
     const cache = {
@@ -146,7 +138,7 @@ describe('FilePages with files in packs', () => {
     } as unknown as ObjectCache;
     const raw = Buffer.from(items.map((item) => `${JSON.stringify(item)}\n`).join(''));
     const given = [{ count: items.length, source: 0, raw }];
-    const pages = new FilePages(async () => given.shift(), new WorkerFiles(folder, cache, true), 0, columns);
+    const pages = new FilePages(async () => given.shift(), new WorkerFiles(folder, cache, true), 0);
     const readItems = async () => (await read(pages))?.match(/.+/g)?.map((line) => JSON.parse(line) as unknown);
     return { folder, pages, readItems };
   }
@@ -169,11 +161,5 @@ describe('FilePages with files in packs', () => {
       { offset: 0 },
     ]);
     expect(await readItems()).toMatchObject(Array(2).fill({ unavailable: 'the pack is damaged (OBJECT_DAMAGED)' }));
-  });
-
-  it('creates the files of a row', async () => {
-    const { folder, readItems } = open([{ a: inPack('one', 0), b: inPack('two', 9) }], ['a', 'b']);
-    await readItems();
-    expect(['one', 'two'].map((name) => readFileSync(join(folder, '0/sub', name), 'utf8'))).toEqual(['one', 'two']);
   });
 });

@@ -98,9 +98,9 @@ describe('the files of a folder that a script controls', () => {
     expect(await read(own)).toHaveLength(1);
   });
 
-  it.each([false, true])('are not listed without a limit (shared: %s)', async (isShared) => {
+  it('are not listed without a limit', async () => {
     for (const name of ['a/1', 'a/2', 'b/1']) mkdirSync(join(folder, name), { recursive: true });
-    const start = (entriesMax: number) => readFolder(root, ['out'], { owner: undefined, isShared, entriesMax }).next();
+    const start = (entriesMax: number) => readFolder(root, ['out'], { owner: undefined, entriesMax }).next();
     expect(await start(5)).toMatchObject({ done: true });
     await expect(start(4)).rejects.toThrow('more than 4 entries');
   });

@@ -1,7 +1,7 @@
-import { constants } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, opendirSync } from 'node:fs';
 import { type FileHandle, open, readlink } from 'node:fs/promises';
 import { decodeFileName } from '@das/bundles';
-import { directCalls, pooledCalls } from './file-calls.js';
+import { yieldTurn } from '@das/platform/basics';
 
 /** A file in a folder that a script controls. */
 export interface FoundFile {
@@ -29,12 +29,8 @@ interface ReadOptions {
    * read, and receive its content.
    */
   readonly owner: number | undefined;
-  /** Whether the folder can be on another machine. */
-  readonly isShared?: boolean | undefined;
   /** Maximum number of entries of any kind, in all subfolders together. */
   readonly entriesMax?: number;
-  /** The inodes of files of the script that the node has given to another owner. Their other hard links still count. */
-  readonly givenAway?: ReadonlySet<number> | undefined;
   /** Called for each link and special file. */
   readonly onSkipped?: (entry: SkippedEntry) => void;
 }
@@ -62,14 +58,13 @@ export async function* readFolder(
   [name, ...names]: readonly string[],
   options: ReadOptions,
 ): AsyncGenerator<FoundFile, void> {
-  const calls = options.isShared === true ? pooledCalls : directCalls;
-  const fd = await calls.open(root, flags | constants.O_DIRECTORY).catch(ignoreOthers);
+  const fd = await openEntry(root, flags | constants.O_DIRECTORY).catch(ignoreOthers);
   if (fd === undefined) return;
   try {
     if (name === undefined) yield* readEntries(fd, '', { ...options, listed: 0 }, 0);
     else yield* readFolder(Buffer.concat([toHandlePath({ fd }), Buffer.from(name)]), names, options);
   } finally {
-    await calls.close(fd);
+    closeSync(fd);
   }
 }
 
@@ -80,28 +75,50 @@ async function* readEntries(
   depth: number,
 ): AsyncGenerator<FoundFile, void> {
   if (depth > depthMax) throw new RangeError(`its folders are nested more than ${depthMax} levels deep`);
-  const { owner, isShared, givenAway, onSkipped, entriesMax = defaultEntriesMax } = options;
-  const calls = isShared === true ? pooledCalls : directCalls;
+  const { owner, onSkipped, entriesMax = defaultEntriesMax } = options;
   const here = toHandlePath({ fd: folder });
-  const names = await calls.list(here, entriesMax - options.listed + 1);
+  const names = listNames(here, entriesMax - options.listed + 1);
   options.listed += names.length;
   if (options.listed > entriesMax) throw new RangeError(`its folders have more than ${entriesMax} entries`);
   for (const name of names.sort((a, b) => Buffer.compare(a, b))) {
     const [entry, path] = [Buffer.concat([here, name]), `${prefix}${decodeFileName(name)}`];
-    const fd = await calls.open(entry, flags).catch(ignoreOthers);
+    const fd = await openEntry(entry, flags).catch(ignoreOthers);
     if (fd === undefined) {
       onSkipped?.({ path, target: await readlink(entry).catch(() => undefined) });
       continue;
     }
     try {
-      const stats = await calls.stat(fd);
+      const stats = fstatSync(fd);
       if (stats.isDirectory()) yield* readEntries(fd, `${path}/`, options, depth + 1);
-      else if (stats.isFile() && (owner === undefined || stats.uid === owner || givenAway?.has(stats.ino) === true))
+      else if (stats.isFile() && (owner === undefined || stats.uid === owner))
         yield { path, fd, entry, bytes: stats.size, executable: (stats.mode & 0o100) !== 0 };
       else onSkipped?.({ path, target: undefined });
     } finally {
-      await calls.close(fd);
+      closeSync(fd);
     }
+  }
+}
+
+/** Other tasks of the node can run after this number of opened entries. */
+const entriesPerTurn = 100;
+let entriesOpened = 0;
+
+/** The calls are synchronous. New files are in the kernel's cache, so the thread pool would take more CPU time than the calls. */
+async function openEntry(path: string | Buffer, flags: number): Promise<number> {
+  if (++entriesOpened % entriesPerTurn === 0) await yieldTurn();
+  return openSync(path, flags);
+}
+
+/** Returns the names in a folder, but at most `max` of them. */
+function listNames(path: Buffer, max: number): Buffer[] {
+  const names: Buffer[] = [];
+  // Names need not be UTF-8. The types of Node.js lack this encoding for `opendir`.
+  const folder = opendirSync(path, { encoding: 'buffer' as BufferEncoding });
+  try {
+    for (let entry; names.length < max && (entry = folder.readSync());) names.push(entry.name as unknown as Buffer);
+    return names;
+  } finally {
+    folder.closeSync();
   }
 }
 

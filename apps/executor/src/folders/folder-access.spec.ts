@@ -55,7 +55,7 @@ describe('the folders of a job', () => {
   });
 
   it('are all named in one hint if the node does not permit them', async () => {
-    const refusal = await (await open()).check({ read: [at('in'), at('other')], sharedOutput: at('in-2') });
+    const refusal = await (await open()).check({ read: [at('in'), at('other')], write: [at('in-2')] });
     expect(refusal?.hint).toContain(`add --allow-read ${at('other')} --allow-write ${at('in-2')} to`);
   });
 

@@ -70,13 +70,6 @@ describe('access', () => {
     await as(eve).get(`/v1/jobs/${id}`).expect(200);
   });
 
-  it('does not use a preferred environment without the scope folders, and says so', async () => {
-    const ann = as(await create('ann', ['submit']));
-    const { text } = await ann.post('/v1/jobs').send({ ...script, preferredVenv: '/srv/venv' });
-    expect(text).toContain('the active environment needs the scope folders');
-    expect(text).not.toContain('/srv/venv');
-  });
-
   it.each([{ network: true }, { read: ['/srv'] }, { write: ['/srv'] }, { venv: '/srv/venv' }])(
     'needs a scope for %j',
     async (option) => {

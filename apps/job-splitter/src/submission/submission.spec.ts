@@ -15,18 +15,6 @@ const expectRejection = (value: unknown): Fault => catchFault(() => parseSubmiss
 const parseScript = (extra: object = {}): CheckedSubmission => parseSubmission({ ...script, ...extra });
 
 describe('a submission', () => {
-  it('has files for columns only if columns name files', () => {
-    const input = { format: 'csv', columnFiles: [] };
-    expect(expectRejection({ ...script, input })).toMatchObject({ details: { field: 'input.columnFiles' } });
-    expect(parseScript({ input, fileColumns: ['a'] }).input).toEqual(input);
-  });
-
-  it('has each path only once among the files for columns', () => {
-    const columnFiles = ['a', 'b'].map((digit) => ({ name: 'x.jpg', object: digit.repeat(64) }));
-    const fault = expectRejection({ ...script, input: { format: 'csv', columnFiles }, fileColumns: ['a'] });
-    expect(fault.message).toContain('several files with the path "x.jpg"');
-  });
-
   it.each([
     [
       'no script',

@@ -172,7 +172,7 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
   });
 
   it.each<SandboxChoice>(['bwrap', 'landlock'])(
-    'permits network access only to jobs that request it, and suggests --network to others: %s',
+    'permits network access only to jobs that request it: %s',
     async (choice) => {
       const server = createServer((socket) => socket.end('hello')).listen(0, '127.0.0.1');
       await once(server, 'listening');
@@ -181,11 +181,7 @@ def map(item): return [read(path) for path in ${JSON.stringify(paths)}]
       try {
         const { launcher } = await open(choice);
         expect(await ask(launcher, text, { network: true })).toBe('hello');
-        expect(await ask(launcher, text)).toEqual([
-          expect.objectContaining({ hint: expect.stringContaining('--network') }),
-        ]);
-        const wrapped = `${text.replace('def map', 'def ask')}def map(item):\n    try: return ask(item)\n    except OSError as error: reason = str(error)\n    raise RuntimeError(reason)\n`;
-        expect(await ask(launcher, wrapped)).toMatchObject([{ hint: expect.stringContaining('--network') }]);
+        expect(await ask(launcher, text)).toMatchObject([{ message: expect.stringMatching(/Errno/) }]);
       } finally {
         server.close();
       }

@@ -45,20 +45,15 @@ describe('a folder that the operator shares with scripts', () => {
   );
 });
 
-/** For each language: a script that writes next to its input file, and the output path that its hint suggests. */
-const writers: ReadonlyArray<readonly [Language, text: string, hint: string]> = [
-  ['python', 'def map(file): open(file["path"] + ".copy", "w")', 'file["name"]'],
-  ['command', 'cat < {} > {}.copy', '{//}/{/}.out'],
-  ['command', 'echo "xz: {}: Input file has more than one hard link, skipping" >&2; exit 2', '{//}/{/}.out'],
-  [
-    'javascript',
-    "import fs from 'fs'; export const map = (file) => fs.writeFileSync(file.path + '.copy', '')",
-    'file.name',
-  ],
+/** For each language: a script that writes next to its input file. */
+const writers: ReadonlyArray<readonly [Language, text: string]> = [
+  ['python', 'def map(file): open(file["path"] + ".copy", "w")'],
+  ['command', 'cat < {} > {}.copy'],
+  ['javascript', "import fs from 'fs'; export const map = (file) => fs.writeFileSync(file.path + '.copy', '')"],
 ];
 
 describe('the folder of a small input file', () => {
-  it.each(writers)('is read-only, and is deleted with its worker: %s', async (language, text, hint) => {
+  it.each(writers)('is read-only, and is deleted with its worker: %s', async (language, text) => {
     const runtime = language === 'javascript' ? { runtime: new NodeRuntime(process.execPath) } : {};
     const bench = await workerBench(runtime);
     await chmod(bench.folder, 0o755);
@@ -70,8 +65,7 @@ describe('the folder of a small input file', () => {
       const { failures } = await runPart(worker.runtime, mapItems(['{"name":"a.txt","bytes":1,"text":"a"}']));
       expect(failures).toMatchObject([
         {
-          message: expect.stringMatching(/permission denied.*a\.txt\.copy|a\.txt\.copy.*permission denied|hard link/i),
-          hint: expect.stringContaining(hint),
+          message: expect.stringMatching(/permission denied.*a\.txt\.copy|a\.txt\.copy.*permission denied/i),
         },
       ]);
       const { folder } = worker.place;

@@ -98,8 +98,8 @@ def map(item): return [colours.NAME, sys.prefix, sys.executable, shutil.which("p
 
   it('do not weaken the sandbox', async () => {
     const text = `import os, socket\ndef map(item):\n    socket.socket(socket.AF_INET)\n    return os.listdir("/root")\n`;
-    const hint = choice === 'none' ? undefined : expect.stringContaining('--network');
-    expect(await ask(green, text)).toMatchObject([hint === undefined ? {} : { hint }]);
+    const refusal = { message: expect.stringMatching(/address family not supported/i) };
+    expect(await ask(green, text)).toMatchObject([choice === 'none' ? {} : refusal]);
   });
 
   const wrapper = async (text: string): Promise<string> => {

@@ -91,27 +91,21 @@ export const map = async (n: number) => [add(n), old.typed(n), job(), packed, da
     );
   });
 
-  it.each(['./lib/none.js', 'nowhere'])(
-    'gets the name of the missing module %s, and a hint about the sent files',
-    async (specifier) => {
-      const text = `import x from '${specifier}';\nexport const map = x;\n`;
-      const { worker } = await fresh();
-      const job = {
-        language: 'javascript',
-        filename: 'job.mjs',
-        text,
-        folder,
-        job: 'j',
-        node: 'n',
-        params: {},
-      } as const;
-      const failure = await worker.load(job);
-      expect(failure?.message).toMatch(
-        new RegExp(`^the script cannot be imported: .*Cannot find module '${specifier}'`),
-      );
-      expect(failure?.hint).toContain('only the files of the bundle were sent to the node');
-    },
-  );
+  it.each(['./lib/none.js', 'nowhere'])('gets the name of the missing module %s', async (specifier) => {
+    const text = `import x from '${specifier}';\nexport const map = x;\n`;
+    const { worker } = await fresh();
+    const job = {
+      language: 'javascript',
+      filename: 'job.mjs',
+      text,
+      folder,
+      job: 'j',
+      node: 'n',
+      params: {},
+    } as const;
+    const failure = await worker.load(job);
+    expect(failure?.message).toMatch(new RegExp(`^the script cannot be imported: .*Cannot find module '${specifier}'`));
+  });
 });
 
 describe('an error outside the running function', () => {

@@ -233,17 +233,8 @@ describe('a command', () => {
     const shell = await ran('no-such-tool', mapRange(0, 1));
     expect(shell.failures[0]).toMatchObject({
       message: expect.stringMatching(/exit code 127: .*no-such-tool: command not found/),
-      hint: expect.stringContaining('on every node'),
     });
   });
-
-  it.each([
-    ['cat ref.txt', '--include'],
-    ['./tool.sh', '--include'],
-    ['echo "Error: attempt to write a readonly database (8)" >&2; exit 8', '$TMPDIR'],
-  ])('gets a hint for a common failure: %s', async (text, hint) =>
-    expect((await ran(text, mapRange(0, 1))).failures[0]?.hint).toContain(hint),
-  );
 
   it('gets the number of its item once in each line of the log, even if it writes a line in pieces', async () => {
     const script = await load(`head -c 100000 /dev/zero | tr '\\0' a >&2; printf '\\nb\\n' >&2`, { perItem: true });

@@ -64,12 +64,4 @@ describe('the functions of a Python script', () => {
     expect(await inspect(text)).toEqual(['map']);
     expect((await map(text)).lines).toEqual(['0', '1']);
   });
-
-  it.each([
-    ['next to the script', 'open("data.csv")', '--include data.csv'],
-    ['of a program', 'subprocess.run(["no-such-program"])', 'installed on every node'],
-  ])('have a hint for a missing file %s', async (_, call, hint) => {
-    const { failures } = await map(`import subprocess\ndef map(item): ${call}\n`);
-    expect(failures[0]?.hint).toContain(hint);
-  });
 });

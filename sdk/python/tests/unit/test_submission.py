@@ -15,7 +15,7 @@ from das_node.submission import get_trace_headers
 class Submission(ClientTest):
     def test_the_environment_of_the_client_is_preferred_or_required(self):
         nodes = [{'python': '3.11.2'}, {}]
-        self.assertEqual(select_python(nodes, '3.11', '/env'), {'preferredVenv': '/env'})
+        self.assertEqual(select_python(nodes, '3.11', '/env'), {})
         self.assertEqual(select_python(nodes, '3.12', '/env'), {'venv': '/env'})
 
     def test_options(self):

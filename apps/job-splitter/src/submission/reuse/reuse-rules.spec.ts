@@ -14,13 +14,6 @@ describe('the parts for items without a result', () => {
   });
 });
 
-it('ignores the time of a file in a row, but not a field with the same name', () => {
-  const toKey = createItemKey({ input: { kind: 'blocks' }, options: { fileColumns: ['f'] } } as JobSpec, '');
-  const find = (fileMs: number, fieldMs: number, object = 'a'): string =>
-    toKey(JSON.stringify({ id: 1, modifiedMs: fieldMs, f: { name: 'x', modifiedMs: fileMs, object } }), 0);
-  expect([find(2, 1), find(1, 2), find(1, 1, 'b')].map((key) => key === find(1, 1))).toEqual([true, false, false]);
-});
-
 it('compares positions only for {#}', () => {
   const ignoresPosition = (text: string): boolean => {
     const spec = { input: { kind: 'blocks' }, options: {}, command: { words: [] } };

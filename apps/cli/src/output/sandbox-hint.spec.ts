@@ -1,0 +1,22 @@
+import type { JobView } from '@das/contracts';
+import { view } from '../testing/stub-cluster.js';
+import { formatOutcome } from './job.js';
+
+const failure = { code: 'ITEM_RAISED', message: 'KeyError' };
+const listHints = (job: Partial<JobView>): string[] =>
+  formatOutcome(view('failed', { failure, ...job }) as JobView).filter((line) => line.includes('hint:'));
+
+describe('the hint about the sandbox', () => {
+  it.each(['ITEM_RAISED', 'SCRIPT_IMPORT', 'COMMAND_FAILED'])('follows the failure %s of a sandbox job', (code) =>
+    expect(listHints({ failure: { ...failure, code } })).toEqual([expect.stringContaining('--no-sandbox')]),
+  );
+
+  it('does not replace another hint', () =>
+    expect(listHints({ failure: { ...failure, hint: 'rename it' } })).toEqual(['  hint: rename it']));
+
+  it.each<[string, Partial<JobView>]>([
+    ['a job in place', { workspace: 'a'.repeat(64) }],
+    ['a WebAssembly module', { code: { digest: 'a'.repeat(64), entry: 'job.wasm' } }],
+    ['a failure of the cluster', { failure: { ...failure, code: 'NODE_NONE_FITS' } }],
+  ])('is omitted for %s', (_, job) => expect(listHints(job)).toEqual([]));
+});
