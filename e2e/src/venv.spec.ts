@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { api } from '@das/contracts';
 import { createTestFolder } from '@das/testing/folder';
-import { needs } from '@das/testing/run';
 import { startLine } from './command-line.js';
 import { clusterForTests, script, until, writeFiles } from './harness.js';
 import { createVenv } from './venv.js';

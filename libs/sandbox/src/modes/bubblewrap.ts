@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import type { Clock } from '@das/kernel';
-import { type SharedFolders, createBwrapArgs, listChosenPaths, workerHome } from '../core/bwrap-args.js';
+import { type SharedFolders, createBwrapArgs, listChosenPaths } from '../core/bwrap-args.js';
 import { listOutermost } from '../core/job-folders.js';
 import { NotStartedError } from '../launch/errors.js';
 import type { Command, JobAccess, LaunchedProcess, Launcher, LaunchContext } from '../launch/launcher.js';

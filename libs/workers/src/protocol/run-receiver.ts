@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { type Exit } from '@das/sandbox';
-import { type ScriptFailure, createProtocolViolation } from '../core/failures.js';
+import { createProtocolViolation } from '../core/failures.js';
 import type { RunResult, ScriptLockRequest, ScriptObjectRequest, Work, WorkSink } from '../ports/runtime.js';
 import { countLines } from './count-lines.js';
 import { type Frame, splitHead } from './frames.js';
