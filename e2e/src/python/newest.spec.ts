@@ -1,12 +1,12 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { pythonClusterForTests, pythons, runChecked, runUnitTests, sdk } from './pytest.js';
+import { pythonClusterForTests, pythons, runChecked, runUnitTests, sdk, withoutInPlace } from './pytest.js';
 
 needs('python-newest');
 
 describe('das_node on the newest Python', () => {
   const { runPytest } = pythonClusterForTests(pythons.newest, { slots: 3 });
-  it('passes its tests', () => runPytest(['tests']));
+  it('passes its tests', () => runPytest(['tests', ...withoutInPlace]));
   it('passes the tests that need no cluster', () => runUnitTests(pythons.newest));
 });
 

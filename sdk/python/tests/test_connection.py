@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 import das_node
-from das_node import Cluster, NoPython, NotReachable, Refused, launcher, models
+from das_node import Cluster, NoPython, NotReachable, Refused, models, sandbox
 
 NOWHERE = 'http://127.0.0.1:1'
 
@@ -23,9 +23,11 @@ def test_the_next_node_is_used_and_a_wrong_token_is_refused(cluster):
 
 
 def test_another_python_is_refused_before_anything_is_sent(cluster, monkeypatch):
-    monkeypatch.setattr(launcher, 'PYTHON', '3.1')
-    monkeypatch.setattr(launcher, 'find_environment', lambda: None)
-    with Cluster() as other, pytest.raises(NoPython, match=r'this is Python 3\.1, the nodes have 3\.\d+; use venv='):
+    monkeypatch.setattr(sandbox, 'PYTHON', '3.1')
+    with (
+        Cluster(sandbox=True) as other,
+        pytest.raises(NoPython, match=r'this is Python 3\.1, the nodes have 3\.\d+; use venv='),
+    ):
         other.submit(abs, 1)
 
 
@@ -43,10 +45,10 @@ def check_model(openapi, model, schema):
     assert model.__required_keys__ <= set(schema['required'])
     for name, kind in typing.get_type_hints(model).items():
         field = resolve(openapi, schema['properties'][name])
-        if issubclass(kind, dict):
+        if hasattr(kind, '__required_keys__'):
             check_model(openapi, kind, field)
         else:
-            assert field['type'] == {str: 'string', int: 'integer', bool: 'boolean'}[kind], name
+            assert field['type'] == {str: 'string', int: 'integer', bool: 'boolean', list[str]: 'array'}[kind], name
 
 
 def test_the_models_agree_with_the_openapi_document(openapi):

@@ -2,7 +2,6 @@ import os
 import sys
 import threading
 import time
-import traceback
 from concurrent.futures import BrokenExecutor, wait
 
 import pytest
@@ -89,19 +88,6 @@ def test_an_exception_has_its_type_and_the_remote_traceback(cluster):
 
 def test_an_exception_keeps_its_attributes(cluster):
     assert cluster.submit(lambda: throw(TwoArguments(1, 2))).exception(TIMEOUT).first == 1
-
-
-def test_an_exception_from_the_sandbox_names_the_option(cluster, tmp_path, monkeypatch):
-    def report(*call):
-        error = cluster.submit(*call).exception(TIMEOUT)
-        return ''.join(traceback.format_exception(type(error), error, None))
-
-    (tmp_path / 'data').touch()
-    monkeypatch.chdir(tmp_path)
-    for path in ('data', tmp_path / 'data'):
-        assert f'Cluster(read={str(tmp_path)!r})' in report(open, path)
-    assert 'hint' not in report(open, 'nowhere')
-    assert 'Cluster(network=True)' in report(throw, OSError('Network is unreachable'))
 
 
 def test_quick_calls_complete_among_a_crash_a_memory_hog_and_a_slow_call(cluster):

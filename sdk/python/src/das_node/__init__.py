@@ -13,6 +13,7 @@ from importlib import import_module
 __all__ = [
     'Cluster',
     'DasError',
+    'DasWarning',
     'Executor',
     'Job',
     'NoPython',
@@ -22,13 +23,26 @@ __all__ = [
     'RemoteError',
     'Results',
     'SessionLost',
+    'VersionMismatch',
     'WorkerCrashed',
+    'WorkspaceUnavailable',
 ]
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from .cluster import Cluster
-    from .errors import DasError, NoPython, NotReachable, Refused, RemoteError, SessionLost, WorkerCrashed
+    from .errors import (
+        DasError,
+        DasWarning,
+        NoPython,
+        NotReachable,
+        Refused,
+        RemoteError,
+        SessionLost,
+        VersionMismatch,
+        WorkerCrashed,
+        WorkspaceUnavailable,
+    )
     from .executor import Executor
     from .pickling import Ref
     from .results import Results

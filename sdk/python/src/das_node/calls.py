@@ -10,6 +10,7 @@ from typing import Any, Protocol, TypeVar
 
 from .objects import Objects
 from .pickling import Encoded, encode, encode_call
+from .surroundings import Surroundings
 
 T = TypeVar('T')
 
@@ -40,10 +41,19 @@ class Owner(Protocol):
 class Call:
     """One call. `index` is its position in a `map`, and `retries` is how often it may still run again if it fails."""
 
-    __slots__ = ('index', 'item', 'owner', 'retries')
+    __slots__ = ('index', 'item', 'owner', 'retries', 'surroundings')
 
-    def __init__(self, owner: Owner, item: Encoded | None = None, index: int = 0, retries: int = 0) -> None:
+    def __init__(
+        self,
+        owner: Owner,
+        surroundings: Surroundings | None,
+        item: Encoded | None = None,
+        index: int = 0,
+        retries: int = 0,
+    ) -> None:
         self.owner = owner
+        # The state of the process when the call was made. It can change before the call is sent.
+        self.surroundings = surroundings
         self.item = item
         self.index = index
         self.retries = retries

@@ -19,15 +19,16 @@ from .discovery import find_cluster
 from .errors import DasError, publish
 from .feeder import Feeder, count_calls
 from .forks import reset_now_and_after_fork
-from .job import PYTHON
-from .launcher import Launcher, find_environment
-from .modules import Modules, Project
+from .launcher import Launcher
+from .modes import select_mode
+from .modules import Modules
 from .objects import Objects
-from .options import count_slots, list_fitting, to_job_options
+from .options import count_slots
 from .pickling import Ref, encode
 from .pool import Pool
 from .progress import create_bar, format_table
 from .results import Results
+from .script_files import needs_sandbox
 from .scripts import Job, run_script
 from .shutdown import shut_down
 from .tally import Tally
@@ -44,14 +45,19 @@ class Cluster:
 
     Without `url`, it uses `DAS_URL` or the cluster of this machine, which it starts if necessary. Raises `NotReachable`.
 
+    On Linux, calls run in place: with the interpreter, `sys.path`, folder, variables and rights of this process.
+
     Args:
         url: The address of a node, or of several.
         token: By default `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster.
-        modules: `'auto'` sends the modules of your project. A list adds modules, files and folders. `()` sends none.
-        venv: The environment of the workers. By default that of this process if the nodes have it, otherwise none.
-        network: Whether calls may use the network.
+        sandbox: With True, calls have only what you send. The default is the policy `sandbox` of the cluster.
+        include: Files and folders that may leave this machine. A sandbox gets them in its working directory.
+        modules: For a sandbox. `'auto'` sends the modules of your project. A list adds modules, files and folders.
+            `()` sends none.
+        venv: For a sandbox: the environment of the workers. By default, they use the Python of their node.
+        network: For a sandbox: whether calls may use the network.
         cpus, gpus, memory: What each worker gets. `memory` is a number of bytes, or a size such as `'4G'`.
-        env: Variables for the workers, or the names of variables of this process.
+        env: Further variables for the workers, or the names of variables of this process that may leave this machine.
         read, write: Folders of the nodes that calls may use.
         labels: Labels that a node must have, each with a value or a list of values.
         priority: The weight of the calls when jobs share the slots, from 1 to 1000.
@@ -64,9 +70,11 @@ class Cluster:
         url: str | Sequence[str] | None = None,
         *,
         token: str | None = None,
-        modules: Modules = 'auto',
+        sandbox: bool | None = None,
+        include: Sequence[str | Path] | None = None,
+        modules: Modules | None = None,
         venv: str | Path | None = None,
-        network: bool = False,
+        network: bool | None = None,
         cpus: int | None = None,
         gpus: int | None = None,
         memory: int | str | None = None,
@@ -82,13 +90,12 @@ class Cluster:
             raise DasError(
                 'clusters cannot be nested: this code already runs in a worker', hint='return the work instead'
             )
-        self._given: dict[str, object] = {'venv': venv, 'network': network or None, 'env': env, 'name': name}
+        self._given: dict[str, object] = {'venv': venv, 'network': network, 'env': env, 'name': name}
         self._given.update(cpus=cpus, gpus=gpus, memory=memory, limits=limits, read=read, write=write)
-        self._given.update(labels=labels, priority=priority)
-        self._options = to_job_options(self._given)
-        self._project = Project(modules)
+        self._given.update(labels=labels, priority=priority, sandbox=sandbox, include=include, modules=modules)
         self._connection = Connection(find_cluster(url, token))
         self._connection.list_nodes()
+        self._mode = select_mode(self._connection, self._given)
         self._objects = Objects(self._connection)
         self._is_closed = False
         self._pools: weakref.WeakSet[Pool] = weakref.WeakSet()
@@ -102,10 +109,8 @@ class Cluster:
 
     @property
     def slots(self) -> int:
-        """The slots of the live nodes that can run this version of Python, as they were at most 5 s ago."""
-        nodes = self._connection.list_nodes()
-        fitting = list_fitting(nodes, PYTHON)
-        return count_slots(nodes if 'venv' in self._options or (not fitting and find_environment()) else fitting)
+        """The slots of the live nodes, as they were at most 5 s ago. For a sandbox, a node needs this version of Python."""
+        return count_slots(self._mode.select_nodes(self._connection.list_nodes()))
 
     @overload
     def map(
@@ -205,9 +210,15 @@ class Cluster:
         """Submits a script or a folder, as `das run` does. Items and parameters must be JSON.
 
         `options` are those of `Cluster`, and the fields of a submission in snake case, such as `timeout_ms`.
+        Archives and WebAssembly always run in a sandbox.
         """
-        spec = to_job_options({**self._given, **options, 'params': params and dict(params)})
-        return run_script(self._connection, Path(os.path.abspath(script)), items, spec)
+        path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
+        keywords = {**self._given, **options, 'params': dict(params) if params else None}
+        if needs_sandbox(path):
+            if keywords['sandbox'] is False:
+                raise ValueError(f'{path.name} is an archive or WebAssembly, so it needs sandbox=True')
+            keywords['sandbox'] = True
+        return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items)
 
     def job(self, id: str) -> Job:
         """Returns the job with this ID, or the newest job for `'last'`. Raises `Refused` if there is none."""
@@ -246,8 +257,7 @@ class Cluster:
 
     def _create_pool(self, max_workers: int | None = None, initializer: object = None) -> Pool:
         """Returns a pool that ends with this cluster at the latest. `initializer` is a function and its arguments."""
-        options = {**self._options, **({'concurrency': max_workers} if max_workers else {})}
-        pool = Pool(Launcher(self._connection, self._objects, self._project, options, initializer))
+        pool = Pool(Launcher(self._connection, self._objects, self._mode, max_workers, initializer))
         with self._lock:
             if self._is_closed:
                 raise RuntimeError('cannot schedule new futures after shutdown')

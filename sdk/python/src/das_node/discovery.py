@@ -117,6 +117,14 @@ def list_home_urls(home: Path) -> list[str]:
         return []
 
 
+def list_home_nodes(home: Path) -> list[str]:
+    """Returns the names of the nodes of a home, also of those that are down."""
+    try:
+        return [node['name'] for node in json.loads((_select_folder(home) / 'cluster.json').read_bytes())['nodes']][:64]
+    except (FileNotFoundError, ValueError, LookupError, TypeError):
+        return []
+
+
 def _is_running(node: dict[str, Any]) -> bool:
     """The file of a killed cluster still lists its nodes. The start time tells a process from a later one with its ID."""
     if node.get('state') != 'ready' or 'process' not in node:

@@ -56,7 +56,17 @@ class SessionLost(DasError):
 
 @publish
 class NoPython(DasError):
-    """No node has the Python version of this process, so none can load its functions."""
+    """No node has the Python version of this process, so no sandbox can load its functions."""
+
+
+@publish
+class VersionMismatch(DasError):
+    """A call in a sandbox has imported another version of a package than this process. The call may have run."""
+
+
+@publish
+class WorkspaceUnavailable(DasError):
+    """No node can run the job in place, for example because all of them belong to another user."""
 
 
 @publish
@@ -72,6 +82,11 @@ class RemoteError(DasError):
         super().__init__(message)
         self.type_name = type_name
         self.traceback = traceback
+
+
+@publish
+class DasWarning(UserWarning):
+    """A note of the cluster about a job, for example that a node cannot take part."""
 
 
 class RemoteTraceback(Exception):

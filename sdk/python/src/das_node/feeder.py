@@ -52,6 +52,7 @@ class Feeder:
         self.error: Exception | None = None
         self._rows: Iterator[tuple[Any, ...]] = zip(*iterables)
         self._retries = retries
+        self._surroundings = pool.launcher.mode.capture()
         self._calls_max, self._bytes_max = ahead
         # Large arguments are in the cluster, not in memory. So their size must not leave slots without work.
         self._calls_min = 2 * pool.launcher.slots
@@ -102,7 +103,7 @@ class Feeder:
         return group
 
     def _create_call(self, args: tuple[Any, ...], since: float) -> Call:
-        call, size = Call(self.tally, None, self.count, self._retries), 0
+        call, size = Call(self.tally, self._surroundings, None, self.count, self._retries), 0
         self.count += 1
         try:
             item = call.item = encode_call(self._function, args, {}, self.pool.launcher.objects, since)

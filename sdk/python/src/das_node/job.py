@@ -6,7 +6,7 @@ import mmap
 import pickle
 import sys
 import traceback
-from contextlib import suppress
+from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cache, lru_cache
 from typing import Any
 
@@ -16,15 +16,19 @@ from .errors import WorkerCrashed
 RESULT_INLINE_MAX = 1024 * 1024
 PLAIN_TYPES = frozenset({type(None), bool, int, float})
 PYTHON = '%d.%d' % sys.version_info[:2]
+NO_GUARD = nullcontext()
 
 
-def run_call(item: str) -> str:
+def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
     """Returns the outcome of a call. Never raises, because exceptions are outcomes too."""
     try:
         function_text, arguments_text = item.split(' ')
-        function = load_function(function_text)
-        args, kwargs = wire.decode(arguments_text, map_object)
-        return encode_result(function(*args, **kwargs))
+        with guard:
+            function = load_function(function_text)
+            args, kwargs = wire.decode(arguments_text, map_object)
+        with guard:
+            result = function(*args, **kwargs)
+        return encode_result(result)
     except BaseException as error:
         return wire.ERROR_MARK + encode_result(describe(error))
 
@@ -92,12 +96,6 @@ def store_object(data: bytes | pickle.PickleBuffer) -> str:
 
 def describe(error: BaseException) -> tuple[str | None, str, str, str]:
     """Returns an exception as a value, if it survives pickling, and as text."""
-    if isinstance(error, ModuleNotFoundError):
-        error.msg = (
-            f'{error.msg} in {sys.executable} (Python {PYTHON}) on {worker.node}; send it with Cluster(modules=[…]), '
-            'choose an environment that has it with Cluster(venv=…), or install it on every node'
-        )
-        error.args = (error.msg,)
     frames = error.__traceback__ and error.__traceback__.tb_next
     trace = ''.join(traceback.format_exception(type(error), error, frames))
     try:

@@ -10,13 +10,12 @@ from typing import Any
 
 from .bundle import Bundle
 from .connection import Connection
-from .errors import NoPython, Refused
-from .job import PYTHON
-from .modules import Project
+from .modes import Mode
 from .objects import Objects
-from .options import count_slots, explain_no_python, select_python
+from .options import count_slots
 from .pickling import ARGUMENTS_INLINE_MAX, encode
-from .submission import attach_bundle, get_trace_headers, submit_job
+from .submission import Accepted, get_trace_headers
+from .surroundings import Surroundings
 
 IDLE_MS = 300_000
 LEASE_MS = 30_000
@@ -29,15 +28,14 @@ class Launcher:
         self,
         connection: Connection,
         objects: Objects,
-        project: Project,
-        options: Mapping[str, Any],
+        mode: Mode,
+        max_workers: int | None = None,
         initializer: object = None,
     ) -> None:
         self.connection = connection
         self.objects = objects
-        self.project = project
-        self.max_workers: int | None = options.get('concurrency')
-        self._options = options
+        self.mode = mode
+        self.max_workers = max_workers
         self._trace: Mapping[str, str] = {}
         self._inspect_nodes()
         now = time.monotonic()
@@ -49,16 +47,13 @@ class Launcher:
         """Remembers the active span of the calling thread. The trace of the next job continues it."""
         self._trace = get_trace_headers()
 
-    def open_job(self, bundle: Bundle) -> str:
-        """Creates an open job and returns its ID. Raises `NoPython`, `Refused` or `NotReachable`."""
-        environment = self._inspect_nodes()
-        code, parts = attach_bundle(self.connection, bundle)
-        spec = {
+    def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
+        """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
+        self._inspect_nodes()
+        spec: dict[str, Any] = {
             'name': _get_program_name(),
-            'python': PYTHON,
-            **environment,
-            **self._options,
-            'code': code,
+            # Without `itemsPerSlot`, a limit above the number of slots causes a note with advice for `das run`.
+            **({'concurrency': self.max_workers, 'itemsPerSlot': 1} if self.max_workers else {}),
             'input': {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS}},
             'keep': False,
             # Exceptions are results. So only a call whose process has died is retried.
@@ -68,28 +63,14 @@ class Launcher:
             self.objects.restore(self._initializer.objects)
             spec['params'] = {'initializer': self._initializer.text}
             spec['objects'] = list(self._initializer.objects)
-        try:
-            return submit_job(self.connection, spec, parts, self._trace)['id']
-        except Refused as error:
-            if error.code == 'VENV_UNAVAILABLE' and 'venv' in environment:
-                raise explain_no_python(self.connection.list_nodes(), PYTHON) from error
-            if error.code == 'PYTHON_UNAVAILABLE':
-                hint = f'use venv=… with an environment of Python {PYTHON}'
-                raise NoPython(error.args[0], hint=hint, problem=error.problem) from None
-            raise
+        return self.mode.submit_session(spec, bundle, surroundings, self._trace)
 
-    def _inspect_nodes(self) -> Mapping[str, str]:
-        """Adapts to the size of the cluster, and returns the options that select the interpreter."""
+    def _inspect_nodes(self) -> None:
+        """Adapts to the size of the cluster."""
         nodes = self.connection.list_nodes()
         self.slots = count_slots(nodes)
         self.calls_in_flight_max = max(64, 8 * self.slots)
-        return {} if 'venv' in self._options else select_python(nodes, PYTHON, find_environment())
-
-
-def find_environment() -> str | None:
-    """Returns the virtual or conda environment of this interpreter."""
-    is_environment = sys.prefix != sys.base_prefix or os.path.isdir(os.path.join(sys.prefix, 'conda-meta'))
-    return os.path.abspath(sys.prefix) if is_environment else None
+        self.mode.check_nodes(nodes)
 
 
 def _get_program_name() -> str:

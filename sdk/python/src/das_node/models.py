@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from typing import TypedDict
 
+# The states of a job that are final.
+ENDED = ('succeeded', 'failed', 'cancelled')
+
 
 class _Node(TypedDict):
     name: str
@@ -35,6 +38,8 @@ class _JobView(TypedDict):
 
 class JobView(_JobView, total=False):
     failure: Failure
+    notes: list[str]
+    workspace: str
 
 
 class LockView(TypedDict):

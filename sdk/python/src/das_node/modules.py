@@ -6,61 +6,81 @@ import dis
 import os
 import sys
 import sysconfig
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from importlib.machinery import PathFinder
 from importlib.util import find_spec
 from pathlib import Path
 from types import CodeType, ModuleType
-from typing import Literal, Union
+from typing import Literal, NamedTuple, Union
 
 from .bundle import Bundle
 
 Modules = Union[Sequence[Union[ModuleType, str, Path]], Literal['auto']]
+# Gets the files of a project by their names. Returns the text of the entry, and the other files of the bundle.
+Arrange = Callable[[Mapping[str, Path]], tuple[bytes, Mapping[str, bytes]]]
 
 ENTRY = 'das_session.py'
-ENTRY_TEXT = b'from das_node.job import run_call\n\n\ndef map(item):\n    return run_call(item)\n'
 OWN_PACKAGES = ('das_node', 'cloudpickle')
+
+
+class Cached(NamedTuple):
+    """A bundle, with the state of the imports and files from which it was made."""
+
+    key: object
+    watched: list[Path]
+    stamps: object
+    described: Mapping[str, bytes]
+    bundle: Bundle
 
 
 class Project:
     """The modules that a client sends. The unit is a top-level module, or a package with all its Python files."""
 
-    def __init__(self, modules: Modules) -> None:
+    def __init__(self, modules: Modules, arrange: Arrange, list_more: Callable[[], Mapping[str, Path]] = dict) -> None:
         if isinstance(modules, (str, Path)) and modules != 'auto':
             raise TypeError(f"modules must be 'auto' or a list, such as [{modules!r}]")
         self._root = _find_root() if modules else None
         named = [] if modules == 'auto' else modules
         self._named = [path for module in named for path in _locate_named(module)]
+        self._arrange = arrange
+        self._list_more = list_more
         self._imported: set[str] = set()
-        self._cached: tuple[object, list[Path], object, Bundle] | None = None
+        self._cached: Cached | None = None
 
-    def get_bundle(self, code: Iterable[CodeType]) -> Bundle:
-        """Returns the bundle for calls with this code. It is the same object while no module is added or changed."""
+    def get_bundle(
+        self, code: Iterable[CodeType], describe_imports: Callable[[], Mapping[str, bytes]] = dict
+    ) -> Bundle:
+        """Returns the bundle for calls with this code. It is the same object while no module is added or changed.
+
+        `describe_imports` returns further files, which change only if this process imports something.
+        """
         self._imported.update(*map(list_imports, code))
-        key = (len(sys.modules), len(self._imported))
-        if self._cached is not None:
-            cached_key, watched, stamps, bundle = self._cached
-            if stamps == _stamp(watched) and (cached_key == key or self._has_all(watched)):
-                self._cached = (key, watched, stamps, bundle)
-                return bundle
-        units = self._find_units()
-        files = {name: path for unit in units for name, path in self._list_files(unit)}
-        watched = [*units, *files.values()]
+        key, cached = (len(sys.modules), len(self._imported)), self._cached
+        if cached is None or cached.stamps != _stamp(cached.watched):
+            cached = self._read(key, describe_imports())
+        elif cached.key != key:
+            described = describe_imports()
+            is_same = described == cached.described and self._find_units().issubset(cached.watched)
+            cached = cached._replace(key=key) if is_same else self._read(key, described)
+        self._cached = cached
+        return cached.bundle
+
+    def _read(self, key: object, described: Mapping[str, bytes]) -> Cached:
+        units, more = self._find_units(), self._list_more()
+        files = {**more, **{name: path for unit in units for name, path in self._list_files(unit)}}
+        # The time of a folder changes if it gets a new file.
+        watched = [*units, *files.values(), *{path.parent for name, path in more.items() if '/' in name}]
         stamps = _stamp(watched)
-        contents = {name: path.read_bytes() for name, path in files.items()}
-        bundle = Bundle({**contents, **_read_own_files()}, ENTRY)
-        self._cached = (key, watched, stamps, bundle)
-        return bundle
+        entry, contents = self._arrange(files)
+        bundle = Bundle({**contents, **described, **_read_own_files(), ENTRY: entry}, ENTRY)
+        return Cached(key, watched, stamps, described, bundle)
 
     def _list_files(self, unit: Path) -> Iterable[tuple[str, Path]]:
         """A link can point to any file of the user. So it is followed out of the project only in a named module."""
         if unit in self._named or self._root is None:
             return list_files(unit, with_data=True)
         return [(name, path) for name, path in list_files(unit) if path.resolve().is_relative_to(self._root)]
-
-    def _has_all(self, watched: list[Path]) -> bool:
-        return self._find_units().issubset(watched)
 
     def _find_units(self) -> set[Path]:
         """Returns the named modules, the loaded modules of the project, and all that their functions may import."""
@@ -97,6 +117,14 @@ def list_files(unit: Path, with_data: bool = False) -> Iterator[tuple[str, Path]
                 yield Path(folder, name).relative_to(unit.parent).as_posix(), Path(folder, name)
 
 
+def list_included(paths: Sequence[Path], root: Path) -> dict[str, Path]:
+    """Returns the files of `include=` by their paths relative to `root`. Raises `ValueError` for a path outside it."""
+    for path in paths:
+        if not path.is_relative_to(root):
+            raise ValueError(f'include= cannot send {path} to a sandbox, because it is outside {root}. Use read=…')
+    return {file.relative_to(root).as_posix(): file for path in paths for _, file in list_files(path, with_data=True)}
+
+
 @lru_cache(maxsize=1024)
 def list_imports(code: CodeType) -> frozenset[str]:
     """Returns the top-level modules that code imports, also inside its functions."""
@@ -121,7 +149,7 @@ def _parse_imports(source: bytes) -> frozenset[str]:
 @lru_cache(maxsize=1)
 def _read_own_files() -> dict[str, bytes]:
     units = [path for name in OWN_PACKAGES for path in _locate_named(name)]
-    return {ENTRY: ENTRY_TEXT, **{name: path.read_bytes() for unit in units for name, path in list_files(unit)}}
+    return {name: path.read_bytes() for unit in units for name, path in list_files(unit)}
 
 
 def _find_root() -> str:

@@ -1,4 +1,4 @@
-"""Translates keyword arguments into the options of a job, and selects the interpreter for a session."""
+"""Translates keyword arguments into the options of a job, and compares the interpreters of the nodes."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def to_job_options(given: Mapping[str, Any]) -> dict[str, Any]:
         options.setdefault('limits', {})['memoryBytes'] = parse_size(options.pop('memory'))
     if 'venv' in options:
         options['venv'] = _to_absolute(options['venv'])
-    for name in options.keys() & {'read', 'write'}:
+    for name in options.keys() & {'read', 'write', 'include'}:
         options[name] = [_to_absolute(path) for path in _to_list(options[name])]
     if 'env' in options and not isinstance(options['env'], Mapping):
         options['env'] = {name: os.environ[name] for name in _to_list(options['env'])}
@@ -40,18 +40,6 @@ def parse_size(size: int | str) -> int:
 def list_fitting(nodes: Sequence[Node], version: str) -> list[Node]:
     """Returns the nodes whose own interpreter has a version such as `3.11`."""
     return [node for node in nodes if f'{node.get("python")}.'.startswith(f'{version}.')]
-
-
-def select_python(nodes: Sequence[Node], version: str, environment: str | None) -> dict[str, str]:
-    """Returns the options with which workers get this version of Python. Raises `NoPython`.
-
-    `environment` is the virtual environment of the client. The nodes use it if they have it, as with `das run`.
-    """
-    if list_fitting(nodes, version):
-        return {}
-    if environment:
-        return {'venv': environment}
-    raise explain_no_python(nodes, version)
 
 
 def explain_no_python(nodes: Sequence[Node], version: str) -> NoPython:

@@ -13,8 +13,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 import cloudpickle
 
 from . import job, wire
-from .errors import DasError, RemoteError, RemoteTraceback, WorkerCrashed, publish
-from .hints import explain_sandbox
+from .errors import DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable, publish
 from .models import Failure
 from .objects import Objects
 
@@ -122,17 +121,15 @@ def decode_outcome(text: str, store: Objects) -> tuple[Any, BaseException | None
         raised = None
     if not isinstance(raised, BaseException):
         raised = RemoteError(f'{type_name}: {message}', type_name=type_name, traceback=trace)
-    if hint := explain_sandbox(raised, trace):
-        if sys.version_info >= (3, 11):
-            vars(raised).setdefault('__notes__', []).append(f'hint: {hint}')
-        else:
-            trace += f'hint: {hint}\n'
     BaseException.__setattr__(raised, '__cause__', RemoteTraceback(trace))
     return None, raised
 
 
 def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: str = '') -> DasError:
     """Returns the exception for a failure that the cluster reported."""
+    if failure['code'] == 'WORKSPACE_UNAVAILABLE':
+        hint = "Cluster(sandbox=True) uses the nodes' own Python and packages"
+        return WorkspaceUnavailable(failure['message'], hint=hint, problem=failure)
     # The job of a session numbers its items across all calls, so the number would mislead.
     message = re.sub(r'^item \d+: ', '', failure['message']) if kind is WorkerCrashed else failure['message']
     error = kind(subject + message, problem=failure)

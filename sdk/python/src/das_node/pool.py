@@ -47,7 +47,8 @@ class Pool:
     ) -> Future[Any]:
         """Adds a call. With `since` (`time.monotonic`), the caller promises that no array has changed since then."""
         future: Future[Any] = Future(self.abort)
-        self.add([Call(Submitted(future, (fn, args, kwargs), self.launcher.objects, since))])
+        owner = Submitted(future, (fn, args, kwargs), self.launcher.objects, since)
+        self.add([Call(owner, self.launcher.mode.capture())])
         return future
 
     def add(self, calls: list[Call]) -> None:
@@ -138,12 +139,14 @@ class Pool:
         self._batch = []
 
     def _fill_batch(self) -> None:
-        """Starts the queued calls that fit into one request, and into the limits for calls in flight."""
+        """Starts the queued calls that fit into one session, one request, and the limits for calls in flight."""
         chars, objects, room = 0, set[str](), None
         for _ in range(len(self._queue)):
             with self._lock:
                 if not self._queue:
                     return
+                if self._batch and self._queue[0].surroundings is not self._batch[0].surroundings:
+                    break
                 if not self._queue[0].owner.is_paced:
                     room = room or self._measure_room()
                     if len(self._batch) >= room[0] or chars >= room[1]:
@@ -171,7 +174,7 @@ class Pool:
 
     def _finish(self, call: Call, value: Any, error: BaseException | None) -> None:
         if error is not None and call.retries:
-            self._queue.append(Call(call.owner, call.item, call.index, call.retries - 1))
+            self._queue.append(Call(call.owner, call.surroundings, call.item, call.index, call.retries - 1))
         else:
             call.owner.finish(call, value, error)
 

@@ -2,24 +2,29 @@
 
 from __future__ import annotations
 
+import atexit
 import json
 import time
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator
 from concurrent.futures import TimeoutError
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from .bundle import Bundle
 from .connection import NETWORK_ERRORS, Connection, read_lines
 from .errors import DasError, publish
-from .models import JobView
-from .modules import list_files
+from .models import ENDED, JobView
+from .modes import Mode
+from .notes import NOTES_PAUSE, Notes
 from .pickling import to_error
-from .submission import Part, attach_bundle, get_trace_headers, submit_job
+from .submission import Part
+from .workspace import end_proof, find_proof_folder
 
-ENDED = ('succeeded', 'failed', 'cancelled')
 POLL_PAUSE_MAX = 0.5
+
+# The jobs in place that this process has submitted, until it sees their end.
+_open_jobs: set[Job] = set()
 
 
 @publish
@@ -29,29 +34,46 @@ class Job:
     def __init__(self, connection: Connection, view: JobView, *, is_own: bool) -> None:
         self.id = view['id']
         self._connection = connection
-        self._view = view
         self._is_own = is_own
+        self._notes = Notes(connection, view)
+        self._proof_folder = find_proof_folder() if 'workspace' in view else None
+        if is_own and self._proof_folder:
+            _open_jobs.add(self)
+        self._update(view)
+        if is_own:
+            self._notes.show_submitted()
+
+    def _update(self, view: JobView) -> None:
+        self._view = view
+        if view['state'] in ENDED and self._proof_folder:
+            _open_jobs.discard(self)
+            end_proof(self._proof_folder, view['workspace'], self.id)
 
     @property
     def state(self) -> str:
         """The current state, such as `running`, `succeeded`, `failed` or `cancelled`."""
         if self._view['state'] not in ENDED:
-            self._view = self._connection.call('GET', f'/v1/jobs/{self.id}')
+            self._update(self._connection.call('GET', f'/v1/jobs/{self.id}'))
         return self._view['state']
 
     def wait(self, timeout: float | None = None) -> Job:
         """Waits until the job has ended, or raises `TimeoutError`. Ctrl-C cancels a job that `run` has returned."""
-        began = time.monotonic()
+        began = noted_at = time.monotonic()
         try:
             while self.state not in ENDED:
                 waited = time.monotonic() - began
                 if timeout is not None and waited >= timeout:
                     raise TimeoutError(f'the job {self.id} is still {self._view["state"]}')
+                if time.monotonic() - noted_at >= NOTES_PAUSE:
+                    noted_at = time.monotonic()
+                    self._notes.show_new()
                 time.sleep(min(0.01 + waited / 10, POLL_PAUSE_MAX))
         except KeyboardInterrupt:
             if self._is_own:
                 self.cancel()
             raise
+        if self.state != 'cancelled':
+            self._notes.show_new()
         return self
 
     def results(self) -> Iterator[Any]:
@@ -86,36 +108,30 @@ class Job:
     def cancel(self) -> None:
         """Stops the job. Has no effect if it has ended."""
         if self.state not in ENDED:
-            self._view = self._connection.call('DELETE', f'/v1/jobs/{self.id}')
+            self._update(self._connection.call('DELETE', f'/v1/jobs/{self.id}'))
 
     def __repr__(self) -> str:
         return f'<Job {self.id} {self._view["name"]!r}: {self._view["state"]}>'
 
 
-def run_script(connection: Connection, script: Path, items: Iterable[Any] | None, options: Mapping[str, Any]) -> Job:
-    """Submits a script, an archive or a folder. The option `entry` names the script among several files."""
-    spec = dict(options)
-    entry = spec.pop('entry', None)
-    parts: list[Part]
-    if script.is_dir():
-        spec['code'], parts = attach_bundle(connection, Bundle(_read_folder(script), entry))
-    else:
-        spec['code'], parts = {'entry': entry} if entry else {}, [('code', script.name, [script.read_bytes()])]
+@atexit.register
+def _end_proofs_at_exit() -> None:
+    """A job that still runs needs its proof. The next submission of this user ends that one."""
+    with suppress(DasError, *NETWORK_ERRORS):
+        for job in list(_open_jobs):
+            connection, path = job._connection, f'/v1/jobs/{job.id}'
+            ask = partial(connection.request_once, method='GET', path=path)
+            job._update(json.loads(connection.repeat(ask, patience=0, may_start=False)))
+
+
+def run_script(connection: Connection, mode: Mode, script: Path, entry: str | None, items: Iterable[Any] | None) -> Job:
+    """Submits a script, an archive or a folder. `entry` names the script among several files."""
+    spec: dict[str, Any] = {}
+    parts: list[Part] = []
     if isinstance(items, range) and items.step == 1 and items:
         spec['input'] = {'range': [items.start, items.stop]}
     elif items is not None:
         spec['input'] = {'format': 'ndjson'}
         text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in items).encode()
         parts.append(('input', 'items.ndjson', [text[at : at + 2**20] for at in range(0, len(text), 2**20)]))
-    return Job(connection, submit_job(connection, spec, parts, get_trace_headers()), is_own=True)
-
-
-def _read_folder(folder: Path) -> dict[str, bytes]:
-    """Raises `ValueError` instead of sending a file that `das run` would not send."""
-    if (folder / '.dasignore').exists():
-        raise ValueError(f'{folder} has a .dasignore, which only `das run` applies; use that, or pass an archive')
-    files = {name.partition('/')[2]: path for name, path in list_files(folder, with_data=True)}
-    for path in files.values():
-        if not path.resolve().is_relative_to(folder.resolve()):
-            raise ValueError(f'the link {path} points outside the folder; replace it with a copy, or remove it')
-    return {name: path.read_bytes() for name, path in files.items()}
+    return Job(connection, mode.submit_script(spec, script, entry, parts).view, is_own=True)

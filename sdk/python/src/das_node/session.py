@@ -14,8 +14,10 @@ from .calls import Call
 from .connection import NETWORK_ERRORS, Connection, read_lines
 from .errors import DasError, Refused, SessionLost
 from .models import Failure
+from .notes import Notes, NoteWatcher
 from .objects import Objects
 from .pickling import decode_outcome, to_error
+from .submission import Accepted
 
 # With these codes, the job has accepted none of the items, and will accept no others.
 CLOSED_CODES = ('JOB_CLOSED', 'JOB_NOT_FOUND')
@@ -34,11 +36,11 @@ class Session:
         self,
         connection: Connection,
         objects: Objects,
-        job: str,
+        job: Accepted,
         on_outcome: Callable[[Call, Any, BaseException | None], None],
         on_change: Callable[[], None],
     ) -> None:
-        self.job = job
+        self.job = job.view['id']
         self.calls: dict[int, Call] = {}
         # Why no further outcome will arrive.
         self.end: DasError | None = None
@@ -48,13 +50,17 @@ class Session:
         self._objects = objects
         self._on_outcome = on_outcome
         self._on_change = on_change
+        self._proof = job.proof
+        self._headers = {'Content-Type': 'application/x-ndjson', **(job.proof.headers if job.proof else {})}
         self._count = 0
+        self._count_at_notes = 0
         self._began = time.monotonic()
         self._named: set[str] = set()
         self._cursor = ''
         self._socket: socket.socket | None = None
         self._is_closed = False
         self._closing = threading.Lock()
+        self._notes = NoteWatcher(Notes(connection, job.view), self._was_active)
         self._thread = threading.Thread(target=self._follow, name='das-results', daemon=True)
         self._thread.start()
 
@@ -76,7 +82,7 @@ class Session:
             owner.record(self.job, range(self._count, self._count + len(calls)))
         self._objects.restore(objects)
         path = f'/v1/jobs/{self.job}/items?{query}'
-        self._connection.request('POST', path, [body], {'Content-Type': 'application/x-ndjson'})
+        self._connection.request('POST', path, [body], self._headers)
         self._count += len(calls)
         self._named.update(map(str, objects))
 
@@ -95,14 +101,25 @@ class Session:
         with self._closing:
             if not self._is_closed:
                 self._is_closed = True
+                self._notes.stop(0 if self.has_orphans else CLOSE_PATIENCE)
                 self._end_job()
+                if self._proof:
+                    self._proof.remove()
+
+    def _was_active(self) -> bool:
+        """Returns whether the session has had calls since the last time that this was asked."""
+        before, self._count_at_notes = self._count_at_notes, self._count - len(self.calls)
+        return before != self._count
 
     def _end_job(self) -> None:
         path = f'/v1/jobs/{self.job}'
         method, path = ('DELETE', path) if self.has_orphans else ('POST', f'{path}/seal?items={self._count}')
+        key = self._proof.headers if self._proof else {}
         with suppress(DasError):
             self._connection.repeat(
-                lambda url: self._connection.request_once(url, method, path), patience=CLOSE_PATIENCE, may_start=False
+                lambda url: self._connection.request_once(url, method, path, (), key),
+                patience=CLOSE_PATIENCE,
+                may_start=False,
             )
         with suppress(OSError):
             if sock := self._socket:

@@ -10,6 +10,7 @@ from .calls import Call, fail_all
 from .errors import Refused
 from .launcher import Launcher
 from .session import CLOSED_CODES, Session
+from .surroundings import Surroundings
 
 
 class Sessions:
@@ -27,9 +28,9 @@ class Sessions:
         self._launcher = launcher
         self._on_outcome = on_outcome
         self._on_change = on_change
-        # The session that gets new calls, and the digest of its bundle.
+        # The session that gets new calls, with the digest of its bundle and the surroundings of its calls.
         self._current: Session | None = None
-        self._bundle = ''
+        self._identity: tuple[str, Surroundings | None] = ('', None)
 
     @property
     def is_steady(self) -> bool:
@@ -45,9 +46,10 @@ class Sessions:
 
     def send(self, calls: list[Call], put_back: Callable[[list[Call]], None]) -> None:
         """Sends the calls that have room, if necessary to a new session. If this raises, `calls` has those that must fail."""
-        bundle = self._launcher.project.get_bundle({code for call in calls if call.item for code in call.item.code})
+        bundle = self._launcher.mode.get_bundle({code for call in calls if call.item for code in call.item.code})
+        identity = (bundle.digest, calls[0].surroundings)
         self._remove_abandoned()
-        if self._current and (self._bundle != bundle.digest or not self._current.is_usable):
+        if self._current and (self._identity != identity or not self._current.is_usable):
             self._current = None
         room = self.count_room()
         put_back(calls[room:])
@@ -56,10 +58,10 @@ class Sessions:
             return
         session, is_new = self._current, self._current is None
         if session is None:
-            launcher, job = self._launcher, self._launcher.open_job(bundle)
+            launcher, job = self._launcher, self._launcher.open_job(bundle, identity[1])
             session = Session(launcher.connection, launcher.objects, job, self._on_outcome, self._on_change)
             self.all.append(session)
-            self._current, self._bundle = session, bundle.digest
+            self._current, self._identity = session, identity
             self._on_change()
         calls[:] = [call for call in calls if not call.owner.is_abandoned]
         try:
@@ -71,7 +73,8 @@ class Sessions:
             session.has_orphans |= not isinstance(error, Refused)
             if is_new or not isinstance(error, Refused) or error.code not in CLOSED_CODES:
                 raise
-            self.send(calls, put_back)
+            if calls:
+                self.send(calls, put_back)
 
     def end_unneeded(self, expects_calls: Callable[[], bool]) -> bool:
         """Ends the sessions that are lost, and those that have no wanted calls and will get no more. Returns if it did."""

@@ -7,6 +7,8 @@ import sys
 from typing import TYPE_CHECKING
 from weakref import WeakSet
 
+from .workspace import remove_session_proofs
+
 if TYPE_CHECKING:
     from .pool import Pool
 
@@ -20,7 +22,10 @@ def _finish_at_exit() -> None:
     global is_exiting
     is_exiting = True
     is_interrupted = isinstance(getattr(sys, 'last_value', None), KeyboardInterrupt) and not hasattr(sys, 'ps1')
-    shut_down(list(all_pools), abort=is_interrupted)
+    try:
+        shut_down(list(all_pools), abort=is_interrupted)
+    finally:
+        remove_session_proofs()
 
 
 def shut_down(pools: list[Pool], *, abort: bool = False) -> None:

@@ -7,28 +7,36 @@ import os
 import sys
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from typing import Any
+from typing import Any, NamedTuple
 
 from .bundle import Bundle
 from .connection import Connection
 from .errors import Refused
 from .models import JobView
+from .workspace import Proof
 
 # A part of a multipart request: its name, its file name, and its content.
 Part = tuple[str, str, Sequence[bytes]]
 
 
+class Accepted(NamedTuple):
+    """A job that the cluster has accepted. Only a job in place has a proof."""
+
+    view: JobView
+    proof: Proof | None = None
+
+
 def submit_job(
-    connection: Connection, spec: Mapping[str, Any], parts: Sequence[Part], trace: Mapping[str, str]
+    connection: Connection, spec: Mapping[str, Any], parts: Sequence[Part], headers: Mapping[str, str]
 ) -> JobView:
-    """Submits a job. `trace` has the headers of `get_trace_headers`. Raises `Refused` or `NotReachable`."""
+    """Submits a job, with further headers such as `traceparent`. Raises `Refused` or `NotReachable`."""
     key = os.urandom(16).hex()
     body: list[bytes] = []
     for name, filename, content in [('spec', '', [json.dumps(spec).encode()]), *parts]:
         escaped = filename.translate({ord('"'): '%22', ord('\r'): ' ', ord('\n'): ' '})
         file = f'; filename="{escaped}"' if filename else ''
         body += [f'--{key}\r\nContent-Disposition: form-data; name="{name}"{file}\r\n\r\n'.encode(), *content, b'\r\n']
-    headers = {**trace, 'Content-Type': f'multipart/form-data; boundary={key}', 'Idempotency-Key': key}
+    headers = {**headers, 'Content-Type': f'multipart/form-data; boundary={key}', 'Idempotency-Key': key}
     view: JobView = json.loads(connection.request('POST', '/v1/jobs', [*body, f'--{key}--\r\n'.encode()], headers))
     return view
 

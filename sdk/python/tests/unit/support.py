@@ -10,8 +10,8 @@ from unittest import mock
 
 
 class Handler(BaseHTTPRequestHandler):
-    def reply(self, text):
-        self.send_response(200)
+    def reply(self, text, status=200):
+        self.send_response(status)
         self.send_header('Content-Length', str(len(text)))
         self.end_headers()
         self.wfile.write(text.encode())

@@ -47,7 +47,7 @@ class Map(ClientTest):
 
             do_DELETE = do_POST
 
-        cluster = Cluster(self.serve(Node), token='secret', modules=())
+        cluster = Cluster(self.serve(Node), token='secret', sandbox=True, modules=())
         self.addCleanup(cluster.close)
         return cluster
 

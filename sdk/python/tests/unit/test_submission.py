@@ -7,17 +7,12 @@ from unittest import mock
 
 from support import ClientTest
 
-from das_node.modules import Project
-from das_node.options import parse_size, select_python, to_job_options
+from das_node.options import parse_size, to_job_options
+from das_node.sandbox import Sandbox
 from das_node.submission import get_trace_headers
 
 
 class Submission(ClientTest):
-    def test_the_environment_of_the_client_is_preferred_or_required(self):
-        nodes = [{'python': '3.11.2'}, {}]
-        self.assertEqual(select_python(nodes, '3.11', '/env'), {})
-        self.assertEqual(select_python(nodes, '3.12', '/env'), {'venv': '/env'})
-
     def test_options(self):
         given = {'memory': '1.5G', 'limits': {'cpu_ms': 1}, 'read': '/a/../b', 'labels': {'gpu': 'yes'}, 'name': None}
         limits = {'cpuMs': 1, 'memoryBytes': 3 * 2**29}
@@ -36,5 +31,13 @@ class Submission(ClientTest):
         (self.folder / 'extra').mkdir()
         for name in ('code.py', 'table.csv', '.env'):
             (self.folder / 'extra' / name).write_text('')
-        files = Project([self.folder / 'extra']).get_bundle([]).files
+        files = Sandbox(None, {}, [], [self.folder / 'extra']).get_bundle([]).files
         self.assertEqual([name for name in files if name.startswith('extra')], ['extra/code.py', 'extra/table.csv'])
+
+    def test_an_included_file_keeps_its_path_in_a_sandbox(self):
+        file = self.folder / 'below/data/table.csv'
+        file.parent.mkdir()
+        file.write_text('')
+        self.assertIn('data/table.csv', Sandbox(None, {}, [file], ()).get_bundle([]).files)
+        with self.assertRaisesRegex(ValueError, 'outside'):
+            Sandbox(None, {}, [self.home], ()).get_bundle([])

@@ -1,0 +1,111 @@
+"""Jobs in a sandbox. They have only what the client sends, and the packages of the nodes."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from types import CodeType
+from typing import Any
+
+from .bundle import Bundle
+from .connection import Connection
+from .errors import NoPython, Refused
+from .job import PYTHON
+from .models import Node
+from .modules import Modules, Project, list_files, list_included
+from .options import explain_no_python, list_fitting
+from .script_files import is_archive
+from .submission import Accepted, Part, attach_bundle, get_trace_headers, submit_job
+from .surroundings import Surroundings
+from .versions import VERSIONS, list_versions
+
+ENTRY_TEXT = b"""from das_node.job import run_call
+from das_node.versions import create_guard
+
+guard = create_guard()
+
+
+def map(item):
+    return run_call(item, guard)
+"""
+
+
+class Sandbox:
+    """The `Mode` for a sandbox."""
+
+    def __init__(
+        self, connection: Connection, options: Mapping[str, Any], include: Sequence[Path], modules: Modules
+    ) -> None:
+        self._connection = connection
+        self._options = options
+        self._include = include
+        self._folder = Path.cwd()
+        self._project = Project(modules, _arrange, self._list_included)
+
+    def _list_included(self) -> dict[str, Path]:
+        return list_included(self._include, self._folder)
+
+    def capture(self) -> None:
+        return None
+
+    def select_nodes(self, nodes: Sequence[Node]) -> Sequence[Node]:
+        return nodes if 'venv' in self._options else list_fitting(nodes, PYTHON)
+
+    def check_nodes(self, nodes: Sequence[Node]) -> None:
+        if 'venv' not in self._options and not list_fitting(nodes, PYTHON):
+            raise explain_no_python(nodes, PYTHON)
+
+    def get_bundle(self, code: Iterable[CodeType]) -> Bundle:
+        return self._project.get_bundle(code, _describe_versions)
+
+    def submit_session(
+        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
+    ) -> Accepted:
+        code, parts = attach_bundle(self._connection, bundle)
+        whole = {'python': PYTHON, **spec, **self._options, 'code': code}
+        try:
+            return Accepted(submit_job(self._connection, whole, parts, trace))
+        except Refused as error:
+            if error.code != 'PYTHON_UNAVAILABLE':
+                raise
+            hint = f'use venv=… with an environment of Python {PYTHON}'
+            raise NoPython(error.args[0], hint=hint, problem=error.problem) from None
+
+    def submit_script(
+        self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part]
+    ) -> Accepted:
+        code, code_parts = self._attach_script(script, entry)
+        whole = {**self._options, **spec, 'code': code}
+        return Accepted(submit_job(self._connection, whole, [*code_parts, *parts], get_trace_headers()))
+
+    def _attach_script(self, script: Path, entry: str | None) -> tuple[dict[str, str], list[Part]]:
+        if script.is_dir():
+            files = {**_list_folder(script), **list_included(self._include, script)}
+        elif not self._include:
+            return {'entry': entry} if entry else {}, [('code', script.name, [script.read_bytes()])]
+        elif is_archive(script):
+            raise ValueError(f'include= cannot add files to the archive {script}. Put them into the archive')
+        else:
+            files, entry = {script.name: script, **list_included(self._include, script.parent)}, script.name
+        return attach_bundle(self._connection, Bundle({name: path.read_bytes() for name, path in files.items()}, entry))
+
+
+def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:
+    return ENTRY_TEXT, {name: path.read_bytes() for name, path in files.items()}
+
+
+def _describe_versions() -> dict[str, bytes]:
+    return {VERSIONS: json.dumps(list_versions()).encode()}
+
+
+def _list_folder(folder: Path) -> dict[str, Path]:
+    """Raises `ValueError` instead of listing a file that `das run` would not send."""
+    if os.path.exists(folder / '.dasignore'):
+        raise ValueError(f'{folder} has a .dasignore, which only `das run` applies; use that, or pass an archive')
+    files = {name.partition('/')[2]: path for name, path in list_files(folder, with_data=True)}
+    for path in files.values():
+        if not path.resolve().is_relative_to(folder.resolve()):
+            raise ValueError(f'the link {path} points outside the folder; replace it with a copy, or remove it')
+    return files

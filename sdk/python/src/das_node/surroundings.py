@@ -1,0 +1,85 @@
+"""The state that a call in place inherits from the process that makes it."""
+
+from __future__ import annotations
+
+import os
+import re
+import socket
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+# The limits that `ulimit` sets, by their names in getrlimit(2).
+LIMITS = ('CPU', 'FSIZE', 'DATA', 'STACK', 'CORE', 'NPROC', 'NOFILE', 'MEMLOCK', 'AS')
+
+
+class Surroundings(NamedTuple):
+    """The state of this process at one moment. Calls share a session only if theirs are equal."""
+
+    interpreter: str
+    folder: str
+    module_path: list[str]
+    variables: Mapping[Any, Any]
+
+    def __repr__(self) -> str:
+        # Debuggers and test reports print local variables, and these can be secret.
+        return f'<Surroundings {self.folder}>'
+
+
+def read_surroundings(known: Surroundings | None = None) -> Surroundings:
+    """Returns the current state. It is the object `known` if nothing has changed, which takes a few microseconds."""
+    # The interface of `os.environ` decodes every name and value, which takes longer than the rest of `submit`.
+    now = Surroundings(sys.executable, os.getcwd(), sys.path, getattr(os.environ, '_data', os.environ))
+    if known is not None and now == known:
+        return known
+    return now._replace(module_path=list(now.module_path), variables=dict(now.variables))
+
+
+def describe_surroundings(surroundings: Surroundings, added: Mapping[str, str]) -> dict[str, Any]:
+    """Returns the fields of a proof that describe this process and its machine. `added` are further variables."""
+    interpreter, folder, module_path, variables = surroundings
+    paths = [os.fspath(path) for path in module_path if isinstance(path, (str, os.PathLike))]
+    return {
+        'folder': folder,
+        'place': _read_place(folder),
+        'interpreter': os.path.join(folder, interpreter),
+        # Other entries stay as they are, because the import hooks of editable packages use some that are no paths.
+        'modulePath': [path or folder for path in paths],
+        'variables': {**{os.fsdecode(name): os.fsdecode(value) for name, value in variables.items()}, **added},
+        'umask': _read_umask(),
+        'limits': _read_limits(),
+    }
+
+
+def _read_place(folder: str) -> dict[str, object]:
+    return {
+        'boot': _read_text('/proc/sys/kernel/random/boot_id'),
+        'host': f'{socket.gethostname()} {_read_text("/etc/machine-id")}',
+        'root': _read_inode('/'),
+        'usr': _read_inode('/usr'),
+        'folder': _read_inode(folder),
+    }
+
+
+def _read_inode(path: str) -> dict[str, str]:
+    status = os.stat(path)
+    return {'device': str(status.st_dev), 'inode': str(status.st_ino)}
+
+
+def _read_umask() -> int:
+    # `os.umask` can read the value only by changing it, which would affect the other threads.
+    found = re.search(r'^Umask:\s*(\d+)', _read_text('/proc/self/status'), re.MULTILINE)
+    return int(found[1], 8) if found else 0o022
+
+
+def _read_limits() -> dict[str, list[int | None]]:
+    # Windows does not have this module.
+    import resource
+
+    limits = {name: resource.getrlimit(getattr(resource, f'RLIMIT_{name}')) for name in LIMITS}
+    return {name: [None if value < 0 else value for value in pair] for name, pair in limits.items()}
+
+
+def _read_text(path: str) -> str:
+    return Path(path).read_text(errors='replace').strip() if os.path.exists(path) else ''

@@ -1,0 +1,185 @@
+# @tier fast
+"""The proofs, requests and warnings of jobs in place, with a server that only records what it gets."""
+
+import json
+import os
+import subprocess
+import sys
+import threading
+import unittest
+import warnings
+from hashlib import sha256
+from unittest import mock
+
+from support import ClientTest, Handler
+
+from das_node import Cluster, DasWarning, Refused, WorkspaceUnavailable, scripts
+from das_node.surroundings import read_surroundings
+
+SECRET = os.urandom(8).hex()
+
+
+class FakeCluster(Handler):
+    """Accepts every job. A session fails after its first call, because no node can run it."""
+
+    def do_GET(self):
+        test, path = self.test, self.path.partition('?')[0]
+        if path.endswith('/results'):
+            test.appended.wait()
+            error = {'code': 'WORKSPACE_UNAVAILABLE', 'message': 'lab-2 is another machine'}
+            return self.reply(json.dumps({'end': {'state': 'failed', 'error': error}}) + '\n')
+        if path.endswith('/events'):
+            return self.reply('id: 1\nevent: note\ndata: {"event":"note","message":"lab-2 cannot run this job"}\n\n')
+        replies = {
+            '/v1/nodes': {'nodes': [{'name': 'a', 'state': 'alive', 'slots': 1}]},
+            '/v1/job-defaults': {'sandbox': test.policy, 'cluster': 'the-cluster'},
+            '/v1/jobs/j-1': {**test.view, **test.later_view},
+        }
+        return self.reply(json.dumps(replies[path])) if path in replies else self.refuse(404, 'CODE_NOT_FOUND')
+
+    def do_POST(self):
+        test, body = self.test, self.rfile.read(int(self.headers['Content-Length']))
+        proofs = [json.loads(path.read_text()) for path in test.list_proofs()]
+        test.posts.append((self.path, self.headers, body, proofs))
+        if '/items' in self.path:
+            test.appended.set()
+        if test.refusal:
+            return self.refuse(400, test.refusal)
+        if key := self.headers['Das-Workspace-Key']:
+            test.view['workspace'] = sha256(key.encode()).hexdigest()
+        return self.reply(json.dumps(test.view))
+
+    def refuse(self, status, code):
+        self.reply(json.dumps({'code': code, 'detail': 'refused'}), status)
+
+
+@unittest.skipUnless(sys.platform == 'linux', 'only Linux runs jobs in place')
+class InPlace(ClientTest):
+    def setUp(self):
+        super().setUp()
+        os.environ['TOKEN'] = SECRET
+        self.policy, self.refusal, self.posts, self.appended = False, None, [], threading.Event()
+        self.view = {'id': 'j-1', 'name': 'job', 'state': 'running'}
+        # The fields that have changed after the submission.
+        self.later_view = {}
+        self.url = self.serve(type('Server', (FakeCluster,), {'test': self}))
+        self.proofs = self.folder / '.local/state/das/workspaces'
+        self.script = self.folder / 'job.py'
+        self.script.write_text('def main(params): return "ä"', encoding='utf-8')
+        self.addCleanup(scripts._open_jobs.clear)
+        catcher = warnings.catch_warnings(record=True)
+        self.warnings = catcher.__enter__()
+        self.addCleanup(catcher.__exit__, None, None, None)
+        warnings.simplefilter('always', DasWarning)
+
+    def list_proofs(self):
+        return [path for path in self.proofs.glob('*') if path.is_file()]
+
+    def test_a_script_has_a_private_proof_before_it_is_submitted(self):
+        self.addCleanup(os.umask, os.umask(0o027))
+        Cluster(self.url, env={'MORE': '1'}, include=['data']).run(self.script, params={'n': 2})
+        [(_, headers, _, [proof])], [file] = self.posts, self.list_proofs()
+        self.assertEqual((proof['key'], file.name), (headers['Das-Workspace-Key'], self.view['workspace']))
+        self.assertEqual(json.loads(file.read_text()), {**proof, 'job': 'j-1'})
+        self.assertEqual([path.stat().st_mode & 0o777 for path in (file, self.proofs)], [0o600, 0o700])
+        digest = sha256(self.script.read_bytes()).hexdigest()
+        expected = {
+            'cluster': 'the-cluster',
+            'code': {'language': 'python', 'filename': 'job.py', 'digest': digest},
+            'codeFolder': str(self.folder),
+            'folder': os.getcwd(),
+            'grants': {'paths': [os.path.abspath('data')], 'variables': ['MORE']},
+            'interpreter': sys.executable,
+            'params': {'n': 2},
+            'umask': 0o027,
+            'variables': {**os.environ, 'MORE': '1'},
+        }
+        self.assertEqual({name: proof[name] for name in expected}, expected)
+
+    def test_the_end_of_a_job_leaves_a_note_without_key_and_variables(self):
+        job = Cluster(self.url).run(self.script)
+        self.view['state'] = 'succeeded'
+        job.wait()
+        note = json.loads((self.proofs / 'ended' / self.view['workspace']).read_text())
+        self.assertEqual(set(note), {'cluster', 'job', 'folder', 'codeFolder', 'code', 'params'})
+        self.assertEqual(self.list_proofs(), [])
+
+    def test_the_exit_ends_only_the_proof_of_a_job_that_has_ended(self):
+        program = f'import sys; sys.path = {sys.path}; import das_node; das_node.Cluster({self.url!r}).run("../job.py")'
+        subprocess.run([sys.executable, '-Bc', program], check=True)
+        [running] = self.list_proofs()
+        self.later_view['state'] = 'succeeded'
+        subprocess.run([sys.executable, '-Bc', program], check=True)
+        self.assertEqual(self.list_proofs(), [running])
+
+    def test_a_later_submission_ends_a_proof_that_was_missed(self):
+        Cluster(self.url).run(self.script)
+        [missed] = self.list_proofs()
+        os.utime(missed, (0, 0))
+        self.view['state'] = 'failed'
+        Cluster(self.url).run(self.script)
+        self.assertFalse(missed.exists())
+
+    def test_a_refused_submission_leaves_no_proof(self):
+        for self.refusal, kind in (('SCRIPT_SYNTAX', Refused), ('WORKSPACE_UNAVAILABLE', WorkspaceUnavailable)):
+            with self.assertRaises(kind):
+                Cluster(self.url).run(self.script)
+        self.assertEqual(self.list_proofs(), [])
+
+    def test_a_session_sends_its_key_but_no_variable_and_leaves_no_proof(self):
+        with Cluster(self.url, env={'GIVEN': SECRET}) as cluster:
+            error = cluster.submit(abs, 1).exception()
+            cluster.run(self.script)
+        self.assertIsInstance(error, WorkspaceUnavailable)
+        self.assertRegex(str(error), 'lab-2 is another machine.*sandbox=True')
+        self.assertIn('/items', self.posts[1][0])
+        for path, headers, body, proofs in self.posts:
+            self.assertIn(headers['Das-Workspace-Key'], [proof['key'] for proof in proofs])
+            self.assertNotIn(SECRET.encode(), f'{path}{headers}'.encode() + body)
+        self.assertEqual([json.loads(path.read_text())['code']['filename'] for path in self.list_proofs()], ['job.py'])
+
+    def test_each_note_is_one_warning(self):
+        self.view.update(notes=['about the submission'], state='succeeded')
+        with Cluster(self.url) as cluster:
+            cluster.submit(abs, 1).exception()
+        self.assertEqual(self.list_warnings(), ['about the submission', 'lab-2 cannot run this job'])
+        other = Cluster(self.url)
+        for _ in range(2):
+            other.run(self.script).wait()
+        self.assertEqual(self.list_warnings(), ['about the submission', 'lab-2 cannot run this job'] * 2)
+
+    def list_warnings(self):
+        return [str(warning.message) for warning in self.warnings if warning.category is DasWarning]
+
+    def test_the_keyword_overrides_the_policy_and_other_systems_use_a_sandbox(self):
+        def is_in_place(**keywords):
+            Cluster(self.url, **keywords).run(self.script)
+            return 'Das-Workspace-Key' in self.posts[-1][1]
+
+        self.assertEqual([is_in_place(), is_in_place(sandbox=True)], [True, False])
+        with mock.patch.object(sys, 'platform', 'darwin'):
+            self.assertFalse(is_in_place())
+            self.assertRaisesRegex(ValueError, 'needs Linux', is_in_place, sandbox=False)
+        self.policy = True
+        self.assertEqual([is_in_place(), is_in_place(sandbox=False)], [False, True])
+        self.policy = False
+        self.script.write_bytes(b'PK\x05\x06')
+        self.assertFalse(is_in_place())
+
+    def test_the_keywords_of_a_sandbox_are_refused(self):
+        for name, value in {'modules': (), 'venv': 'venv', 'network': False}.items():
+            with self.assertRaisesRegex(ValueError, f'{name}= needs sandbox=True'):
+                Cluster(self.url, **{name: value})
+
+    def test_each_change_of_the_surroundings_is_noticed(self):
+        known = read_surroundings()
+        self.assertIs(read_surroundings(known), known)
+        changes = [mock.patch.dict(os.environ, TOKEN='other'), mock.patch.object(sys, 'executable', '/other')]
+        for change in changes:
+            with change:
+                self.assertNotEqual(read_surroundings(known), known)
+        sys.path.append('more')
+        self.addCleanup(sys.path.remove, 'more')
+        self.assertNotEqual(before := read_surroundings(known), known)
+        os.chdir(self.folder)
+        self.assertNotEqual(read_surroundings(before), before)
