@@ -143,7 +143,7 @@ const hasItems = (items: unknown, ...words: string[]): Case => ({ words, check: 
 
 const cases: Record<string, Case> = {
   ...Object.fromEntries(
-    optionFields.filter(({ flag }) => flag !== '--reuse').map((field) => [field.flag, toCase(field)]),
+    optionFields.filter(({ flag }) => flag !== '--resume').map((field) => [field.flag, toCase(field)]),
   ),
   '--no-second-attempts': { words: ['--no-second-attempts'], check: has({ secondAttempts: false }) },
   '--node': { words: ['--node', 'node-1'], check: has({ placement: { name: ['node-1'] } }) },
@@ -174,7 +174,7 @@ const cases: Record<string, Case> = {
 };
 /** These flags have their own tests, below or in other files. `--command` is a kind of job. */
 const others = [
-  '--reuse',
+  '--resume',
   '--command',
   '--language',
   '--detach',
@@ -237,10 +237,10 @@ describe.each(Object.entries(kinds) as [Kind, string[]][])('a %s', (kind, code) 
     });
   });
 
-  it('keeps results with --reuse, unless it reduces them', async () => {
+  it('keeps results with --resume, unless it reduces them', async () => {
     await run();
-    const expected = kind === 'bundle' ? /--reuse: reduce merges/ : /^1 of 1 items reused/;
-    expect((await run('--reuse', 'last')).err).toMatch(expected);
+    const expected = kind === 'bundle' ? /--resume: reduce merges/ : /resumed 1 of 1 item from/;
+    expect((await run('--resume')).err).toMatch(expected);
   });
 
   it('writes to --output and --output-dir, also as a retry, and replaces files only with --overwrite', async () => {
@@ -410,7 +410,7 @@ describe('a retry of the failed items', () => {
   });
 });
 
-describe('--reuse', () => {
+describe('--resume in a sandbox', () => {
   const script = [
     'import os',
     'def map(item):',
@@ -433,8 +433,8 @@ describe('--reuse', () => {
   it('keeps the results and files of equal items at their new positions, and runs the others', async () => {
     const old = await run('a large b bad a c', '--output-dir', 'old');
     expect(old.err).toMatch(/succeeded in .*: 5 items, 1 failed/);
-    const { err, lines, id } = await run('new c a a a bad large b end', '--output-dir', 'new/{#}', '--reuse', 'last');
-    expect(err).toMatch(new RegExp(`^5 of 9 items reused from job ${old.id}\n`));
+    const { err, lines, id } = await run('new c a a a bad large b end', '--output-dir', 'new/{#}', '--resume');
+    expect(err).toMatch(new RegExp(`^note: resumed 5 of 9 items from job ${old.id}\n`));
     // Each result is used once, so the third `a` runs.
     expect(lines.map((line) => (line.startsWith('[') ? old.lines.indexOf(line) : 'failed'))).toEqual([
       -1,
@@ -458,23 +458,36 @@ describe('--reuse', () => {
     expect(retried.out.split('\n').slice(0, 5)).toEqual(lines.slice(0, 5));
   });
 
-  it('is refused with the differences, and notes outside data', async () => {
-    const { id } = await run('a');
-    const refused = await run('a', '--reuse', id, '--param', 'k=1', '--strict-json');
-    expect(refused.err).toContain(`job ${id} differs in the parameters, and in --strict-json`);
-    expect((await run('a', '--reuse', 'j-0123456789')).err).toContain('does not exist');
-    expect((await das('retry', id, '--all', '--reuse', id)).err).toContain('das retry JOB keeps');
-    expect((await run('a', '--reuse', id, '--network')).err).toContain('outside of the job was not compared');
+  it('takes the newest job that matches, names the differences if none does, and notes outside data', async () => {
+    const { id, lines } = await run('a');
+    const other = await run('a', '--resume', '--param', 'k=1', '--strict-json');
+    expect(other.err).toContain(`all items run, because job ${id} differs in the parameters, and in --strict-json`);
+    expect(other.lines).not.toEqual(lines);
+    const resumed = await run('a', '--resume', '--network');
+    expect(resumed.lines).toEqual(lines);
+    expect(resumed.err).toContain('outside of the job was not compared');
+    expect((await das('retry', id, '--all', '--resume')).err).toContain('das retry JOB keeps');
+  });
+
+  it('makes the option reuse a wish instead of a demand', async () => {
+    const job = { code: { text: 'def map(n): return -n' }, input: { range: [0, 2] } };
+    const { id } = await running.runJob(job);
+    for (const [more, error, note] of [
+      [{ reuse: id, params: { k: 1 } }, 'differs in the parameters', 'differs in the parameters'],
+      [{ reuse: 'j-0123456789' }, 'does not exist', 'was deleted'],
+    ] as const) {
+      await expect(running.node(1).submit({ ...job, ...more })).rejects.toThrow(error);
+      const { notes, reused } = await running.runJob({ ...job, ...more, resume: true });
+      expect([notes, reused]).toEqual([[expect.stringContaining(note)], undefined]);
+    }
   });
 
   it('compares positions only if a command uses them, and ranges by their numbers', async () => {
     const reuse = async (command: string): Promise<string[]> => {
-      expect((await das('run', '--command', command, '--range', '0:4', '--reuse', 'last')).err).toContain(
-        'no stored job',
-      );
-      await das('run', '--command', command, '--range', '0:4');
-      const { out, err } = await das('run', '--command', command, '--range', '2:5', '--reuse', 'last');
-      return [out, err.slice(0, 6)];
+      const first = await das('run', '--command', command, '--range', '0:4', '--resume');
+      expect(first).toMatchObject({ code: 0, err: expect.stringContaining('all items run, because no earlier job') });
+      const { out, err } = await das('run', '--command', command, '--range', '2:5', '--resume');
+      return [out, /resumed (\d of \d)/.exec(err)?.[1] ?? err];
     };
     expect(await reuse('echo {} of')).toEqual(['2 of\n3 of\n4 of\n', '2 of 3']);
     expect(await reuse('echo {} {#}')).toEqual(['2 1\n3 2\n4 3\n', '0 of 3']);
@@ -486,9 +499,9 @@ describe('--reuse', () => {
     await das(...words);
     await writeFiles(folder, { 'inputs/b': '3\n', 'inputs/c': '1\n' });
     utimesSync(join(folder, 'inputs/a'), 1e9, 1e9);
-    expect(await das(...words, '--reuse', 'last')).toMatchObject({
+    expect(await das(...words, '--resume')).toMatchObject({
       out: '1\n3\n1\n',
-      err: expect.stringMatching(/^1 of 3/),
+      err: expect.stringMatching(/resumed 1 of 3/),
     });
   });
 });

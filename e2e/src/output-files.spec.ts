@@ -109,7 +109,7 @@ describe('the files that a script writes', () => {
   it('are in a pack if they are small, also for a job that reuses them', async () => {
     const run = ['run', '--command', 'echo file {} > {}.txt; touch {}.nil', '--range', '0:3', '--items-per-part', '3'];
     const id = await succeed(...run, '--output-dir', 'small');
-    const job = await succeed(...run, '--reuse', id, '--output-dir', 'reused');
+    const job = await succeed(...run, '--resume', '--output-dir', 'reused');
     expect((await das('delete', id)).code).toBe(0);
     expect(await readFile(join(folder, 'reused/2.txt'), 'utf8')).toBe('file 2\n');
     const node = running.node(2);

@@ -167,7 +167,7 @@ describe('das retry of a job that das run submitted', () => {
     expect(await listChanged()).toBeNull();
     await submit([], ({ sources }) => ({ sources: sources.map((source) => ({ ...source, readAt: 0 })) }));
     expect(await listChanged()).toEqual(['job.py', 'ref.txt', 'items.txt']);
-    expect((await stub.das(['retry', 'j-1'])).err).toContain('--reuse last');
+    expect((await stub.das(['retry', 'j-1'])).err).toContain('--resume');
     expect(await listChanged('--script', 'job.py')).toEqual(['items.txt']);
     expect(stub.uploads.at(-1)).toContain('"entry":"job.py"');
   });

@@ -108,12 +108,11 @@ export const jobOptionsSchema = z.strictObject({
     fallback: 'these numbers become null',
     needs: 'python',
   }),
-  reuse: defineOption(z.union([jobIdSchema, z.literal('last')], 'expected the ID of a job, or last'), {
-    flag: '--reuse',
-    unit: 'text',
-    placeholder: 'id',
+  resume: defineOption(z.boolean(), {
+    flag: '--resume',
+    unit: 'switch',
     group: 'results',
-    help: 'keep the results of equal items from this earlier job; last is the newest job with the same code',
+    help: 'skip the items that have succeeded in your newest job with the same code, parameters and variables',
     fallback: 'all items run',
     needs: 'items',
   }),
@@ -167,6 +166,11 @@ export const jobOptionsSchema = z.strictObject({
   ...schedulingOptions,
   limits: resourceLimitsSchema.optional(),
   // The following options have no flag.
+  reuse: jobIdSchema
+    .optional()
+    .describe(
+      'keep the results of equal items from this earlier job. If it differs, the submission is refused; with `resume`, all items run instead',
+    ),
   sample: z
     .int()
     .min(1)

@@ -69,7 +69,7 @@ export interface SubmitOptions<P = Params> extends JobOptions {
 /** The options of `map` and `mapSettled`. They omit the options that need the complete input or a job that is kept. */
 export interface MapOptions<P = Params> extends Omit<
   SubmitOptions<P>,
-  'tolerate' | 'halt' | 'reuse' | 'sample' | 'keep'
+  'tolerate' | 'halt' | 'reuse' | 'resume' | 'sample' | 'keep'
 > {
   /** With false, each result arrives as soon as it exists (default: true, the order of the items). */
   readonly ordered?: boolean;

@@ -10,3 +10,15 @@ export {
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';
+export {
+  type Change,
+  type Snapshot,
+  type Stamps,
+  digestVariables,
+  findChange,
+  findEarlierJob,
+  isSameWork,
+  needsSnapshot,
+} from './core/resume.js';
+export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
+export { projectFilesMax, readStamps } from './machine/read-stamps.js';

@@ -89,8 +89,8 @@ export async function runJob(
   try {
     job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
-    if (job.reused !== undefined && options.json !== true)
-      io.err(`${job.reused.items} of ${job.items.total} items reused from job ${job.reused.of}`);
+    if (job.reused !== undefined)
+      context.note(`resumed ${job.reused.items} of ${formatCount(job.items.total, 'item')} from job ${job.reused.of}`);
     for (const note of listNotes(job, options)) context.note(note);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
     if (options.json !== true) io.err(`job ${job.id}`);

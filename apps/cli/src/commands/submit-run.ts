@@ -69,10 +69,10 @@ function openLiveInput(context: Context<InputOptions>): Upload | undefined {
   const { options, io } = context;
   if (io.streamed !== true || options.follow !== true) return undefined;
   const format = parseFormat(options);
-  const { halt, reuse, sample } = parseJobOptions(options) as JobOptions;
+  const { halt, resume, sample } = parseJobOptions(options) as JobOptions;
   const obstacles = {
     '--halt': halt,
-    '--reuse': reuse,
+    '--resume': resume,
     '--sample': sample,
     '--format auto': options.format === 'auto' || undefined,
   };

@@ -116,7 +116,7 @@ async function checkRecalledPath(flag: string, path: string, cwd: string): Promi
 const advice: Readonly<Record<Source['role'], string>> = {
   script: 'the old code; give --script to use the new code',
   include: 'the old files; to use the new files, give --include, and for a script also --script',
-  input: 'the old items; use das run for the new items, where --reuse last can keep the other results',
+  input: 'the old items; use das run for the new items, where --resume can keep the other results',
 };
 
 /** Returns a note for each source that has changed since it was read. */

@@ -33,7 +33,7 @@ it('suggests --items-per-slot only if the concurrency exceeds the slots', () => 
   expect([...explainConcurrency(4, 4), ...explainConcurrency(4, 0)]).toEqual([]);
 });
 
-it.each([{ halt: 'now' }, { reuse: 'last' }, { sample: 3 }])('an open job refuses %j', (option) => {
+it.each([{ halt: 'now' }, { resume: true }, { sample: 3 }])('an open job refuses %j', (option) => {
   const kind = { language: 'python', functions: { map: true }, input: { kind: 'blocks', open: {} } } as JobSpec;
   expect(() => checkOptions(option as Submission, kind)).toThrow('open job');
 });

@@ -57,6 +57,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
 /** The options that an open job cannot have, with the reasons. */
 const notForOpenJobs = {
   halt: 'failed items never end an open job',
+  resume: 'results are reused when a job is submitted, and an open job has no items then',
   reuse: 'results are reused when a job is submitted, and an open job has no items then',
   sample: 'the client of an open job decides how many items it adds',
 } as const;

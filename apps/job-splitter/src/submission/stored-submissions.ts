@@ -17,6 +17,7 @@ export class StoredSubmissions {
       ...options,
       // The job has its own copy of the reused results, and the earlier job may be deleted.
       reuse: undefined,
+      resume: undefined,
       envFrom: options.env && spec.job,
       buckets: functions.reduce ? options.buckets : undefined,
       code: await this.#readCode(spec),

@@ -26,6 +26,8 @@ export interface JobNote {
   readonly code: ProvenCode;
   /** The parameters as the person has given them, before the script declares their types and defaults. */
   readonly params: Readonly<Record<string, unknown>>;
+  /** For `--resume`: a digest of the variables, and the time of the submission (ms since 1970). Only `das` writes it. */
+  readonly resumable?: { readonly variables: string; readonly submittedAt: number } | undefined;
 }
 
 /** A private file of the submitter. Only the submitter can have written it, so it proves to a node of the same user who wants the job. */

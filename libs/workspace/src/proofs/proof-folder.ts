@@ -7,7 +7,8 @@ import { createFile, replaceFile } from '@das/durable';
 import { type Env, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
-import { jobNoteSchema, proofSchema } from './schema.js';
+import type { Snapshot } from '../core/resume.js';
+import { jobNoteSchema, proofSchema, snapshotSchema } from './schema.js';
 
 /** Draws the secret of a new workspace. */
 export const createWorkspaceKey = (): string => randomBytes(32).toString('hex');
@@ -23,6 +24,8 @@ export interface ShelfEntry {
   readonly id: string;
   readonly touchedAt: number;
 }
+
+const snapshotSuffix = '.files';
 
 const isId = (name: string): boolean => /^[\da-f]{64}$/.test(name);
 const isOwn = ({ uid, mode }: Stats, forbidden: number): boolean =>
@@ -70,9 +73,19 @@ export class ProofFolder {
     await this.#delete('open', id);
   }
 
+  /** Stores the state of the files at the end of a job, beside its note. */
+  async saveSnapshot(id: string, snapshot: Snapshot): Promise<void> {
+    await replaceFile(this.#getFile('ended', id, snapshotSuffix), JSON.stringify(snapshot));
+  }
+
+  /** Returns undefined if no snapshot was saved for the job. */
+  readSnapshot(id: string): Promise<Snapshot | undefined> {
+    return this.#read('ended', id, snapshotSchema, snapshotSuffix);
+  }
+
   /** Deletes all that is stored about a workspace. */
   async remove(id: string): Promise<void> {
-    await Promise.all([this.#delete('open', id), this.#delete('ended', id)]);
+    await Promise.all([this.#delete('open', id), this.#delete('ended', id), this.#delete('ended', id, snapshotSuffix)]);
   }
 
   /** Lists a shelf, the least recently touched file first. */
@@ -93,20 +106,20 @@ export class ProofFolder {
     return shelf === 'open' ? this.path : join(this.path, shelf);
   }
 
-  #getFile(shelf: Shelf, id: string): string {
+  #getFile(shelf: Shelf, id: string, suffix = ''): string {
     if (!isId(id)) throw new RangeError(`${JSON.stringify(id)} is not the ID of a workspace`);
-    return join(this.#getFolder(shelf), id);
+    return join(this.#getFolder(shelf), id + suffix);
   }
 
   /** Also deletes the temporary file of a client that was killed in {@link replace}. */
-  async #delete(shelf: Shelf, id: string): Promise<void> {
-    const file = this.#getFile(shelf, id);
+  async #delete(shelf: Shelf, id: string, suffix = ''): Promise<void> {
+    const file = this.#getFile(shelf, id, suffix);
     await Promise.all([file, `${file}.new`].map((path) => rm(path, { force: true })));
   }
 
-  async #read<T>(shelf: Shelf, id: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  async #read<T>(shelf: Shelf, id: string, schema: z.ZodType<T>, suffix = ''): Promise<T | undefined> {
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-    const file = await open(this.#getFile(shelf, id), flags).catch((error: NodeJS.ErrnoException) => {
+    const file = await open(this.#getFile(shelf, id, suffix), flags).catch((error: NodeJS.ErrnoException) => {
       if (!['ENOENT', 'EACCES', 'ENOTDIR', 'ELOOP'].includes(error.code ?? '')) throw error;
     });
     if (file === undefined) return undefined;

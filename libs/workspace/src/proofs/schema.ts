@@ -1,6 +1,7 @@
 import { commandSchema, languageSchema } from '@das/contracts';
 import { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
+import type { Snapshot } from '../core/resume.js';
 
 /* The Python client writes the same files: sdk/python/src/das_node/workspace.py. */
 
@@ -22,6 +23,7 @@ export const jobNoteSchema = z.object({
     command: z.object({ run, words, once, stdin }).optional(),
   }),
   params: z.record(z.string(), z.unknown()),
+  resumable: z.object({ variables: z.string(), submittedAt: z.number() }).optional(),
 }) satisfies z.ZodType<JobNote>;
 
 export const proofSchema = jobNoteSchema.extend({
@@ -34,3 +36,8 @@ export const proofSchema = jobNoteSchema.extend({
   limits: z.record(z.string(), z.tuple([limit, limit])),
   grants: z.object({ paths: z.array(path), variables: z.array(z.string()) }),
 }) satisfies z.ZodType<Proof>;
+
+export const snapshotSchema = z.object({
+  stamps: z.record(z.string(), z.string().nullable()),
+  isUnfinished: z.boolean(),
+}) satisfies z.ZodType<Snapshot>;

@@ -13,7 +13,8 @@ export async function permitSubmission<S extends Submission>(given: S, caller: C
   const envFrom = given.envFrom && (await owners.resolve(caller, given.envFrom));
   if (envFrom !== undefined && Object.values(env).includes(null))
     await owners.requireOwner(caller, envFrom, "using the values of --env from another user's job");
-  if (reuse !== undefined && reuse !== 'last') await owners.resolve(caller, reuse);
+  // With `resume`, only the caller's own jobs are searched, and a missing job is no error.
+  if (reuse !== undefined && given.resume !== true) await owners.resolve(caller, reuse);
   return {
     ...given,
     ...(envFrom !== undefined && { envFrom }),

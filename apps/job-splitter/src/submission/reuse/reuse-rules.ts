@@ -17,14 +17,21 @@ export const reuseItemsMax = 1_000_000;
 /** The items without a result become about this number of parts. Their cost is unknown, so the parts must be small enough for many slots. */
 const gapPartsWanted = 1_000;
 
-export const createReuseFault = (reason: string, hint = 'submit the job without --reuse to run all items'): Fault =>
-  new Fault('REQUEST_INVALID', `reuse: ${reason}`, { field: 'reuse', hint });
+/** Returns the error for the option, `resume` or `reuse`, with which a job asks for earlier results. */
+export function createReuseFault(
+  { options }: JobSpec,
+  reason: string,
+  hint = 'submit the job without this option to run all items',
+): Fault {
+  const field = options.resume === true ? 'resume' : 'reuse';
+  return new Fault('REQUEST_INVALID', `${field}: ${reason}`, { field, hint });
+}
 
 /** Options that do not change the result of an item. Every other option must be equal, also one that is added later. */
 const ignoredOptions: readonly (keyof StoredOptions)[] = [
   ...(['name', 'reuse', 'sample', 'origin', 'network', 'read', 'write', 'limits', 'timeoutMs', 'deadlineMs'] as const),
   ...(['retries', 'retryDelayMs', 'tolerate', 'halt', 'placement', 'priority', 'concurrency', 'itemsPerPart'] as const),
-  ...(['cpus', 'gpus', 'itemsPerSlot', 'rate', 'secondAttempts'] as const),
+  ...(['cpus', 'gpus', 'itemsPerSlot', 'rate', 'secondAttempts', 'resume'] as const),
 ];
 
 const pickCode = ({ language, code, bundle, filename, commandText, command }: JobSpec) => [
@@ -32,7 +39,8 @@ const pickCode = ({ language, code, bundle, filename, commandText, command }: Jo
   [command?.run, command?.words],
 ];
 
-const isInPlace = ({ workspace }: JobSpec): boolean => workspace !== undefined;
+/** Returns whether a job runs in the environment of its submitter. */
+export const isInPlace = ({ workspace }: JobSpec): boolean => workspace !== undefined;
 
 /** Returns whether two jobs run the same code with the same included files, and in the same mode. */
 export const hasSameCode = (one: JobSpec, other: JobSpec): boolean =>
@@ -56,28 +64,34 @@ function listCauses(spec: JobSpec): Record<string, unknown> {
 }
 
 /** @throws Fault REQUEST_INVALID if the results of single items cannot be kept for this kind of job. */
-export function checkReusingJob({ functions, input, retry }: JobSpec): void {
-  if (retry !== undefined)
-    throw createReuseFault('this job takes its items from another job', 'das retry JOB keeps the results of that job');
-  if (functions.reduce) throw createReuseFault('reduce merges the results of the items, so they are not stored alone');
-  if (input.kind === 'split')
-    throw createReuseFault('split returns the items only while the job runs', 'give the items with --input');
+export function checkReusingJob(spec: JobSpec): void {
+  if (spec.retry !== undefined)
+    throw createReuseFault(
+      spec,
+      'this job takes its items from another job',
+      'das retry JOB keeps the results of that job',
+    );
+  if (spec.functions.reduce)
+    throw createReuseFault(spec, 'reduce merges the results of the items, so they are not stored alone');
+  if (spec.input.kind === 'split')
+    throw createReuseFault(spec, 'split returns the items only while the job runs', 'give the items with --input');
 }
 
-/** @throws Fault REQUEST_INVALID, which names the differences, if `spec` could give other results than the earlier job. */
-export function checkSameResults({ spec: old, sealed }: JobRecord, spec: JobSpec): void {
-  if (!sealed) throw createReuseFault(`not all items of job ${old.job} are known`);
+/** Returns why `spec` could give other results than the earlier job, or undefined if its results can be kept. */
+export function findObstacle({ spec: old, sealed }: JobRecord, spec: JobSpec): string | undefined {
+  if (!sealed) return `not all items of job ${old.job} are known`;
   if (old.retry?.mixed !== undefined)
-    throw createReuseFault(`job ${old.job} has kept results from other ${old.retry.mixed.causes.join(' and ')}`);
+    return `job ${old.job} has kept results from other ${old.retry.mixed.causes.join(' and ')}`;
   const [before, now] = [listCauses(old), listCauses(spec)];
   const differences = Object.keys({ ...before, ...now }).filter((name) => !isDeepStrictEqual(before[name], now[name]));
-  if (differences.length > 0) throw createReuseFault(`job ${old.job} differs in ${differences.join(', and in ')}`);
+  return differences.length === 0 ? undefined : `job ${old.job} differs in ${differences.join(', and in ')}`;
 }
 
-/** Returns a note if the results can depend on data outside of the job. */
+/** Returns a note if the results can depend on data outside of the sandbox. For a job in place, the client says what it has compared. */
 export function listReuseNotes(...specs: readonly JobSpec[]): string[] {
   const readsOutside = specs.some(
-    ({ options }) => options.network === true || (options.read ?? options.write) !== undefined,
+    (spec) =>
+      !isInPlace(spec) && (spec.options.network === true || (spec.options.read ?? spec.options.write) !== undefined),
   );
   return readsOutside ? ['results are reused, although data outside of the job was not compared'] : [];
 }

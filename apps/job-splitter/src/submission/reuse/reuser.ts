@@ -8,10 +8,11 @@ import { JobVariables } from '../job-variables.js';
 import { KeptRows } from './kept-rows.js';
 import {
   checkReusingJob,
-  checkSameResults,
   createItemKey,
   createReuseFault,
+  findObstacle,
   hasSameCode,
+  isInPlace,
   listGaps,
   listReuseNotes,
   reuseItemsMax,
@@ -22,6 +23,12 @@ type ItemKey = ReturnType<typeof createItemKey>;
 type Moves = Map<number, number>;
 
 const gapsPerRequestMax = 1_000;
+
+const amend = (spec: JobSpec, reuse: JobId | undefined, notes: readonly string[]): JobSpec => ({
+  ...spec,
+  notes: [...notes, ...(spec.notes ?? [])],
+  options: { ...spec.options, reuse },
+});
 
 /** Copies the results of equal items from an earlier job to a new one. The new job does not depend on the earlier one afterwards. */
 @Injectable()
@@ -40,41 +47,68 @@ export class Reuser {
   ) {}
 
   /**
-   * Returns a job that gets the results of the job in its option `reuse` before it starts. Returns a job without this option unchanged.
+   * Returns a job that gets the results of an earlier job before it starts. Returns a job without `reuse` and `resume` unchanged.
    * @throws Fault JOB_NOT_FOUND; REQUEST_INVALID if the results cannot be reused.
    */
   async plan(job: NewJob): Promise<NewJob> {
     const { spec } = job;
-    const { reuse } = spec.options;
-    if (reuse === undefined) return job;
+    const { reuse, resume = false } = spec.options;
+    if (reuse === undefined && !resume) return job;
     checkReusingJob(spec);
-    const source = reuse === 'last' ? await this.#findLast(spec) : (await this.store.readJob(reuse)).record;
-    checkSameResults(source, spec);
-    if (!this.variables.haveEqualValues(source.spec, spec))
-      throw createReuseFault(`job ${source.spec.job} differs in the values of --env`);
-    const notes = [...listReuseNotes(spec, source.spec), ...(spec.notes ?? [])];
+    // Only the client knows the variables and the files of a job in place, so it must name the earlier job.
+    if (reuse === undefined && isInPlace(spec)) return job;
+    const source = reuse === undefined || resume ? await this.#findSource(spec) : await this.#readSource(reuse, spec);
+    if (typeof source === 'string')
+      return { ...job, spec: amend(spec, undefined, [`all items run, because ${source}`]) };
     return {
       ...job,
-      spec: { ...spec, notes, options: { ...spec.options, reuse: source.spec.job } },
+      spec: amend(spec, source.spec.job, listReuseNotes(spec, source.spec)),
       prepare: (items) => this.#copyResults(source, job, items),
     };
   }
 
-  async #findLast(spec: JobSpec): Promise<JobRecord> {
+  async #readSource(id: JobId, spec: JobSpec): Promise<JobRecord> {
+    const { record } = await this.store.readJob(id);
+    const obstacle = this.#findObstacle(record, spec);
+    if (obstacle !== undefined) throw createReuseFault(spec, obstacle);
+    return record;
+  }
+
+  /** Returns the owner's newest job whose results can be kept, or why there is none. The option `reuse` limits the search to one job. */
+  async #findSource(spec: JobSpec): Promise<JobRecord | string> {
+    const { reuse } = spec.options;
+    let newestObstacle: string | undefined;
+    for await (const record of this.#listWithSameCode(spec)) {
+      if (reuse !== undefined && record.spec.job !== reuse) continue;
+      const obstacle = this.#findObstacle(record, spec);
+      if (obstacle === undefined || reuse !== undefined) return obstacle ?? record;
+      newestObstacle ??= obstacle;
+    }
+    if (reuse !== undefined) return `job ${reuse} was deleted or has other code`;
+    return newestObstacle ?? 'no earlier job has the same code and included files';
+  }
+
+  async *#listWithSameCode(spec: JobSpec): AsyncGenerator<JobRecord> {
     let cursor: string | undefined;
     do {
       const { body } = await this.store.ask(listJobs, { code: spec.code, owner: getOwner(spec), limit: 50, cursor });
-      const found = body.jobs.find((job) => job.sealed && !job.isUnreadable && hasSameCode(job.spec, spec));
-      if (found !== undefined) return found;
+      yield* body.jobs.filter((job) => !job.isUnreadable && hasSameCode(job.spec, spec));
       cursor = body.next;
     } while (cursor !== undefined);
-    throw createReuseFault('no stored job has the same code and included files');
+  }
+
+  #findObstacle(source: JobRecord, spec: JobSpec): string | undefined {
+    const hasEqualValues = this.variables.haveEqualValues(source.spec, spec);
+    return (
+      findObstacle(source, spec) ??
+      (hasEqualValues ? undefined : `job ${source.spec.job} differs in the values of --env`)
+    );
   }
 
   /** @throws Fault REQUEST_INVALID if the job has too many items; the store's faults. */
   async #copyResults(source: JobRecord, { spec, codeText }: NewJob, items: number): Promise<void> {
     if (items > reuseItemsMax)
-      throw createReuseFault(`the job has ${items} items, but the maximum is ${reuseItemsMax}`);
+      throw createReuseFault(spec, `the job has ${items} items, but the maximum is ${reuseItemsMax}`);
     const { job, options } = spec;
     const toKey = createItemKey(spec, codeText);
     const moves = await this.#copyValues(source, job, await this.#indexItems(spec, items, toKey), toKey);

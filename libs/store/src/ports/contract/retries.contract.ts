@@ -24,7 +24,7 @@ export function retryRules(given: NewScenario): void {
   describe('a job that reuses results', () => {
     it('starts with the kept rows and with parts for the gaps, also if its requests are repeated', async () => {
       const s = await given();
-      const spec = createJobSpec({ input: { kind: 'range', from: 0, to: 6 }, options: { reuse: 'last' } });
+      const spec = createJobSpec({ input: { kind: 'range', from: 0, to: 6 }, options: { reuse: createJobSpec().job } });
       const { job } = spec;
       expect((await s.store.createJob({ spec, codeText: code }, none)).job.state).toBe('submitted');
       const rows = [0, 3].map((from) => ({ kind: 'map' as const, bucket: 0, from, to: from + 1, seq: 0, bytes: 2 }));

@@ -1,0 +1,13 @@
+import { dirname } from 'node:path/posix';
+
+const contains = (folder: string, path: string): boolean => folder === '/' || `${path}/`.startsWith(`${folder}/`);
+
+/**
+ * Returns the project of a working directory: its Git root, or the folder itself. The home and the folders above it are never a project,
+ * because they contain everything that the person has. All paths are absolute and without links.
+ */
+export function findProject(folder: string, home: string, isGitRoot: (folder: string) => boolean): string | undefined {
+  if (contains(folder, home)) return undefined;
+  for (let parent = folder; !contains(parent, home); parent = dirname(parent)) if (isGitRoot(parent)) return parent;
+  return folder;
+}
