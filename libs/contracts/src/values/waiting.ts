@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** Why a job does not use more slots. The API reports `leader` while there is no leader. The leader reports all other reasons. */
+/** Why a job does not use more slots. The leader reports the reasons. While there is none, the API reports `leader`. */
 const waitingCodes = [
   'slots',
   'placement',
@@ -11,6 +11,7 @@ const waitingCodes = [
   'retry',
   'input',
   'files',
+  'workspace',
   'steps',
   'leader',
   'store',

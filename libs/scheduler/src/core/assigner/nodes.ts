@@ -31,7 +31,7 @@ export function applyHeartbeat(state: AssignerState, heartbeat: ExecutorHeartbea
   state.lost.delete(heartbeat.node);
   if (heartbeat.requestsNodes === true) state.nodesRequestedAt = now;
   // Such a node only parses scripts.
-  if (heartbeat.slots === 0) return;
+  if (heartbeat.slots === 0) return deleteOldest(state.slotless.set(heartbeat.node, now), limits.nodesMax);
   const node = trackNode(state, heartbeat.node, now);
   if (node.epoch !== heartbeat.epoch) reviewRestrictedJobs(state, heartbeat.node);
   const isListKnown = updateReported(node, heartbeat);

@@ -22,6 +22,7 @@ import {
   countFailedItems,
 } from './state.js';
 import { addAttempt, addPart, resizeAttempt, toAssignment, canStopBetweenItems } from './parts.js';
+import { reviewJobInPlace } from './conditions/in-place.js';
 import { failUnrunnableJob, recordTrial } from './conditions/compatibility.js';
 import { calculatePartItems } from './part-size.js';
 import { finishDeferred, takeDrops, takeEnded } from './plan-limits.js';
@@ -200,7 +201,7 @@ export function markSent(state: AssignerState, planned: Plan, now: number): void
 function advanceJob(state: AssignerState, job: TrackedJob, planned: Plan, now: number): void {
   if (job.reload !== undefined || job.advancing || isPaused(job, now)) return;
   failLateJob(state, job, now);
-  failUnrunnableJob(state, job, now);
+  if (!reviewJobInPlace(state, job, now)) failUnrunnableJob(state, job, now);
   const next = decideNextStep(job);
   if (next.kind === 'save') {
     planned.parts.push(next.part);

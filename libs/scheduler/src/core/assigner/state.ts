@@ -6,6 +6,7 @@ import {
   type JobRecord,
   type OpenPart,
   type PartKind,
+  type Waiting,
   toAttemptKey,
   toLabelledNode,
 } from '@das/contracts';
@@ -65,6 +66,8 @@ export interface Incompatibility {
   readonly trial: string | undefined;
   /** Number of parts that the node returned in a row without a result. Undefined if the node reported that it cannot run the job. */
   readonly returns?: number;
+  /** The node has the label `temporary`, so an allocator or an autoscaler has started it. */
+  readonly isTemporary?: boolean;
 }
 
 /** A job with its open parts. */
@@ -105,6 +108,12 @@ export class TrackedJob {
    * time of the load. Undefined if no attempt ever ran.
    */
   compatibleAt: number | undefined;
+  /** For a job in place: the nodes that have run it, and have not refused it since. */
+  ranOn = new Set<NodeId>();
+  /** The job has run before this leader loaded it, so `ranOn` is incomplete. */
+  hasRunEarlier = false;
+  /** Set while a job in place waits for a node that is not available. */
+  awaited: Waiting | undefined;
   /** Time since which no node fits the placement of the job. Undefined while a node fits. */
   unplacedSince: number | undefined;
   /** True if the clients that follow the job were notified that the job waits for a suitable node. */
@@ -143,6 +152,8 @@ export interface StopRequest {
 
 export class AssignerState {
   readonly nodes = new Map<NodeId, TrackedNode>();
+  /** Time of the last heartbeat of each executor without slots. `nodes` omits them. */
+  readonly slotless = new Map<NodeId, number>();
   /** Number of nodes ever added to `nodes`. */
   nodesAdded = 0;
   readonly rooms: NodeQueue;

@@ -1,6 +1,6 @@
 import type { Failure, JobState, OpenPart, JobCounts, JobRecord } from '@das/contracts';
 import type { JobId } from '@das/kernel';
-import { copyCompatibility, hasRun } from './conditions/compatibility.js';
+import { copyCompatibility, recordEarlierRuns } from './conditions/compatibility.js';
 import { setDeadline } from './conditions/deadlines.js';
 import { withKnownPause } from './conditions/retry-delay.js';
 import { addPart, removeJob, removePart } from './parts.js';
@@ -84,7 +84,7 @@ function replaceWithStored(state: AssignerState, event: JobLoaded, parts: readon
   if (reloaded !== undefined && record.items < (known?.record.items ?? 0)) state.loads.add(id);
   const before = new Map(reloaded === undefined ? [] : known?.parts);
   if (known !== undefined) replaceJob(state, known, job, reloaded !== undefined);
-  else if (hasRun(record, event.counts)) job.compatibleAt = now;
+  else recordEarlierRuns(job, parts, now);
   addJob(state, job);
   forEachInSteps(state, parts, (part) => {
     if (reloaded?.has(part.part) === true) {

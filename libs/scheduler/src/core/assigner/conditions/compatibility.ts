@@ -4,12 +4,14 @@ import {
   type JobCounts,
   type JobRecord,
   type NodeAttempt,
+  type OpenPart,
   explainNoneFits,
   fitsAnySlot,
   isLargeEnough,
   isPermitted,
   limits,
   namesNodes,
+  temporaryLabel,
 } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import {
@@ -24,7 +26,8 @@ import {
 /*
  * Records which nodes cannot run a job, for example because a virtual environment is missing. A node rejects the job when it receives a
  * part of the job. After that, the node receives no more parts of the job until it restarts. There is one exception: after
- * {@link recheckAfterMs}, the leader sends the node a single part, to test whether the node still rejects the job.
+ * {@link recheckAfterMs}, the leader sends the node a single part, to test whether the node still rejects the job. A node that lacks
+ * the workspace of a job gets no such test, and `in-place.ts` has the further rules for these jobs.
  */
 
 /**
@@ -42,6 +45,11 @@ const recheckReturnMs = 2_000;
 export const returnsMax = 3;
 /** A node that cannot start a worker or read the first file returns the attempt within this time (ms). */
 const startMsMax = 60_000;
+
+/** Maximum number of nodes that get their own note because they lack the workspace of a job. */
+const notedNodesMax = 10;
+/** Pause between two checks of a job in place that waits for a node (ms). No event reports that an allocator is gone. */
+const reviewAwaitedMs = 1_000;
 
 /** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */
 export const awaitsNewNodes = (state: AssignerState, { record }: TrackedJob, now: number): boolean =>
@@ -63,6 +71,13 @@ export const isStorageAway = ({ reason }: Incompatibility): boolean => reason.co
  */
 const isBriefly = ({ returns }: Incompatibility): boolean => returns !== undefined && returns < returnsMax;
 
+/** Returns whether a refusal is a reason to fail the job, because it is unlikely to end by itself. */
+export const isFinal = (refusal: Incompatibility): boolean => !isBriefly(refusal) && !isStorageAway(refusal);
+
+/** Returns whether a node has refused a job because it does not have the environment of the submitter. */
+export const lacksWorkspace = (reason: Failure | undefined): boolean => reason?.code === 'WORKSPACE_UNAVAILABLE';
+
+/** Records that the node of an attempt has refused the job. */
 export function markIncompatible(
   state: AssignerState,
   job: TrackedJob,
@@ -71,9 +86,21 @@ export function markIncompatible(
   now: number,
 ): void {
   const known = job.incompatible.get(live.node);
-  if (known === undefined) notify(state, job, `${live.node} cannot run this job: ${reason.message}`);
+  if (known === undefined) notifyRefusal(state, job, live.node, reason);
   const trial = known?.trial === toAttemptKey(live.ref) ? undefined : known?.trial;
-  job.incompatible.set(live.node, { reason, askedAt: now, trial });
+  const isTemporary = temporaryLabel in (state.nodes.get(live.node)?.labelled.labels ?? {});
+  job.incompatible.set(live.node, { reason, askedAt: now, trial, isTemporary });
+  job.ranOn.delete(live.node);
+  // The slots that the job can use have changed.
+  state.sums.delete(job.record.spec);
+}
+
+function notifyRefusal(state: AssignerState, job: TrackedJob, node: NodeId, reason: Failure): void {
+  const message = `${node} cannot run this job: ${reason.message}`;
+  const noted = job.incompatible.size;
+  if (!lacksWorkspace(reason)) notify(state, job, message);
+  else if (noted < notedNodesMax) notify(state, job, reason.hint ? `${message}. ${reason.hint}` : message);
+  else if (noted === notedNodesMax) notify(state, job, 'further nodes cannot run this job, and get no note');
 }
 
 /**
@@ -82,6 +109,8 @@ export function markIncompatible(
  */
 export function markCompatible(job: TrackedJob, node: NodeId, ref: AttemptRef, now: number): void {
   job.compatibleAt = now;
+  if (job.record.spec.workspace !== undefined && !lacksWorkspace(job.incompatible.get(node)?.reason))
+    job.ranOn.add(node);
   if (job.incompatible.get(node)?.trial === toAttemptKey(ref)) job.incompatible.delete(node);
 }
 
@@ -96,8 +125,16 @@ export function showsCompatibility(job: TrackedJob, node: NodeId, { items, runni
   return items > 0 || runningMs > (mayWait ? startMsMax : 0);
 }
 
+/** Records what the stored data of a job says about its attempts under earlier leaders. */
+export function recordEarlierRuns(job: TrackedJob, parts: readonly OpenPart[], now: number): void {
+  job.hasRunEarlier = hasRun(job.record, job.counts);
+  if (job.hasRunEarlier) job.compatibleAt = now;
+  if (job.record.spec.workspace !== undefined)
+    for (const { live } of parts) for (const { node } of live) job.ranOn.add(node);
+}
+
 /** Returns whether the stored data of the job shows that a part of it already ran on some node. */
-export function hasRun({ state, spec, items, kept = 0, decision }: JobRecord, { committed }: JobCounts): boolean {
+function hasRun({ state, spec, items, kept = 0, decision }: JobRecord, { committed }: JobCounts): boolean {
   const wasSplit = spec.functions.split && items > 0;
   return committed > kept || wasSplit || state === 'gathering' || decision?.outcome === 'succeeded';
 }
@@ -117,9 +154,8 @@ export function reviewRestrictedJobs(state: AssignerState, started?: NodeId): vo
 /** Copies the data about suitable nodes from a job to its reloaded version. */
 export function copyCompatibility(before: TrackedJob, after: TrackedJob): void {
   for (const [node, refusal] of before.incompatible) after.incompatible.set(node, refusal);
-  after.compatibleAt = before.compatibleAt;
-  after.unplacedSince = before.unplacedSince;
-  after.reportedIncompatible = before.reportedIncompatible;
+  const { compatibleAt, unplacedSince, reportedIncompatible, ranOn, hasRunEarlier, awaited } = before;
+  Object.assign(after, { compatibleAt, unplacedSince, reportedIncompatible, ranOn, hasRunEarlier, awaited });
 }
 
 /** Returns whether the placement of the job permits the node, and the node is large enough for an attempt. */
@@ -170,6 +206,7 @@ export function toPlacementKey(state: AssignerState, job: TrackedJob, now: numbe
  * again, or the job fails because it has waited too long for a suitable node.
  */
 export function findNextRestriction(state: AssignerState, job: TrackedJob, now: number): number {
+  if (job.awaited !== undefined) return now + reviewAwaitedMs;
   if (!isRestricted(job)) return Number.POSITIVE_INFINITY;
   const rechecks = [...job.incompatible.values()].map((refusal) => refusal.askedAt + recheckPauseMs(refusal));
   const lost = job.reportedIncompatible ? [...state.lost.values()].map(({ at }) => at + awayMs) : [];
@@ -192,6 +229,7 @@ function acceptsPart(job: TrackedJob, node: TrackedNode, now: number): boolean {
 }
 
 function recheckPauseMs(refusal: Incompatibility): number {
+  if (lacksWorkspace(refusal.reason)) return Number.POSITIVE_INFINITY;
   if (isBriefly(refusal)) return recheckReturnMs;
   return isStorageAway(refusal) ? recheckStorageMs : recheckAfterMs;
 }
@@ -203,7 +241,8 @@ export function recordTrial(job: TrackedJob, live: LiveAttempt, now: number): vo
     job.incompatible.set(live.node, { ...refusal, askedAt: now, trial: toAttemptKey(live.ref) });
 }
 
-function isTrialRunning(job: TrackedJob, node: TrackedNode): boolean {
+/** Returns whether an attempt tests now if the node still rejects the job. */
+export function isTrialRunning(job: TrackedJob, node: TrackedNode): boolean {
   const trial = job.incompatible.get(node.node)?.trial;
   return trial !== undefined && node.live.has(trial);
 }
@@ -221,7 +260,7 @@ export function failUnrunnableJob(state: AssignerState, job: TrackedJob, now: nu
     if (!isSuitable(job, node)) continue;
     const refusal = job.incompatible.get(node.node);
     if (refusal === undefined) job.reportedIncompatible = false;
-    if (refusal === undefined || isBriefly(refusal) || isStorageAway(refusal) || isTrialRunning(job, node)) return;
+    if (refusal === undefined || !isFinal(refusal) || isTrialRunning(job, node)) return;
     refusals.push([node.node, refusal.reason]);
   }
   const [first] = refusals;
@@ -256,7 +295,8 @@ function failUnplacedJob(state: AssignerState, job: TrackedJob, now: number): bo
   return true;
 }
 
-function failJob(job: TrackedJob, failure: Failure): void {
+/** Fails the job. If its outcome is already decided, only its hook fails. */
+export function failJob(job: TrackedJob, failure: Failure): void {
   if (job.record.decision === undefined) job.fatal ??= failure;
   else job.hookFailure ??= failure;
 }
@@ -291,4 +331,5 @@ export function notify(state: AssignerState, job: TrackedJob, message: string): 
   state.notes.push({ job: job.record.spec.job, message: truncateMessage(message) });
 }
 
-const truncateMessage = (message: string): string => message.slice(0, limits.messageChars);
+/** Cuts a message to the length that failures and notes permit. */
+export const truncateMessage = (message: string): string => message.slice(0, limits.messageChars);

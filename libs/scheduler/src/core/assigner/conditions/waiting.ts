@@ -7,6 +7,7 @@ import {
   findUnplacedEnd,
   isStorageAway,
   isSuitable,
+  lacksWorkspace,
 } from './compatibility.js';
 import { type Room, findRoom } from './room.js';
 import { canCut, hasWork, findNextPending, getAttemptsMax } from './ready-jobs.js';
@@ -66,14 +67,16 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
       code: 'concurrency',
       text: `It uses the ${count(job.liveSlots, 'slot')} that its concurrency allows.`,
     };
-  if (!hasNode(state, job, now)) return explainDrained(state, job) ?? explainPlacement(state, job, now, epochMs);
+  if (!hasNode(state, job, now))
+    return explainDrained(state, job) ?? job.awaited ?? explainPlacement(state, job, now, epochMs);
   const getRoom = (node: TrackedNode): Room =>
     canAssign(job, node, now) ? findRoom(node, job, findNextPending(job)) : 'full';
   const rooms = state.rooms.listBest(now, (node) => getRoom(node) === 'fits').map(getRoom);
   if (rooms.includes('fits') || rooms.includes('gathers')) return undefined;
   if (isAtRate(job))
     return { code: 'rate', text: `Its items start as fast as its rate of ${record.spec.options.rate} allows.` };
-  const countSuitable = (node: TrackedNode): number => (isSuitable(job, node) ? node.slots : 0);
+  const countSuitable = (node: TrackedNode): number =>
+    isSuitable(job, node) && !lacksWorkspace(job.incompatible.get(node.node)?.reason) ? node.slots : 0;
   if (!rooms.includes('blocked')) return explainSlots(job, context, countOnce(state, record.spec, countSuitable));
   return {
     code: 'slots',

@@ -103,6 +103,12 @@ describe('a slow item', () => {
     expect(new SlowJob({ ...options, secondAttempts: true }).runFor(99_000, {}, node).attempts).toHaveLength(1);
   });
 
+  it('in place has a second attempt only on request', () => {
+    const spec = { workspace: { id: 'a'.repeat(64) } };
+    expect(new SlowJob({}, 1_000, spec).runFor(99_000).attempts).toEqual([]);
+    expect(new SlowJob({ secondAttempts: true }, 1_000, spec).runFor(99_000).attempts).toHaveLength(1);
+  });
+
   it.each([{ secondAttempts: false }, { concurrency: 1 }])('has no second attempt with %j', (options) => {
     const job = new SlowJob();
     const spec = { ...job.record.spec, revision: 1, options: { ...defaults, ...options } };

@@ -72,7 +72,8 @@ function needsSecond(state: AssignerState, { job, part, node }: Located, itemMs:
 /** Returns whether the user permits second attempts, or the sandbox of the node proves that the job has no effects outside of it. */
 function mayRunTwice({ record }: TrackedJob, { isConfined }: TrackedNode): boolean {
   const { secondAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
-  return secondAttempts ?? (isConfined && !network && write.length === 0 && gpus === 0 && rate === undefined);
+  const isSandboxed = isConfined && record.spec.workspace === undefined;
+  return secondAttempts ?? (isSandboxed && !network && write.length === 0 && gpus === 0 && rate === undefined);
 }
 
 function startSecond(
