@@ -24,6 +24,14 @@ export function FilesPanel({ job }: { readonly job: JobView }) {
   const { query } = useRoute();
   const search = useSettled(query.get('search') ?? '', typingMs);
   const item = useSettled(query.get('item') ?? '', typingMs);
+  if (job.workspace !== undefined)
+    return (
+      <Panel title="Files">
+        <p className={ui.message}>
+          This job runs in place, so no file is collected. The files are where the items wrote them.
+        </p>
+      </Panel>
+    );
   if (job.outputFiles !== true)
     return (
       <Panel title="Files">

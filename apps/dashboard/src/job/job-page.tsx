@@ -86,6 +86,11 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
           <span className={ui.quiet}>
             submitted {formatAge(now - row.createdAt)} ago to {job.contact}
             {job.owner !== undefined && job.owner !== 'admin' && ` by ${job.owner}`}
+            {job.workspace !== undefined && (
+              <span title="The items use the folder, the programs and the rights of the submitter, without a sandbox.">
+                , runs in place
+              </span>
+            )}
             {job.retryOf !== undefined && (
               <>
                 , continues <a href={`#/jobs/${job.retryOf}`}>{job.retryOf}</a>

@@ -3,7 +3,7 @@ import { useMutation } from '@tanstack/react-query';
 import { client, queries, useSupport } from '../api.js';
 import { useLive } from '../live/connection.js';
 import { submitOnce } from '../submit-once.js';
-import { Button } from '../ui/panel.js';
+import { Button, CommandLine } from '../ui/panel.js';
 import ui from '../ui/ui.module.css';
 import styles from './job.module.css';
 import { hasEnded } from '../live/use-job.js';
@@ -12,7 +12,7 @@ type Items = 'all' | 'failed';
 
 /**
  * Buttons that run an ended job again: with all items, or only with the items that have no result. The link `Clone and edit` opens the page
- * Submit with the code of the job.
+ * Submit with the code of the job. Only its submitter can run a job in place again, so the page shows the command instead.
  */
 export function RetryButtons({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
   const isSupported = useSupport('POST /v1/jobs/{id}/retry');
@@ -31,6 +31,7 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
   const isIncomplete = row.failed > 0 || (job.state !== 'succeeded' && job.items.committed < job.items.total);
   // A job whose input is incomplete cannot be repeated.
   const canRepeat = isSupported && hasEnded(job) && job.items.final;
+  const isInPlace = job.workspace !== undefined;
   const buttons = [
     ...(isIncomplete
       ? [{ items: 'failed', name: job.state === 'cancelled' ? 'Continue' : 'Retry failed' } as const]
@@ -39,7 +40,9 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
   ];
   return (
     <>
+      {canRepeat && isInPlace && <CommandLine text={`das retry ${job.id}${isIncomplete ? '' : ' --all'}`} />}
       {canRepeat &&
+        !isInPlace &&
         buttons.map(({ items, name }) => (
           <Button key={items} disabled={isPending || isLost} onClick={() => mutate(items)}>
             {name}
@@ -47,7 +50,7 @@ export function RetryButtons({ job, row }: { readonly job: JobView; readonly row
         ))}
       {canCopy && (
         <a className={ui.button} href={`#/submit?from=${job.id}`}>
-          Clone and edit
+          {isInPlace ? 'Clone as a sandbox job' : 'Clone and edit'}
         </a>
       )}
       {error !== null && (

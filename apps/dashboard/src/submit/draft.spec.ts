@@ -16,11 +16,17 @@ describe('the draft of a job', () => {
     expect(toInputKind(draft({ input: 'job', source }), functions('split', 'map'))).toBe('job');
   });
 
+  it('does not take the items of a job in place', () => {
+    const clone = (input?: Submission['input']) =>
+      createDraft({ params: {}, input }, fields, { ...source, isInPlace: true });
+    expect([clone(), clone({ range: [0, 5] })]).toMatchObject([{ input: 'lines' }, { input: 'numbers', to: '5' }]);
+  });
+
   it('has the values of variables only in its submission', () => {
     const clone = createDraft({ params: {}, env: { KEPT: null, OLD: null } }, fields, source);
     const edited = { ...clone, options: { env: 'KEPT\nOLD=a secret=1' } };
     expect(toSpec(edited, fields)['env']).toEqual({ KEPT: null, OLD: 'a secret=1' });
-    expect(toCommandLine(edited, fields, 'none', [])).toBe('das run job.py --env KEPT --env OLD');
+    expect(toCommandLine(edited, fields, 'none', [])).toBe('das run job.py --sandbox --env KEPT --env OLD');
     expect(withoutSecrets(edited).options).toEqual({ env: 'KEPT' });
   });
 
@@ -38,12 +44,12 @@ describe('the draft of a job', () => {
   it('has a command line that submits the same job', () => {
     const line = (changes: Partial<Draft>, input = changes.input ?? 'numbers', files: string[] = []) =>
       toCommandLine(draft(changes), fields, input, files);
-    expect(line({ to: '9' })).toBe('das run a.py --range 0:9');
+    expect(line({ to: '9' })).toBe('das run a.py --range 0:9 --sandbox');
     expect(line({ input: 'files', options: { tolerate: '5%', network: 'true' } }, 'files', ['my towns.csv'])).toBe(
-      `das run a.py --input 'my towns.csv' --network --tolerate 5%`,
+      `das run a.py --input 'my towns.csv' --sandbox --network --tolerate 5%`,
     );
     expect(line({ kind: 'command', text: `tr a 'b'`, input: 'lines' })).toBe(
-      `das run --command 'tr a '\\''b'\\''' --input items.txt`,
+      `das run --command 'tr a '\\''b'\\''' --input items.txt --sandbox`,
     );
     expect(line({ input: 'job', source, isOnlyFailed: true, options: { priority: '5' } })).toBe(
       'das retry j-1 --script a.py --priority 5',
@@ -108,7 +114,7 @@ describe('the clone of a job', () => {
     expect(
       toCommandLine(clone({ ...options, code: program, command, params: { id: '5' } }), fields, 'numbers', []),
     ).toBe(
-      `das run ./count.sh --include FILE… --range 0:1000 --param 'id="5"' --output-dir DIR --timeout 90s --label gpu --label zone=a,b --per-item --output-format json -- -l`,
+      `das run ./count.sh --include FILE… --range 0:1000 --param 'id="5"' --sandbox --output-dir DIR --timeout 90s --label gpu --label zone=a,b --per-item --output-format json -- -l`,
     ));
 });
 

@@ -46,7 +46,9 @@ export interface Draft {
   readonly options: Readonly<Record<string, string>>;
   readonly params: Readonly<Record<string, unknown>>;
   /** The earlier job from which this draft was created. */
-  readonly source?: { readonly id: string; readonly name: string; readonly failed: number } | undefined;
+  readonly source?:
+    | { readonly id: string; readonly name: string; readonly failed: number; readonly isInPlace?: boolean }
+    | undefined;
   /** The submission of that job, without the options that the form shows. */
   readonly original?: Original | undefined;
   readonly isOnlyFailed: boolean;
@@ -151,15 +153,18 @@ export function createDraft(
   const kind = findKind(code.entry ?? filename, language);
   const paths = fields.map(({ path }) => path);
   const texts = Object.entries(formatOptions(fields, submission));
-  const isDefault = (path: string, given: string) => fields.some((one) => one.path === path && one.fallback === given);
+  const isDefault = (path: string, given: string) =>
+    fields.some((one) => one.path === path && one.fallback.split(';')[0] === given);
   const range = input !== undefined && 'range' in input ? input.range : undefined;
-  const hasFailed = source.failed > 0;
+  // A sandbox job cannot use the items of a job in place.
+  const hasFailed = source.failed > 0 && source.isInPlace !== true;
+  const oldItems = source.isInPlace === true ? 'lines' : 'job';
   return {
     ...defaults,
     kind,
     filename,
     text,
-    input: range === undefined || hasFailed ? 'job' : 'numbers',
+    input: range === undefined || hasFailed ? oldItems : 'numbers',
     isOnlyFailed: hasFailed,
     ...(range !== undefined && { from: String(range[0]), to: String(range[1]) }),
     options: Object.fromEntries(texts.filter(([path, given]) => !isDefault(path, given))),

@@ -44,7 +44,12 @@ export function useDraft(from: string | null) {
       const id = from ?? '';
       const [submission, job] = await Promise.all([getSubmission(id), client.call('GET /v1/jobs/{id}', { job: id })]);
       const isOpen = !hasEnded(job);
-      const source = { id: job.id, name: job.name, failed: isOpen ? 0 : job.items.failed };
+      const source = {
+        id: job.id,
+        name: job.name,
+        failed: isOpen ? 0 : job.items.failed,
+        isInPlace: job.workspace !== undefined,
+      };
       const copy = createDraft(submission, await queries.ensureQueryData(fieldsQuery), source);
       // The items of another job can be used only after that job has ended. If it is still running and its script does not need these
       // items, the draft gets the default input.

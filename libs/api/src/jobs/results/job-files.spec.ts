@@ -21,7 +21,8 @@ function openFiles(rows: ReadonlyArray<{ from: number; bucket?: number; files: R
     return { body: { rows: found.map(({ row }) => row), more: false }, raw };
   };
   const retry = (_: number, act: () => Promise<unknown>) => act();
-  return new JobFiles({ ask, retry } as unknown as StoreClient);
+  const readJob = async () => ({ record: { spec: {} } });
+  return new JobFiles({ ask, retry, readJob } as unknown as StoreClient);
 }
 
 describe('the files of a job', () => {

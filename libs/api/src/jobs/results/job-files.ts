@@ -84,9 +84,13 @@ export class JobFiles {
       if (file.path === path && (item === undefined || file.item === item)) return file;
     }
     const whose = item === undefined ? `job ${job}` : `item ${item} of job ${job}`;
+    const { workspace } = (await this.store.readJob(job)).record.spec;
     throw new Fault('NOT_FOUND', `${whose} has no file ${JSON.stringify(path.slice(0, 200))}`, {
       field: 'path',
-      hint: 'GET /v1/jobs/{id}/files lists the files; the job must have been submitted with "outputFiles": true',
+      hint:
+        workspace !== undefined
+          ? 'the job runs in place, so no file is collected; its files are where its items wrote them'
+          : 'GET /v1/jobs/{id}/files lists the files; the job must have been submitted with "outputFiles": true',
     });
   }
 
