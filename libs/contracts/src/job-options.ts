@@ -121,7 +121,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'count',
     group: 'common',
     help: 'number of retries of a failed item',
-    fallback: String(jobDefaults.retries),
+    fallback: `${jobDefaults.retries}; a command in place is retried only after a crash`,
     needs: 'repeatable',
   }),
   retryDelayMs: defineOption(z.int().min(0).max(limits.retryDelayMsMax), {

@@ -161,6 +161,7 @@ export const jobSpecSchema = z.object({
     .describe('JSON text of `params`, if it contains numbers that JavaScript cannot represent exactly'),
   options: storedOptionsSchema,
   workspace: workspaceSchema.optional(),
+  retriesOnlyCrashes: z.boolean().optional().describe('set for a command in place whose submission has no `retries`'),
   paused: z.boolean().optional().describe('no further part starts; this is no option, so that no retry inherits it'),
   revision: count('number of changes since the creation').optional(),
   sealedEnv: z.string().optional().describe('encrypted values of the option `env`, which contains only their names'),

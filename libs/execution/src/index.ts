@@ -31,6 +31,7 @@ export {
 export { type PendingOutputStats, describePendingOutput } from './core/pending-output.js';
 export {
   type PartOutcome,
+  retryOnlyCrash,
   toCrashOutcome,
   toSharedCrashOutcome,
   divideRest,

@@ -81,6 +81,23 @@ describe('a job in place', () => {
     expect((await post(`/v1/jobs/${job}/retry`, {}, newKey)).body).toMatchObject({ workspace: toId(newKey) });
   });
 
+  const command = { ...map, command: { words: ['true'] }, code: undefined };
+  it.each([
+    ['a command', command, true],
+    ['a command with --retries', { ...command, retries: 2 }, undefined],
+    ['a script', map, undefined],
+  ])('and its retry have the same retries: %s', async (_, body, retriesOnlyCrashes) => {
+    const job = await endJob(body, key);
+    const { id } = (await post(`/v1/jobs/${job}/retry`, {}, newKey)).body as JobView;
+    for (const { spec } of [api.store.job(job), api.store.job(id)])
+      expect([spec.options.retries, spec.retriesOnlyCrashes]).toEqual([2, retriesOnlyCrashes]);
+  });
+
+  it('has no file to download', async () => {
+    const { body } = await api.rest.get(`/v1/jobs/${await endJob(map, key)}/files/a.txt`);
+    expect(body).toMatchObject({ code: 'NOT_FOUND', hint: expect.stringContaining('where its items wrote them') });
+  });
+
   it('shares no items, results or variables with a sandbox job', async () => {
     const [inPlace, sandboxed] = [await endJob(map, key), await endJob({ ...map, name: 'other' })];
     const differs = { detail: expect.stringContaining('differs in --sandbox') };

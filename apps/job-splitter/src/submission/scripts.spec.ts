@@ -104,3 +104,51 @@ describe('a script that requires a virtual environment', () => {
     expect(() => planJob(submission('javascript'), functions, 1)).toThrow(/applies only to Python scripts/);
   });
 });
+
+describe('a script in place', () => {
+  const [own, other] = ['a'.repeat(64), 'b'.repeat(64)];
+  const fault = { line: 1, column: 1, text: '', message: 'invalid syntax' };
+
+  /** Only node-2 has the workspace `own`. `parse` gives the reply of the nodes' own interpreter. */
+  function createCluster(parse: () => object) {
+    const asked: unknown[] = [];
+    const request = async (_: unknown, { workspace }: { workspace?: string }, { node }: { node: string }) => {
+      asked.push(workspace);
+      if (workspace === undefined) return { body: parse() };
+      if (workspace === own && node === 'node-2') return { body: { functions } };
+      throw new Fault('WORKSPACE_UNAVAILABLE', 'no proof');
+    };
+    const nodes = { listCodeReaders: async () => ['node-1', 'node-2'].map(parseNodeId) };
+    const log = { warn: () => undefined } as unknown as Logger;
+    const scripts = new Scripts(
+      parseNodeId('node-1'),
+      new FakeClock(),
+      { request } as unknown as ServiceBus,
+      log,
+      nodes,
+    );
+    const inspect = (id: string) =>
+      scripts.inspect({ ...submission(), venv: undefined, workspace: { id } }).then(
+        (found) => found.functions.map,
+        (error: Fault) => error.code,
+      );
+    return { inspect, asked };
+  }
+
+  it('does not start the interpreter of its submitter if a node can parse it', async () => {
+    const { inspect, asked } = createCluster(() => ({ functions }));
+    expect([await inspect(own), asked]).toEqual([true, [undefined]]);
+  });
+
+  const lackRuntime = (): never => {
+    throw new Fault('SERVICE_UNAVAILABLE', 'this node has no workers for python');
+  };
+  it.each([
+    ['a syntax error', () => ({ fault }), 'SCRIPT_SYNTAX'],
+    ['no function', () => ({ functions: { ...functions, map: false } }), false],
+    ['no runtime', lackRuntime, 'SERVICE_UNAVAILABLE'],
+  ])('is parsed again after %s, and the reply counts only for its workspace', async (_, parse, first) => {
+    const { inspect } = createCluster(parse);
+    expect([await inspect(other), await inspect(own), await inspect(other)]).toEqual([first, true, first]);
+  });
+});

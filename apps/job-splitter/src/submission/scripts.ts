@@ -55,7 +55,10 @@ export class Scripts {
    * @throws Fault SCRIPT_SYNTAX with line and text; SERVICE_UNAVAILABLE if no executor replies.
    */
   async inspect(submission: CheckedSubmission, pack?: StoredObject): Promise<Inspected> {
-    const { code, command, venv, python, placement } = submission;
+    const { code, command, venv, placement } = submission;
+    const workspace = command === undefined ? submission.workspace : undefined;
+    // In place, the version of the node's own Python does not matter.
+    const python = workspace === undefined ? submission.python : undefined;
     const { language, filename, text, entry } = code;
     // The bundle of a command contains only files that the command uses.
     const bundle = command === undefined ? code.bundle : undefined;
@@ -72,17 +75,36 @@ export class Scripts {
     const where = JSON.stringify([venv, python, placement]);
     const digest = sha256Hex([bundle === undefined ? 'text' : 'bundle', language ?? '', where, ...about].join('\n'));
     const known = this.#known.get(digest);
-    if (known !== undefined) return known;
+    if (known !== undefined && (workspace === undefined || isRunnable(known))) return known;
     const source = { language, filename, codeText: text, bundle, pack: bundle === undefined ? undefined : pack, entry };
-    const reply = await this.parse({ ...source, venv, python }, placement);
+    const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, placement);
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };
     if (reply.fault !== undefined) throw createSyntaxFault(found, bundle !== undefined, reply.fault);
     if (reply.functions === undefined)
       throw new Fault('SERVICE_UNAVAILABLE', 'the executor could not parse the script');
     const params = reply.params && toParamsSchema(found.entry, reply.params);
     const inspected = { ...found, functions: reply.functions, params, notes: reply.notes, fieldUses: reply.fieldUses };
-    this.remember(digest, inspected);
+    if (!isPrivate) this.remember(digest, inspected);
     return inspected;
+  }
+
+  /**
+   * Parses a script with the interpreter of a node. If that fails for a job in place, tries the interpreter of the submitter, which may
+   * know newer syntax. It is the second choice, because it must start first, and its reply `isPrivate` to this workspace.
+   */
+  private async parseFor(
+    workspace: string | undefined,
+    request: RequestOf<typeof inspectScript>,
+    placement: Readers,
+  ): Promise<{ reply: ReplyOf<typeof inspectScript>; isPrivate: boolean }> {
+    const first = this.parse(request, placement);
+    if (workspace !== undefined && !(await first.then(isRunnable, () => false))) {
+      const reply = await this.parse({ ...request, workspace }, placement).catch((error: unknown) =>
+        this.log.warn({ error: getErrorMessage(error) }, 'no node could parse the script in its workspace'),
+      );
+      if (reply !== undefined) return { reply, isPrivate: true };
+    }
+    return { reply: await first, isPrivate: false };
   }
 
   private remember(digest: string, inspected: Inspected): void {
@@ -107,7 +129,7 @@ export class Scripts {
   ): Promise<ReplyOf<typeof inspectScript>> {
     const endMs = this.clock.monotonic() + apiLimits.inspectOthersMs;
     const { inspectNodesMax, venvNodesMax, venvNodesAtOnce } = apiLimits;
-    const fitsAnyNode = (request.venv ?? request.python) === undefined;
+    const fitsAnyNode = (request.venv ?? request.python ?? request.workspace) === undefined;
     const [max, atOnce] = fitsAnyNode ? [inspectNodesMax, 1] : [venvNodesMax, venvNodesAtOnce];
     const others = (await this.nodes.listCodeReaders(placement)).filter((node) => node !== this.node);
     const said = await findFirstSuccess(others.slice(0, max), atOnce, async (node) => {
@@ -119,7 +141,9 @@ export class Scripts {
       }
     });
     if ('answer' in said) return said.answer;
-    throw fitsAnyNode ? first : mergeRefusals([[this.node, first], ...said.refusals]);
+    throw fitsAnyNode || request.workspace !== undefined
+      ? first
+      : mergeRefusals([[this.node, first], ...said.refusals]);
   }
 
   private async askNode(
@@ -133,9 +157,12 @@ export class Scripts {
   }
 }
 
-/** Returns whether an error says that a node does not have the virtual environment or the version of Python. */
+const isRunnable = ({ functions }: { readonly functions?: Functions | undefined }): boolean =>
+  functions !== undefined && (functions.map || functions.main);
+
+/** Returns whether an error says that a node does not have the virtual environment, the version of Python or the workspace. */
 const lacksInterpreter = (error: unknown): boolean =>
-  error instanceof Fault && (error.code === 'VENV_UNAVAILABLE' || error.code === 'PYTHON_UNAVAILABLE');
+  error instanceof Fault && ['VENV_UNAVAILABLE', 'PYTHON_UNAVAILABLE', 'WORKSPACE_UNAVAILABLE'].includes(error.code);
 
 /**
  * Combines the errors of the nodes that could not parse a script. Returns VENV_UNAVAILABLE if no node has the virtual environment,

@@ -19,6 +19,8 @@ export class StoredSubmissions {
       reuse: undefined,
       resume: undefined,
       envFrom: options.env && spec.job,
+      // A number would make a retry repeat errors too.
+      retries: spec.retriesOnlyCrashes === true ? undefined : options.retries,
       buckets: functions.reduce ? options.buckets : undefined,
       code: await this.#readCode(spec),
       command,

@@ -162,6 +162,7 @@ export interface JobPlan {
   readonly functions: Functions;
   readonly input: InputKind;
   readonly options: StoredOptions;
+  readonly retriesOnlyCrashes?: true;
 }
 
 /**
@@ -175,7 +176,7 @@ export function planJob(
   buckets: number,
   earlier?: JobSpec,
 ): JobPlan {
-  const { code, command, input: _, params: __, envFrom: _job, ownNodes: _nodes, workspace: _id, ...given } = submission;
+  const { code, command, input: _, params: __, envFrom: _job, ownNodes: _nodes, workspace, ...given } = submission;
   const selected = code.language === 'command' ? listCommandFunctions(submission) : selectFunctions(defined, code);
   if (earlier !== undefined) checkFunctions(earlier.functions, selected, code.filename);
   const functions = earlier === undefined ? selected : { ...selected, split: false };
@@ -192,7 +193,14 @@ export function planJob(
     ...(command?.once === true && { retries: 0 }),
     ...(getOpenInput({ input }) && { tolerate: '100%' }),
   };
-  return { functions, input, options: completeOptions(given, defaults) };
+  // A failed command has possibly changed the files of its submitter, and a shell would not repeat it either.
+  const isLikeShell = workspace !== undefined && code.language === 'command' && given.retries === undefined;
+  return {
+    functions,
+    input,
+    options: completeOptions(given, defaults),
+    ...(isLikeShell && { retriesOnlyCrashes: true }),
+  };
 }
 
 function completeOptions(given: JobOptions, defaults: StoredOptions): StoredOptions {

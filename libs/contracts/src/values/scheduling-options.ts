@@ -66,7 +66,7 @@ export const schedulingOptions = {
     unit: 'toggle',
     group: 'scheduling',
     help: 'start an unusually slow item once more if a slot is free; the first result counts',
-    fallback: 'on, unless the job has --network, writable folders, --gpus, --rate or no sandbox',
+    fallback: 'on for a sandbox job without --network, writable folders, --gpus and --rate; otherwise off',
     needs: 'items',
   }),
   itemsPerPart: defineOption(z.int().min(1).max(limits.itemsPerPartMax), {

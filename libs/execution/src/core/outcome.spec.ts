@@ -7,6 +7,7 @@ import {
   countDoneItems,
   divideRest,
   toPartOutcome,
+  retryOnlyCrash,
 } from './outcome.js';
 
 const reason: Failure = { code: 'ITEM_CRASHED', message: 'gone' };
@@ -146,4 +147,15 @@ describe('a part that runs several items at once', () => {
 
   it('divides its rest into parts that fill a slot', () =>
     expect(listStarts(divideRest(toPartOutcome(range, 3), range, 9_000, { partMs: 1_000 }, 3))).toEqual([3, 6, 9]));
+});
+
+describe('retryOnlyCrash', () => {
+  it.each([
+    ['COMMAND_FAILED', undefined, false],
+    ['ITEM_TIMEOUT', undefined, false],
+    ['ITEM_LIMIT', 'memory', 'memory'],
+    ['ITEM_CRASHED', undefined, undefined],
+  ] as const)('turns %s with the retry %s into the retry %s', (code, retry, expected) => {
+    expect(retryOnlyCrash({ code, message: 'm', item: 0, retry }).retry).toBe(expected);
+  });
 });

@@ -120,3 +120,7 @@ function excludeItems(range: Range, items: readonly number[]): Range[] {
 /** Returns the number of items with a result. */
 export const countDoneItems = (outcome: PartOutcome): number =>
   outcome.done.reduce((sum, { from, to }) => sum + to - from, 0);
+
+/** Prevents the retry of a failed item, unless its worker has crashed or more memory may help. */
+export const retryOnlyCrash = (failure: ItemFailure): ItemFailure =>
+  failure.code === 'ITEM_CRASHED' || failure.retry === 'memory' ? failure : { ...failure, retry: false };

@@ -23,6 +23,7 @@ import type { Exit } from '@das/sandbox';
 import {
   type PartOutcome,
   type Commit,
+  retryOnlyCrash,
   toCrashOutcome,
   toSharedCrashOutcome,
   countDoneItems,
@@ -235,7 +236,7 @@ export abstract class PartCommits {
       rows: [],
       done: [...outcome.done],
       failures: outcome.failures.map((failure, i) => {
-        const named = this.#withFileName(failure);
+        const named = this.#withFileName(this.spec.retriesOnlyCrashes === true ? retryOnlyCrash(failure) : failure);
         return i < limits.fullFailuresMax ? named : shorten(named);
       }),
       unfinished: [...outcome.unfinished],
