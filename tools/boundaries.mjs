@@ -212,8 +212,9 @@ export const folders = {
     command: ['ports'],
     python: ['core', 'ports', 'protocol', 'command'],
     nodejs: ['ports', 'protocol'],
+    'in-place': ['ports', 'protocol', 'python', 'nodejs'],
     stacks: ['ports'],
-    pool: ['core', 'ports', 'python', 'stacks'],
+    pool: ['core', 'ports', 'python', 'in-place', 'stacks'],
     integration: [],
   },
   'libs/api': {
@@ -243,7 +244,8 @@ export const folders = {
   'apps/job-splitter': { core: [], api: ['submission'], grpc: ['api', 'submission'], submission: ['core'], leader: [] },
   'apps/executor': {
     commands: ['output', 'store', 'variables'],
-    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'running', 'variables'],
+    attempts: ['commands', 'output', 'code', 'store', 'files', 'terms', 'folders', 'rate', 'running', 'variables', 'environments'],
+    environments: ['folders', 'variables'],
     folders: [],
     rate: [],
     running: ['variables'],

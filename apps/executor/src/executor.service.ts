@@ -10,7 +10,7 @@ import {
   type inspectScript,
   detectLanguage,
 } from '@das/contracts';
-import { type ScriptText } from '@das/workers';
+import type { Inspection, ScriptText } from '@das/workers';
 import { type Cancel, type Clock, withTimeout } from '@das/kernel';
 import { countFreeSlots, drainMs, heartbeatMs } from '@das/execution';
 import type { ServiceBus } from '@das/messaging';
@@ -32,6 +32,8 @@ import { describeStartFailures, needsRestart } from './start-watch.js';
 import { TermGuard } from './terms/term-guard.js';
 
 const exitFailed = 1;
+
+type ParserField = 'folder' | 'venv' | 'python' | 'workspace';
 
 /** Starts and stops the executor, and publishes its heartbeats. */
 @Injectable()
@@ -138,11 +140,12 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     entry,
     venv,
     python,
+    workspace,
   }: RequestOf<typeof inspectScript>): Promise<ReplyOf<typeof inspectScript>> {
     if (bundle === undefined)
       return this.#parse(
         { language: language ?? detectLanguage(filename) ?? 'python', filename, text: codeText },
-        { venv, python },
+        { venv, python, workspace },
       );
     const code = await this.resources.context.code
       .readEntry(bundle, { entry, language, venv, pack })
@@ -152,7 +155,7 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
       // Only the Python parser reads the other files of a bundle. The workers of other languages get no folder, because a worker cannot be
       // reused after it had access to the files.
       const folder = script.language === 'python' ? code.folder : undefined;
-      const found = await this.#parse(script, { folder, venv, python });
+      const found = await this.#parse(script, { folder, venv, python, workspace });
       return { ...found, entry: code.entry, language: code.language };
     } finally {
       code.release();
@@ -164,11 +167,19 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
    */
   async #parse(
     script: ScriptText,
-    { folder, venv, python }: Readonly<Partial<Record<'folder' | 'venv' | 'python', string | undefined>>>,
+    { folder, venv, python, workspace }: Readonly<Partial<Record<ParserField, string | undefined>>>,
   ): Promise<ReplyOf<typeof inspectScript>> {
+    if (workspace !== undefined)
+      return this.#parseInPlace(script, workspace, folder).catch((error: unknown) => createInspectionFault(error, undefined));
     const [usedVenv, version] = script.language === 'python' ? [venv, python] : [];
     const inspected = this.resources.context.pools.inspect(script, folder, usedVenv, version);
     return inspected.catch((error: unknown) => createInspectionFault(error, usedVenv));
+  }
+
+  async #parseInPlace(script: ScriptText, workspace: string, bundle: string | undefined): Promise<Inspection> {
+    const { workspaces, pools } = this.resources.context;
+    const { interpreter, codeFolder = bundle } = await workspaces.findParser(workspace);
+    return pools.inPlace.inspectWith(interpreter, { ...script, codeFolder });
   }
 
   /** Returns why this node would not show the folders to a job. */

@@ -27,10 +27,11 @@ export function throwObjectFault(error: unknown): never {
  * Converts a NodeIncompatibleError to a Fault. If the interpreter is not the reason, the code is SERVICE_UNAVAILABLE. This code
  * tells the client to try again, because another node may be able to handle the request.
  */
-const toIncompatibleFault = ({ failure, message, hint }: NodeIncompatibleError): Fault =>
-  failure === 'VENV_UNAVAILABLE' || failure === 'PYTHON_UNAVAILABLE'
-    ? new Fault(failure, message, { field: failure === 'VENV_UNAVAILABLE' ? 'venv' : 'python', hint })
-    : new Fault('SERVICE_UNAVAILABLE', message, { hint });
+function toIncompatibleFault({ failure, message, hint }: NodeIncompatibleError): Fault {
+  if (failure === 'VENV_UNAVAILABLE') return new Fault(failure, message, { field: 'venv', hint });
+  if (failure === 'PYTHON_UNAVAILABLE') return new Fault(failure, message, { field: 'python', hint });
+  return new Fault(failure === 'WORKSPACE_UNAVAILABLE' ? failure : 'SERVICE_UNAVAILABLE', message, { hint });
+}
 
 /**
  * Returns the fault if the interpreter of a virtual environment exited. SIGKILL means that the interpreter was too slow, or that the

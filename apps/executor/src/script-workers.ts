@@ -12,6 +12,8 @@ import {
 } from '@das/sandbox';
 import {
   type GpuAllocator,
+  InPlacePool,
+  InPlaceRuntimes,
   NodeRuntime,
   PythonRuntime,
   type StartOptions,
@@ -89,6 +91,7 @@ export class ScriptWorkers {
         clock,
         onFault,
         createVenvPools(start, sandbox, folders, slots),
+        new InPlacePool({ ...start, slots }, new InPlaceRuntimes(python)),
         gpus.all.length,
       );
       await pools.open();

@@ -5,7 +5,7 @@ two workers of the machine have the same user ID.
 
 stdin, lines of JSON: {"claim": id} | {"watch": pid, "uid": n, "folder": path, "mark": text, "limits":
 {"memoryBytes": n, "processes": n, "total": {"memoryBytes": n}}} |
-{"limit": pid, "limits": …} | {"limitHits": pid} | {"end": pid} | {"release": uid}
+{"limit": pid, "limits": …, "perProcess": {"NOFILE": [soft, hard]}} | {"limitHits": pid} | {"end": pid} | {"release": uid}
 stdout, lines of JSON. First, and after each change: {"cgroupLimits": the limited ones of "memory" and "processes",
 "reason": [why the others are not limited]}. Replies: {"claimed": id, "uid": n or null} | {"limited": pid} |
 {"limitHits": pid, "memory": n, "processes": n} | {"ended": pid, "memory": n, "processes": n}"""
@@ -25,13 +25,16 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import cgroups
 import file_locks
 from cgroup_files import family
-from das_sandbox.limits import kill_first
+from das_sandbox.limits import kill_first, limit_process
 from das_sandbox.remove_folder import remove_folder
 from memory_watch import MemoryWatch
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
+
+# A program that forks without end must not keep the reaper from its other workers.
+SEARCHES_MAX = 100
 
 
 class UserIds:
@@ -104,6 +107,7 @@ class Reaper:
         elif 'limit' in request:
             self._cgroups.limit(request['limit'], request['limits'])
             self._watch_memory(request['limit'], request['limits'])
+            limit_process(request['limit'], request.get('perProcess', {}))
             send({'limited': request['limit']})
         elif 'limitHits' in request:
             send({'limitHits': request['limitHits'], **self._count_limit_hits(request['limitHits'])})
@@ -139,7 +143,7 @@ class Reaper:
         if worker['uid'] is not None and self._user_ids.adopt(worker['uid']):
             kill_user(worker['uid'])
         else:
-            kill_marked(worker['mark'])
+            kill_descendants(pid, worker['mark'])
         self._cgroups.remove(pid)
         self._memory.remove(pid)
         remove_folder(worker['folder'])
@@ -193,19 +197,32 @@ def kill_user(uid: int) -> None:
     os.waitpid(child, 0)
 
 
-def kill_marked(mark: str) -> None:
-    """Kills the processes of a worker that has no user ID of its own, if they left the worker's process group. These
-    processes are found by the worker's mark, which they have inherited in their environment."""
+def kill_descendants(worker: int, mark: str) -> None:
+    """Kills the processes of a worker that has no user ID of its own, if they left the worker's process group. They are
+    in the worker's session, or have inherited its mark in their environment. The search is repeated, because a process
+    can fork before it is killed."""
     wanted = ('DAS_WORKER=' + mark).encode()
-    for name in os.listdir('/proc') if os.path.isdir('/proc') else ():
-        if not name.isdigit() or int(name) == os.getpid():
-            continue
-        try:
-            with open('/proc/%s/environ' % name, 'rb') as environment:
-                if wanted in environment.read().split(b'\0'):
-                    os.kill(int(name), signal.SIGKILL)
-        except OSError:
-            pass
+    killed = {os.getpid()}
+    for _ in range(SEARCHES_MAX):
+        names = os.listdir('/proc') if os.path.isdir('/proc') else []
+        pids = {int(name) for name in names if name.isdigit()} - killed
+        found = {pid for pid in pids if is_descendant(pid, worker, wanted)}
+        if not found:
+            return
+        for pid in found:
+            with contextlib.suppress(OSError):
+                os.kill(pid, signal.SIGKILL)
+        killed |= found
+
+
+def is_descendant(pid: int, worker: int, mark: bytes) -> bool:
+    try:
+        if os.getsid(pid) == worker:
+            return True
+        with open('/proc/%d/environ' % pid, 'rb') as environment:
+            return mark in environment.read().split(b'\0')
+    except OSError:
+        return False
 
 
 if __name__ == '__main__':

@@ -16,8 +16,8 @@ export {
   reaperPath,
   readSandboxModules,
 } from './launch/program-files.js';
-export { pythonOptions, createScriptEnvironment, createThreadEnvironment } from './launch/script-environment.js';
-export { type LimitHits } from './launch/worker-reaper.js';
+export { pythonHashSeed, pythonOptions, createScriptEnvironment, createWorkerMarks, createThreadEnvironment } from './launch/script-environment.js';
+export { type LimitHits, type ProcessLimits } from './launch/worker-reaper.js';
 export {
   isMissing,
   resolveLinks,

@@ -4,7 +4,7 @@
 'use strict';
 const { readSync } = require('node:fs');
 const { Module, builtinModules } = require('node:module');
-const { SourceTextModule, SyntheticModule } = require('node:vm');
+const { SourceTextModule, SyntheticModule, constants } = require('node:vm');
 
 const load = require;
 const globals = ['console', 'process', 'crypto'];
@@ -38,6 +38,12 @@ function synthetic(identifier, value) {
 }
 
 async function main() {
+  if (constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER === undefined) {
+    require('node:fs').writeSync(2, `it is Node.js ${process.versions.node}, and 20.12 or newer is needed\n`);
+    process.reallyExit(1);
+  }
+  // An interpreter in place starts in the folder of the submitter, because relative search paths depend on it.
+  if (process.env.DAS_WORKER_FOLDER !== undefined) process.chdir(process.env.DAS_WORKER_FOLDER);
   const head = JSON.parse(take(take(5).readUInt32LE(0)).toString());
   const modules = new Map();
   for (const [name, text] of head.modules) modules.set(name, new SourceTextModule(text, { identifier: `das:${name}` }));

@@ -67,7 +67,9 @@ class NodeWorker {
       this.#leftFiles = new LeftFiles();
       setPackageFolder(head.folder);
       this.#script = new Script(head, this.state, this.#sources);
-      await this.#script.load(head, { channel: this.channel, linking: this.linking });
+      if (head.workspace !== undefined) process.chdir(head.workspace.folder);
+      const folder = head.workspace?.codeFolder ?? head.folder;
+      await this.#script.load({ ...head, folder }, { channel: this.channel, linking: this.linking });
       this.#left = this.#leftFiles.find();
       return null;
     } catch (thrown) {

@@ -19,11 +19,17 @@ def take(size: int) -> bytes:
     return taken
 
 
+# An interpreter in place starts in the folder of the submitter, because relative search paths depend on it.
+if 'DAS_WORKER_FOLDER' in os.environ:
+    os.chdir(os.environ['DAS_WORKER_FOLDER'])
 head = json.loads(take(int.from_bytes(take(5)[:4], 'little')))
 if head.get('texts'):
-    # The executor has not compiled the modules for this interpreter, so they arrive as source text. The executor is
-    # possibly not the parent of this process, so the process ID of the parent is determined here.
-    install(head['modules'], from_text)
+    # The executor does not know this interpreter, so the modules arrive as source text. The executor is possibly not
+    # the parent of this process, so the process ID of the parent is determined here.
+    if head.get('compiled', {}).get('version') == sys.version.split()[0] and sys.implementation.name == 'cpython':
+        install(head['compiled']['modules'], compiled)
+    else:
+        install(head['modules'], from_text)
     head['parent'] = os.getppid()
     if head.get('within', {}).get('users') and sys.modules['das_sandbox.limits'].namespaces_are_counted():
         head['ownAccount'] = True

@@ -40,6 +40,7 @@ export type {
   Work,
   WorkSink,
   WorkerPosition,
+  WorkerWorkspace,
 } from './ports/runtime.js';
 export { probeWorker } from './pool/probe-worker.js';
 export { type Venv, findVenv } from './python/find-venv.js';
@@ -57,6 +58,8 @@ export {
   cancelGraceMs,
 } from './pool/pooled-worker.js';
 export { type Binding, WorkerPool } from './pool/worker-pool.js';
+export { InPlaceRuntimes, type OwnInterpreter } from './in-place/runtimes.js';
+export { InPlacePool } from './pool/in-place-pool.js';
 export { VenvPools, type VenvPoolsOptions } from './pool/venv-pools.js';
 export { type RuntimePool, type LanguageBinding, WorkerPools } from './pool/worker-pools.js';
 export type { StartOptions } from './pool/start-worker.js';

@@ -7,6 +7,7 @@ export {
   type ProvenJob,
   findForgery,
 } from './core/proof.js';
+export { fitProcessLimits } from './core/process-limits.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';

@@ -11,7 +11,8 @@ import type { CommandClaims } from '../commands/command-claims.js';
 import type { StartTimes } from '../rate/start-times.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { JobLogs } from './job-logs.js';
-import type { ScriptVariables } from '../variables/script-variables.js';
+import type { Environments } from '../environments/environment.js';
+import type { Workspaces } from '../environments/workspaces.js';
 
 /** The dependencies that all attempts share. */
 export interface AttemptContext {
@@ -34,7 +35,9 @@ export interface AttemptContext {
   readonly fileSpool: FileSpool;
   readonly ledger: OutputBudget;
   readonly logs: JobLogs;
-  readonly variables: ScriptVariables;
+  /** Chooses between a sandbox and the workspace of a job. */
+  readonly environments: Environments;
+  readonly workspaces: Workspaces;
   readonly claims: CommandClaims;
   readonly objects: ObjectClient;
 }

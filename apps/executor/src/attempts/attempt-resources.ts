@@ -12,11 +12,15 @@ import {
   NODE_ID,
 } from '@das/platform';
 import { LockClient, StoreClient } from '@das/store-client';
+import { ProofFolder } from '@das/workspace';
 import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
 import { DirectPages, ObjectClient } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
 import { ExecutorSettings, getCommandFolder, getScratchFolder } from '../config.js';
+import { ProofChecker } from '../environments/proof-checker.js';
+import { Sandboxes } from '../environments/sandboxes.js';
+import { Workspaces } from '../environments/workspaces.js';
 import { InputFiles } from '../files/input-files.js';
 import { FileSpool } from '../files/file-spool.js';
 import { connectForInput } from '../files/connect-for-input.js';
@@ -81,7 +85,8 @@ export class AttemptResources {
    */
   async open(onBufferChanged: (full: boolean) => void): Promise<AttemptContext> {
     const { node, clock, createId, log, env, settings, store, locks, logs } = this;
-    const variables = new ScriptVariables(settings.DAS_SCRIPT_ENV, env, loadSecretBox(this.common));
+    const box = loadSecretBox(this.common);
+    const variables = new ScriptVariables(settings.DAS_SCRIPT_ENV, env, box);
     const folder = getScratchFolder(settings, node);
     this.#workers = await ScriptWorkers.open({ node, clock, createId, log, env }, settings, folder);
     const { pools, python, sandbox } = this.#workers;
@@ -104,6 +109,9 @@ export class AttemptResources {
     );
     const ledger = new OutputBudget(settings.DAS_OUTPUT_BUFFER_BYTES_MAX, onBufferChanged);
     const limits = readNodeLimits(settings, folder);
+    const sandboxes = new Sandboxes(variables, this.#workers.folders);
+    const checker = new ProofChecker(new ProofFolder(env), box?.clusterId, clock);
+    const workspaces = new Workspaces({ node, env, limits, checker, note: (...note) => logs.note(...note) });
     const claims = new CommandClaims(getCommandFolder(settings, node));
     claims.open();
     this.#cancelTimer = clock.callEvery(claimsEveryMs, () => void this.#deleteOldClaims(claims));
@@ -124,7 +132,8 @@ export class AttemptResources {
       ledger,
       logs,
       fileSpool: this.fileSpool,
-      variables,
+      environments: { open: (spec) => (spec.workspace === undefined ? sandboxes : workspaces).open(spec) },
+      workspaces,
       claims,
       objects,
     };

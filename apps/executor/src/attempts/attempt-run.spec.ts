@@ -8,7 +8,7 @@ import { FakeClock, flushPromises } from '@das/testing';
 import type { Commit } from '@das/execution';
 import { createAssignment, node, quiet, quietLog } from '../testing/fixtures.js';
 import { AttemptRun } from './attempt-run.js';
-import { ScriptVariables } from '../variables/script-variables.js';
+import { noMask } from '../variables/secret-mask.js';
 import type { AttemptContext } from './attempt-context.js';
 import { OutputBudget } from '../output/output-budget.js';
 import { JobLogs, endMs } from './job-logs.js';
@@ -67,7 +67,7 @@ function toolsWith(clock: FakeClock, worker: PooledWorker, more: Partial<Attempt
     createId: () => 'run-1',
     limits: testNodeLimits,
     slots: 4,
-    variables: new ScriptVariables([], {}, undefined),
+    environments: { open: async () => ({ binding: {}, script: {}, mask: noMask }) },
     code: { ensure: async () => undefined, take: async () => ({ text: '', release: quiet }) },
     store: confirming,
     pools: { acquire: async () => worker, release: quiet },

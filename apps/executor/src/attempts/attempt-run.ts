@@ -27,7 +27,7 @@ import { PartAttempt } from './parts/part-attempt.js';
 import { type DivisionListener, PartRecall } from './parts/part-recall.js';
 import { isPermanent } from '../store/store-faults.js';
 import { type AttemptProgress, ProgressMeter } from './progress-meter.js';
-import type { OpenedVariables } from '../variables/script-variables.js';
+import type { JobEnvironment } from '../environments/environment.js';
 import { noMask } from '../variables/secret-mask.js';
 import { toWork, watchFirstPage } from './work.js';
 import { bindScript } from './worker-folders.js';
@@ -47,7 +47,7 @@ export class AttemptRun {
   #files: FilePages | undefined;
   #worker: PooledWorker | undefined;
   readonly #progress = new ProgressMeter();
-  #variables: OpenedVariables = { mask: noMask };
+  #environment: JobEnvironment = { binding: {}, script: {}, mask: noMask };
   readonly #stopper: WorkerStopper;
   readonly #bounds: EffectiveLimits;
   /** Set if the attempt is a command that runs once. */
@@ -58,7 +58,7 @@ export class AttemptRun {
     readonly spec: JobSpec,
     assignment: Assignment,
   ) {
-    const { node, store, ledger, createId, sandbox } = context;
+    const { node, store, ledger, createId } = context;
     this.#command =
       spec.command?.once === true && assignment.kind === 'main'
         ? new CommandRun(context, assignment, spec.options.limits?.partOutputBytes)
@@ -76,7 +76,7 @@ export class AttemptRun {
     const attempt = new PartAttempt(context, spec, assignment, {
       node,
       run: createId(),
-      sandbox,
+      sandbox: spec.workspace === undefined ? context.sandbox : undefined,
       store,
       ledger,
       objects,
@@ -87,7 +87,7 @@ export class AttemptRun {
       signal: this.#stop.signal,
       inputSignal: this.#input.signal,
       command: this.#command,
-      hideSecrets: (failure) => this.#variables.mask.hideInFailure(failure),
+      hideSecrets: (failure) => this.#environment.mask.hideInFailure(failure),
       onFinished: (item) => this.#files?.removeFinished(item),
       findFileName: (item) => this.#files?.findName(item),
       readLimitHits: () => this.#stopper.readLimitHits(),
@@ -139,7 +139,7 @@ export class AttemptRun {
   get working(): WorkingAttempt | undefined {
     const { spec, assignment } = this;
     const { itemMs = 0 } = this.getProgress();
-    return this.#worker && { spec, assignment, worker: this.#worker, mask: this.#variables.mask, itemMs };
+    return this.#worker && { spec, assignment, worker: this.#worker, mask: this.#environment.mask, itemMs };
   }
 
   /** Cancels the worker and discards its output. Resolves when the worker has exited. */
@@ -184,7 +184,7 @@ export class AttemptRun {
 
   async #runAll(): Promise<Commit> {
     checkJobLimits(this.spec, this.context);
-    this.#variables = this.context.variables.open(this.spec);
+    this.#environment = await this.context.environments.open(this.spec);
     if (isWidened(this.spec, this.assignment, this.context)) this.context.pools.stopIdle();
     await withSpan('items-read', {}, () =>
       Promise.all([
@@ -194,24 +194,13 @@ export class AttemptRun {
     );
     this.#check();
     const { job, generation } = this.assignment;
-    const { language } = this.spec;
-    const { network = false, venv, python, gpus, read, write } = this.spec.options;
-    const grantFolders =
-      (read ?? write) === undefined ? undefined : () => this.context.folders.grant(job, { read, write });
+    const { language, options } = this.spec;
+    const { python, gpus } = options;
     this.#attempt.enter('start');
     const keepMs = getOpenInput(this.spec)?.idleMs;
-    const worker = await this.context.pools.acquire({
-      language,
-      job,
-      generation,
-      network,
-      venv,
-      python,
-      gpus,
-      grantFolders,
-      keepMs,
-    });
-    const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#variables.mask);
+    const { binding } = this.#environment;
+    const worker = await this.context.pools.acquire({ ...binding, language, job, generation, python, gpus, keepMs });
+    const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#environment.mask);
     worker.onPrint = logs.hear;
     worker.items = this.assignment;
     this.#stopper.setWorker((this.#worker = worker));
@@ -240,7 +229,7 @@ export class AttemptRun {
       const failed = await this.#load(worker);
       if (failed !== undefined) return failed;
     }
-    if (this.#command?.start(worker, this.#variables.mask) === false) return this.#attempt.part.toLostCommit();
+    if (this.#command?.start(worker, this.#environment.mask) === false) return this.#attempt.part.toLostCommit();
     this.#attempt.beganMs = this.context.clock.monotonic();
     const attributes = { pid: worker.process.pid, 'das.part': this.assignment.part };
     const end = await withSpan(`worker.${this.assignment.kind}`, { attributes }, () => this.#work(worker));
@@ -270,12 +259,12 @@ export class AttemptRun {
     const code = await waitUnlessStopped(this.#stop.signal, taking);
     const cancel = this.#stopper.watchImport();
     try {
-      await worker.limit(this.#bounds);
+      await worker.limit(this.#bounds, this.#environment.processLimits);
       const files = this.#hasFiles ? this.context.code.files : undefined;
       const script = await bindScript(worker, this.spec, code, files);
       const failure = await worker.runtime.load({
         ...script,
-        env: { ...script.env, ...this.#variables.env },
+        ...this.#environment.script,
         node: this.context.node,
         limits: this.#bounds,
       });

@@ -1,16 +1,10 @@
 import { chown, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import process from 'node:process';
 import type { JobSpec } from '@das/contracts';
-import { createThreadEnvironment } from '@das/sandbox';
 import type { PooledWorker, ScriptJob } from '@das/workers';
 import type { LoadedCode } from '../code/job-code.js';
 import { outputFolder } from '../files/collect-files.js';
 import type { InputFiles } from '../files/input-files.js';
-
-// A process can read its umask only by setting another one.
-const nodeUmask = process.umask(0o077);
-process.umask(nodeUmask);
 
 /**
  * Returns the script of a job, with the paths that its folders have inside the sandbox of the worker. `files` is undefined if the items of
@@ -37,8 +31,6 @@ export async function bindScript(
     fields: spec.fields,
     strictJson: spec.options.strictJson,
     ...(spec.options.outputFiles === true && { output: await bindOutput(worker) }),
-    ...(spec.options.cpus !== undefined && { env: createThreadEnvironment(spec.options.cpus) }),
-    ...(spec.options.write !== undefined && { umask: nodeUmask }),
     ...folders,
     ...(files !== undefined && { files: await files.open(worker) }),
   };

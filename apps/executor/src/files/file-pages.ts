@@ -129,7 +129,9 @@ export class FilePages {
       const line = await this.#readNextLine();
       if (line === undefined) return;
       const file = parseItem(line);
-      const { name, object, bytes = 0 } = file;
+      const { name, object, path } = file;
+      // A file in place is not fetched.
+      const bytes = path === undefined ? (file.bytes ?? 0) : 0;
       this.#isCut = this.#bytes > 0 && this.#bytes + bytes > limits.inputFileBytesPerPartMax;
       if (this.#isCut) return;
       this.#bytes += bytes;
@@ -137,7 +139,7 @@ export class FilePages {
       ready?.catch(() => undefined);
       const packed = isPacked(file) && { packed: file };
       this.#waiting.push({ number: this.next, line, ready, ...packed });
-      this.#names.push(name);
+      this.#names.push(path === undefined ? name : Buffer.from(path).toString());
       this.next += 1;
     }
   }

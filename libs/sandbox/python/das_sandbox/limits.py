@@ -93,6 +93,15 @@ def lower(which: int, value: int) -> None:
     resource.setrlimit(which, (lowered, lowered))
 
 
+def limit_process(pid: int, wanted: Mapping[str, list[int | None]]) -> None:
+    """Sets the soft and hard limits of another process of this user. None is unlimited. Does nothing if the process has
+    exited."""
+    for name, values in wanted.items():
+        soft, hard = (resource.RLIM_INFINITY if value is None else value for value in values)
+        with contextlib.suppress(OSError, ValueError, OverflowError, AttributeError):
+            resource.prlimit(pid, getattr(resource, 'RLIMIT_' + name), (soft, hard))
+
+
 def namespaces_are_counted() -> bool:
     return tuple(map(int, os.uname().release.split('-')[0].split('.')[:2])) >= COUNTS_NAMESPACES
 

@@ -11,7 +11,7 @@ import { spawnProcess } from './spawn-process.js';
 export class DirectLauncher implements Launcher {
   async launch(command: Command, context: LaunchContext): Promise<LaunchedProcess> {
     const child = await spawnProcess(command.file, command.args, {
-      cwd: context.folder,
+      cwd: command.folder ?? context.folder,
       env: { ...command.env },
       // Creates a process group, so that the child processes of a script can be killed together with it.
       detached: true,

@@ -11,6 +11,8 @@ export interface Command {
   readonly args: readonly string[];
   /** The complete environment. The program inherits no other variables. */
   readonly env: Readonly<Record<string, string>>;
+  /** The working directory of a program without a sandbox. @default the private folder of the worker */
+  readonly folder?: string | undefined;
   /** True if the program is the Python worker. A fork server then starts it by a fork of the loaded interpreter. */
   readonly forkable?: boolean;
   /**

@@ -39,21 +39,26 @@ const threadVariables = [
 export const createThreadEnvironment = (threads: number): Record<string, string> =>
   Object.fromEntries(threadVariables.map((name) => [name, String(threads)]));
 
+/** Returns the variables by which the reaper finds the processes of a worker, and by which they find their GPUs. */
+export const createWorkerMarks = ({ mark, gpus }: LaunchContext): Command['env'] => ({
+  ...(gpus && { CUDA_VISIBLE_DEVICES: gpus.map(({ id }) => id).join(',') }),
+  DAS_WORKER: mark,
+});
+
 /**
  * Returns the environment of a script. The interpreter's own folder comes first in PATH, so that a script finds the programs of its virtual
  * environment.
  */
 export const createScriptEnvironment = (
   interpreter: string,
-  { folder, mark, gpus }: LaunchContext,
+  place: LaunchContext,
 ): Command['env'] => ({
   PATH: `${dirname(interpreter)}:/usr/local/bin:/usr/bin:/bin`,
   LANG: 'C.UTF-8',
   ...createLibraryEnvironment(),
   ...pythonHashSeed,
   ...createThreadEnvironment(1),
-  ...(gpus && { CUDA_VISIBLE_DEVICES: gpus.map(({ id }) => id).join(',') }),
-  HOME: folder,
-  TMPDIR: folder,
-  DAS_WORKER: mark,
+  HOME: place.folder,
+  TMPDIR: place.folder,
+  ...createWorkerMarks(place),
 });

@@ -31,6 +31,9 @@ const noLimitHits: LimitHits = { memory: 0, processes: 0 };
 /** Limits that apply to a worker and its child processes. */
 export type GroupLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'> & Partial<Pick<NodeLimits, 'total'>>;
 
+/** The soft and the hard value of resource limits, by their names in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
+export type ProcessLimits = Readonly<Record<string, readonly [soft: number | null, hard: number | null]>>;
+
 /** The data of a worker that the reaper needs. */
 export interface ReapedWorker {
   readonly pid: number;
@@ -143,16 +146,19 @@ export class WorkerReaper {
     this.#limited.add(worker.pid);
   }
 
-  /** Sets the limits of a running worker and its child processes. Resolves when the machine has applied the limits that it supports. */
-  async limit(pid: number, limits: GroupLimits): Promise<void> {
+  /**
+   * Sets the limits of a running worker and its child processes. Resolves when the machine has applied the limits that it supports. Each
+   * later child inherits `perProcess`.
+   */
+  async limit(pid: number, limits: GroupLimits, perProcess?: ProcessLimits): Promise<void> {
     const worker = this.#watched.get(pid);
     if (worker === undefined) return;
     const { memoryBytes, processes } = limits;
     const isSame = worker.limits.memoryBytes === memoryBytes && worker.limits.processes === processes;
-    if (isSame && this.#limited.has(pid)) return;
+    if (isSame && this.#limited.has(pid) && perProcess === undefined) return;
     const lowered = { memoryBytes, processes };
     this.#watched.set(pid, { ...worker, limits: lowered });
-    await this.#request({ limit: pid, limits: lowered });
+    await this.#request({ limit: pid, limits: lowered, perProcess });
   }
 
   /** Returns how often a running worker has hit its limits. */

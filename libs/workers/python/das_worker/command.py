@@ -4,6 +4,7 @@ job."""
 from __future__ import annotations
 
 import json
+import os
 import signal
 from contextlib import ExitStack
 from functools import partial
@@ -15,6 +16,7 @@ from .channel import U32, Channel
 from .encode import check_result
 from .failures import Limit
 from .files import open_files
+from .in_place import enter_folder
 from .items import Items, NotAResult, Refused, result_of
 from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
 from .once import NOT_EXECUTABLE
@@ -51,10 +53,12 @@ class Command:
         self.files = open_files(head)
         self._env = environment(head)
         self.env = self._env
-        self.temp_folders = TempFolders('TMPDIR' not in (head.get('env') or {}))
+        self.is_in_place = 'workspace' in head
+        self.temp_folders = TempFolders(not self.is_in_place and 'TMPDIR' not in (head.get('env') or {}))
         if self.program.path is not None:
             # A program may look for its files next to itself: "$(dirname "$0")/ref.txt".
             link_files(head.get('folder'), FOLDER)
+        enter_folder(head)
 
     def begin(self, head: JsonObject) -> None:
         self.has_input = head.get('hasInput', False)
@@ -75,7 +79,7 @@ class Command:
         argv, variables = self.program.prepare(item or b'', number or 0, path)
         env = self.env if number is None else {**self.env, **variables}
         log = create_logger(number, item or b'')
-        env = {**env, 'TMPDIR': self.temp_folders.take()}
+        env = {**env, **self.temp_folders.take()}
         try:
             return Run(self.program, argv, env, self.state, source, on_output, log, self.cpu_left)
         except (OSError, ValueError) as fault:
@@ -88,9 +92,9 @@ class Command:
         """Waits until a run has ended. Subtracts its CPU time from the remaining CPU time of the part, because all runs
         of a part share one limit. A run that is killed because of invalid output also counts."""
         try:
-            run.finish()
+            run.finish(self.is_in_place)
         finally:
-            self.temp_folders.release(run.env['TMPDIR'])
+            self.temp_folders.release(run.env)
             if self.cpu_left is not None:
                 self.cpu_left -= run.usage.ru_utime + run.usage.ru_stime
 
@@ -251,8 +255,10 @@ class CommandMapper:
         if files is not None:
             file = files.open(number, json.loads(item))
             files.keep_last(cleanup)
-            item, path = file['name'].encode(), file['path']
-            source = partial(cleanup.enter_context(open(path, 'rb', buffering=0)).read, PIECE)
+            path = file['path']
+            item = os.fsencode(path if self.command.is_in_place else file['name'])
+            if not self.command.program.has_placeholder:
+                source = partial(cleanup.enter_context(open(path, 'rb', buffering=0)).read, PIECE)
         out = Whole(item)
         source = None if self.command.program.has_placeholder else source or out.source
         if self.state.output:

@@ -29,7 +29,8 @@ def inspect(head: JsonObject) -> JsonObject:
     if head['language'] == 'command':
         return inspect_command(head['text'])
     folder = head.get('folder')
-    found = inspect_script(read_source(head), head['filename'], folder)
+    # In place, the folder of the script can contain any number of unrelated files, so they are not checked.
+    found = inspect_script(read_source(head), head['filename'], folder or head.get('codeFolder'))
     if folder and 'fault' not in found:
         fault = fault_in(folder, head['filename'])
         if fault:

@@ -118,7 +118,7 @@ def result_of(text: bytes, as_json: bool) -> bytes:
         words = text.decode()
     except UnicodeDecodeError as fault:
         raise NotAResult(
-            'the command wrote bytes that are not UTF-8 (0x%02x at %d); write binary data to a file, and get it with --output-dir'
+            'the command wrote bytes that are not UTF-8 (0x%02x at %d); write binary data to a file (with --sandbox, --output-dir returns it)'
             % (text[fault.start], fault.start)
         ) from None
     if not as_json:

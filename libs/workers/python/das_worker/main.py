@@ -17,6 +17,7 @@ from . import failures
 from .channel import U32, Channel, Closed
 from .command import Command
 from .encode import limit_results, numbers, report_replaced
+from .in_place import adopt_variables
 from .inspecting import inspect
 from .left_files import LeftFiles
 from .locks import Locks
@@ -68,11 +69,13 @@ class Worker:
             self.cpu_ms = job_limits.get('cpuMs')
             failures.set_limit_messages(job_limits['words'])
             limit_results(job_limits['itemOutputBytes'])
-            limits.allow(job_limits, self.own_account)
+            if 'workspace' not in head:
+                limits.allow(job_limits, self.own_account)
         if head.get('output'):
             self.state.output = OutputFolder(head['output'], head.get('folder'), self.state.view)
         if head.get('umask') is not None:
             os.umask(head['umask'])
+        adopt_variables(head)
         if head.get('env'):
             os.environ.update(head['env'])
             time.tzset()
@@ -184,7 +187,9 @@ def start(head: JsonObject) -> NoReturn:
     if head.get('confine'):
         confine(head['confine'])
     limits.die_with(head['parent'])
-    limits.confine(head['limits'])
+    # A worker in place has the limits of the submitter, which the reaper sets.
+    if 'limits' in head:
+        limits.confine(head['limits'])
     channel = Channel()
     state = State(Locks(channel))
     signal.signal(signal.SIGTERM, state.cancel)

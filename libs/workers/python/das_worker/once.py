@@ -26,7 +26,7 @@ def run_once(command: Command, channel: Channel) -> JsonObject:
     argv, _ = command.program.prepare()
     stdin, feed = os.pipe() if command.has_input else (os.open('/dev/null', os.O_RDONLY), None)
     try:
-        env = {**command.env, 'TMPDIR': command.temp_folders.take()}
+        env = {**command.env, **command.temp_folders.take()}
         pid = command.program.start(argv, [stdin, 1, 2], env, command.cpu_left)
     except (OSError, ValueError) as fault:
         reason = fault.strerror if isinstance(fault, OSError) else str(fault)

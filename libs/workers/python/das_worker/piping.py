@@ -74,13 +74,15 @@ class Run:
             os.set_blocking(handle, False)
         return stdin, stdout, stderr
 
-    def finish(self) -> None:
+    def finish(self, is_patient: bool = False) -> None:
         """Waits until the command has ended. Sets `exit` to its exit code, or to the negative number of the signal that
         killed it. Sets `usage` to the resources that it used. If `on_output` raises an exception, kills the command
-        and raises the exception again."""
+        and raises the exception again.
+        `is_patient`: like `$(…)` in a shell, also waits for background processes that keep the output open, and kills
+        none. Otherwise `tee >(gzip > out.gz)` would leave an incomplete file."""
         self.state.commands.add(self.pid)
         try:
-            self._exchange()
+            self._exchange(is_patient)
         finally:
             self.state.commands.discard(self.pid)
             if not self._is_reaped:
@@ -88,8 +90,9 @@ class Run:
                 self._reap()
             self._close()
 
-    def _exchange(self) -> None:
+    def _exchange(self, is_patient: bool) -> None:
         left = memoryview(b'')
+        outputs = {self._out: self.on_output, self._err: self._errors}
         poll = select.poll()
         for handle in (self._out, self._err, self._pidfd):
             if handle is not None:
@@ -97,23 +100,32 @@ class Run:
         if self._in is not None:
             poll.register(self._in, WRITE)
         wait = self.tick_ms if self._pidfd is not None else NO_PIDFD_MS
-        while not self._is_reaped:
+        has_ended = False
+        while not has_ended or (is_patient and outputs):
             ready = dict(poll.poll(wait))
             if self.tick is not None:
                 self.tick()
             if self._in in ready:
                 left = self._give(self._in, left, poll)
-            for handle, on_output in ((self._out, self.on_output), (self._err, self._errors)):
-                if handle in ready and not self._take(handle, on_output):
+            for handle in outputs.keys() & ready:
+                if not self._take(handle, outputs[handle]):
                     poll.unregister(handle)
-            if (self._pidfd is None or self._pidfd in ready) and self._has_ended():
-                # Kills the process group before the command is reaped. As soon as it is reaped, the kernel can assign
-                # the ID of the group to other processes.
-                self._kill()
-                self._reap()
+                    del outputs[handle]
+            if not has_ended and (self._pidfd is None or self._pidfd in ready) and self._has_ended():
+                has_ended = True
+                if self._pidfd is not None:
+                    poll.unregister(self._pidfd)
+        self._end(is_patient, outputs)
+
+    def _end(self, is_patient: bool, outputs: dict[int, Callable[[bytes], None]]) -> None:
+        if not is_patient:
+            # Kills the process group before the command is reaped. As soon as it is reaped, the kernel can assign the
+            # ID of the group to other processes.
+            self._kill()
+        self._reap()
         # All output of the command is in the pipes by now. Read only this output. Do not wait until the pipes are
         # closed, because background processes could keep them open forever.
-        for handle, on_output in ((self._out, self.on_output), (self._err, self._errors)):
+        for handle, on_output in outputs.items():
             while self._take(handle, on_output, until_empty=True):
                 pass
 

@@ -12,6 +12,7 @@ import signal
 from das_sandbox.limits import format_cpu_limit
 
 from .files import File
+from .in_place import find_code_folder, read_shebang
 from .plain_command import expand_plain, parse_plain
 from .typed_json import format_typed, parse_typed
 
@@ -59,7 +60,7 @@ class Program:
         self.has_placeholder = bool(self.variables) or any(len(word) > 1 for word in self.words)
         self.has_fields = bool(head.get('fields'))
         self.per_item = head['command']['perItem'] or self.has_placeholder
-        self.path = keep(self.text, head['filename']) if self.run == 'file' else None
+        self.path = locate(head) if self.run == 'file' else None
         self.shell = find_shell()
         self._plain = parse_plain(self.text, self.variables) if self.run == 'shell' and self.per_item else None
 
@@ -84,9 +85,12 @@ class Program:
         words = [''.join(map(fill, word)) for word in self.words]
         if self.path is None:
             return words, {}
-        extension = os.path.splitext(self.path)[1].lower()
-        first = [] if self.text.startswith('#!') else INTERPRETERS.get(extension, [self.shell])
-        return [*first, self.path, *words], {}
+        return [*self._list_interpreter(self.path), self.path, *words], {}
+
+    def _list_interpreter(self, path: str) -> list[str]:
+        if self.text.startswith('#!'):
+            return [] if os.access(path, os.X_OK) else read_shebang(self.text)
+        return INTERPRETERS.get(os.path.splitext(path)[1].lower(), [self.shell])
 
     def start(self, argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float | None = None) -> int:
         """Starts the program in its own process group and returns the process ID. `files`: the handles that become its
@@ -100,7 +104,7 @@ class Program:
         if self._plain is not None and cpu_s is None:
             try:
                 words = expand_plain(self._plain, env)
-                return os.posix_spawnp(words[0], words, {**env, 'PWD': os.getcwd()}, **options)
+                return os.posix_spawnp(words[0], words, {**env, 'PWD': find_working_folder(env.get('PWD', ''))}, **options)
             except OSError:
                 # The shell explains why a program cannot start, and runs a script without `#!`.
                 self._plain = None
@@ -131,6 +135,13 @@ def explain_noexec(bundle: str | None) -> str | None:
         if any(os.statvfs(folder).f_flag & os.ST_NOEXEC for folder in ('.', bundle or '.')):
             return 'the disk of the node is mounted with noexec; start the node with DAS_SCRATCH and DAS_CODE_CACHE on another disk'
     return None
+
+
+def find_working_folder(inherited: str) -> str:
+    """Returns the value that a shell gives PWD. The shell keeps a path through links if it leads to the right folder."""
+    real = os.getcwd()
+    is_valid = inherited == real or (os.path.isabs(inherited) and os.path.realpath(inherited) == real)
+    return inherited if is_valid else real
 
 
 def find_shell() -> str:
@@ -187,7 +198,8 @@ def to_argument(value: object, what: str) -> str:
     if len(data) > ITEM_BYTES_MAX:
         reason = '%s has %d bytes, but an argument can have at most %d; without {} the command reads the item from standard input'
         raise BadItem(reason % (what, len(data), ITEM_BYTES_MAX))
-    return data.decode()
+    # A path in place can contain any bytes.
+    return os.fsdecode(data)
 
 
 def modify(text: str, modifier: str) -> str:
@@ -198,6 +210,12 @@ def modify(text: str, modifier: str) -> str:
     bare = text[: len(text) - len(name)] + base
     folder = folder or ('/' if text.startswith('/') else '.')
     return {'': text, '.': bare, '/': name, '//': folder, '/.': base}[modifier]
+
+
+def locate(head: JsonObject) -> str:
+    """Returns the path of a program. In place, it runs from its own file, so that it finds the files next to it."""
+    folder = find_code_folder(head)
+    return os.path.join(folder, head['filename']) if folder else keep(head['text'], head['filename'])
 
 
 def keep(text: str, filename: str) -> str:

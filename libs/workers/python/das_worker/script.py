@@ -12,6 +12,7 @@ import types
 from . import child_imports, failures, objects, retrying
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
+from .in_place import enter_folder, find_code_folder
 from .output_folder import link_files
 
 TYPE_CHECKING = False
@@ -42,10 +43,13 @@ class Script:
         sys.modules[MODULE] = self.module
         sys.modules['das'] = self.das
         text = read_source(head)
+        # Libraries such as numba and dotenv look for files next to the path of the calling code.
+        name = self.module.__file__ if find_code_folder(head) else head['filename']
         # Without a modification time, linecache uses these lines for tracebacks and does not look for a file.
-        linecache.cache[head['filename']] = (len(text), None, text.splitlines(True), head['filename'])
+        linecache.cache[name] = (len(text), None, text.splitlines(True), name)
         child_imports.offer(head, text, self.module)
-        exec(compile(text, head['filename'], 'exec', dont_inherit=True), self.module.__dict__)
+        enter_folder(head)
+        exec(compile(text, name, 'exec', dont_inherit=True), self.module.__dict__)
         self.functions = defined_functions(self.module, text, head)
 
     def has(self, name: str) -> bool:
@@ -117,23 +121,25 @@ def defined_functions(module: types.ModuleType, text: str, head: JsonObject) -> 
     if any(getattr(value, '__module__', MODULE) != MODULE for value in found.values() if value is not None):
         # At least one function comes from another module. The script has either assigned it, which counts as a
         # definition, or only imported it. Only the source shows the difference.
-        names = find_names(ast.parse(text), head['filename'], head.get('folder'))
+        names = find_names(ast.parse(text), head['filename'], find_code_folder(head) or head.get('folder'))
         found = {name: value if name in names else None for name, value in found.items()}
     alias = found.pop(MAP_ALIAS)
     return {**found, 'map': found['map'] if callable(found['map']) else alias}
 
 
 def place(head: JsonObject, module: types.ModuleType) -> str:
-    """Returns the path of the script. If the script is part of a bundle, also adds the folders of the bundle to the
-    module search path, as if Python had been started with the script."""
-    folder = head.get('folder')
+    """Returns the path of the script. If the script is in a bundle or in place, also adds its folders to the module
+    search path, as if Python had been started with the script."""
+    sys.path[:] = head.get('workspace', {}).get('modulePath', sys.path)
+    folder = find_code_folder(head) or head.get('folder')
     if not folder:
         return head['filename']
     path = os.path.join(folder, head['filename'])
-    # Python must not write compiled files to the bundle. If workers have no user ID of their own, file permissions do
-    # not prevent this.
-    sys.dont_write_bytecode = True
-    failures.known_folder(folder)
+    if head.get('folder'):
+        # Python must not write compiled files to the bundle. If workers have no user ID of their own, file permissions
+        # do not prevent this.
+        sys.dont_write_bytecode = True
+        failures.known_folder(folder)
     for wanted in (head.get('packages'), folder, os.path.dirname(path)):
         if wanted and wanted not in sys.path:
             sys.path.insert(0, wanted)

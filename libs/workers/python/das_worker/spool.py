@@ -23,9 +23,9 @@ MERGE_READ_BYTES = 32 * 1024
 
 
 def open_file(number: int) -> int:
-    """Creates a file without a name in TMPDIR, because the script may have changed to a read-only folder. The kernel
-    deletes the file when the last process closes it."""
-    name = os.path.join(os.environ.get('TMPDIR', ''), '.das-spool-%d' % number)
+    """Creates a file without a name in the worker's own folder, because the script may have changed to a read-only
+    folder. The kernel deletes the file when the last process closes it."""
+    name = os.path.join(os.environ.get('DAS_WORKER_FOLDER') or os.environ.get('TMPDIR', ''), '.das-spool-%d' % number)
     handle = os.open(name, os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
     os.unlink(name)
     return handle

@@ -1,5 +1,6 @@
 import { type JobAccess, NotStartedError } from '@das/sandbox';
 import { countMissingWorkers, countStandbyWorkers, takenMs } from '../core/pool-plan.js';
+import type { Runtime } from '../ports/runtime.js';
 import type { GpuAllocator } from './gpu-allocator.js';
 import type { PooledWorker } from './pooled-worker.js';
 import { type StartOptions, startWorker } from './start-worker.js';
@@ -69,9 +70,9 @@ export class FreshWorkers {
     return [...this.running.all].filter((worker) => worker.network === this.network && isTaken(worker)).length;
   }
 
-  /** @throws NotStartedError. */
-  launch(access: JobAccess = {}): Promise<PooledWorker> {
-    const launching = this.#launchOne(access);
+  /** `runtime` replaces the runtime of the pool. @throws NotStartedError. */
+  launch(access: JobAccess = {}, runtime = this.options.runtime): Promise<PooledWorker> {
+    const launching = this.#launchOne(access, runtime);
     this.#launching.add(launching);
     const settle = (error?: Error): void => {
       this.#launching.delete(launching);
@@ -85,10 +86,10 @@ export class FreshWorkers {
     return launching;
   }
 
-  async #launchOne(access: JobAccess): Promise<PooledWorker> {
+  async #launchOne(access: JobAccess, runtime: Runtime): Promise<PooledWorker> {
     const { all, onExit } = this.running;
     if (this.running.closed) throw createClosedError();
-    const worker = await startWorker(this.options, this.network, access);
+    const worker = await startWorker({ ...this.options, runtime }, this.network, access);
     all.add(worker);
     if (this.running.closed) worker.kill();
     void worker.process.exited.then(() => onExit(worker));

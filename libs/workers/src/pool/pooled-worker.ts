@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import type { Range } from '@das/contracts';
 import type { Clock } from '@das/kernel';
-import type { Exit, NodeLimits, LimitHits, LaunchContext, LaunchedProcess } from '@das/sandbox';
+import type { Exit, NodeLimits, LimitHits, LaunchContext, LaunchedProcess, ProcessLimits } from '@das/sandbox';
 import type { LimitKind } from '../core/effective-limits.js';
 import type { RuntimeWorker } from '../ports/runtime.js';
 import type { WorkerQuestions } from '../stacks/worker-questions.js';
@@ -18,7 +18,7 @@ export type WorkerLimits = Pick<NodeLimits, 'memoryBytes' | 'processes'>;
 
 /** The cgroup that limits a worker and its child processes. */
 export interface WorkerGroup {
-  limit(limits: WorkerLimits): Promise<void>;
+  limit(limits: WorkerLimits, perProcess?: ProcessLimits): Promise<void>;
   readLimitHits(): Promise<LimitHits>;
   /** Resolves when all processes of the worker have ended. The result says how often they have hit each limit. */
   readonly ended: Promise<LimitHits>;
@@ -106,8 +106,8 @@ export class PooledWorker {
   }
 
   /** Sets the limits of the worker and its child processes, as far as the machine supports them. */
-  async limit(limits: WorkerLimits): Promise<void> {
-    await this.group.limit(limits);
+  async limit(limits: WorkerLimits, perProcess?: ProcessLimits): Promise<void> {
+    await this.group.limit(limits, perProcess);
   }
 
   /**

@@ -6,6 +6,7 @@ import {
   type LaunchedProcess,
   type Launcher,
   type LaunchContext,
+  type ProcessLimits,
   type Scratch,
   NotStartedError,
 } from '@das/sandbox';
@@ -17,6 +18,8 @@ export interface StartOptions {
   readonly runtime: Runtime;
   readonly launcher: Launcher;
   readonly reaper: Pick<WorkerReaper, 'claim' | 'release' | 'watch' | 'limit' | 'limitHits' | 'end'>;
+  /** If false, the workers of root run as root. @default true */
+  readonly hasOwnAccount?: boolean;
   readonly scratch: Scratch;
   readonly clock: Clock;
   readonly createId: () => string;
@@ -43,7 +46,7 @@ export async function startWorker(
   network = false,
   access: JobAccess = {},
 ): Promise<PooledWorker> {
-  const uid = await options.reaper.claim();
+  const uid = options.hasOwnAccount === false ? null : await options.reaper.claim();
   return watchWorker(options, uid, await startAs(options, uid, { network, ...access }));
 }
 
@@ -85,8 +88,8 @@ function watchWorker(options: StartOptions, uid: number | null, { process, place
     return exit;
   });
   const group = {
-    limit: async (limits: WorkerLimits) => {
-      await reaper.limit(pid, limits);
+    limit: async (limits: WorkerLimits, perProcess?: ProcessLimits) => {
+      await reaper.limit(pid, limits, perProcess);
       if (limits.memoryBytes !== place.limits.memoryBytes) await process.resize(limits.memoryBytes);
     },
     readLimitHits: () => reaper.limitHits(pid),

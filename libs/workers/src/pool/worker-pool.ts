@@ -1,7 +1,7 @@
 import type { Cancel } from '@das/kernel';
 import { type IdleWorker, pickWorker, listSurplusFreshWorkers, listSurplusWorkers } from '../core/pool-plan.js';
 import { type JobFolders, NotStartedError } from '@das/sandbox';
-import type { Inspection, ScriptText } from '../ports/runtime.js';
+import type { Inspection, Runtime, ScriptText } from '../ports/runtime.js';
 import { checkPythonVersion } from '../python/python-version.js';
 import {
   FreshWorkers,
@@ -12,6 +12,7 @@ import {
 } from './fresh-workers.js';
 import { obtainWithGpus } from './gpu-workers.js';
 import type { PooledWorker } from './pooled-worker.js';
+import { isPermanentStartFailure } from './probe-worker.js';
 
 /** The job for which a worker is used. */
 export interface Binding {
@@ -21,6 +22,8 @@ export interface Binding {
   readonly network?: boolean;
   /** Returns the folders of the job before each start of a worker. If it is set, the job gets no worker that was started in advance. */
   readonly grantFolders?: (() => Promise<JobFolders>) | undefined;
+  /** Starts the workers of this job instead of the runtime of the pool. The job then gets no worker that was started in advance. */
+  readonly runtime?: Runtime | undefined;
   /** Number of GPUs that only this worker may use, until it exits. @default 0 */
   readonly gpus?: number | undefined;
   /** Time for which the worker waits for the next part of the job, if no other job needs its place (ms). @default 10,000 */
@@ -61,12 +64,17 @@ export class WorkerPool {
    * @throws NotStartedError if no worker can be started. The caller must close the pool in this case, too.
    */
   async open(): Promise<void> {
-    await this.options.scratch.open();
-    if (this.#running.closed) throw createClosedError();
-    this.#cancels.push(this.options.clock.callEvery(sweepMs, () => (this.#sweep(), this.#replenish())));
+    await this.openEmpty();
     const first = await this.#kinds[0].launch();
     this.#addIdle(first);
     this.#replenish();
+  }
+
+  /** Opens the pool without starting a worker. @throws NotStartedError if the pool is closed. */
+  async openEmpty(): Promise<void> {
+    await this.options.scratch.open();
+    if (this.#running.closed) throw createClosedError();
+    this.#cancels.push(this.options.clock.callEvery(sweepMs, () => (this.#sweep(), this.#replenish())));
   }
 
   /**
@@ -98,9 +106,10 @@ export class WorkerPool {
     const { gpus = 0 } = binding;
     const name = `${binding.job}/${binding.generation}${gpus === 0 ? '' : `/${gpus}`}`;
     const kind = this.#kinds[binding.network === true ? 1 : 0];
-    kind.jobMs = this.options.clock.monotonic();
+    const nowMs = this.options.clock.monotonic();
+    if (binding.runtime === undefined) kind.jobMs = nowMs;
     const worker = await this.#obtain(name, kind, binding);
-    worker.takenAtMs ??= kind.jobMs;
+    worker.takenAtMs ??= nowMs;
     worker.binding = name;
     worker.job = binding.job;
     worker.keepMs = binding.keepMs;
@@ -171,15 +180,17 @@ export class WorkerPool {
     await Promise.all([...this.#running.all].map(({ gone }) => gone));
   }
 
-  async #obtain(binding: string, kind: FreshWorkers, { gpus = 0, grantFolders }: Binding): Promise<PooledWorker> {
-    const start: FreshWorkers['launch'] = async (access) => kind.launch({ ...access, folders: await grantFolders?.() });
+  async #obtain(binding: string, kind: FreshWorkers, { gpus = 0, grantFolders, runtime }: Binding): Promise<PooledWorker> {
+    const start: FreshWorkers['launch'] = async (access) =>
+      kind.launch({ ...access, folders: await grantFolders?.() }, runtime);
     for (let tries = 1; ; tries += 1) {
       try {
         if (gpus > 0) return await obtainWithGpus(this.options.gpus, gpus, { binding, idle: this.#idle, start });
-        if (grantFolders !== undefined) return this.#pick(binding, kind.network, false) ?? (await start());
+        if ((grantFolders ?? runtime) !== undefined) return this.#pick(binding, kind.network, false) ?? (await start());
         return this.#pick(binding, kind.network) ?? (await (takeFirst(kind.starting) ?? kind.launch()));
       } catch (error) {
         if (!(error instanceof NotStartedError) || tries === startTriesMax || this.#running.closed) throw error;
+        if (runtime !== undefined && isPermanentStartFailure(error)) throw error;
         await this.#pause(error);
       }
     }

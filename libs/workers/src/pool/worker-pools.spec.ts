@@ -41,7 +41,7 @@ describe('the pools of a node', () => {
     const first = { languages: ['python'] as const, pool: new WorkerPool({ ...python, slots }) };
     nodePool = new WorkerPool({ ...node, slots, atRest: 1 });
     const second = { languages: ['javascript', 'wasm'] as const, pool: nodePool };
-    pools = new WorkerPools([first, second], clock, (error) => void faults.push(error), noVenvs);
+    pools = new WorkerPools([first, second], clock, (error) => void faults.push(error), noVenvs, noWorkspaces);
     await pools.open();
     await waitForStart();
   });
@@ -107,6 +107,7 @@ describe('a node that cannot run a language', () => {
       clock,
       () => undefined,
       noVenvs,
+      noWorkspaces,
     );
     const words = `this node has no workers for javascript: ${missing}`;
     const failure = { failure: 'LANGUAGE_MISSING', message: words };

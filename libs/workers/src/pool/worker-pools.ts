@@ -4,9 +4,10 @@ import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, ScriptText } from '../ports/runtime.js';
 import { checkPythonVersion } from '../python/python-version.js';
 import type { StartFailures } from './fresh-workers.js';
+import type { InPlaceBinding, InPlacePool } from './in-place-pool.js';
 import type { PooledWorker } from './pooled-worker.js';
 import type { VenvPools } from './venv-pools.js';
-import type { Binding, WorkerPool } from './worker-pool.js';
+import type { WorkerPool } from './worker-pool.js';
 
 /** The worker pool of one runtime, and the languages that the runtime supports. */
 export interface RuntimePool {
@@ -17,8 +18,9 @@ export interface RuntimePool {
 }
 
 /** The job for which a worker is used, and the language of the job's script. */
-export interface LanguageBinding extends Binding {
-  readonly language: Language;
+export interface LanguageBinding extends InPlaceBinding {
+  /** The worker runs without a sandbox. @default false */
+  readonly isInPlace?: boolean;
   /** The folder of the job's virtual environment. If it is omitted, the node's own Python is used. */
   readonly venv?: string | undefined;
   /** The version of Python that the job requires, such as `3.11`. */
@@ -46,6 +48,7 @@ export class WorkerPools {
      */
     private readonly onFault: (error: unknown) => void,
     private readonly venvs: VenvPools,
+    readonly inPlace: InPlacePool,
     /** Number of GPUs that the pools share. */
     readonly gpus = 0,
   ) {}
@@ -64,9 +67,13 @@ export class WorkerPools {
     });
   }
 
+  get #all(): ReadonlyArray<VenvPools | WorkerPool> {
+    return [this.venvs, this.inPlace, ...this.runtimes.map(({ pool }) => pool)];
+  }
+
   /** Number of running worker processes. */
   get size(): number {
-    return this.runtimes.reduce((sum, { pool }) => sum + pool.size, this.venvs.size);
+    return this.#all.reduce((sum, { size }) => sum + size, 0);
   }
 
   /** The failed starts of the first pool, without which the node cannot work. */
@@ -79,9 +86,10 @@ export class WorkerPools {
    * @throws also NodeIncompatibleError if this node has no workers for the language, cannot use the environment, or has another
    * version of Python.
    */
-  async acquire({ language, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
+  async acquire({ isInPlace, venv, python, ...binding }: LanguageBinding): Promise<PooledWorker> {
+    const findPool = (): WorkerPool => (isInPlace === true ? this.inPlace : this.#findPool(binding.language));
     const worker = await (venv === undefined
-      ? this.#acquireFrom(this.#findPool(language), (pool) => pool.acquire(binding))
+      ? this.#acquireFrom(findPool(), (pool) => pool.acquire(binding))
       : this.#acquireFrom(this.venvs, (pools) => pools.acquire(venv, binding)));
     try {
       checkPythonVersion(worker.runtime.python, python);
@@ -117,21 +125,21 @@ export class WorkerPools {
   }
 
   endJob(job: string, belowGeneration?: number): void {
-    for (const pools of [this.venvs, ...this.runtimes.map(({ pool }) => pool)]) pools.endJob(job, belowGeneration);
+    for (const pools of this.#all) pools.endJob(job, belowGeneration);
   }
 
   hasIdle(job: string): boolean {
-    return this.venvs.hasIdle(job) || this.runtimes.some(({ pool }) => pool.hasIdle(job));
+    return this.#all.some((pool) => pool.hasIdle(job));
   }
 
   stopIdle(): void {
-    for (const pools of [this.venvs, ...this.runtimes.map(({ pool }) => pool)]) pools.stopIdle();
+    for (const pools of this.#all) pools.stopIdle();
   }
 
   /** Stops all workers. Resolves when their processes have ended and their folders are deleted. */
   async close(): Promise<void> {
     this.#cancel();
-    await Promise.all([this.venvs, ...this.runtimes.map(({ pool }) => pool)].map((pools) => pools.close()));
+    await Promise.all(this.#all.map((pools) => pools.close()));
     await Promise.all(this.#opening);
   }
 

@@ -19,6 +19,7 @@ export class NodeIncompatibleError extends DasError {
     readonly failure:
       | 'VENV_UNAVAILABLE'
       | 'PYTHON_UNAVAILABLE'
+      | 'WORKSPACE_UNAVAILABLE'
       | 'LANGUAGE_MISSING'
       | 'OBJECTS_UNAVAILABLE'
       | 'OBJECTS_FULL'

@@ -58,6 +58,20 @@ export interface ScriptText {
   readonly filename: string;
   /** The source text. For a WebAssembly module, its bytes in base64. */
   readonly text: string;
+  /** For an inspection in place: the real folder of the script, whose modules can define its functions. */
+  readonly codeFolder?: string | undefined;
+}
+
+/** Where a job in place runs. */
+export interface WorkerWorkspace {
+  /** The working directory. */
+  readonly folder: string;
+  /** The real folder of the script or program. Omitted for other commands, and for a bundle. */
+  readonly codeFolder?: string | undefined;
+  /** Replaces `sys.path`. */
+  readonly modulePath?: readonly string[] | undefined;
+  /** For a command: its complete environment. A script has got its variables at the start of its interpreter. */
+  readonly variables?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A script and the job that uses it. */
@@ -78,6 +92,8 @@ export interface ScriptJob extends ScriptText {
   readonly params: Readonly<Record<string, unknown>>;
   /** Variables that the worker sets before it loads the script. They travel over its channel, so no other process sees them. */
   readonly env?: Readonly<Record<string, string>> | undefined;
+  /** Omitted for a sandbox job. */
+  readonly workspace?: WorkerWorkspace | undefined;
   /** Replaces the umask of the worker, with which new files are private. */
   readonly umask?: number | undefined;
   /** If true, an item whose result contains NaN or infinite numbers fails. By default, these numbers are replaced by null. */

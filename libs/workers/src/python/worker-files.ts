@@ -10,6 +10,7 @@ const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
 /** The modules of `das_worker`. Each comes after the modules that it imports. */
 const modules = [
   'channel',
+  'in_place',
   'convert_tables',
   'convert',
   'encode',

@@ -27,18 +27,18 @@ export interface NodePlace extends Place {
 export type Sharing = { readonly shares: 'machine' | 'files' } | { readonly refusal: string };
 
 const otherSystem = { refusal: 'it sees other system files than you, as in a container' };
+const otherFolder = { refusal: 'it sees another folder at the path in which you have submitted the job' };
 
 /** Decides whether a node sees the files of the submitter. The kernel can renumber devices when it boots, but not inodes. */
-export function comparePlaces(submitter: Place, node: NodePlace, folder: string): Sharing {
+export function comparePlaces(submitter: Place, node: NodePlace): Sharing {
   const isSameBoot = submitter.boot === node.boot;
   const isSame = (name: 'root' | 'usr' | 'folder'): boolean =>
     submitter[name].inode === node[name].inode && (!isSameBoot || submitter[name].device === node[name].device);
-  const otherFolder = { refusal: `its ${folder} is not the folder in which you have submitted the job` };
   if (isSameBoot || submitter.host === node.host) {
     if (!isSame('root') || !isSame('usr')) return otherSystem;
     return isSame('folder') ? { shares: 'machine' } : otherFolder;
   }
   if (node.isContainer) return otherSystem;
-  if (!node.isNetworkFolder) return { refusal: `it is another machine, and ${folder} is not on a network file system` };
+  if (!node.isNetworkFolder) return { refusal: 'it is another machine, and your folder is not on a network file system' };
   return isSame('folder') ? { shares: 'files' } : otherFolder;
 }

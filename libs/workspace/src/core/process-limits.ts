@@ -24,3 +24,25 @@ export function parseProcessLimits(text: string): ProcessLimits {
     }),
   );
 }
+
+/** Node.js raises this soft limit to the hard one when it starts, so the value of a client says nothing about the needs of its user. */
+const raisedByNode = 'NOFILE';
+
+/**
+ * Returns the limits that a node can give to a worker, because no process may raise a hard limit. `lowered` names those whose soft value
+ * is lower than the submitter's.
+ */
+export function fitProcessLimits(
+  wanted: ProcessLimits,
+  ofNode: ProcessLimits,
+): { readonly limits: ProcessLimits; readonly lowered: readonly string[] } {
+  const fit = (name: string, value: number | null): number | null => {
+    const most = ofNode[name]?.[1] ?? null;
+    return most === null ? value : Math.min(value ?? most, most);
+  };
+  const entries = Object.entries(wanted);
+  return {
+    limits: Object.fromEntries(entries.map(([name, [soft, hard]]) => [name, [fit(name, soft), fit(name, hard)]])),
+    lowered: entries.flatMap(([name, [soft]]) => (name !== raisedByNode && fit(name, soft) !== soft ? name : [])),
+  };
+}

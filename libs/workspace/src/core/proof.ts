@@ -28,6 +28,8 @@ export interface JobNote {
   readonly params: Readonly<Record<string, unknown>>;
   /** For `--resume`: a digest of the variables, and the time of the submission (ms since 1970). Only `das` writes it. */
   readonly resumable?: { readonly variables: string; readonly submittedAt: number } | undefined;
+  /** The absolute paths and the names of variables that the person permits to leave this machine. */
+  readonly grants: { readonly paths: readonly string[]; readonly variables: readonly string[] };
 }
 
 /** A private file of the submitter. Only the submitter can have written it, so it proves to a node of the same user who wants the job. */
@@ -42,19 +44,19 @@ export interface Proof extends JobNote {
   readonly variables: Variables;
   readonly umask: number;
   readonly limits: ProcessLimits;
-  /** The absolute paths and the names of variables that the person permits to leave this machine. */
-  readonly grants: { readonly paths: readonly string[]; readonly variables: readonly string[] };
 }
 
 /** The fields of a job that a proof covers. */
-export type ProvenJob = Pick<JobSpec, 'language' | 'filename' | 'code' | 'command' | 'params' | 'exactParams'> & {
+export type ProvenJob = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'command' | 'params' | 'exactParams'> & {
   readonly job: string;
 };
 
 /** Returns what differs between a job and the note of its submitter, or undefined if the submitter has asked for exactly this job. */
-export function findForgery(note: JobNote, job: ProvenJob): 'job' | 'code' | 'parameters' | undefined {
-  if ((note.job ?? job.job) !== job.job) return 'job';
+export function findForgery(note: JobNote, job: ProvenJob): 'ID' | 'code' | 'parameters' | undefined {
+  if ((note.job ?? job.job) !== job.job) return 'ID';
   if (describeCode(note.code) !== describeCode({ ...job, digest: job.code })) return 'code';
+  // No digest covers the files of a command.
+  if (job.command !== undefined && job.bundle !== undefined) return 'code';
   const forms = [job.params, ...(job.exactParams === undefined ? [] : [parseParams(job.exactParams)])];
   return forms.every((params) => params !== undefined && hasGivenParams(note, params)) ? undefined : 'parameters';
 }

@@ -24,6 +24,7 @@ export const jobNoteSchema = z.object({
   }),
   params: z.record(z.string(), z.unknown()),
   resumable: z.object({ variables: z.string(), submittedAt: z.number() }).optional(),
+  grants: z.object({ paths: z.array(path), variables: z.array(z.string()) }),
 }) satisfies z.ZodType<JobNote>;
 
 export const proofSchema = jobNoteSchema.extend({
@@ -34,7 +35,6 @@ export const proofSchema = jobNoteSchema.extend({
   variables: z.record(z.string(), z.string()),
   umask: z.int().min(0).max(0o777),
   limits: z.record(z.string(), z.tuple([limit, limit])),
-  grants: z.object({ paths: z.array(path), variables: z.array(z.string()) }),
 }) satisfies z.ZodType<Proof>;
 
 export const snapshotSchema = z.object({

@@ -16,8 +16,8 @@ export interface PartContext {
    * ID of this run. After a restart of the service, the same attempt can run again, and the store must not mix the output of the two runs.
    */
   readonly run: string;
-  /** The sandbox mode of the worker. */
-  readonly sandbox: SandboxMode;
+  /** The sandbox mode of the worker. Undefined for a job in place. */
+  readonly sandbox: SandboxMode | undefined;
   readonly store: StoreClient;
   readonly ledger: OutputBudget;
   readonly locks: AttemptLocks;

@@ -1,0 +1,22 @@
+import type { JobSpec } from '@das/contracts';
+import type { ProcessLimits } from '@das/sandbox';
+import type { LanguageBinding, ScriptJob } from '@das/workers';
+import type { SecretMask } from '../variables/secret-mask.js';
+
+/** All that differs between a sandbox job and a job in place on one node. */
+export interface JobEnvironment {
+  /** Selects the pool, and with it the launcher. */
+  readonly binding: Omit<LanguageBinding, 'job' | 'generation' | 'language'>;
+  /** The worker applies these fields when it loads the code. */
+  readonly script: Pick<ScriptJob, 'env' | 'umask' | 'workspace'>;
+  /** Limits that replace those which the worker has inherited. */
+  readonly processLimits?: ProcessLimits | undefined;
+  /** Hides the values of `--env` in logs and failures. */
+  readonly mask: SecretMask;
+}
+
+/** One way to run jobs. */
+export interface Environments {
+  /** @throws NodeIncompatibleError if this node cannot run the job. Nothing was started then. */
+  open(spec: JobSpec): Promise<JobEnvironment>;
+}

@@ -1,0 +1,60 @@
+import process from 'node:process';
+import { type Clock, deleteOldest } from '@das/kernel';
+import { NodeIncompatibleError } from '@das/workers';
+import { type Proof, type ProofFolder, comparePlaces, readNodePlace } from '@das/workspace';
+
+/** A proof of this node's user, for a folder that this node sees too. */
+export interface CheckedProof {
+  readonly proof: Proof;
+  /** `files`: the node is another host, which shares only a network file system with the submitter. */
+  readonly shares: 'machine' | 'files';
+}
+
+/** The parts of a job follow each other quickly, so they share one check for this time (ms). */
+const trustMs = 2_000;
+const checksMax = 16;
+
+/** Returns the error of a node that does not run a job in place. */
+export const createRefusal = (reason: string, hint = 'To use this node, add --sandbox'): NodeIncompatibleError =>
+  new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, hint);
+
+/** Decides whether this node has the account and the files of a submitter. */
+export class ProofChecker {
+  readonly #checks = new Map<string, { readonly checking: Promise<CheckedProof>; readonly atMs: number }>();
+
+  /** `cluster` is undefined if the node has no secret of its cluster. */
+  constructor(
+    private readonly proofs: Pick<ProofFolder, 'readProof'>,
+    private readonly cluster: string | undefined,
+    private readonly clock: Clock,
+    private readonly readPlace = readNodePlace,
+  ) {}
+
+  /** @throws NodeIncompatibleError with the reason; file system errors. */
+  check(workspace: string): Promise<CheckedProof> {
+    const nowMs = this.clock.monotonic();
+    const known = this.#checks.get(workspace);
+    if (known !== undefined && nowMs - known.atMs < trustMs) return known.checking;
+    const checking = this.#check(workspace);
+    this.#checks.set(workspace, { checking, atMs: nowMs });
+    deleteOldest(this.#checks, checksMax);
+    return checking;
+  }
+
+  async #check(workspace: string): Promise<CheckedProof> {
+    const proof = await this.proofs.readProof(workspace);
+    if (proof === undefined)
+      throw createRefusal(`it does not share your account and home (it runs as user ${process.getuid?.()})`);
+    if (this.cluster !== undefined && proof.cluster !== this.cluster)
+      throw createRefusal(
+        'the job was submitted to another cluster, or before the secrets of this one were replaced',
+        'Continue it with das retry',
+      );
+    const place = await this.readPlace(proof.folder).catch(({ code }: NodeJS.ErrnoException) => {
+      throw createRefusal(`it cannot open the folder in which you have submitted the job (${code})`);
+    });
+    const sharing = comparePlaces(proof.place, place);
+    if ('refusal' in sharing) throw createRefusal(sharing.refusal);
+    return { proof, shares: sharing.shares };
+  }
+}

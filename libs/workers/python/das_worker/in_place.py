@@ -1,0 +1,43 @@
+"""A worker in place runs in the folder of the submitter, with the submitter's variables. `head['workspace']` describes
+them. The worker prepares its own files first, and enters that folder just before the code of the job runs."""
+
+from __future__ import annotations
+
+import os
+import re
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+# The node has set these variables when it started the worker.
+OF_THE_NODE = ('DAS_WORKER', 'DAS_WORKER_FOLDER', 'CUDA_VISIBLE_DEVICES')
+# The kernel splits this line into a program and at most one argument (execve(2), "Interpreter scripts").
+SHEBANG = re.compile(r'#![ \t]*(\S+)[ \t]*(.*?)[ \t\r]*$', re.M)
+
+
+def adopt_variables(head: JsonObject) -> None:
+    """Replaces the environment of a worker that was started before its job was known."""
+    variables = head.get('workspace', {}).get('variables')
+    if variables is None:
+        return
+    kept = {name: os.environ[name] for name in OF_THE_NODE if name in os.environ}
+    os.environ.clear()
+    os.environ.update({**variables, **kept})
+
+
+def enter_folder(head: JsonObject) -> None:
+    """Changes to the folder of the submitter. Does nothing for a sandbox job. Raises OSError."""
+    if 'workspace' in head:
+        os.chdir(head['workspace']['folder'])
+
+
+def find_code_folder(head: JsonObject) -> str | None:
+    """Returns the real folder of the script or program, or None if the worker has only a copy."""
+    return head.get('workspace', {}).get('codeFolder')
+
+
+def read_shebang(text: str) -> list[str]:
+    """Returns the interpreter that a program names in its first line, with its argument."""
+    found = SHEBANG.match(text)
+    return [word for word in found.groups() if word] if found else []

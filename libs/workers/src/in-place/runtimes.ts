@@ -1,0 +1,81 @@
+import {
+  type Command,
+  type FoundPython,
+  type LaunchContext,
+  createLibraryEnvironment,
+  createWorkerMarks,
+} from '@das/sandbox';
+import { readHelperFile, readNodeBootstrap, readNodeStart } from '../nodejs/worker-files.js';
+import type { Runtime } from '../ports/runtime.js';
+import { FramedWorker } from '../protocol/framed-worker.js';
+import { openStateFile } from '../protocol/state-file.js';
+import { PythonWorker } from '../python/python-worker.js';
+import {
+  getUncheckedBootstrap,
+  getWorkerModules,
+  readBootstrapSource,
+  readWorkerSources,
+} from '../python/worker-files.js';
+
+/** The interpreter of a submitter, and the folder and variables with which the submitter would start it. */
+export interface OwnInterpreter {
+  readonly path: string;
+  readonly folder: string;
+  readonly variables: Command['env'];
+}
+
+const createMarks = (place: LaunchContext): Command['env'] => ({
+  ...createWorkerMarks(place),
+  DAS_WORKER_FOLDER: place.folder,
+});
+
+/** The runtimes of jobs in place. Their workers set no limits, because they get those of the submitter. */
+export class InPlaceRuntimes {
+  readonly #python = { bootstrap: getUncheckedBootstrap(), modules: readWorkerSources() };
+  readonly #node = { bootstrap: readNodeBootstrap(), start: readNodeStart() };
+
+  constructor(private readonly nodePython: Pick<FoundPython, 'path' | 'version'>) {}
+
+  /** The worker of a command only starts programs. So it runs the Python of the node, and can start before its job is known. */
+  createForCommands(): Runtime {
+    const { path } = this.nodePython;
+    const args = ['-I', '-S', '-X', 'utf8', '-c', readBootstrapSource()];
+    const start = { modules: getWorkerModules(path), ownAccount: false };
+    return {
+      language: 'python',
+      createStateFile: openStateFile,
+      createCommand: (place) => ({ file: path, args, env: { ...createLibraryEnvironment(), ...createMarks(place) } }),
+      attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
+    };
+  }
+
+  /** An interpreter with the version of the node takes the compiled modules, which halves the time of its start. */
+  createForPython(own: OwnInterpreter): Runtime {
+    const { bootstrap, modules } = this.#python;
+    const compiled = { version: this.nodePython.version, modules: getWorkerModules(this.nodePython.path) };
+    const start = { modules, texts: true, compiled, ownAccount: false };
+    return {
+      language: 'python',
+      createStateFile: openStateFile,
+      createCommand: (place) => createOwnCommand(own, ['-c', bootstrap], place),
+      attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
+    };
+  }
+
+  createForJavaScript(own: OwnInterpreter): Runtime {
+    const { bootstrap, start } = this.#node;
+    return {
+      language: 'javascript',
+      createStateFile: openStateFile,
+      createCommand: (place) =>
+        createOwnCommand(own, ['--experimental-vm-modules', '--no-warnings', '-e', bootstrap], place),
+      attach: (process, _place, stateFile) => new FramedWorker(process, stateFile, start, readHelperFile),
+    };
+  }
+}
+
+const createOwnCommand = (
+  { path, folder, variables }: OwnInterpreter,
+  args: readonly string[],
+  place: LaunchContext,
+): Command => ({ file: path, args, folder, env: { ...variables, ...createMarks(place) } });

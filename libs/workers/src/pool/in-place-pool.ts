@@ -1,0 +1,58 @@
+import type { Language } from '@das/contracts';
+import { DirectLauncher } from '@das/sandbox';
+import type { InPlaceRuntimes, OwnInterpreter } from '../in-place/runtimes.js';
+import { NodeIncompatibleError } from '../ports/errors.js';
+import type { Inspection, Runtime, ScriptText } from '../ports/runtime.js';
+import type { PoolOptions } from './fresh-workers.js';
+import type { PooledWorker } from './pooled-worker.js';
+import { isPermanentStartFailure } from './probe-worker.js';
+import { type Binding, WorkerPool } from './worker-pool.js';
+
+/** A job in place. A command has no interpreter. */
+export interface InPlaceBinding extends Binding {
+  readonly language: Language;
+  readonly interpreter?: OwnInterpreter | undefined;
+}
+
+/** Time for the start of an interpreter and for parsing a script (ms). */
+const inspectMs = 20_000;
+
+/** The workers that run without a sandbox, as the user of the node. Callers must check the proof of a job before they take one. */
+export class InPlacePool extends WorkerPool {
+  #opening: Promise<void> | undefined;
+
+  constructor(
+    private readonly start: Omit<PoolOptions, 'runtime' | 'launcher'>,
+    private readonly runtimes: InPlaceRuntimes,
+  ) {
+    const runtime = runtimes.createForCommands();
+    super({ ...start, runtime, launcher: new DirectLauncher(), hasOwnAccount: false, atRest: 0 });
+  }
+
+  /** @throws also NodeIncompatibleError if the interpreter of the submitter cannot run a worker. */
+  override async acquire({ language, interpreter, ...binding }: InPlaceBinding): Promise<PooledWorker> {
+    await (this.#opening ??= this.openEmpty());
+    const runtime = interpreter && this.#createRuntime(language, interpreter);
+    return super.acquire({ ...binding, runtime }).catch((error: unknown) => {
+      if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
+      const message = `your ${interpreter.path} cannot run the script: ${error.reason}`;
+      throw new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Put another interpreter first in your PATH');
+    });
+  }
+
+  /** Parses a script with the interpreter of its submitter. @throws the errors of {@link acquire}; WorkerExitedError. */
+  async inspectWith(interpreter: OwnInterpreter, code: ScriptText): Promise<Inspection> {
+    const { clock, createId } = this.start;
+    const worker = await this.acquire({ job: createId(), generation: 1, language: code.language, interpreter });
+    const cancel = clock.callAfter(inspectMs, () => worker.kill());
+    return worker.runtime.inspect(code).finally(() => {
+      cancel();
+      worker.kill();
+    });
+  }
+
+  #createRuntime(language: Language, interpreter: OwnInterpreter): Runtime {
+    const { runtimes } = this;
+    return language === 'python' ? runtimes.createForPython(interpreter) : runtimes.createForJavaScript(interpreter);
+  }
+}
