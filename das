@@ -13,6 +13,12 @@ if [ -r "/proc/$$/status" ]; then
 fi
 export DAS_IGNORED_SIGNALS
 
+# Jobs get the variables of the caller, but this shell has dropped those with unusual names, such as the exported functions of bash.
+# A variable can have at most 128 KiB.
+DAS_CALLER_VARIABLES=$(exec 2>/dev/null; exec base64 <"/proc/$$/environ")
+[ ${#DAS_CALLER_VARIABLES} -lt 130000 ] || DAS_CALLER_VARIABLES=
+export DAS_CALLER_VARIABLES
+
 # Node.js reserves 10 GiB of addresses for each WebAssembly memory, and `fetch` needs one. The nodes inherit this option.
 [ "$(ulimit -v)" = unlimited ] || export NODE_OPTIONS="--disable-wasm-trap-handler ${NODE_OPTIONS-}"
 

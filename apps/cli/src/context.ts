@@ -34,6 +34,12 @@ export function createContext<Options extends GlobalOptions>(io: ProcessIo, opti
   };
 }
 
+/** Returns a context whose steps share one client, so that each of them knows which nodes have failed. */
+export function withOneClient<Options extends GlobalOptions>(context: Context<Options>): Context<Options> {
+  let client: Promise<ClusterClient> | undefined;
+  return { ...context, createClient: () => (client ??= context.createClient()) };
+}
+
 /** Runs a command with its first argument and all its arguments. */
 export type Action<Options extends GlobalOptions> = (
   context: Context<Options>,

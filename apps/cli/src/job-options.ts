@@ -19,7 +19,12 @@ type Flags = { readonly [Group in OptionGroup]?: Readonly<Record<string, string 
 
 /** Flags of all commands that submit a job. */
 const nodeFlags: Flags = {
+  common: {
+    '--sandbox':
+      'run in a sandbox that has only what you send, on any node (default: items run in your folder, with your programs and variables)',
+  },
   code: {
+    '--no-sandbox': 'run in your own environment, even if the policy of the cluster is a sandbox',
     '--env-file <file>': ['file with lines NAME=VALUE, as for --env, which overrides them; can be repeated', collect],
   },
   scheduling: { '--node <names>': 'nodes that may run the job: names or IDs, separated by commas (default: all)' },

@@ -12,6 +12,8 @@ export interface Terminal {
 /** The parts of the process that a command uses: variables, standard streams and signals. Tests replace this object. */
 export interface ProcessIo {
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** The environment of the caller of the launcher `das`, in the format of /proc/PID/environ. Undefined if it is unknown. */
+  readonly callerVariables?: Buffer | undefined;
   readonly cwd: string;
   /** The script of the command line, with which a command starts a cluster in the background. */
   readonly program?: string | undefined;
@@ -118,7 +120,7 @@ function closeLostTerminalsAtExit(): void {
 }
 
 /** Returns the {@link ProcessIo} of this process. */
-export function createProcessIo(env: ProcessIo['env']): ProcessIo {
+export function createProcessIo({ DAS_CALLER_VARIABLES: encoded, ...env }: ProcessIo['env']): ProcessIo {
   // Each write reports its own error, so this listener does nothing. Without a listener, the error would also end the process with a stack
   // trace.
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
@@ -133,6 +135,7 @@ export function createProcessIo(env: ProcessIo['env']): ProcessIo {
   const handled = interrupts.filter((signal) => !ignored.includes(signal));
   return {
     env,
+    callerVariables: encoded ? Buffer.from(encoded, 'base64') : undefined,
     cwd: process.cwd(),
     program: process.argv[1],
     stdin: process.stdin,

@@ -170,7 +170,9 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
     { folder, venv, python, workspace }: Readonly<Partial<Record<ParserField, string | undefined>>>,
   ): Promise<ReplyOf<typeof inspectScript>> {
     if (workspace !== undefined)
-      return this.#parseInPlace(script, workspace, folder).catch((error: unknown) => createInspectionFault(error, undefined));
+      return this.#parseInPlace(script, workspace, folder).catch((error: unknown) =>
+        createInspectionFault(error, undefined),
+      );
     const [usedVenv, version] = script.language === 'python' ? [venv, python] : [];
     const inspected = this.resources.context.pools.inspect(script, folder, usedVenv, version);
     return inspected.catch((error: unknown) => createInspectionFault(error, usedVenv));

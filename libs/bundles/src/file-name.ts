@@ -7,7 +7,14 @@ const characterBytesMax = 4;
  * Converts the name of a file to text. Linux allows any bytes in a name. Bytes that are not UTF-8 are written as `%E9`, so that different
  * names stay different.
  */
-export function decodeFileName(name: Buffer): string {
+export const decodeFileName = (name: Buffer): string =>
+  decodeWith(name, (byte) => `%${byte.toString(16).toUpperCase()}`);
+
+/** Converts bytes to text without loss. As in Python, a byte that is not UTF-8 becomes a lone surrogate (PEP 383). */
+export const decodeExactly = (bytes: Buffer): string =>
+  decodeWith(bytes, (byte) => String.fromCharCode(0xdc_00 + byte));
+
+function decodeWith(name: Buffer, escape: (byte: number) => string): string {
   if (isUtf8(name)) return name.toString();
   let text = '';
   for (let at = 0; at < name.length;) {
@@ -15,7 +22,7 @@ export function decodeFileName(name: Buffer): string {
     while (end - at < characterBytesMax && !isUtf8(name.subarray(at, end))) end += 1;
     const character = name.subarray(at, end);
     const isValid = isUtf8(character);
-    text += isValid ? character.toString() : `%${name.toString('hex', at, at + 1).toUpperCase()}`;
+    text += isValid ? character.toString() : escape(name.readUInt8(at));
     at += isValid ? character.length : 1;
   }
   return text;

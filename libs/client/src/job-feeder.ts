@@ -21,11 +21,12 @@ export class JobFeeder {
   #added = 0;
   #stored = 0;
 
-  /** `leaseMs` is the value in the submission of the job. */
+  /** `leaseMs` is the value in the submission of the job. `headers` accompany each batch. */
   constructor(
     private readonly client: ClusterClient,
     private readonly job: string,
     private readonly leaseMs: number,
+    private readonly headers: Readonly<Record<string, string>> = {},
   ) {
     this.#cancelRenewal = this.#scheduleRenewal();
     this.#sendBatches().catch((thrown: unknown) => this.close(thrown));
@@ -71,14 +72,14 @@ export class JobFeeder {
   }
 
   async #sendBatches(): Promise<never> {
-    const { client, job, signal } = this;
+    const { client, job, signal, headers } = this;
     for (;;) {
       await this.#changes.waitUntil(() => this.#batch.length > 0);
       const lines = this.#batch;
       [this.#batch, this.#batchBytes] = [[], 0];
       this.#changes.notify();
       const upload = `${lines.join('\n')}\n`;
-      await finish(client.open(api.addItems, { job, from: this.#stored }, { upload, signal }));
+      await finish(client.open(api.addItems, { job, from: this.#stored }, { upload, signal, headers }));
       this.#stored += lines.length;
       this.#changes.notify();
     }

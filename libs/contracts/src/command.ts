@@ -84,3 +84,6 @@ export const commandSchema = z
   })
   .describe('how a command runs');
 export type CommandSpec = z.infer<typeof commandSchema>;
+
+/** Converts Windows line ends. Otherwise the kernel would include the carriage return after `#!…` in the name of the interpreter. */
+export const withUnixLines = (text: string): string => (/(?<!\r)\n/.test(text) ? text : text.replaceAll('\r\n', '\n'));

@@ -16,7 +16,13 @@ export {
   reaperPath,
   readSandboxModules,
 } from './launch/program-files.js';
-export { pythonHashSeed, pythonOptions, createScriptEnvironment, createWorkerMarks, createThreadEnvironment } from './launch/script-environment.js';
+export {
+  pythonHashSeed,
+  pythonOptions,
+  createScriptEnvironment,
+  createWorkerMarks,
+  createThreadEnvironment,
+} from './launch/script-environment.js';
 export { type LimitHits, type ProcessLimits } from './launch/worker-reaper.js';
 export {
   isMissing,

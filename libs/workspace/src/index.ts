@@ -1,3 +1,4 @@
+export { toStamp, toTypedPath } from './core/paths.js';
 export { comparePlaces } from './core/places.js';
 export {
   type JobNote,
@@ -23,3 +24,4 @@ export {
 } from './core/resume.js';
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { projectFilesMax, readStamps } from './machine/read-stamps.js';
+export { tidyProofs } from './proofs/tidy-proofs.js';

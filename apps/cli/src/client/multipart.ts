@@ -22,6 +22,7 @@ export interface SubmissionParts {
   /** The code of the job. Undefined if the cluster already stores the code. In this case, `spec` refers to the stored bundle. */
   readonly code: CodeUpload | undefined;
   readonly input: readonly InputPart[] | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
   /** Closes an input that can be read only once. Undefined if the input can be sent again. */
   readonly close?: (() => void) | undefined;
 }

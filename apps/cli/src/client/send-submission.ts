@@ -38,7 +38,7 @@ async function send(
   submission: Submission,
 ): Promise<IncomingMessage> {
   const http = parts.retryOf === undefined ? api.submitJob.http : api.retryJob.http;
-  const headers = { 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
+  const headers = { ...parts.headers, 'idempotency-key': id, 'content-type': `multipart/form-data; boundary=${id}` };
   const options = { headers, signal: submission.signal };
   const { request, responded } = startRequest(client, toHttpRequest(http, { job: parts.retryOf }, true), options);
   let done = false;

@@ -1,5 +1,4 @@
 import { constants } from 'node:os';
-import { basename } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { ClusterClient } from '@das/client';
 import {
@@ -11,20 +10,21 @@ import {
   toHttpRequest,
   toLabelledNode,
 } from '@das/contracts';
-import { createId } from '@das/platform/basics';
 import pMap from 'p-map';
 import type { GlobalOptions } from '../client/endpoint.js';
-import { submitJob } from '../client/submit.js';
 import { sendStream } from '../client/upload-object.js';
 import { withWaitNotes } from '../client/wait-notes.js';
-import type { Context } from '../context.js';
+import { type Context, withOneClient } from '../context.js';
 import { execFields, parseJobOptions } from '../core/options.js';
 import { UsageError } from '../core/parse.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { ExitError, formatError, exitCodes } from '../errors.js';
-import { type Code, createCodeParts, sendLargeFiles, withIncludedFiles } from '../input/code.js';
+import { sendLargeFiles } from '../input/code.js';
+import type { Program } from '../input/program.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
+import { chooseMode } from '../modes/choose-mode.js';
+import type { JobMode } from '../modes/mode.js';
 import { type WriteStream, copyCommandOutput, prefixLines } from '../output/command-output.js';
 import { formatOutcome } from '../output/job.js';
 import { OutputClosedError } from '../process-io.js';
@@ -35,6 +35,7 @@ export interface ExecOptions extends GlobalOptions, PlacementOptions, VariableOp
   readonly detach?: boolean;
   readonly include?: readonly string[];
   readonly stdin?: boolean;
+  readonly sandbox?: boolean;
 }
 
 const ownFields = [
@@ -49,17 +50,19 @@ const atOnceMax = 64;
  * `das exec -- PROGRAM ARGUMENT…`: runs a command once. Exits with the exit code of the command, or with 125 if the command could not run
  * or was lost.
  */
-export async function exec(context: Context<ExecOptions>, _: string, words: readonly string[]): Promise<void> {
+export async function exec(base: Context<ExecOptions>, _: string, words: readonly string[]): Promise<void> {
+  const context = withOneClient(base);
   try {
     const given = createSpec(context, words);
     const env = await readVariables(context.options, context.io);
     const client = await context.createClient();
-    const files = await openFiles(context, words);
-    for (const remark of files?.remarks ?? []) context.note(remark);
+    const mode = await chooseMode(context);
+    const { code: files } = await mode.resolveProgram(words, { command: true, include: context.options.include });
     // With --each, the submissions would otherwise upload the same files at the same time.
-    if (files?.bundle !== undefined) await sendLargeFiles(client, files.bundle);
+    if (files.bundle !== undefined) await sendLargeFiles(client, files.bundle);
     const command = { ...given.command, ...(await sendStdin(context, client)) };
-    const spec = { ...given, env, command, files };
+    const program = { code: files, spec: { code: { language: 'command' }, command } };
+    const spec = { ...given, env, mode, program };
     const code =
       context.options.each === true ? await execOnEach(context, client, spec) : await execOn(context, client, spec);
     if (code !== 0) throw new ExitError(code);
@@ -71,28 +74,20 @@ export async function exec(context: Context<ExecOptions>, _: string, words: read
 }
 
 interface ExecSpec {
-  readonly command: object;
-  /** The files that are sent with the command. */
-  readonly files?: Code | undefined;
+  readonly mode: JobMode;
+  readonly program: Program;
   readonly placement?: Placement | undefined;
 }
 
-function createSpec({ options, io }: Context<ExecOptions>, words: readonly string[]): ExecSpec {
+function createSpec({ options, io }: Context<ExecOptions>, words: readonly string[]) {
   if (words.length === 0)
     throw new UsageError('no command specified', { field: 'PROGRAM', expected: 'das exec -- PROGRAM ARGUMENT…' });
   const given = parseJobOptions(options, [...execFields, ...ownFields]);
   return {
     ...given,
     ...resolveFolders(options, io),
-    command: { words, once: true, ...(given['command'] as object | undefined) },
+    command: { run: 'words', words, once: true, ...(given['command'] as object | undefined) },
   };
-}
-
-async function openFiles(
-  { options, io }: Context<ExecOptions>,
-  [program = '']: readonly string[],
-): Promise<Code | undefined> {
-  return options.include === undefined ? undefined : withIncludedFiles({ filename: basename(program) }, io, options);
 }
 
 /**
@@ -106,21 +101,6 @@ async function sendStdin({ options, io }: Context<ExecOptions>, client: ClusterC
   const upload = toHttpRequest(api.storeObject.http, {}, true);
   const text = await sendStream(client, upload, { headers }, io.stdin as Readable);
   return { stdin: (JSON.parse(text) as { sha256: string }).sha256 };
-}
-
-/** Submits the command. Files are sent only if the cluster does not have them. A repeated request creates no second job. */
-async function submitCommand(
-  client: ClusterClient,
-  { files, ...spec }: ExecSpec,
-  interrupt: RunInterrupt,
-): Promise<JobView> {
-  const sent = files && (await createCodeParts(client, files, interrupt.signal));
-  const parts = {
-    spec: { ...spec, command: { run: 'words', ...spec.command }, ...sent?.spec },
-    code: sent?.code,
-    input: undefined,
-  };
-  return submitJob(client, parts, `das-${createId()}`, interrupt);
 }
 
 /** Runs the command on each available node that fits the placement. Returns the highest exit code; a named node that is skipped counts as 125. */
@@ -178,13 +158,16 @@ async function execOnNode(
 }
 
 /** Runs the command in the cluster, and writes its output to the output of `das`. Returns its exit code. Ctrl-C stops the command. */
-async function execOn(context: Context<ExecOptions>, client: ClusterClient, spec: ExecSpec): Promise<number> {
+async function execOn(context: Context<ExecOptions>, client: ClusterClient, given: ExecSpec): Promise<number> {
   const { io, options } = context;
+  const { mode, program, ...spec } = given;
   const note = (message: string): void => context.note(message);
   const interrupt = new RunInterrupt({ client, clock: context.clock, writeErr: io.err });
   const removeListener = io.onInterrupt(() => interrupt.press());
+  let job: JobView | undefined;
   try {
-    const job = await withWaitNotes({ client, note }, interrupt.waitFor(submitCommand(client, spec, interrupt)));
+    const submitting = mode.submit(client, { spec, program, input: undefined }, interrupt);
+    job = await withWaitNotes({ client, note }, interrupt.waitFor(submitting));
     interrupt.onAccepted(job.id);
     for (const note of job.notes ?? []) context.note(note);
     if (options.detach === true) {
@@ -195,12 +178,14 @@ async function execOn(context: Context<ExecOptions>, client: ClusterClient, spec
     const write = stopIfClosed(io.write, client, job.id);
     const copying = copyCommandOutput(client, job.id, { follow: true, signal: interrupt.signal }, write);
     await withWaitNotes({ client, job, note, interrupted: interrupt.pressed }, interrupt.waitFor(copying));
-    return reportEnd(context, await interrupt.waitFor(client.call(api.getJob, { job: job.id })));
+    job = await interrupt.waitFor(client.call(api.getJob, { job: job.id }));
+    return reportEnd(context, job);
   } catch (thrown) {
     throw interrupt.explain(thrown);
   } finally {
     removeListener();
     interrupt.close();
+    if (job !== undefined) await mode.leave(job);
   }
 }
 

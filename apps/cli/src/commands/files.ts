@@ -29,6 +29,8 @@ export async function fetchFiles(context: Context<FilesOptions>, id: string): Pr
     else found.push(file);
   }
   if (options.json === true) return;
+  if (job.workspace !== undefined)
+    return context.note(`job ${job.id} ran in place, so its files are where its items have written them`);
   const advice = job.outputFiles === true ? '' : '; submit it with --output-dir to keep them';
   if (found.length === 0) return context.note(`job ${job.id} has no files${advice}`);
   const rows = found.map((file) => [formatOrigin(file), file.path, file.bytes]);

@@ -2,15 +2,15 @@ import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ClusterClient } from '@das/client';
 import { type JobView, type Origin, type Submission, api, detectLanguage } from '@das/contracts';
-import { createId } from '@das/platform/basics';
-import { submitJob } from '../client/submit.js';
 import { withWaitNotes } from '../client/wait-notes.js';
-import type { Context } from '../context.js';
+import { type Context, withOneClient } from '../context.js';
 import { UsageError } from '../core/parse.js';
-import { createCodeParts, isArchive, isFolder } from '../input/code.js';
+import { isArchive, isFolder } from '../input/code.js';
 import { importsPackages } from '../input/npm/packages.js';
 import { createOrigin, describeChanges, isOwn, readSubmission, recallOutputs } from '../input/origin.js';
-import { type Program, checkScriptArguments, isCommand, resolveProgram } from '../input/program.js';
+import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
+import { recallMode } from '../modes/choose-mode.js';
+import type { JobMode } from '../modes/mode.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { type RunOptions, createSpec, runJob } from './run.js';
@@ -23,38 +23,38 @@ export interface RetryOptions extends RunOptions {
  * `das retry ID`: runs the items that failed or never ran, and prints the complete result. The items and all options that are not given
  * come from the old job.
  */
-export async function retry(given: Context<RetryOptions>, id: string): Promise<void> {
+export async function retry(base: Context<RetryOptions>, id: string): Promise<void> {
+  const given = withOneClient(base);
   const changes = await createSpec(given);
   const reader = await given.createClient();
   const job = await withWaitNotes({ client: reader }, findJob(reader, id));
   const old = await readSubmission(reader, job);
-  const command = recallCommand(given, old);
-  checkCodeFlags({ ...given.options, ...command });
-  const recalled = { ...(await recallOutputs(given, old.origin)), ...(await recallIncludes(given, old)), ...command };
-  const context = { ...given, options: { ...given.options, ...recalled } };
+  const mode = await recallMode(given, reader, job);
+  const isInPlace = job.workspace !== undefined;
+  const files = isInPlace ? {} : { ...(await recallIncludes(given, old)), ...recallCommand(given, old) };
+  checkCodeFlags({ ...given.options, ...files }, isInPlace ? ['entry', 'language'] : ['include', 'entry', 'language']);
+  const recalled = { ...(await recallOutputs(given, old.origin)), ...files };
+  const context = { ...given, mode, options: { ...given.options, ...recalled } };
   const { options, io } = context;
   const program = await resolveNewCode(context, old);
   if (program === undefined && old.command === undefined) checkScriptArguments(job.name, [], options);
   await checkOutput(options.output, io);
   await checkOutputFolder(options, io);
   const kept = listKeptSources(old, program);
-  for (const note of await describeChanges(kept)) context.note(note);
+  const stored = isInPlace ? kept.filter(({ role }) => isFrozen(role, job, old)) : kept;
+  for (const note of await describeChanges(stored)) context.note(note);
   const spec = {
     ...changes,
     items: options.all === true ? 'all' : 'failed',
     origin: createOrigin(context, options.script, kept),
   };
-  await runJob(context, async (client, interrupt) => {
-    const sent = program && (await interrupt.waitFor(createCodeParts(client, program.code, interrupt.signal)));
-    const parts = {
-      retryOf: job.id,
-      spec: { ...spec, ...program?.spec, ...sent?.spec },
-      code: sent?.code,
-      input: undefined,
-    };
-    return interrupt.waitFor(submitJob(client, parts, `das-${createId()}`, interrupt));
-  });
+  const draft = { retryOf: job.id, spec, program, input: undefined };
+  await runJob(context, (client, interrupt) => interrupt.waitFor(mode.submit(client, draft, interrupt)));
 }
+
+/** Returns whether a job in place has a copy of such a file. It reads all other files as they are now. */
+const isFrozen = (role: Origin['sources'][number]['role'], job: JobView, old: Submission): boolean =>
+  ({ script: old.command === undefined, input: job.inputFiles !== true, include: false })[role];
 
 /**
  * Returns the job to retry. `last` is the newest job that is no command of `das exec`, because people use such commands to examine a
@@ -70,8 +70,8 @@ async function findJob(client: ClusterClient, given: string): Promise<JobView> {
 }
 
 /** @throws UsageError if a flag describes new code, but the retry has none. */
-function checkCodeFlags(options: RetryOptions): void {
-  const name = (['include', 'entry', 'language'] as const).find((flag) => options[flag] !== undefined);
+function checkCodeFlags(options: RetryOptions, flags: readonly (keyof RetryOptions)[]): void {
+  const name = flags.find((flag) => options[flag] !== undefined);
   if (name === undefined || options.script !== undefined || options.command !== undefined) return;
   throw new UsageError(`--${name} describes new code, but the retry uses the code of the old job`, {
     field: `--${name}`,
@@ -115,13 +115,15 @@ async function recallIncludes(
   return old.command === undefined || (await hasPackages()) ? { include: paths } : {};
 }
 
-async function resolveNewCode(context: Context<RetryOptions>, old: Submission): Promise<Program | undefined> {
-  const { options, io } = context;
+async function resolveNewCode(
+  context: Context<RetryOptions> & { readonly mode: JobMode },
+  old: Submission,
+): Promise<Program | undefined> {
+  const { options, mode } = context;
   if (options.script === undefined && options.command === undefined) return undefined;
   const oldWords = options.command === true ? (old.command?.words ?? []) : [];
-  const found = await resolveProgram(options.script === undefined ? oldWords : [options.script], options, io);
+  const found = await mode.resolveProgram(options.script === undefined ? oldWords : [options.script], options);
   const program = old.command?.run === 'file' ? (found.fallback ?? found) : found;
-  for (const remark of program.code.remarks ?? []) context.note(remark);
   if (old.code?.bundle !== undefined && program.code.bundle === undefined && !keepsFiles(old, program))
     context.note('the old job has several files, but the new code has only one; --include adds files');
   for (const { path } of listIncludes(old))

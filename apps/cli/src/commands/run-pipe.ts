@@ -4,10 +4,11 @@ import { type JobView, api, getResultKind } from '@das/contracts';
 import type { Context } from '../context.js';
 import { type FormatFlags, parseFormat } from '../input/input.js';
 import { liveInput, readLiveItems } from '../input/pipe/live-items.js';
+import type { JobMode } from '../modes/mode.js';
 import { type Outcome, type ResultForm, ResultWindow, parseOutcome } from '../output/result-window.js';
 import { type ResultsOptions, printFollowed } from './results.js';
 
-type PipeContext = Context<FormatFlags & ResultsOptions>;
+type PipeContext = Context<FormatFlags & ResultsOptions> & { readonly mode: Pick<JobMode, 'headers'> };
 
 /** Maximum time for the cancellation after an error (ms). If it fails, the lease of the job runs out. */
 const cancelMs = 3_000;
@@ -57,7 +58,7 @@ class Pipe {
     private readonly signal: AbortSignal,
   ) {
     this.hasItemResults = getResultKind(job.functions) === 'map';
-    this.#feeder = new JobFeeder(client, job.id, liveInput.leaseMs);
+    this.#feeder = new JobFeeder(client, job.id, liveInput.leaseMs, context.mode.headers);
     this.#window = new ResultWindow(chooseForm(context.options, job));
     this.#changes = new Condition(signal);
   }

@@ -3,14 +3,13 @@ import type { ClusterClient } from '@das/client';
 import type { JobView } from '@das/contracts';
 import { withJobHint } from '../client/cli-client.js';
 import { withWaitNotes } from '../client/wait-notes.js';
-import type { Context } from '../context.js';
+import { type Context, withOneClient } from '../context.js';
 import { formatCount, formatShellWords } from '../core/format.js';
 import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError, parseParams, parseParamsFile, parseRange } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
 import { createOrigin } from '../input/origin.js';
-import { type CommandOptions, isCommand, resolveProgram } from '../input/program.js';
 import { parseFormat } from '../input/input.js';
 import { type FolderOptions, resolveFolders } from '../input/node-paths.js';
 import { separateScript } from '../input/separate-script.js';
@@ -18,8 +17,9 @@ import { checkSentFiles } from '../input/private-files.js';
 import { readFileText } from '../input/text.js';
 import { type VariableOptions, readVariables } from '../input/variables.js';
 import { resolveVenv } from '../input/venv.js';
+import { checkProgram, chooseMode } from '../modes/choose-mode.js';
+import type { JobMode, ModeOptions } from '../modes/mode.js';
 import { formatMixedResults, formatNextSteps, formatOutcome } from '../output/job.js';
-import { listVariableNotes } from '../output/variable-notes.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { deliverFiles, saveFiles } from './files.js';
@@ -27,10 +27,10 @@ import { checkUnordered, copyResults, listRowNotes, printFollowed } from './resu
 import { formatResumeCommand } from './resume.js';
 import { RunInterrupt } from './run-interrupt.js';
 import { runPipe } from './run-pipe.js';
-import { type InputOptions, checkFormatFlags, openRunInput, submitRun } from './submit-run.js';
+import { type InputOptions, checkFormatFlags, openNamedInput, submitRun } from './submit-run.js';
 import { watchJob } from './watch-job.js';
 
-export interface RunOptions extends InputOptions, CommandOptions, PlacementOptions, VariableOptions, FolderOptions {
+export interface RunOptions extends InputOptions, ModeOptions, PlacementOptions, VariableOptions, FolderOptions {
   /** The script that this call sends. */
   readonly script?: string | undefined;
   readonly param?: readonly string[];
@@ -50,26 +50,24 @@ export interface RunOptions extends InputOptions, CommandOptions, PlacementOptio
 /** `das run SCRIPT` and `das run --command …`: submits a job, shows its progress and prints the result. Ctrl-C cancels the job. */
 export async function run(given: Context<RunOptions>, _: string, typed: readonly string[]): Promise<void> {
   const { words, ...paths } = separateScript(typed, given.options);
-  const context = { ...given, options: { ...given.options, ...paths, ...checkUnordered(given.options) } };
-  const { io, options } = context;
-  const program = await resolveProgram(words, options, io);
-  for (const remark of program.code.remarks ?? []) context.note(remark);
-  const script = options.command === undefined ? words[0] : undefined;
-  const fields = await createSpec(context);
-  const commandText = isCommand(program) ? new TextDecoder().decode(program.code.bytes) : '';
-  for (const note of listVariableNotes(commandText, fields['env'] ?? {}, io.env)) context.note(note);
-  const spec = { ...fields, origin: createOrigin(context, script) };
-  const upload = await openRunInput(context, program);
-  await checkOutput(options.output, io);
-  await checkOutputFolder(options, io);
-  return runJob({ ...context, options: { ...options, script } }, (client, interrupt) =>
-    submitRun({ context, client, interrupt, spec }, program, upload),
+  const script = given.options.command === undefined ? words[0] : undefined;
+  const options = { ...given.options, ...paths, ...checkUnordered(given.options), script };
+  const context = { ...withOneClient(given), options };
+  await checkProgram(context, words, script);
+  const spec = { ...(await createSpec(context)), origin: createOrigin(context, script) };
+  const upload = await openNamedInput(context);
+  await checkOutput(options.output, context.io);
+  await checkOutputFolder(options, context.io);
+  const mode = await chooseMode(context, script);
+  const program = await mode.resolveProgram(words, options);
+  return runJob({ ...context, mode }, (client, interrupt) =>
+    submitRun({ context, mode, client, interrupt, spec }, program, upload),
   );
 }
 
 /** Submits a job, shows its progress and prints its result. Ctrl-C cancels the job. */
 export async function runJob(
-  given: Context<RunOptions>,
+  given: Context<RunOptions> & { readonly mode: JobMode },
   submit: (client: ClusterClient, interrupt: RunInterrupt) => Promise<JobView>,
 ): Promise<void> {
   const context = { ...given, options: { ...given.options, ...checkUnordered(given.options) } };
@@ -104,6 +102,7 @@ export async function runJob(
     const [ended, printRest] = await withJobHint(job.id, watching, resume);
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
     removeListener();
+    job = ended;
     if (ended.state === 'succeeded') await printRest?.(ended);
     await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.
@@ -114,6 +113,7 @@ export async function runJob(
     removeListener();
     interrupt.close();
     stop.abort();
+    if (job !== undefined) await context.mode.leave(job);
   }
 }
 

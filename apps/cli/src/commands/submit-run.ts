@@ -1,21 +1,16 @@
 import type { Readable } from 'node:stream';
 import { type ClusterClient, ProblemError } from '@das/client';
-import { type JobOptions, type JobView, jobDefaults, limits } from '@das/contracts';
-import { formatBytes } from '@das/kernel';
-import { createId } from '@das/platform/basics';
-import { checkCapacity } from '../client/check-capacity.js';
+import { type JobOptions, type JobView, jobDefaults } from '@das/contracts';
 import type { GlobalOptions } from '../client/endpoint.js';
-import { submitJob } from '../client/submit.js';
 import type { Context } from '../context.js';
-import { formatCount } from '../core/format.js';
 import { parseJobOptions } from '../core/options.js';
 import type { PlacementOptions } from '../core/placement.js';
 import { UsageError } from '../core/parse.js';
-import { createCodeParts } from '../input/code.js';
 import { formatSkipped } from '../input/find-files.js';
 import { type FormatFlags, type Upload, openFiles, openInput, openPipe, parseFormat } from '../input/input.js';
 import { liveInput } from '../input/pipe/live-items.js';
 import { type Program, isCommand } from '../input/program.js';
+import type { JobMode } from '../modes/mode.js';
 import type { RunInterrupt } from './run-interrupt.js';
 
 export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptions {
@@ -28,6 +23,7 @@ export interface InputOptions extends GlobalOptions, FormatFlags, PlacementOptio
 
 interface Run {
   readonly context: Context<InputOptions>;
+  readonly mode: JobMode;
   readonly client: ClusterClient;
   readonly interrupt: RunInterrupt;
   /** The fields of the submission that the options specify. */
@@ -49,15 +45,14 @@ export function checkFormatFlags(
   throw new UsageError(`${flag} requires --input`, { field: flag, expected: '--input FILE…, or - for standard input' });
 }
 
-/** Opens the input of `das run`: the files of `--input` or `--files`, or piped input for a command. @throws UsageError. */
-export async function openRunInput(context: Context<InputOptions>, program: Program): Promise<Upload | undefined> {
+/** Opens the files of `--input` or `--files`. Returns undefined without these flags. @throws UsageError. */
+export async function openNamedInput(context: Context<InputOptions>): Promise<Upload | undefined> {
   const { options, io } = context;
-  const { input, files, range, grid } = options;
+  const { input, files } = options;
   const given = files ?? input;
   const live = input?.join() === '-' ? openLiveInput(context) : undefined;
   if (live !== undefined) return live;
-  if (given === undefined)
-    return isCommand(program) && (range ?? grid) === undefined ? openStandardInput(context) : undefined;
+  if (given === undefined) return undefined;
   const format = parseFormat(options);
   const upload = await (files === undefined ? openInput(given, format, io) : openFiles(given, io));
   if (upload.skipped.length > 0) context.note(formatSkipped(upload.skipped));
@@ -111,42 +106,30 @@ async function openStandardInput(context: Context<InputOptions>): Promise<Upload
  * as a program.
  * @throws ProblemError, NoClusterError, UsageError.
  */
-export async function submitRun(run: Run, program: Program, upload: Upload | undefined): Promise<JobView> {
+export async function submitRun(run: Run, program: Program, named: Upload | undefined): Promise<JobView> {
   const { context, interrupt } = run;
+  const readsPipe = isCommand(program) && (named ?? context.options.range ?? context.options.grid) === undefined;
+  const upload = readsPipe ? await interrupt.waitFor(openStandardInput(context)) : named;
   try {
     return await submit(run, program, upload);
   } catch (thrown) {
     const code = thrown instanceof ProblemError ? thrown.problem.code : undefined;
     interrupt.onRejected();
-    if (code === 'INPUT_MISSING' && upload === undefined) {
+    if (code === 'INPUT_MISSING' && upload === undefined && !readsPipe) {
       const piped = await interrupt.waitFor(openStandardInput(context));
       if (piped !== undefined) return submitRun(run, program, piped);
     }
     if (code !== 'SCRIPT_NO_FUNCTION' || program.fallback === undefined || upload?.close !== undefined) throw thrown;
     context.note(`${program.code.filename} defines no map or main, so it runs as a program that reads lines`);
-    return submitRun(run, program.fallback, await interrupt.waitFor(openRunInput(context, program.fallback)));
+    return submitRun(run, program.fallback, upload);
   }
 }
 
-async function submit({ context, client, interrupt, spec }: Run, program: Program, upload?: Upload): Promise<JobView> {
-  if ((program.code.bundle ?? upload?.files) !== undefined)
-    await interrupt.waitFor(checkCapacity(client, spec as JobOptions, interrupt.signal));
-  const sent = await interrupt.waitFor(createCodeParts(client, program.code, interrupt.signal));
-  if (upload?.files !== undefined) {
-    const sending = upload.files.send(client, interrupt.signal, (spec as JobOptions).sample);
-    const { files, bytes } = await interrupt.waitFor(sending);
-    // The upload of a few small files takes no time that needs an explanation.
-    if (bytes > limits.packedFileBytesMax) context.note(`sent ${formatCount(files, 'file')} (${formatBytes(bytes)})`);
-  }
+function submit({ mode, client, interrupt, spec }: Run, program: Program, upload?: Upload): Promise<JobView> {
   const isOpen = upload !== undefined && 'open' in upload.input;
   // An open job tolerates all failures by default. On the command line, they count as in every other job.
   const { tolerate = jobDefaults.tolerate } = spec as JobOptions;
   const input = upload && { input: upload.input, ...(isOpen && { tolerate }) };
-  const parts = {
-    spec: { ...spec, ...program.spec, ...input, ...sent.spec },
-    code: sent.code,
-    input: isOpen ? undefined : upload?.parts,
-    close: upload?.close,
-  };
-  return interrupt.waitFor(submitJob(client, parts, `das-${createId()}`, interrupt));
+  const parts = { list: upload?.list, input: isOpen ? undefined : upload?.parts, close: upload?.close };
+  return interrupt.waitFor(mode.submit(client, { spec: { ...spec, ...input }, program, ...parts }, interrupt));
 }

@@ -14,6 +14,12 @@ export interface FileItem {
   readonly name: string;
 }
 
+/** A file of `--files` or `--input`. */
+export interface TypedFile extends FileItem {
+  /** The path as the user has typed it, or as a shell would expand the folder or pattern. */
+  readonly typed: string;
+}
+
 /** The option that selects the files. Error messages contain its name. */
 export type FileOption = '--input' | '--files';
 
@@ -21,7 +27,7 @@ export interface FoundFiles {
   /** Sorted by name. */
   readonly files: readonly FileItem[];
   readonly kind: 'file' | 'folder' | 'pattern';
-  /** The folder to which the names are relative, as the user has written it. */
+  /** The folder to which the names are relative, as the user has written it. Empty for a pattern without a folder. */
   readonly base: string;
   /** Files of a folder or pattern that do not become items: `name (reason)`. */
   readonly skipped: readonly string[];
@@ -45,7 +51,7 @@ export async function findFiles(given: string, cwd: string, option: FileOption):
   const base = resolve(cwd, fixed);
   const { files, skipped } = await toFiles(await (rest === '**' ? walkFolder(base) : matchPattern(rest, base)), base);
   if (files.length === 0) throw createNotFoundError(given, option, skipped);
-  return { kind: 'pattern', base: fixed || '.', files, skipped };
+  return { kind: 'pattern', base: fixed, files, skipped };
 }
 
 /** Returns the message about skipped files. */

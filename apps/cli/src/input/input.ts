@@ -17,9 +17,8 @@ import {
 import type { InputPart } from '../client/multipart.js';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
-import { JobFiles } from './file-items.js';
-import type { FileItem, FileOption } from './find-files.js';
-import { type FileList, listFiles, removeListedFolders } from './list-files.js';
+import type { FileItem } from './find-files.js';
+import { type FileList, checkSentList, listFiles, removeListedFolders } from './list-files.js';
 
 /** The input of a job. */
 export interface Upload {
@@ -29,8 +28,8 @@ export interface Upload {
   readonly parts: readonly InputPart[];
   /** Closes standard input, which would otherwise keep this process running. Undefined if the input consists of files. */
   readonly close?: () => void;
-  /** The files whose content must be sent before the job is submitted. */
-  readonly files?: JobFiles;
+  /** Set if each file is one item. The mode of the job turns this list into `parts`. */
+  readonly list?: FileList;
   /** Skipped files, with the reason. */
   readonly skipped: readonly string[];
 }
@@ -75,7 +74,8 @@ export async function openInput(
     throw new UsageError('standard input and files cannot be combined', { field: '--input', expected: 'one of them' });
   }
   const list = await listFiles(given, io, '--input');
-  if (list.hasFolder && format === undefined) return toFileItems(list, '--input');
+  if (list.hasFolder && format === undefined) return toFileItems(list);
+  await checkSentList(list, io);
   const parts = list.files.map(({ path }) => toPart(path, io.cwd));
   if (parts.length === 0) throw new UsageError(`there is no file in ${given.join(', ')}`, { field: '--input' });
   if (parts.some(({ name }) => isParquet(name)) && (format?.format ?? 'auto') !== 'auto')
@@ -97,19 +97,20 @@ function toPart(path: FileItem['path'], cwd: string): InputPart {
 /** Finds the files of `--files`. Each file is one item. `-` stands for the names on standard input. @throws UsageError if no file is found. */
 export async function openFiles(
   given: readonly string[],
-  { cwd, env, stdin }: Pick<ProcessIo, 'cwd' | 'env' | 'stdin'>,
+  { cwd, stdin }: Pick<ProcessIo, 'cwd' | 'stdin'>,
 ): Promise<Upload> {
-  if (!given.includes('-')) return toFileItems(await listFiles(given, { cwd, env }, '--files'), '--files');
+  if (!given.includes('-')) return toFileItems(await listFiles(given, { cwd }, '--files'));
   const piped = await removeListedFolders(await readNames(stdin as unknown as Readable), cwd);
   const paths = given.flatMap((path) => (path === '-' ? piped : path));
-  return toFileItems(await listFiles(paths, { cwd, env }, '--files', false), '--files');
+  return toFileItems(await listFiles(paths, { cwd }, '--files', false));
 }
 
-function toFileItems({ files: listed, skipped }: FileList, option: FileOption): Upload {
-  const name = listed.length === 1 ? (listed[0]?.name ?? '') : `${listed.length} files`;
-  const files = new JobFiles(listed, option);
-  return { input: { format: 'files' }, parts: [{ name, open: () => files.readLines() }], files, skipped };
-}
+const toFileItems = (list: FileList): Upload => ({
+  input: { format: 'files' },
+  parts: [],
+  list,
+  skipped: list.skipped,
+});
 
 /** Reads file names from standard input. They are separated by NUL or newline. */
 async function readNames(stdin: Readable): Promise<string[]> {

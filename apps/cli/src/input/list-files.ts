@@ -1,44 +1,51 @@
 import { stat } from 'node:fs/promises';
-import { dirname, posix, resolve } from 'node:path';
+import { dirname, posix, relative, resolve } from 'node:path';
+import { toTypedPath } from '@das/workspace';
 import { UsageError } from '../core/parse.js';
 import type { ProcessIo } from '../process-io.js';
-import { type FileItem, type FileOption, type FoundFiles, findFiles } from './find-files.js';
+import { type FileOption, type FoundFiles, type TypedFile, findFiles } from './find-files.js';
 import { checkSentFiles } from './private-files.js';
-import { nameFile } from './paths/raw-path.js';
+import { nameFile, withExactBytes } from './paths/raw-path.js';
 
 /** Maximum number of files in an input, because their list is kept in memory. */
 const filesMax = 1_000_000;
 
 /** The files of all arguments of an option, in the order of the arguments. */
-export interface FileList extends Omit<FoundFiles, 'base' | 'kind'> {
+export interface FileList extends Pick<FoundFiles, 'skipped'> {
+  readonly option: FileOption;
+  readonly files: readonly TypedFile[];
+  /** The absolute paths of the files and folders that the user has named. */
+  readonly named: readonly string[];
   readonly hasFolder: boolean;
 }
 
 /**
  * Returns each file of the arguments once. A name is the path as given. For a single folder or pattern, it is relative to the folder or to
  * the fixed part of the pattern. If two files would have the same name, all names are complete paths.
- * @throws UsageError if an argument matches no file, if a file may not be sent, or if there are too many files.
+ * @throws UsageError if an argument matches no file, or if there are too many files.
  */
 export async function listFiles(
   given: readonly string[],
-  { cwd, env }: Pick<ProcessIo, 'cwd' | 'env'>,
+  { cwd }: Pick<ProcessIo, 'cwd'>,
   option: FileOption,
   isSingle = given.length === 1,
 ): Promise<FileList> {
-  const files = new Map<string, FileItem>();
+  const files = new Map<string, TypedFile>();
   const skipped: string[] = [];
-  const roots = [cwd];
+  const roots: string[] = [];
   let hasFolder = false;
   for (const argument of given) {
     const found = await findFiles(argument, cwd, option);
     roots.push(resolve(cwd, found.kind === 'file' ? argument : found.base));
-    const prefix = isSingle && found.kind !== 'file' ? '.' : found.base;
+    const prefix = isSingle && found.kind !== 'file' ? '.' : found.base || '.';
     // The arguments for files whose names are not UTF-8 can have the same text. Each of them then matches all these files.
     const isAmbiguous = found.kind === 'file' && found.files.length > 1;
     hasFolder ||= found.kind === 'folder';
     for (const note of found.skipped) skipped.push(isSingle ? note : `${posix.join(prefix, '/')}${note}`);
     for (const { path, name } of found.files) {
-      const file = { path, name: nameFile(path, toName(posix.join(prefix, name))) };
+      const below = typeof path === 'string' ? name : relative(resolve(cwd, found.base), path.toString());
+      const typed = withExactBytes(path, found.kind === 'file' ? argument : toTypedPath(found.base, below));
+      const file = { path, typed, name: nameFile(path, toName(posix.join(prefix, name))) };
       const key = Buffer.from(path).toString('latin1');
       if (!files.has(key)) files.set(key, file);
       else if (!isAmbiguous) skipped.push(`${file.name} (named twice)`);
@@ -47,19 +54,23 @@ export async function listFiles(
   }
   // One argument can name a hidden file that another one skips.
   const found = [...files.values()];
-  await checkSentFiles(
-    found.map(({ path }) => path),
-    env,
-    option,
-    { named: roots },
-  );
   const named = new Set(found.map(({ name }) => `${name} (hidden)`));
-  return { files: withDistinctNames(found), skipped: skipped.filter((note) => !named.has(toName(note))), hasFolder };
+  const unnamed = skipped.filter((note) => !named.has(toName(note)));
+  return { option, files: withDistinctNames(found), named: roots, skipped: unnamed, hasFolder };
 }
 
-function withDistinctNames(files: readonly FileItem[]): readonly FileItem[] {
+/** @throws UsageError if the content of a file may not be sent to the cluster. */
+export const checkSentList = ({ files, named, option }: FileList, { cwd, env }: Pick<ProcessIo, 'cwd' | 'env'>) =>
+  checkSentFiles(
+    files.map(({ path }) => path),
+    env,
+    option,
+    { named: [cwd, ...named] },
+  );
+
+function withDistinctNames(files: readonly TypedFile[]): readonly TypedFile[] {
   if (new Set(files.map(({ name }) => name)).size === files.length) return files;
-  return files.map(({ path }) => ({ path, name: nameFile(path, toName(path.toString())) }));
+  return files.map((file) => ({ ...file, name: nameFile(file.path, toName(file.path.toString())) }));
 }
 
 /** Returns the name under which the script sees a file: its path without a leading `/` and without `..`. */

@@ -27,6 +27,8 @@ export interface Program {
   readonly spec: Readonly<Record<string, unknown>>;
   /** The same script as a program. It runs if the cluster finds no functions in the script. Undefined if the script does not begin with `#!`. */
   readonly fallback?: Program | undefined;
+  /** In place: the real folder to which the name of the script or program is relative. */
+  readonly folder?: string | undefined;
 }
 
 export interface CommandOptions extends CodeOptions, PlacementOptions {
@@ -41,22 +43,28 @@ export interface CommandOptions extends CodeOptions, PlacementOptions {
  */
 export const programs: ReadonlySet<string> = new Set(['.sh', '.bash', '.zsh', '.pl', '.rb', '.awk', '.lua', '.r']);
 
-/** Returns the script, program or command of `das run`. @throws UsageError. */
+/** Returns the command of `--command`, or else the typed script and its arguments. @throws UsageError. */
+export function splitProgram(words: readonly string[], options: CommandOptions): Program | [string, ...string[]] {
+  if (options.command !== undefined) {
+    checkCodeOptions(options, false);
+    if (options.language !== undefined)
+      throw new UsageError('--language cannot be used with --command', { field: '--language', expected: 'a script' });
+    return resolveCommand(options.command, words, options);
+  }
+  const [script, ...more] = words;
+  if (script !== undefined) return [script, ...more];
+  throw new UsageError('no script or command specified', { field: 'SCRIPT', expected: 'a script, or --command' });
+}
+
+/** Returns the script, program or command of a sandbox job, with all files that it needs. @throws UsageError. */
 export async function resolveProgram(
   words: readonly string[],
   options: CommandOptions,
   io: ProcessIo,
 ): Promise<Program> {
-  if (options.command !== undefined) {
-    checkCodeOptions(options, false);
-    if (options.language !== undefined)
-      throw new UsageError('--language cannot be used with --command', { field: '--language', expected: 'a script' });
-    const command = resolveCommand(options.command, words, options);
-    return { ...command, code: await withIncludedFiles(command.code, io, options) };
-  }
-  const [script, ...more] = words;
-  if (script === undefined)
-    throw new UsageError('no script or command specified', { field: 'SCRIPT', expected: 'a script, or --command' });
+  const split = splitProgram(words, options);
+  if (!Array.isArray(split)) return { ...split, code: await withIncludedFiles(split.code, io, options) };
+  const [script, ...more] = split;
   const path = resolve(io.cwd, script);
   await checkSentFiles([path], io.env, 'SCRIPT');
   const isWhole = isArchive(path) || (await isFolder(path));
@@ -84,7 +92,7 @@ async function needsPackages({ spec }: Program, file: FoundFile): Promise<boolea
 export const isCommand = ({ spec }: Program): boolean => spec['command'] !== undefined;
 
 /** Returns a single file as a script or as a program, without the files of `--include`. */
-async function resolveFile(
+export async function resolveFile(
   script: string,
   more: readonly string[],
   options: CommandOptions,
@@ -113,7 +121,8 @@ async function resolveFile(
   return isCertain ? program : { code, spec: { code: { language } }, fallback: program };
 }
 
-function resolveCommand(command: string | true, words: readonly string[], options: CommandOptions): Program {
+/** Returns shell text, or a program with its arguments if `command` is true. @throws UsageError. */
+export function resolveCommand(command: string | true, words: readonly string[], options: CommandOptions): Program {
   if (command === true) {
     const [first = ''] = words;
     if (first === '')

@@ -73,7 +73,11 @@ export class Workspaces implements Environments {
       await note(job, `shares-${node}`, `${node} shares your files, but uses its own system programs and /tmp`);
     if (lowered.length === 0) return;
     const names = lowered.map((name) => `RLIMIT_${name}`).join(', ');
-    await note(job, `limits-${node}`, `${node} has lower limits than your shell (${names}); restart it with higher ones`);
+    await note(
+      job,
+      `limits-${node}`,
+      `${node} has lower limits than your shell (${names}); restart it with higher ones`,
+    );
   }
 }
 

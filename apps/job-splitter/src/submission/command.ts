@@ -1,4 +1,12 @@
-import { type CommandSpec, Fault, type FieldUse, type Functions, type Submission, commandSchema } from '@das/contracts';
+import {
+  type CommandSpec,
+  Fault,
+  type FieldUse,
+  type Functions,
+  type Submission,
+  commandSchema,
+  withUnixLines,
+} from '@das/contracts';
 import type { CheckedSubmission, CheckedCode } from './checked-submission.js';
 
 /** Maximum length of one process argument in bytes (Linux: MAX_ARG_STRLEN without the final NUL). */
@@ -46,9 +54,6 @@ export function withCommand(submission: CheckedSubmission): CheckedSubmission {
     });
   return { ...submission, code: { ...code, text }, command: whole };
 }
-
-/** Converts Windows line ends. Otherwise the kernel would include the carriage return after `#!…` in the name of the interpreter. */
-const withUnixLines = (text: string): string => (/(?<!\r)\n/.test(text) ? text : text.replaceAll('\r\n', '\n'));
 
 function check({ run, words }: CommandSpec, text: string): void {
   if (run === 'words' && (words[0] ?? '') === '')

@@ -38,9 +38,9 @@ export class PoliciesController {
   }
 
   @Serves(api.getJobDefaults)
-  async getJobDefaults() {
+  async getJobDefaults(_: RequestOf<typeof api.getJobDefaults>, @Req() request: Request) {
     const { texts } = (await this.store.ask(readPolicies, {})).body;
-    return { sandbox: parsePolicy(texts, 'sandbox'), cluster: this.#clusterId };
+    return { sandbox: parsePolicy(texts, 'sandbox'), user: getCaller(request).user, cluster: this.#clusterId };
   }
 
   @Serves(api.setPolicy)

@@ -115,6 +115,7 @@ export const getJobDefaults = defineRoute({
   request: noFields,
   reply: z.object({
     sandbox: z.boolean().describe('value of the policy `sandbox`'),
+    user: text.describe('the caller, who owns the jobs that it submits'),
     cluster: text.describe('identity of the cluster, for the proof of a workspace; it changes with its secrets'),
   }),
 });

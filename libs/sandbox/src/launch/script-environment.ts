@@ -49,10 +49,7 @@ export const createWorkerMarks = ({ mark, gpus }: LaunchContext): Command['env']
  * Returns the environment of a script. The interpreter's own folder comes first in PATH, so that a script finds the programs of its virtual
  * environment.
  */
-export const createScriptEnvironment = (
-  interpreter: string,
-  place: LaunchContext,
-): Command['env'] => ({
+export const createScriptEnvironment = (interpreter: string, place: LaunchContext): Command['env'] => ({
   PATH: `${dirname(interpreter)}:/usr/local/bin:/usr/bin:/bin`,
   LANG: 'C.UTF-8',
   ...createLibraryEnvironment(),

@@ -2,6 +2,7 @@ import { FakeClock, flushPromises, until } from '@das/testing';
 import { expectedMs, takenMs } from '../core/pool-plan.js';
 import { NotStartedError } from '@das/sandbox';
 import { type FakeStart, FakeProcess, fakeStart } from '../testing/fake-launch.js';
+import type { InPlacePool } from './in-place-pool.js';
 import { VenvPools } from './venv-pools.js';
 import { WorkerPool } from './worker-pool.js';
 import { WorkerPools } from './worker-pools.js';
@@ -16,6 +17,7 @@ const noVenvs = new VenvPools({
     throw new Error('there are no virtual environments');
   },
 });
+const noWorkspaces = { size: 0, endJob: () => undefined, close: () => undefined } as unknown as InPlacePool;
 
 describe('the pools of a node', () => {
   let clock: FakeClock;

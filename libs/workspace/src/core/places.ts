@@ -39,6 +39,7 @@ export function comparePlaces(submitter: Place, node: NodePlace): Sharing {
     return isSame('folder') ? { shares: 'machine' } : otherFolder;
   }
   if (node.isContainer) return otherSystem;
-  if (!node.isNetworkFolder) return { refusal: 'it is another machine, and your folder is not on a network file system' };
+  if (!node.isNetworkFolder)
+    return { refusal: 'it is another machine, and your folder is not on a network file system' };
   return isSame('folder') ? { shares: 'files' } : otherFolder;
 }

@@ -17,6 +17,8 @@ export type ProcessLimits = Readonly<Record<string, readonly [soft: number | nul
 export interface JobNote {
   /** The identity of the cluster, from `GET /v1/job-defaults`. */
   readonly cluster: string;
+  /** The owner of the job in that cluster. Other users possibly cannot see the job. */
+  readonly user?: string | undefined;
   /** Added when the cluster has accepted the job. */
   readonly job?: string | undefined;
   /** The working directory of the items. */
@@ -47,7 +49,10 @@ export interface Proof extends JobNote {
 }
 
 /** The fields of a job that a proof covers. */
-export type ProvenJob = Pick<JobSpec, 'language' | 'filename' | 'code' | 'bundle' | 'command' | 'params' | 'exactParams'> & {
+export type ProvenJob = Pick<
+  JobSpec,
+  'language' | 'filename' | 'code' | 'bundle' | 'command' | 'params' | 'exactParams'
+> & {
   readonly job: string;
 };
 

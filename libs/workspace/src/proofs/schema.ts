@@ -13,6 +13,7 @@ const { run, words, once, stdin } = commandSchema.shape;
 /** Parsing a proof with this schema removes its key and its variables. */
 export const jobNoteSchema = z.object({
   cluster: z.string(),
+  user: z.string().optional(),
   job: z.string().optional(),
   folder: path,
   codeFolder: path.optional(),

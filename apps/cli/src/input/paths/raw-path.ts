@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { decodeFileName } from '@das/bundles';
+import { decodeExactly, decodeFileName } from '@das/bundles';
 
 /** The character that Node.js substitutes for bytes that are not UTF-8. */
 const replacement = '\ufffd';
@@ -23,6 +23,14 @@ export async function findRawPaths(path: string): Promise<Buffer[]> {
  */
 export const nameFile = (path: string | Buffer, shown: string): string =>
   typeof path === 'string' ? shown : decodeFileName(path).split('/').slice(-shown.split('/').length).join('/');
+
+/** Returns `typed` with the bytes that Node.js has replaced in it. They come from `path`, which is the same file. */
+export function withExactBytes(path: string | Buffer, typed: string): string {
+  if (typeof path === 'string') return typed;
+  const exact = decodeExactly(path).split('/');
+  const names = typed.split('/');
+  return names.map((name, at) => (name.includes(replacement) ? exact.at(at - names.length) : name)).join('/');
+}
 
 async function findEntries(folder: Buffer, name: string): Promise<Buffer[]> {
   const entries = await readdir(folder, { encoding: 'buffer' }).catch(() => []);

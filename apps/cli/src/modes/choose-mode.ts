@@ -1,0 +1,73 @@
+import { resolve } from 'node:path';
+import process from 'node:process';
+import type { ClusterClient } from '@das/client';
+import { type JobView, api, detectLanguage } from '@das/contracts';
+import { type JobNote, ProofFolder } from '@das/workspace';
+import { withWaitNotes } from '../client/wait-notes.js';
+import type { Context } from '../context.js';
+import { UsageError } from '../core/parse.js';
+import { isArchive, isFolder } from '../input/code.js';
+import { InPlaceMode } from './in-place-mode.js';
+import { resolveLocalProgram } from './local-program.js';
+import type { JobMode, ModeOptions } from './mode.js';
+import { SandboxMode } from './sandbox-mode.js';
+
+type ModeContext = Context<ModeOptions & Context['options'] & { readonly each?: boolean }>;
+
+/**
+ * Returns whether a job is a sandbox job, whatever the policy of the cluster is. `script` is undefined for a command.
+ * @throws UsageError if the user has asked for the opposite.
+ */
+function needsSandbox({ options }: ModeContext, script?: string): boolean {
+  const reasons = {
+    [`a job from ${process.platform}`]: process.platform !== 'linux',
+    'an archive': script !== undefined && isArchive(script),
+    WebAssembly: (options.language ?? detectLanguage(script ?? '')) === 'wasm',
+    'a command with --each': options.each === true,
+  };
+  const [reason] = Object.entries(reasons).find(([, applies]) => applies) ?? [];
+  if (reason === undefined || options.sandbox !== false) return reason !== undefined || options.sandbox === true;
+  throw new UsageError(`${reason} always runs in a sandbox`, { field: '--no-sandbox', hint: 'omit it' });
+}
+
+/** Finds mistakes in the arguments before the cluster is asked for its policy, because that request can start a cluster. @throws UsageError. */
+export async function checkProgram(context: ModeContext, words: readonly string[], script?: string): Promise<void> {
+  const { options, io } = context;
+  if (needsSandbox(context, script) || (script !== undefined && (await isFolder(resolve(io.cwd, script))))) return;
+  await resolveLocalProgram(words, options, io);
+}
+
+/** Returns the mode of a new job. Asks the cluster, unless the job is a sandbox job anyway. @throws UsageError, and the errors of requests. */
+export async function chooseMode(context: ModeContext, script?: string): Promise<JobMode> {
+  const sandbox = new SandboxMode(context);
+  if (needsSandbox(context, script)) return sandbox;
+  const defaults = await readDefaults(await context.createClient());
+  return (context.options.sandbox ?? defaults.sandbox) ? sandbox : createInPlaceMode(context, defaults);
+}
+
+/** Returns the mode of a retry, which is that of the old job. @throws UsageError if this user cannot retry the job here. */
+export async function recallMode(context: ModeContext, client: ClusterClient, job: JobView): Promise<JobMode> {
+  const { options, io } = context;
+  const isSandbox = job.workspace === undefined;
+  if ((options.sandbox ?? isSandbox) !== isSandbox || (!isSandbox && needsSandbox(context)))
+    throw new UsageError(`job ${job.id} ran ${isSandbox ? 'in a sandbox' : 'in place'}, and so must its retry`, {
+      field: isSandbox ? '--no-sandbox' : '--sandbox',
+      hint: 'to change this, submit a new job with das run',
+    });
+  if (job.workspace === undefined) return new SandboxMode(context);
+  const earlier = await new ProofFolder(io.env).readNote(job.workspace);
+  if (earlier === undefined || (earlier.job ?? job.id) !== job.id)
+    throw new UsageError(`job ${job.id} ran in place, but it was not submitted from this account and home`, {
+      hint: `run das retry ${job.id} where the job was submitted, or submit a new job with das run`,
+    });
+  if (earlier.folder !== io.cwd) context.note(`the retry runs in ${earlier.folder}, as the old job did`);
+  return createInPlaceMode(context, await readDefaults(client), earlier);
+}
+
+const readDefaults = (client: ClusterClient) => withWaitNotes({ client }, client.call(api.getJobDefaults, {}));
+
+const createInPlaceMode = (
+  { io, options, note }: ModeContext,
+  { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
+  earlier?: JobNote,
+): JobMode => new InPlaceMode({ io, cluster, user, include: options.include ?? [], earlier }, note);

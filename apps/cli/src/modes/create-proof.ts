@@ -1,0 +1,126 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { relative } from 'node:path';
+import { decodeExactly, decodeSource, isOutside } from '@das/bundles';
+import { type CommandSpec, type Language, type Variables, withUnixLines } from '@das/contracts';
+import { toPlainJson } from '@das/input';
+import { findProgram } from '@das/platform/basics';
+import {
+  type JobNote,
+  type Proof,
+  type ProvenCode,
+  createWorkspaceKey,
+  readPlace,
+  readProcessSettings,
+} from '@das/workspace';
+import { UsageError } from '../core/parse.js';
+import { resolveNodePath } from '../input/node-paths.js';
+import type { Program } from '../input/program.js';
+import type { ProcessIo } from '../process-io.js';
+import type { Draft } from './mode.js';
+
+/** All that a proof needs besides the job. */
+export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
+  readonly io: ProcessIo;
+  /** The values of `--include`. */
+  readonly include: readonly string[];
+  /** For a retry: the note of the old job. Nothing in a proof comes from the cluster, which could otherwise choose what runs. */
+  readonly earlier?: JobNote | undefined;
+}
+
+const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
+
+/** Describes a job and the environment of this process, under a new key. @throws UsageError. */
+export async function createProof({ spec, program, list }: Draft, source: ProofSource): Promise<Proof> {
+  const { io, earlier, cluster, user } = source;
+  const folder = earlier?.folder ?? io.cwd;
+  const given = (spec['env'] ?? {}) as Variables;
+  const variables = { ...readShellVariables(io), ...given };
+  const { code, codeFolder } = describeProgram(program, earlier);
+  const outside = (list?.named ?? []).filter((path) => isOutside(relative(folder, path)));
+  const paths = [
+    ...(earlier?.grants.paths ?? []),
+    ...source.include.map((path) => toGrantedPath(path, io)),
+    ...outside,
+  ];
+  const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];
+  checkRecalledVariables(names, variables);
+  return {
+    key: createWorkspaceKey(),
+    cluster,
+    user,
+    folder,
+    codeFolder,
+    code,
+    params: { ...earlier?.params, ...toPlainJson((spec['params'] ?? {}) as JobNote['params']) },
+    grants: { paths: [...new Set(paths)], variables: [...new Set(names)] },
+    place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
+    }),
+    interpreter: findInterpreter(code.language, variables),
+    variables,
+    ...readProcessSettings(),
+  };
+}
+
+/** Returns the variables that a program would get if the user had started it instead of `das`. */
+function readShellVariables({ env, callerVariables }: ProcessIo): Variables {
+  const entries =
+    callerVariables === undefined
+      ? Object.entries(env)
+      : decodeExactly(callerVariables)
+          .split('\0')
+          .map((entry) => entry.split(/=(.*)/s));
+  return Object.fromEntries(entries.flatMap(([name, value]) => (name && value !== undefined ? [[name, value]] : [])));
+}
+
+function describeProgram(
+  program: Program | undefined,
+  earlier: JobNote | undefined,
+): Pick<JobNote, 'code' | 'codeFolder'> {
+  if (program === undefined && earlier !== undefined) return earlier;
+  if (program === undefined) throw new TypeError('a new job needs a program');
+  const { language } = program.spec['code'] as { readonly language: Language };
+  const { filename, bytes = Buffer.of() } = program.code;
+  const text = decodeSource(Buffer.from(bytes), filename, language);
+  const digest = createHash('sha256')
+    .update(language === 'command' ? withUnixLines(text) : text)
+    .digest('hex');
+  const command = language === 'command' ? describeCommand(program.spec['command'], earlier?.code.command) : undefined;
+  return { code: { language, filename, digest, command }, codeFolder: program.folder };
+}
+
+/** As in the cluster, a corrected program keeps the arguments of the old one. */
+function describeCommand(given: unknown, old: ProvenCode['command']): ProvenCode['command'] {
+  const { run, words, once, stdin } = {
+    ...old,
+    words: undefined,
+    ...(given as Pick<CommandSpec, 'run'> & Partial<CommandSpec>),
+  };
+  return { run, words: words ?? (run === old?.run ? old.words : []), once, stdin };
+}
+
+function toGrantedPath(given: string, io: ProcessIo): string {
+  const path = resolveNodePath(given, io);
+  if (existsSync(path) || /[*?[{]/.test(given)) return path;
+  throw new UsageError(`there is no ${given}`, { field: '--include' });
+}
+
+/** The values of the old job were erased when it ended. */
+function checkRecalledVariables(names: readonly string[], variables: Variables): void {
+  const missing = names.find((name) => !Object.hasOwn(variables, name));
+  if (missing === undefined) return;
+  throw new UsageError(`the old job has --env ${missing}, but its value is not stored`, {
+    field: '--env',
+    hint: `add --env ${missing}=VALUE`,
+  });
+}
+
+function findInterpreter(language: Language, variables: Variables): string | undefined {
+  const name = interpreters[language];
+  const path = name && findProgram(name, variables['PATH'] ?? '', []);
+  if (name === undefined || path !== undefined) return path;
+  throw new UsageError(`the script needs ${name}, which is not in your PATH`, {
+    hint: 'install it, or use the interpreter of the nodes with --sandbox',
+  });
+}

@@ -1,0 +1,103 @@
+import { mkdir } from 'node:fs/promises';
+import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
+import { type JobOptions, type JobView, api, isJobEnded, workspaceKeyHeader } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
+import { createId } from '@das/platform/basics';
+import { type Proof, ProofFolder, tidyProofs, toWorkspaceId } from '@das/workspace';
+import type { Submission } from '../client/send-submission.js';
+import { submitJob } from '../client/submit.js';
+import { UsageError } from '../core/parse.js';
+import { createCodeParts } from '../input/code.js';
+import type { CommandOptions, Program } from '../input/program.js';
+import { type ProofSource, createProof } from './create-proof.js';
+import { resolveLocalProgram } from './local-program.js';
+import { type Draft, type JobMode, toFileInput } from './mode.js';
+import { readPathItems } from './path-items.js';
+
+/** Time for which the proofs of other jobs may delay the end of a command (ms). */
+const tidyMs = 2_000;
+
+/** Leaves the files and the variables of a job on this machine, and writes the proof with which its nodes run the job (ADR 82). */
+export class InPlaceMode implements JobMode {
+  readonly #proofs: ProofFolder;
+  #key = '';
+  #housework: Promise<unknown> = Promise.resolve();
+
+  constructor(
+    private readonly source: ProofSource,
+    private readonly note: (message: string) => void,
+  ) {
+    this.#proofs = new ProofFolder(source.io.env);
+  }
+
+  get headers(): Readonly<Record<string, string>> {
+    return { [workspaceKeyHeader]: this.#key };
+  }
+
+  resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {
+    return resolveLocalProgram(words, options, this.source.io);
+  }
+
+  async submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView> {
+    const proof = await createProof(draft, this.source);
+    await this.#proofs.create(proof).catch(({ code }: NodeJS.ErrnoException) => {
+      throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
+        hint: 'make this folder writable, or add --sandbox',
+      });
+    });
+    this.#key = proof.key;
+    let isSent = false;
+    const { signal } = submission;
+    const onSent = (): void => ((isSent = true), submission.onSent());
+    const job = await this.#send(client, draft, { signal, onSent }).catch(async (thrown: unknown) => {
+      if (!isSent || !mayBeAccepted(thrown, signal)) await this.#proofs.remove(toWorkspaceId(proof.key));
+      throw thrown;
+    });
+    // The job runs already, so an error must not end the command. The next command continues this work.
+    this.#housework = Promise.allSettled([this.#proofs.replace({ ...proof, job: job.id }), this.#tidy(client, proof)]);
+    return job;
+  }
+
+  /** A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them. */
+  async leave({ state, command }: JobView): Promise<void> {
+    await this.#housework;
+    if (!isJobEnded(state)) return;
+    const id = toWorkspaceId(this.#key);
+    await (command !== undefined && state === 'succeeded' ? this.#proofs.remove(id) : this.#proofs.end(id)).catch(
+      (error: unknown) => this.note(`your variables remain in ${this.#proofs.path}/${id}: ${getErrorMessage(error)}`),
+    );
+  }
+
+  async #send(client: ClusterClient, { spec, program, list, ...parts }: Draft, submission: Submission) {
+    const { env: _, ...shared } = spec;
+    for (const folder of (spec as JobOptions).write ?? []) await createFolder(folder);
+    const sent = program && (await createCodeParts(client, program.code, submission.signal));
+    const input = list === undefined ? parts.input : toFileInput(list, () => readPathItems(list));
+    const all = { ...parts, spec: { ...shared, ...program?.spec }, code: sent?.code, input, headers: this.headers };
+    return submitJob(client, all, `das-${createId()}`, submission);
+  }
+
+  #tidy(client: ClusterClient, { cluster, user, key }: Proof): Promise<void> {
+    const signal = AbortSignal.timeout(tidyMs);
+    const findState = (job: string) =>
+      client.call(api.getJob, { job }, { signal }).then(
+        ({ state }) => (isJobEnded(state) ? 'ended' : 'open'),
+        (thrown: unknown) => {
+          if (thrown instanceof ProblemError && thrown.problem.code === 'JOB_NOT_FOUND') return 'deleted' as const;
+          throw thrown;
+        },
+      );
+    return tidyProofs(this.#proofs, { cluster, user, findState }, client.clock.now(), toWorkspaceId(key));
+  }
+}
+
+/** Returns whether the job of a complete submission can exist although the client got this error. */
+const mayBeAccepted = (thrown: unknown, signal: AbortSignal): boolean =>
+  thrown instanceof ProblemError ? thrown.problem.status >= 500 : thrown instanceof NoClusterError || signal.aborted;
+
+/** `--write` creates a missing folder in every mode. */
+async function createFolder(folder: string): Promise<void> {
+  await mkdir(folder, { recursive: true }).catch(({ code }: NodeJS.ErrnoException) => {
+    throw new UsageError(`${folder} cannot be created (${code})`, { field: '--write' });
+  });
+}

@@ -1,0 +1,80 @@
+import { constants } from 'node:fs';
+import { access, open, readdir, realpath } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { InvalidBundleError, chooseEntry, isOutside } from '@das/bundles';
+import { bundleLanguages, languageExtensions } from '@das/contracts';
+import { UsageError } from '../core/parse.js';
+import { checkCodeOptions, isFolder } from '../input/code.js';
+import { checkSentFiles } from '../input/private-files.js';
+import {
+  type CommandOptions,
+  type Program,
+  checkScriptArguments,
+  isCommand,
+  resolveCommand,
+  resolveFile,
+  splitProgram,
+} from '../input/program.js';
+import type { ProcessIo } from '../process-io.js';
+
+/** Returns the script, program or command of a job in place. Only the file that the user has named is read. @throws UsageError. */
+export async function resolveLocalProgram(
+  words: readonly string[],
+  options: CommandOptions,
+  io: ProcessIo,
+): Promise<Program> {
+  const split = splitProgram(words, options);
+  if (!Array.isArray(split)) return split;
+  const [script, ...more] = split;
+  const path = resolve(io.cwd, script);
+  const isWhole = await isFolder(path);
+  checkCodeOptions({ entry: options.entry }, isWhole);
+  if (isWhole) checkScriptArguments(script, more, options);
+  else if (await isCompiled(path))
+    return resolveCommand(true, [script.includes('/') ? script : `./${script}`, ...more], options);
+  const name = isWhole ? await findEntry(script, path, options) : basename(path);
+  const shown = isWhole ? join(script, name) : script;
+  await checkSentFiles([resolve(io.cwd, shown)], io.env, 'SCRIPT');
+  const program = await resolveFile(shown, more, options, io);
+  const located = locate(program, isWhole ? path : dirname(path), name);
+  return isWhole || isCommand(program) ? located : withRealPath(located, path);
+}
+
+function locate({ code, spec, fallback }: Program, folder: string, filename: string): Program {
+  return {
+    code: { ...code, filename },
+    spec: { ...spec, code: { ...(spec['code'] as object), filename } },
+    folder,
+    fallback: fallback && locate(fallback, folder, filename),
+  };
+}
+
+/** Python and Node.js look for modules next to the target of a link, but a program keeps the name by which it was called. */
+async function withRealPath(script: Program, path: string): Promise<Program> {
+  const real = await realpath(path).catch(() => path);
+  return { ...locate(script, dirname(real), basename(real)), fallback: script.fallback };
+}
+
+async function isCompiled(path: string): Promise<boolean> {
+  try {
+    await access(path, constants.X_OK);
+    await using file = await open(path);
+    return (await file.read(Buffer.alloc(4), 0, 4, 0)).buffer.toString('latin1') === '\u007FELF';
+  } catch {
+    return false;
+  }
+}
+
+async function findEntry(shown: string, folder: string, { entry, language }: CommandOptions): Promise<string> {
+  if (entry !== undefined && isOutside(join(entry)))
+    throw new UsageError(`${entry} is outside the folder ${shown}`, { field: '--entry' });
+  if (entry !== undefined) return join(entry);
+  const languages = bundleLanguages.filter((one) => one === (language ?? one));
+  const extensions = languages.flatMap((one) => languageExtensions[one].map((ending) => `.${ending}`));
+  try {
+    return chooseEntry(await readdir(folder), undefined, extensions);
+  } catch (thrown) {
+    if (!(thrown instanceof InvalidBundleError)) throw thrown;
+    throw new UsageError(`${shown}: ${thrown.message}`, { field: 'SCRIPT', expected: thrown.expected });
+  }
+}

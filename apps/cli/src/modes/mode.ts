@@ -1,0 +1,37 @@
+import type { ClusterClient } from '@das/client';
+import type { JobView } from '@das/contracts';
+import type { InputPart, SubmissionParts } from '../client/multipart.js';
+import type { Submission } from '../client/send-submission.js';
+import type { FileList } from '../input/list-files.js';
+import type { CommandOptions, Program } from '../input/program.js';
+
+export interface ModeOptions extends CommandOptions {
+  /** `--sandbox` and `--no-sandbox`. Without them, the policy of the cluster decides. */
+  readonly sandbox?: boolean;
+}
+
+/** A job that is ready to be submitted. */
+export interface Draft extends Pick<SubmissionParts, 'retryOf' | 'input' | 'close'> {
+  /** The fields of the submission, except those of the code. */
+  readonly spec: Readonly<Record<string, unknown>>;
+  /** Omitted for a retry with the old code. */
+  readonly program?: Program | undefined;
+  /** The files of the job, if each file is one item. */
+  readonly list?: FileList | undefined;
+}
+
+/** The two ways to submit a job: in place, or to a sandbox. All methods throw UsageError, and the errors of requests. */
+export interface JobMode {
+  /** Reads the script, program or command. */
+  resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program>;
+  submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;
+  /** The headers with which the client adds items to the submitted job. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** Must be called when the client leaves the submitted job, with its last known state. Never throws. */
+  leave(job: JobView): Promise<void>;
+}
+
+/** Returns the input of a job whose items are files. `readLines` yields one JSON line for each file. */
+export const toFileInput = ({ files }: FileList, readLines: InputPart['open']): InputPart[] => [
+  { name: files.length === 1 ? (files[0]?.name ?? '') : `${files.length} files`, open: readLines },
+];

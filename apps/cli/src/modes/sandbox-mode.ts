@@ -1,0 +1,58 @@
+import type { ClusterClient } from '@das/client';
+import { type JobOptions, type JobView, limits } from '@das/contracts';
+import { formatBytes } from '@das/kernel';
+import { createId } from '@das/platform/basics';
+import { checkCapacity } from '../client/check-capacity.js';
+import type { InputPart } from '../client/multipart.js';
+import type { Submission } from '../client/send-submission.js';
+import { submitJob } from '../client/submit.js';
+import type { Context } from '../context.js';
+import { formatCount } from '../core/format.js';
+import { createCodeParts } from '../input/code.js';
+import { JobFiles } from '../input/file-items.js';
+import { type FileList, checkSentList } from '../input/list-files.js';
+import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
+import { listVariableNotes } from '../output/variable-notes.js';
+import { type Draft, type JobMode, toFileInput } from './mode.js';
+
+/** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
+export class SandboxMode implements JobMode {
+  readonly headers = {};
+
+  constructor(private readonly context: Pick<Context, 'io' | 'note'>) {}
+
+  async resolveProgram(words: readonly string[], options: CommandOptions): Promise<Program> {
+    const program = await resolveProgram(words, options, this.context.io);
+    for (const remark of program.code.remarks ?? []) this.context.note(remark);
+    return program;
+  }
+
+  async submit(
+    client: ClusterClient,
+    { spec, program, list, ...parts }: Draft,
+    submission: Submission,
+  ): Promise<JobView> {
+    const { io, note } = this.context;
+    const { signal } = submission;
+    // The standard error of `das exec` belongs to its command, and a retry has the variables of the old job.
+    if (parts.retryOf === undefined && 'origin' in spec && program !== undefined && isCommand(program))
+      listVariableNotes(new TextDecoder().decode(program.code.bytes), spec['env'] ?? {}, io.env).forEach(note);
+    if (list !== undefined) await checkSentList(list, io);
+    if ((program?.code.bundle ?? list) !== undefined) await checkCapacity(client, spec, signal);
+    const sent = program && (await createCodeParts(client, program.code, signal));
+    const input = list === undefined ? parts.input : await this.#sendFiles(client, list, spec, signal);
+    const all = { ...parts, spec: { ...spec, ...program?.spec, ...sent?.spec }, code: sent?.code, input };
+    return submitJob(client, all, `das-${createId()}`, submission);
+  }
+
+  async leave(): Promise<void> {}
+
+  async #sendFiles(client: ClusterClient, list: FileList, spec: JobOptions, signal: AbortSignal): Promise<InputPart[]> {
+    const items = new JobFiles(list.files, list.option);
+    const { files, bytes } = await items.send(client, signal, spec.sample);
+    // The upload of a few small files takes no time that needs an explanation.
+    if (bytes > limits.packedFileBytesMax)
+      this.context.note(`sent ${formatCount(files, 'file')} (${formatBytes(bytes)})`);
+    return toFileInput(list, () => items.readLines());
+  }
+}

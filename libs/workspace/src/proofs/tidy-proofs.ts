@@ -1,0 +1,32 @@
+import type { JobNote } from '../core/proof.js';
+import { canAskFor, isAbandoned } from '../core/tidy.js';
+import type { ProofFolder, Shelf } from './proof-folder.js';
+
+/** The cluster with which a client works. */
+export interface JobSource extends Pick<JobNote, 'cluster' | 'user'> {
+  readonly findState: (job: string) => Promise<'open' | 'ended' | 'deleted'>;
+}
+
+/** Number of jobs for which one call asks. A run adds one note and checks several, so the notes of deleted jobs cannot pile up. */
+const questionsMax: Readonly<Record<Shelf, number>> = { open: 32, ended: 3 };
+
+/**
+ * Erases the variables of jobs that have ended without their client, and deletes the notes of deleted jobs. Begins with the files that were
+ * checked least recently. `now` is in ms since 1970, and `except` is the workspace of the caller's own job.
+ * @throws file system errors, and those of `findState`. A later call continues the work.
+ */
+export async function tidyProofs(proofs: ProofFolder, source: JobSource, now: number, except?: string): Promise<void> {
+  for (const shelf of ['ended', 'open'] as const) {
+    let questions = questionsMax[shelf];
+    for (const { id, touchedAt } of await proofs.list(shelf)) {
+      if (id === except || questions === 0) continue;
+      const note = await proofs.readNote(id);
+      if (note !== undefined && canAskFor(note, source)) {
+        questions -= 1;
+        const state = await source.findState(note.job);
+        if (state === 'deleted') await proofs.remove(id);
+        else await (state === 'ended' && shelf === 'open' ? proofs.end(id) : proofs.touch(shelf, id, now));
+      } else if (isAbandoned(note, now - touchedAt)) await proofs.remove(id);
+    }
+  }
+}
