@@ -104,9 +104,12 @@ export class Submitter {
       const record = await this.accept(submission, { ...options, traceparent }, notes);
       if (record.spec.job !== options.job) return record;
       this.metrics.count('das_jobs_submitted_total');
-      const { job, code, retry, command } = record.spec;
+      const { job, code, retry, command, workspace } = record.spec;
       const action = command?.once === true ? 'command.run' : retry ? 'job.retry' : 'job.submit';
-      options.caller.audit({ action, object: job, detail: { code, network: submission.network === true } });
+      // A job in place always has the network.
+      const access =
+        workspace === undefined ? { network: submission.network === true } : { network: true, inPlace: true };
+      options.caller.audit({ action, object: job, detail: { code, ...access } });
       return record;
     });
   }

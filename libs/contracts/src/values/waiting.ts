@@ -1,6 +1,6 @@
 import { z } from 'zod';
 
-/** Why a job does not use more slots. The leader reports the reasons. While there is none, the API reports `leader`. */
+/** Why a job does not use more slots. The leader reports the reasons. While no node leads, the API reports `leader`. */
 const waitingCodes = [
   'slots',
   'placement',

@@ -48,7 +48,7 @@ const startMsMax = 60_000;
 
 /** Maximum number of nodes that get their own note because they lack the workspace of a job. */
 const notedNodesMax = 10;
-/** Pause between two checks of a job in place that waits for a node (ms). No event reports that an allocator is gone. */
+/** Pause between two checks of a job in place that waits for a node (ms). No event reports that an allocator has ended. */
 const reviewAwaitedMs = 1_000;
 
 /** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */

@@ -18,7 +18,7 @@ describe('a job in place', () => {
     createJobRecord('j', 1_000, {
       spec: { options, workspace: { id: 'a'.repeat(64), ownNodes: own.map(parseNodeId) }, ...spec },
     });
-  const beat = (name: string, more: Partial<ExecutorHeartbeat> = {}): Plan => {
+  const report = (name: string, more: Partial<ExecutorHeartbeat> = {}): Plan => {
     const node = parseNodeId(name);
     const heartbeat = { ...createHeartbeat(node, 1, cluster.listAttempts(node)), ...more };
     return cluster.do({ kind: 'heartbeat', heartbeat });
@@ -27,16 +27,16 @@ describe('a job in place', () => {
     cluster.plans.flatMap(({ attempts }) => attempts).findLast(({ node }) => node === name)!;
   /** The node arrives if it is new, and refuses its part. */
   function refuse(name: string, more: Partial<ExecutorHeartbeat> = {}, message = 'no proof'): Plan {
-    beat(name, more);
+    report(name, more);
     const incompatible = { code: 'WORKSPACE_UNAVAILABLE', message, hint: 'Use --sandbox' };
     return cluster.finish(findAttempt(name), { outcome: 'abandoned', unstarted: true, incompatible });
   }
   const lose = (name: string) => cluster.do({ kind: 'nodeLost', node: parseNodeId(name), reason: 'dead' });
   const listNotes = () => cluster.plans.flatMap(({ notes }) => notes.map(({ message }) => message));
   const findFailure = () => cluster.plans.flatMap(({ advances }) => advances)[0]?.failure;
-  const requestNodes = () => beat('login', { slots: 0, requestsNodes: true });
+  const requestNodes = () => report('login', { slots: 0, requestsNodes: true });
   /** Lets more time pass than other jobs wait. Returns the failure, or why the job waits and how many slots it wants. */
-  function waitLong(send: () => unknown = () => beat('lab')) {
+  function waitLong(send: () => unknown = () => report('lab')) {
     cluster.wait(2 * awayMs);
     send();
     const waiting = listWaiting(cluster.state, cluster.now, 0);
@@ -44,7 +44,7 @@ describe('a job in place', () => {
   }
 
   it('names a refusing node once with the remedy, and asks it again only after its restart', () => {
-    beat('own');
+    report('own');
     cluster.load(createRecord(['own']));
     refuse('lab');
     expect(cluster.wait(2 * awayMs).sendHeartbeat('lab', 1).attempts).toEqual([]);
@@ -52,11 +52,11 @@ describe('a job in place', () => {
     expect(listWaiting(cluster.state, cluster.now, 0)[0]?.waiting.text).toContain(
       'The only slot of the nodes that fit',
     );
-    expect(beat('lab', { epoch: 'e2' }).attempts).toMatchObject([{ node: 'lab' }]);
+    expect(report('lab', { epoch: 'e2' }).attempts).toMatchObject([{ node: 'lab' }]);
   });
 
   it('has few notes and a short failure with hundreds of nodes', () => {
-    beat('last');
+    report('last');
     cluster.load(createRecord());
     for (let index = 0; index < 200; index++) refuse(`lab-${index}`);
     expect([listNotes().length, findFailure()]).toEqual([11, undefined]);
@@ -67,11 +67,11 @@ describe('a job in place', () => {
   });
 
   it.each([
-    ['an unrelated node is lost with a part', () => [beat('other'), lose('other')], []],
-    ['an unrelated node is drained', () => beat('other', { drained: true }), []],
-    ['its own node has no slots', () => beat('own', { slots: 0 }), ['own']],
+    ['an unrelated node is lost with a part', () => [report('other'), lose('other')], []],
+    ['an unrelated node is drained', () => report('other', { drained: true }), []],
+    ['its own node has no slots', () => report('own', { slots: 0 }), ['own']],
   ])('fails at once although %s', (_, prepare, own) => {
-    beat('lab');
+    report('lab');
     cluster.load(createRecord(own));
     prepare();
     refuse('lab');
@@ -94,16 +94,16 @@ describe('a job in place', () => {
   });
 
   it.each([[{}], [{ cpus: 2 }]])('with %j waits for its own node, and runs when it returns', (more) => {
-    beat('lab');
+    report('lab');
     cluster.load(createRecord(['own'], { options: { ...options, ...more } }));
     if (!('cpus' in more)) refuse('lab');
     expect(waitLong()).toEqual({ code: 'workspace', text: 'It waits for the return of own.', wantsNodes: false });
     expect(listNotes().filter((note) => note.includes('It waits'))).toHaveLength(1);
-    expect(beat('own', { slots: 2 }).attempts[0]).toMatchObject({ node: 'own' });
+    expect(report('own', { slots: 2 }).attempts[0]).toMatchObject({ node: 'own' });
   });
 
   it('waits for a node on which it has run, until that node refuses', () => {
-    beat('nfs');
+    report('nfs');
     cluster.load(createRecord());
     cluster.finish(findAttempt('nfs'), { busyMs: 1_000 });
     refuse('lab');
@@ -139,14 +139,14 @@ describe('a job in place', () => {
     expect(refuse('new', temporary).advances).toMatchObject([{ failure }]);
   });
 
-  it('does not wait for an allocator that is gone', () => {
+  it('does not wait for an allocator that has ended', () => {
     requestNodes();
     cluster.load(createRecord());
     refuse('lab');
     expect(waitLong()).toMatchObject(failure);
   });
 
-  it('stops to request nodes after three refusals if it has run', () => {
+  it('stops requesting nodes after three refusals if it has run', () => {
     requestNodes();
     cluster.load(createRecord(), { committed: 1 });
     const wishes = ['a', 'b', 'c'].map((name) => (refuse(name, temporary), waitLong(requestNodes)));

@@ -73,7 +73,7 @@ function findAwaited(state: AssignerState, job: TrackedJob, now: number): Waitin
   const down = [...expected].filter((name) => isDown(state, name, now));
   if (down.length > 0)
     return { code: 'workspace', text: `It waits for the return of ${formatList(down)}.`.slice(0, 300) };
-  // The store does not say where a job has run. If even a node of the submitter refuses, the proof or the folder is gone.
+  // The store does not say where a job has run. If even a node of the submitter refuses, the proof or the folder was deleted.
   if (job.hasRunEarlier && !listOwnNodes(job).some((name) => lacksWorkspace(job.incompatible.get(name)?.reason)))
     return { code: 'workspace', text: 'It waits for the return of a node on which it has run.' };
   return undefined;
