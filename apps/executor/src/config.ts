@@ -64,7 +64,7 @@ export const executorConfig = z.object({
     .enum(['true', 'false'])
     .default('false')
     .describe(
-      'Whether an autoscaler adds nodes while jobs wait. A job that fits no present node is then accepted, and waits without a limit. Set it on the control nodes.',
+      'Whether an autoscaler adds nodes while jobs wait. A job that fits no present node is then accepted, and waits without a limit. Set it on the control nodes, and give the added nodes the label temporary.',
     ),
   DAS_ALLOW_OWN: z
     .enum(['true', 'false'])
