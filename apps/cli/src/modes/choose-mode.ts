@@ -70,4 +70,4 @@ const createInPlaceMode = (
   { io, options, note }: ModeContext,
   { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
   earlier?: JobNote,
-): JobMode => new InPlaceMode({ io, cluster, user, include: options.include ?? [], earlier }, note);
+): JobMode => new InPlaceMode({ io, cluster, user, include: options.include ?? [], earlier }, options, note);

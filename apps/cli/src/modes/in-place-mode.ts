@@ -4,6 +4,9 @@ import { type JobOptions, type JobView, api, isJobEnded, workspaceKeyHeader } fr
 import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';
 import { type Proof, ProofFolder, tidyProofs, toWorkspaceId } from '@das/workspace';
+import { CliClient } from '../client/cli-client.js';
+import type { GlobalOptions } from '../client/endpoint.js';
+import { listOwnNodes } from '../client/own-nodes.js';
 import type { Submission } from '../client/send-submission.js';
 import { submitJob } from '../client/submit.js';
 import { UsageError } from '../core/parse.js';
@@ -25,6 +28,7 @@ export class InPlaceMode implements JobMode {
 
   constructor(
     private readonly source: ProofSource,
+    private readonly options: GlobalOptions,
     private readonly note: (message: string) => void,
   ) {
     this.#proofs = new ProofFolder(source.io.env);
@@ -73,7 +77,15 @@ export class InPlaceMode implements JobMode {
     for (const folder of (spec as JobOptions).write ?? []) await createFolder(folder);
     const sent = program && (await createCodeParts(client, program.code, submission.signal));
     const input = list === undefined ? parts.input : toFileInput(list, () => readPathItems(list));
-    const all = { ...parts, spec: { ...shared, ...program?.spec }, code: sent?.code, input, headers: this.headers };
+    const ownNodes =
+      client instanceof CliClient ? await listOwnNodes(client.endpoint, this.options, this.source.io) : [];
+    const all = {
+      ...parts,
+      spec: { ...shared, ...program?.spec, ownNodes },
+      code: sent?.code,
+      input,
+      headers: this.headers,
+    };
     return submitJob(client, all, `das-${createId()}`, submission);
   }
 
