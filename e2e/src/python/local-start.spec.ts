@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, sandboxPolicy } from '../harness.js';
+import { dasProgram, needsCluster } from '../harness.js';
 import { pythons, runChecked, sdk } from './pytest.js';
 
 needsCluster();
@@ -23,7 +23,6 @@ describe('das_node without a running cluster', () => {
     writeFileSync(join(folder, 'das'), das, { mode: 0o700 });
     const env = {
       PATH: `${folder}:${process.env['PATH']}`,
-      ...sandboxPolicy,
       HOME: folder,
       DAS_HOME: join(folder, 'home'),
       DAS_PYTHON: pythons.debian,
