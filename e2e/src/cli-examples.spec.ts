@@ -4,12 +4,13 @@ import { spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
-import { runDas } from './command-line.js';
-import { clusterForTests, parseLines, repository, shared } from './harness.js';
+import { runDasWith } from './command-line.js';
+import { clusterForTests, parseLines, repository } from './harness.js';
 
 const folder = createTestFolder();
-const running = clusterForTests(shared.twoNodes);
-const das = (args: readonly string[]) => runDas(running, folder, ...args);
+const env = { HOME: folder };
+const running = clusterForTests({ nodes: 2, inPlace: true, env });
+const das = (args: readonly string[]) => runDasWith(running, folder, args, { env });
 
 describe('das run', () => {
   it('runs every example', async () => {
@@ -36,9 +37,9 @@ describe('das run', () => {
       const script = join(repository, 'examples/das-quality/das_quality.py');
       const refused = await das(['run', script]);
       expect([refused.code, refused.stderr]).toEqual([2, expect.stringContaining('url')]);
-      const offline = await das(['run', script, '--retries', '0', '--param', `url=${url}`]);
+      const offline = await das(['run', script, '--sandbox', '--retries', '0', '--param', `url=${url}`]);
       expect([offline.code, offline.stderr]).toEqual([1, expect.stringContaining('--network')]);
-      const { code, stdout } = await das(['run', script, '--network', '--param', `url=${url}`]);
+      const { code, stdout } = await das(['run', script, '--param', `url=${url}`]);
       const ranked = parseLines<{ quality: number }>(stdout);
       expect(code).toBe(0);
       expect(ranked).toHaveLength(14);

@@ -177,7 +177,8 @@ describe('the value of a variable', () => {
     const step = listSteps(readPage('docs/guides/workloads/call-an-api.md')).find(({ files }) => 'enrich.py' in files);
     await writeFiles(folder, step!.files);
     const startedAt = Date.now();
-    const { ended } = startLine(running, folder, step!.command, [], { env: { API_KEY: secret } });
+    const line = `${step!.command} --sandbox --network --env API_KEY`;
+    const { ended } = startLine(running, folder, line, [], { env: { API_KEY: secret } });
     const { stdout, stderr } = await ended.finally(() => server.close());
     expect(stdout).toBe(lines(count, (n) => ({ id: String(n) })));
     // Load can only delay a request, so it cannot make this check fail.

@@ -71,6 +71,7 @@ export const table = {
   ffmpeg: { programs: ['ffmpeg'], apt: ['ffmpeg'] },
   fonts: { paths: ['/usr/share/fonts/truetype/dejavu'], apt: ['fonts-dejavu-core'] },
   genomics: { programs: ['minimap2', 'samtools'], apt: ['minimap2', 'samtools'] },
+  make: { programs: ['make'], apt: ['make'] },
   pip: { paths: toModules('pip'), apt: ['python3-pip'] },
   pillow: { paths: toModules('PIL'), apt: ['python3-pil'] },
   pandas: { paths: toModules('pandas'), apt: ['python3-pandas'] },

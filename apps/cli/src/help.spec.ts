@@ -38,7 +38,7 @@ describe('das run --help', () => {
   it.each([
     '--retries <n> number of retries of a failed item, 0 to 100 (default: 2)',
     'if it has not ended, 1s to 30d (default: none)',
-    '--network allow the job to use the network of the nodes (default: no network access)',
+    '--network allow a sandbox job to use the network of the nodes (default: only jobs in place have the network)',
   ])('states the range and the default: %s', async (text) =>
     expect((await readHelp('run')).replace(/\s+/g, ' ')).toContain(text),
   );

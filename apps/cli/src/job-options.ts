@@ -36,7 +36,7 @@ export const inputFlags: Flags = {
     '--input <files...>':
       'files with the items, quoted patterns, or - for standard input (default: standard input, if the job needs items)',
     '--files <paths...>':
-      'files of any size, folders or quoted patterns; each file is one item; - reads their names from standard input',
+      'files of any size, folders or quoted patterns; each file is one item, which is sent only with --sandbox; - reads their names from standard input',
     '--range <a:b>': 'integers a to b-1 as input items, e.g. 0:1000; a..b includes b',
   },
   input: {
@@ -80,7 +80,7 @@ export const scriptFlags: Flags = {
   },
   code: {
     '--include <path>': [
-      "files of any size for all items, read-only in the working directory: a file, a folder or a quoted pattern, below the script's folder, or below the current folder for --command; can be repeated",
+      "with --sandbox, send files of any size to all items, read-only in the working directory (in place, items read your files): a file, a folder or a quoted pattern, below the script's folder, or below the current folder for --command; can be repeated",
       collect,
     ],
     '--entry <file>':

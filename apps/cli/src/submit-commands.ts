@@ -25,7 +25,8 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
     .summary('run a script, a program or a command')
     .description(
       'Run a script, a folder or an archive (.zip, .tar, .tgz). The script defines map(item), which is called for every item, or main(params), which is called once. ' +
-        'Or run any program with its arguments: it reads items as lines and writes results as lines.',
+        'Or run any program with its arguments: it reads items as lines and writes results as lines. ' +
+        'Items run in place: in your folder, with your programs and variables. With --sandbox, they have only what you send.',
     )
     .addHelpText('after', exitCodesHelp)
     .action(bound(async () => (await import('./commands/run.js')).run));
@@ -33,7 +34,8 @@ export function addSubmitCommands(program: Command, bound: Bind): void {
   addJobOptions(program.command('sync <folder>'), [inputFlags, scriptFlags])
     .summary('run a folder or script again whenever its files change')
     .description(
-      'Run a folder or script, and run it again whenever its files change, until Ctrl-C. A change cancels the current run.',
+      'Run a folder or script, and run it again whenever its files change, until Ctrl-C. A change cancels the current run. ' +
+        'If the job writes into the watched folder, it runs again, unless .dasignore lists these files.',
     )
     .action(bound(async () => (await import('./commands/sync.js')).sync));
   addRetryCommand(program, bound);
@@ -52,7 +54,7 @@ function addExecCommand(program: Command, bound: Bind): void {
     )
     .option(
       '--include <path>',
-      'file, folder or quoted pattern below the current folder to send with the command; can be repeated',
+      'with --sandbox or --each: file, folder or quoted pattern below the current folder to send with the command; can be repeated',
       collect,
     )
     .option(

@@ -21,10 +21,12 @@ const joinCommand = /echo das_\S+ \| das join \S+ -/;
 let printedJoinCommand = '';
 
 const getFolder = (machine: string): string => join(machines.folder, `${machine}-work`);
+const getHome = (machine: string): string => join(machines.folder, `${machine}-home`);
 
 function runOn(machine: string, line: string): Promise<Ended> {
   const das = `das() { "${process.execPath}" "${dasProgram}" "$@"; }`;
-  const env = { ...process.env, DAS_HOME: join(machines.folder, machine), DAS_SLOTS: '2' };
+  // With its own HOME, the second machine cannot run jobs in place.
+  const env = { ...process.env, HOME: getHome(machine), DAS_HOME: join(machines.folder, machine), DAS_SLOTS: '2' };
   return startProcess(['ip', 'netns', 'exec', machine, 'bash', '-c', `${das}\n${line}`], getFolder(machine), env).ended;
 }
 
@@ -61,7 +63,8 @@ function switchOffGreen(): void {
 describe('a new user', () => {
   beforeAll(async () => {
     await machines.make();
-    for (const machine of [first, second]) mkdirSync(getFolder(machine));
+    for (const folder of [first, second].flatMap((machine) => [getFolder(machine), getHome(machine)]))
+      mkdirSync(folder);
     cpSync(join(repository, 'examples/word-count/corpus'), join(getFolder(first), 'messages'), { recursive: true });
   });
   afterAll(async () => {

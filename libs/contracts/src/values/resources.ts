@@ -49,7 +49,7 @@ export const resourceLimitsSchema = z
     scratchBytes: defineLimit(mib, 1024 * gib, {
       flag: '--scratch',
       unit: 'size',
-      help: 'size limit for all files of a worker, except its output files',
+      help: 'with --sandbox: size limit for all files of a worker, except its output files',
       fallback: "the node's limit",
     }),
     itemOutputBytes: defineLimit(1, 16 * mib, {
