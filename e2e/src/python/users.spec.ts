@@ -25,12 +25,12 @@ print(das_node.__file__)
 print(importlib.metadata.version('das-node'), importlib.util.find_spec('das'))`;
 
 describe('das_node', () => {
-  const { getEnv } = pythonClusterForTests(python);
+  const { getEnv } = pythonClusterForTests(python, { inPlace: true, env: { HOME: createTestFolder() } });
 
   it('runs the example notebook in a kernel', async () => {
     const folder = createTestFolder();
     const notebook = join(repository, 'examples/notebook/digits.ipynb');
-    const outputs = await runChecked([python, '-c', executeNotebook, notebook], folder, { ...getEnv(), HOME: folder });
+    const outputs = await runChecked([python, '-c', executeNotebook, notebook], folder, getEnv());
     for (const shown of ['100%', 'ValueError', '<table', "'gamma': 0.001"]) expect(outputs).toContain(shown);
   });
 
