@@ -155,7 +155,7 @@ export function copyResults(
       nulls.take(bytes);
       await write(bytes);
     }
-    const note = nulls.note(job.id);
+    const note = nulls.note(job);
     if (note !== undefined) context.note(note);
   });
 }

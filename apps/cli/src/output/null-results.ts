@@ -1,3 +1,5 @@
+import type { JobView } from '@das/contracts';
+
 const line = Buffer.from('null\n');
 
 /** Detects a result that contains only `null` lines. In this case, the script probably prints its results instead of returning them. */
@@ -12,8 +14,8 @@ export class NullResults {
   }
 
   /** Returns a note for the user if all results are `null`. Returns undefined if there is another value, or no result. */
-  note(job: string): string | undefined {
-    if (this.#others || this.#bytes === 0) return undefined;
-    return `every result is null because the script returns nothing; \`das logs ${job}\` shows what it printed`;
+  note({ id, outputFormat }: Pick<JobView, 'id' | 'outputFormat'>): string | undefined {
+    if (outputFormat === 'text' || this.#others || this.#bytes === 0) return undefined;
+    return `every result is null because the script returns nothing; \`das logs ${id}\` shows what it printed`;
   }
 }

@@ -15,6 +15,12 @@ it.each<[ResultForm, string[]]>([
   expect([big, '{"item":0,"value":"a"}', failed].map((line) => take(window, line))).toEqual(expected);
 });
 
+it('prints no line for a command that has printed nothing', () => {
+  const window = new ResultWindow('text');
+  for (const item of ['5', '6']) window.add(item);
+  expect(['{"item":0,"value":null}', '{"item":1,"value":""}'].map((line) => take(window, line))).toEqual(['', '\n']);
+});
+
 it.each([
   [10_000, 1],
   [8, 1024 * 1024],

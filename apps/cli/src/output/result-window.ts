@@ -68,6 +68,7 @@ export class ResultWindow {
 
   #format(pair: Pair): string {
     if (this.form === 'rows') return formatRow(pair);
+    if (this.form === 'text' && pair.result === 'null') return '';
     return `${this.form === 'text' && pair.result.startsWith('"') ? (JSON.parse(pair.result) as string) : pair.result}\n`;
   }
 }

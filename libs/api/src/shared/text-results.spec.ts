@@ -1,7 +1,7 @@
 import { TextResults } from './text-results.js';
 
 it('the lines of a command are printed unchanged, however their bytes are divided into chunks', () => {
-  const results = Buffer.from('"a \\"b\\""\n""\n{"$error":{"item":2}}\n"é\\tx"\n');
+  const results = Buffer.from('"a \\"b\\""\n""\nnull\n{"$error":{"item":2}}\n"é\\tx"\n');
   for (const size of [1, 7, results.length]) {
     const text = new TextResults();
     const written: Uint8Array[] = [];

@@ -1,5 +1,6 @@
 const newline = 0x0a;
 const quote = 0x22;
+const nullLine = Buffer.from('null\n');
 
 /** Converts pages of results with {@link TextResults}. */
 export async function* toTextPages(
@@ -11,8 +12,8 @@ export async function* toTextPages(
 }
 
 /**
- * Converts results from JSON to plain text. Strings, such as the lines that a command wrote, lose their quotes and escapes. Other values,
- * such as errors, stay JSON.
+ * Converts results from JSON to plain text. Strings, such as the lines that a command wrote, lose their quotes and escapes. `null`, the
+ * result of a command that printed nothing, has no line. Other values, such as errors, stay JSON.
  */
 export class TextResults {
   #rest: Buffer = Buffer.alloc(0);
@@ -36,7 +37,8 @@ function toText(lines: Buffer): Buffer {
   for (let from = 0; from < lines.length;) {
     const end = lines.indexOf(newline, from) + 1 || lines.length;
     const line = lines.subarray(from, end);
-    out.push(line[0] === quote ? Buffer.from(`${JSON.parse(line.toString()) as string}\n`) : line);
+    if (line[0] === quote) out.push(Buffer.from(`${JSON.parse(line.toString()) as string}\n`));
+    else if (!line.equals(nullLine)) out.push(line);
     from = end;
   }
   return Buffer.concat(out);

@@ -61,6 +61,10 @@ class Whole:
         check_result(self._size)
 
     @property
+    def is_empty(self) -> bool:
+        return self._size == 0
+
+    @property
     def text(self) -> bytes:
         text = b''.join(self._received)
         return text[:-1] if text.endswith(b'\n') else text

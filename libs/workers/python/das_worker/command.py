@@ -175,6 +175,16 @@ class CommandMapper:
             check_result(len(line))
         except (NotAResult, Limit) as fault:
             return self.fail(failed(fault))
+        self._add_line(line)
+
+    def report_output(self, out: Whole) -> None:
+        """Reports the output of a command that ran for one item. In place, a command that prints nothing has the result
+        null, because `das` would print an empty line for an empty text, and a shell prints none."""
+        if out.is_empty and self.command.is_in_place and not self.command.as_json:
+            return self._add_line(b'null')
+        self.result(out.text)
+
+    def _add_line(self, line: bytes) -> None:
         self.lines.append(line)
         self.size += len(line)
         self._advance()
@@ -241,7 +251,7 @@ class CommandMapper:
             if run.exit != 0:
                 self.fail(self.command.failure_of(run))
             else:
-                self.result(out.text)
+                self.report_output(out)
                 self.tick()
         if self.command.files is not None and self.command.files.is_provided:
             # The executor removes an input file only after it has received the result.

@@ -179,7 +179,7 @@ class CommandItems(CommandMapper):
             return Outcome(partial(self.fail, failed(fault)), True)
         if run.exit != 0:
             return Outcome(partial(self.fail, self.command.failure_of(run)), True)
-        return Outcome(partial(self.result, out.text), False)
+        return Outcome(partial(self.report_output, out), False)
 
     def fail_next(self, failure: JsonObject) -> None:
         self.fail(failure)
