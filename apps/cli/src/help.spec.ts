@@ -17,10 +17,10 @@ describe('das run --help', () => {
   const readHelp = async (command: string): Promise<string> => (await stub.das([command, '--help'])).out;
   const listFlags = (text: string): string[] => text.match(/(?<=^ {2})--[\w-]+/gm) ?? [];
 
-  it('shows ten common options first, and the others in groups', async () => {
+  it('shows eleven common options first, and the others in groups', async () => {
     const [common = '', ...others] = (await readHelp('run')).split('\n\n').filter((part) => listFlags(part).length > 0);
     expect(common).toMatch(/^Common options:/);
-    expect(listFlags(common)).toHaveLength(10);
+    expect(listFlags(common)).toHaveLength(11);
     expect(others.map((part) => part.split(':')[0])).toEqual([
       'Input',
       'Code',
@@ -36,7 +36,7 @@ describe('das run --help', () => {
   );
 
   it.each([
-    '--retries <n> number of retries of a failed item, 0 to 100 (default: 2)',
+    '--retries <n> number of retries of a failed item, 0 to 100 (default: 2; a command in place is retried only after a crash)',
     'if it has not ended, 1s to 30d (default: none)',
     '--network allow a sandbox job to use the network of the nodes (default: only jobs in place have the network)',
   ])('states the range and the default: %s', async (text) =>

@@ -73,7 +73,7 @@ export const jobOptionsSchema = z.strictObject({
     unit: 'variables',
     group: 'code',
     help: 'environment variables of the job; their values are hidden in logs, and stored encrypted for a sandbox job',
-    fallback: 'in place, those of your shell',
+    fallback: 'in place, the variables of your shell',
   }),
   read: defineOption(nodePathsSchema, {
     flag: '--read',
