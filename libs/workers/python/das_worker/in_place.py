@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 OF_THE_NODE = ('DAS_WORKER', 'DAS_WORKER_FOLDER', 'CUDA_VISIBLE_DEVICES')
 # The kernel splits this line into a program and at most one argument (execve(2), "Interpreter scripts").
 SHEBANG = re.compile(r'#![ \t]*(\S+)[ \t]*(.*?)[ \t\r]*$', re.M)
+FIRST_LINE_BYTES_MAX = 4096
 
 
 def adopt_variables(head: JsonObject) -> None:
@@ -35,6 +36,16 @@ def enter_folder(head: JsonObject) -> None:
 def find_code_folder(head: JsonObject) -> str | None:
     """Returns the real folder of the script or program, or None if the worker has only a copy."""
     return head.get('workspace', {}).get('codeFolder')
+
+
+def read_first_line(path: str) -> str:
+    """Returns the line with which a program can name its interpreter. No proof covers the text that the cluster has
+    stored, so it must not choose what runs. An unreadable program has no such line, and fails when it starts."""
+    try:
+        with open(path, 'rb') as file:
+            return os.fsdecode(file.readline(FIRST_LINE_BYTES_MAX))
+    except OSError:
+        return ''
 
 
 def read_shebang(text: str) -> list[str]:

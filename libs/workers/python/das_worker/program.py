@@ -12,7 +12,7 @@ import signal
 from das_sandbox.limits import format_cpu_limit
 
 from .files import File
-from .in_place import find_code_folder, read_shebang
+from .in_place import find_code_folder, read_first_line, read_shebang
 from .plain_command import expand_plain, parse_plain
 from .typed_json import format_typed, parse_typed
 
@@ -61,6 +61,8 @@ class Program:
         self.has_fields = bool(head.get('fields'))
         self.per_item = head['command']['perItem'] or self.has_placeholder
         self.path = locate(head) if self.run == 'file' else None
+        if self.path is not None and find_code_folder(head):
+            self.text = read_first_line(self.path)
         self.shell = find_shell()
         self._plain = parse_plain(self.text, self.variables) if self.run == 'shell' and self.per_item else None
 
@@ -104,7 +106,9 @@ class Program:
         if self._plain is not None and cpu_s is None:
             try:
                 words = expand_plain(self._plain, env)
-                return os.posix_spawnp(words[0], words, {**env, 'PWD': find_working_folder(env.get('PWD', ''))}, **options)
+                return os.posix_spawnp(
+                    words[0], words, {**env, 'PWD': find_working_folder(env.get('PWD', ''))}, **options
+                )
             except OSError:
                 # The shell explains why a program cannot start, and runs a script without `#!`.
                 self._plain = None
