@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { type ClusterClient, NoClusterError, ProblemError } from '@das/client';
-import { type JobOptions, type JobView, api, isJobEnded, workspaceKeyHeader } from '@das/contracts';
+import { type JobOptions, type JobView, isJobEnded, workspaceKeyHeader } from '@das/contracts';
 import { getErrorMessage } from '@das/kernel';
 import { createId } from '@das/platform/basics';
-import { type Proof, ProofFolder, tidyProofs, toWorkspaceId } from '@das/workspace';
+import { ProofFolder, toWorkspaceId } from '@das/workspace';
 import { CliClient } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
 import { listOwnNodes } from '../client/own-nodes.js';
@@ -16,9 +16,7 @@ import { type ProofSource, createProof } from './create-proof.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
-
-/** Time for which the proofs of other jobs may delay the end of a command (ms). */
-const tidyMs = 2_000;
+import { tidyJobs } from './tidy.js';
 
 /** Leaves the files and the variables of a job on this machine, and writes the proof with which its nodes run the job (ADR 82). */
 export class InPlaceMode implements JobMode {
@@ -58,7 +56,8 @@ export class InPlaceMode implements JobMode {
       throw thrown;
     });
     // The job runs already, so an error must not end the command. The next command continues this work.
-    this.#housework = Promise.allSettled([this.#proofs.replace({ ...proof, job: job.id }), this.#tidy(client, proof)]);
+    const tidying = tidyJobs(client, this.#proofs, proof, toWorkspaceId(proof.key));
+    this.#housework = Promise.allSettled([this.#proofs.replace({ ...proof, job: job.id }), tidying]);
     return job;
   }
 
@@ -87,19 +86,6 @@ export class InPlaceMode implements JobMode {
       headers: this.headers,
     };
     return submitJob(client, all, `das-${createId()}`, submission);
-  }
-
-  #tidy(client: ClusterClient, { cluster, user, key }: Proof): Promise<void> {
-    const signal = AbortSignal.timeout(tidyMs);
-    const findState = (job: string) =>
-      client.call(api.getJob, { job }, { signal }).then(
-        ({ state }) => (isJobEnded(state) ? 'ended' : 'open'),
-        (thrown: unknown) => {
-          if (thrown instanceof ProblemError && thrown.problem.code === 'JOB_NOT_FOUND') return 'deleted' as const;
-          throw thrown;
-        },
-      );
-    return tidyProofs(this.#proofs, { cluster, user, findState }, client.clock.now(), toWorkspaceId(key));
   }
 }
 

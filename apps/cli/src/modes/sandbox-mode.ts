@@ -2,6 +2,7 @@ import type { ClusterClient } from '@das/client';
 import { type JobOptions, type JobView, limits } from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { createId } from '@das/platform/basics';
+import { ProofFolder } from '@das/workspace';
 import { checkCapacity } from '../client/check-capacity.js';
 import type { InputPart } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
@@ -14,10 +15,12 @@ import { type FileList, checkSentList } from '../input/list-files.js';
 import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
 import { listVariableNotes } from '../output/variable-notes.js';
 import { type Draft, type JobMode, toFileInput } from './mode.js';
+import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
 export class SandboxMode implements JobMode {
   readonly headers = {};
+  #housework: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly context: Pick<Context, 'io' | 'note'>) {}
 
@@ -42,10 +45,15 @@ export class SandboxMode implements JobMode {
     const sent = program && (await createCodeParts(client, program.code, signal));
     const input = list === undefined ? parts.input : await this.#sendFiles(client, list, spec, signal);
     const all = { ...parts, spec: { ...spec, ...program?.spec, ...sent?.spec }, code: sent?.code, input };
-    return submitJob(client, all, `das-${createId()}`, submission);
+    const job = await submitJob(client, all, `das-${createId()}`, submission);
+    // The job runs already, so an error must not end the command. The next command continues this work.
+    this.#housework = Promise.allSettled([tidyOpenJobs(client, new ProofFolder(io.env))]);
+    return job;
   }
 
-  async leave(): Promise<void> {}
+  async leave(): Promise<void> {
+    await this.#housework;
+  }
 
   async #sendFiles(client: ClusterClient, list: FileList, spec: JobOptions, signal: AbortSignal): Promise<InputPart[]> {
     const items = new JobFiles(list.files, list.option);

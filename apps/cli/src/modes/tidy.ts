@@ -1,0 +1,34 @@
+import { type ClusterClient, ProblemError } from '@das/client';
+import { api, isJobEnded } from '@das/contracts';
+import { type JobNote, type ProofFolder, tidyProofs } from '@das/workspace';
+
+/** Time for which the proofs of other jobs may delay the end of a command (ms). */
+const tidyMs = 2_000;
+
+/**
+ * Erases the variables of the jobs that have ended without their client. `except` is the workspace of the caller's own job.
+ * @throws file system errors, and the errors of requests.
+ */
+export function tidyJobs(
+  client: ClusterClient,
+  proofs: ProofFolder,
+  { cluster, user }: Pick<JobNote, 'cluster' | 'user'>,
+  except?: string,
+): Promise<void> {
+  const signal = AbortSignal.timeout(tidyMs);
+  const findState = (job: string) =>
+    client.call(api.getJob, { job }, { signal }).then(
+      ({ state }) => (isJobEnded(state) ? 'ended' : 'open'),
+      (thrown: unknown) => {
+        if (thrown instanceof ProblemError && thrown.problem.code === 'JOB_NOT_FOUND') return 'deleted' as const;
+        throw thrown;
+      },
+    );
+  return tidyProofs(proofs, { cluster, user, findState }, client.clock.now(), except);
+}
+
+/** Like {@link tidyJobs}, for the client of a sandbox job. It sends no request unless a proof has variables. */
+export async function tidyOpenJobs(client: ClusterClient, proofs: ProofFolder): Promise<void> {
+  if ((await proofs.list('open')).length === 0) return;
+  await tidyJobs(client, proofs, await client.call(api.getJobDefaults, {}, { signal: AbortSignal.timeout(tidyMs) }));
+}
