@@ -37,6 +37,6 @@ export async function warnOfWeakSandboxes(
 export async function repeatSandboxWarning({ io }: Context, home: string, node: string): Promise<void> {
   const log = await readFile(join(home, 'log', `${node}.log`), 'utf8').catch(() => '');
   const [line] = log.match(/^\{.*"sandbox":"\w+","refused":.*\}$/gm)?.slice(-1) ?? [];
-  const { sandbox = 'bwrap', msg } = JSON.parse(line ?? '{}') as { sandbox?: string; msg?: string };
-  if (sandbox !== 'bwrap') io.err(`warning: ${msg}`);
+  const { sandbox = 'bwrap', message } = JSON.parse(line ?? '{}') as { sandbox?: string; message?: string };
+  if (sandbox !== 'bwrap') io.err(`warning: ${message}`);
 }
