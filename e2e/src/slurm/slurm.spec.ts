@@ -32,6 +32,14 @@ describe('nodes from Slurm, for an ordinary user (needs Slurm and bubblewrap)', 
     expect(await run(`das alloc remove ${id}; cat $HOME/.local/state/das/*/log/slurm-*`)).toMatch(/no work for 10 s/);
   });
 
+  it('lets a job in place wait for a node, which shares the home and so runs it', async () => {
+    const id = await addAllocator('--max 1');
+    const line = `WORD=kept das run --no-sandbox --range 0:1 --command 'echo $WORD {} $DAS_NODE > written'`;
+    expect(await run(`${line} > /dev/null; cat written`)).toMatch(/^kept 0 slurm-/);
+    await run(`das alloc remove ${id}`);
+    await expectNothingLeft();
+  });
+
   it('accepts a job for unknown nodes, and starts an allocation with two machines', async () => {
     const id = await addAllocator('--max 1 --nodes 2');
     const job = await submit('--range 0:2 --items-per-part 1 --label site=test --memory 500M');

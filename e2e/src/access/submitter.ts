@@ -1,0 +1,63 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { readState } from '@das/supervisor';
+import type { Proof } from '@das/workspace';
+import type { Ended } from '../command-line.js';
+import { until } from '../harness.js';
+import { type Terminal, machineForTests } from '../pages/machine.js';
+import { Rest } from '../rest.js';
+import { tryRead } from './home-secrets.js';
+
+/** Shell text that creates the file `held`, and waits for the file `go`. */
+export const hold = 'touch held; until [ -e go ]; do sleep 0.05; done';
+
+/** Returns shell text that expands to `secret`. So no argument list contains the secret, unless `das` puts it there. */
+export const spell = (secret: string): string => `$(printf %s ${secret.slice(0, 4)} ${secret.slice(4)})`;
+
+/** An ordinary user who runs jobs in place. Each test gets a new folder. The constructor adds the hooks for the machine. */
+export class Submitter {
+  #terminal!: Terminal;
+
+  constructor(firstLine: string) {
+    const open = machineForTests(firstLine);
+    beforeEach(() => void (this.#terminal = open()));
+  }
+
+  get folder(): string {
+    return this.#terminal.folder;
+  }
+  get home(): string {
+    return dirname(this.folder);
+  }
+  get proofs(): string {
+    return join(this.home, '.local/state/das/workspaces');
+  }
+
+  readonly shell = (line: string): Promise<Ended> => this.#terminal.shell(line);
+
+  /** Resolves with the output of a shell line. @throws Error if the line fails. */
+  readonly run = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await this.shell(line);
+    if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`);
+    return stdout.trim();
+  };
+
+  readonly waitForFile = (name: string): Promise<boolean> =>
+    until(`${name} exists`, async () => readdirSync(this.folder).includes(name));
+
+  /** Waits until the client has added the ID of the job to its proof. */
+  readonly readProof = (job: string): Promise<Proof> =>
+    until(`${job} has a proof`, async () => {
+      const text = readdirSync(this.proofs)
+        .map((name) => tryRead(join(this.proofs, name)))
+        .find((one) => one.includes(job));
+      return text === undefined ? undefined : (JSON.parse(text) as Proof);
+    });
+
+  /** Returns what a thief of the admin token has. The cluster must have no TLS. */
+  async stealToken(): Promise<{ rest: Rest; token: string; natsUrl: string }> {
+    const state = await readState(dirname(await this.run('echo ~/.local/state/das/*/cluster.json')));
+    const token = readFileSync(state!.tokenFile, 'utf8').trim();
+    return { rest: new Rest(state!.nodes[0]!.rest!, token), token, natsUrl: state!.nats!.url };
+  }
+}
