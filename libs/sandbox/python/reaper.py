@@ -27,6 +27,7 @@ import file_locks
 from cgroup_files import family
 from das_sandbox.limits import kill_first, limit_process
 from das_sandbox.remove_folder import remove_folder
+from limit_mark import has_mark, set_mark
 from memory_watch import MemoryWatch
 
 TYPE_CHECKING = False
@@ -107,7 +108,8 @@ class Reaper:
         elif 'limit' in request:
             self._cgroups.limit(request['limit'], request['limits'])
             self._watch_memory(request['limit'], request['limits'])
-            limit_process(request['limit'], request.get('perProcess', {}))
+            if 'perProcess' in request:
+                self._prepare_in_place(request['limit'], request['perProcess'])
             send({'limited': request['limit']})
         elif 'limitHits' in request:
             send({'limitHits': request['limitHits'], **self._count_limit_hits(request['limitHits'])})
@@ -126,6 +128,11 @@ class Reaper:
         self._watch_memory(pid, worker['limits'])
         if worker['uid'] is not None:
             self._user_ids.adopt(worker['uid'])
+
+    def _prepare_in_place(self, pid: int, limits: JsonObject) -> None:
+        limit_process(pid, limits)
+        if pid in self._watched:
+            set_mark(pid, self._watched[pid]['mark'])
 
     def _watch_memory(self, pid: int, limits: JsonObject) -> None:
         if pid in self._watched and 'memory' not in self._cgroups.list_limited():
@@ -199,14 +206,13 @@ def kill_user(uid: int) -> None:
 
 def kill_descendants(worker: int, mark: str) -> None:
     """Kills the processes of a worker that has no user ID of its own, if they left the worker's process group. They are
-    in the worker's session, or have inherited its mark in their environment. The search is repeated, because a process
-    can fork before it is killed."""
-    wanted = ('DAS_WORKER=' + mark).encode()
+    in the worker's session, or have inherited its mark in their environment or their limits. The search is repeated,
+    because a process can fork before it is killed."""
     killed = {os.getpid()}
     for _ in range(SEARCHES_MAX):
         names = os.listdir('/proc') if os.path.isdir('/proc') else []
         pids = {int(name) for name in names if name.isdigit()} - killed
-        found = {pid for pid in pids if is_descendant(pid, worker, wanted)}
+        found = {pid for pid in pids if is_descendant(pid, worker, mark)}
         if not found:
             return
         for pid in found:
@@ -215,12 +221,12 @@ def kill_descendants(worker: int, mark: str) -> None:
         killed |= found
 
 
-def is_descendant(pid: int, worker: int, mark: bytes) -> bool:
+def is_descendant(pid: int, worker: int, mark: str) -> bool:
     try:
-        if os.getsid(pid) == worker:
+        if os.getsid(pid) == worker or has_mark(pid, mark):
             return True
         with open('/proc/%d/environ' % pid, 'rb') as environment:
-            return mark in environment.read().split(b'\0')
+            return ('DAS_WORKER=' + mark).encode() in environment.read().split(b'\0')
     except OSError:
         return False
 
