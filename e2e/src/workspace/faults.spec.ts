@@ -1,0 +1,59 @@
+// @tier always
+import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { runDasWith } from '../command-line.js';
+import { expectCompleteResult, findRoles, parseNodeNumber, work } from '../faults/work.js';
+import { Gate } from '../gate.js';
+import { clusterForTests, until, waitForEnd } from '../harness.js';
+import type { Rest } from '../rest.js';
+
+/** More items wait for the gate than the cluster has slots, so every node gets some. */
+const [itemCount, freeItemCount] = [40, 8];
+
+const env = { HOME: createTestFolder() };
+const running = clusterForTests({
+  inPlace: true,
+  detectors: 'real',
+  env: { ...env, DAS_INITIAL_CONFIG: 'election-preempt=off' },
+});
+
+/**
+ * Runs a command in place, and calls `causeFault` with the ID of a worker process of `victim` whose item waits for a gate. Then checks
+ * the result and the files, and that a waiting item has started again.
+ */
+async function runWithFault(rest: Rest, victim: string, causeFault: (worker: number) => unknown): Promise<void> {
+  using gate = new Gate();
+  const [folder, marks] = [createTestFolder(), createTestFolder()];
+  const command = `if [ {} -ge ${freeItemCount} ]; then
+  ln -s $PPID ${marks}/$DAS_NODE-{}-$$
+  while [ -e ${gate.file} ]; do sleep 0.05; done
+fi
+echo $(({} * 2)) | tee {}.txt`;
+  const flags = ['--range', `0:${itemCount}`, '--items-per-part', '2', '--output-format', 'json', '--detach'];
+  const id = (await runDasWith(running, folder, ['run', ...flags, '--command', command], { env })).stdout.trim();
+  await until('an item is committed', async () => (await rest.view(id)).items.committed > 0);
+  const mark = await until('an item waits', async () => readdirSync(marks).find((name) => name.startsWith(victim)));
+  await causeFault(Number(readlinkSync(join(marks, mark))));
+  gate.open();
+
+  expect((await waitForEnd(rest, id)).workspace).toBeDefined();
+  const job = work(itemCount, 0);
+  await expectCompleteResult(rest, id, job);
+  const names = Array.from({ length: itemCount }, (_, item) => `${item}.txt`);
+  expect(readdirSync(folder).sort()).toEqual([...names].sort());
+  expect(names.map((name) => readFileSync(join(folder, name), 'utf8')).join('')).toBe(job.expected);
+  expect(readdirSync(marks).length).toBeGreaterThan(itemCount - freeItemCount);
+}
+
+describe('a job in place has each result once, and in order', () => {
+  it('if a worker is killed', () =>
+    runWithFault(running.node(1), 'node-2', (worker) => process.kill(worker, 'SIGKILL')));
+
+  it('if the node of the leader is killed', async () => {
+    const { leader, others } = await findRoles(running.node(1));
+    await runWithFault(running.node(parseNodeNumber(others[0])), leader, () =>
+      running.cluster.getNode(leader).kill('SIGKILL'),
+    );
+  });
+});

@@ -1,0 +1,60 @@
+// @tier always
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { needs } from '@das/testing/run';
+import { until } from '../harness.js';
+import { type Terminal, machineForTests } from '../pages/machine.js';
+import { findProcesses } from '../processes.js';
+import { compareWithShell } from './differential.js';
+import { makeTasks } from './tasks/make.js';
+import { shellTasks } from './tasks/shell.js';
+import { smallTasks } from './tasks/small.js';
+
+needs('locales', 'make');
+
+const openTerminal = machineForTests();
+
+describe('a job in place equals the shell', () => compareWithShell(openTerminal, [...smallTasks, ...shellTasks]));
+
+describe('das exec as the shell of make', () => compareWithShell(openTerminal, makeTasks));
+
+describe('a command that exits with an error', () => {
+  it.each([
+    ['runs once', '', 'ran\n'],
+    ['runs twice with --retries 1', '--retries 1', 'ran\nran\n'],
+  ])('%s', async (_, flags, runs) => {
+    const line = `das run --range 0:1 ${flags} --command 'echo ran >> runs-{}; exit 3'; echo $?; cat runs-0`;
+    expect((await openTerminal().shell(line)).stdout).toBe(`1\n${runs}`);
+  });
+});
+
+describe('a stopped job leaves no process of an item', () => {
+  /** Each line starts one process that never ends. The last but one has left the parent, the session, the variables and the pipes. */
+  const starts = [
+    'tail -f "$0" &',
+    'setsid tail -f "$0" &',
+    'env -i tail -f "$0" &',
+    `(trap '' TERM INT HUP; setsid env -i tail -f "$0" > /dev/null 2>&1 &)`,
+    'tail -f "$0"',
+  ];
+  const interrupt = ({ folder }: Terminal) => process.kill(Number(readFileSync(join(folder, 'pid'), 'utf8')), 'SIGINT');
+
+  it.each([
+    ['after Ctrl-C', interrupt],
+    ['after das cancel', ({ shell }: Terminal) => shell('das cancel last')],
+  ])('%s', async (_, stop) => {
+    const terminal = openTerminal();
+    const program = join(terminal.folder, 'spread.sh');
+    const findLeft = () => findProcesses('cmdline', `tail\0-f\0${program}`);
+    await terminal.shell(`cat > ${program} <<'END'\n${starts.join('\n')}\nEND`);
+    const ended = terminal.shell(`echo $$ > pid; exec das run --range 0:1 --command -- bash ${program} {}`);
+    try {
+      await until('all processes run', async () => findLeft().length === starts.length);
+      await stop(terminal);
+      expect((await ended).code).toBe(130);
+      await until('no process is left', async () => findLeft().length === 0);
+    } finally {
+      for (const pid of findLeft()) process.kill(pid, 'SIGKILL');
+    }
+  });
+});
