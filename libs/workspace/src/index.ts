@@ -16,12 +16,12 @@ export {
   type Change,
   type Snapshot,
   type Stamps,
-  digestVariables,
+  describeVariables,
   findChange,
   findEarlierJob,
   isSameWork,
   needsSnapshot,
 } from './core/resume.js';
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
-export { projectFilesMax, readStamps } from './machine/read-stamps.js';
+export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
 export { tidyProofs } from './proofs/tidy-proofs.js';

@@ -87,8 +87,6 @@ export async function runJob(
   try {
     job = await withWaitNotes({ client }, submit(client, interrupt));
     interrupt.onAccepted(job.id);
-    if (job.reused !== undefined)
-      context.note(`resumed ${job.reused.items} of ${formatCount(job.items.total, 'item')} from job ${job.reused.of}`);
     for (const note of listNotes(job, options)) context.note(note);
     if (options.detach === true && !interrupt.cancelled) return await context.print(job, job.id);
     if (options.json !== true) io.err(`job ${job.id}`);
@@ -103,6 +101,7 @@ export async function runJob(
     // The job has ended, so there is nothing to cancel. Ctrl-C now only stops the output of the result.
     removeListener();
     job = ended;
+    await context.mode.recordEnd(ended, context.clock.now());
     if (ended.state === 'succeeded') await printRest?.(ended);
     await withJobHint(job.id, finish(context, client, ended, interrupt.cancelled), resume);
     // Ctrl-C also stops the program that writes to the pipe, so the job can succeed before its cancellation arrives.

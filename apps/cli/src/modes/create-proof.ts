@@ -10,6 +10,7 @@ import {
   type Proof,
   type ProvenCode,
   createWorkspaceKey,
+  describeVariables,
   readPlace,
   readProcessSettings,
 } from '@das/workspace';
@@ -31,12 +32,12 @@ export interface ProofSource extends Pick<JobNote, 'cluster' | 'user'> {
 const interpreters: Partial<Record<Language, string>> = { python: 'python3', javascript: 'node' };
 
 /** Describes a job and the environment of this process, under a new key. @throws UsageError. */
-export async function createProof({ spec, program, list }: Draft, source: ProofSource): Promise<Proof> {
+export async function createProof({ spec, program, list }: Draft, source: ProofSource, now: number): Promise<Proof> {
   const { io, earlier, cluster, user } = source;
   const folder = earlier?.folder ?? io.cwd;
   const given = (spec['env'] ?? {}) as Variables;
   const variables = { ...readShellVariables(io), ...given };
-  const { code, codeFolder } = describeProgram(program, earlier);
+  const { code, codeFolder, shellText } = describeProgram(program, earlier);
   const outside = (list?.named ?? []).filter((path) => isOutside(relative(folder, path)));
   const paths = [
     ...(earlier?.grants.paths ?? []),
@@ -53,6 +54,11 @@ export async function createProof({ spec, program, list }: Draft, source: ProofS
     codeFolder,
     code,
     params: { ...earlier?.params, ...toPlainJson((spec['params'] ?? {}) as JobNote['params']) },
+    resumable: {
+      variables: createHash('sha256').update(describeVariables(variables)).digest('hex'),
+      submittedAt: now,
+      shellText,
+    },
     grants: { paths: [...new Set(paths)], variables: [...new Set(names)] },
     place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
@@ -77,8 +83,8 @@ function readShellVariables({ env, callerVariables }: ProcessIo): Variables {
 function describeProgram(
   program: Program | undefined,
   earlier: JobNote | undefined,
-): Pick<JobNote, 'code' | 'codeFolder'> {
-  if (program === undefined && earlier !== undefined) return earlier;
+): Pick<JobNote, 'code' | 'codeFolder'> & { readonly shellText: string | undefined } {
+  if (program === undefined && earlier !== undefined) return { ...earlier, shellText: earlier.resumable?.shellText };
   if (program === undefined) throw new TypeError('a new job needs a program');
   const { language } = program.spec['code'] as { readonly language: Language };
   const { filename, bytes = Buffer.of() } = program.code;
@@ -87,7 +93,8 @@ function describeProgram(
     .update(language === 'command' ? withUnixLines(text) : text)
     .digest('hex');
   const command = language === 'command' ? describeCommand(program.spec['command'], earlier?.code.command) : undefined;
-  return { code: { language, filename, digest, command }, codeFolder: program.folder };
+  const shellText = command?.run === 'shell' ? text : undefined;
+  return { code: { language, filename, digest, command }, codeFolder: program.folder, shellText };
 }
 
 /** As in the cluster, a corrected program keeps the arguments of the old one. */

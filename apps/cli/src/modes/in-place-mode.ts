@@ -16,12 +16,14 @@ import { type ProofSource, createProof } from './create-proof.js';
 import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
+import { Resumption } from './resumption.js';
 import { tidyJobs } from './tidy.js';
 
 /** Leaves the files and the variables of a job on this machine, and writes the proof with which its nodes run the job (ADR 82). */
 export class InPlaceMode implements JobMode {
   readonly #proofs: ProofFolder;
   #key = '';
+  #resumption: Resumption | undefined;
   #housework: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -41,7 +43,9 @@ export class InPlaceMode implements JobMode {
   }
 
   async submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView> {
-    const proof = await createProof(draft, this.source);
+    const proof = await createProof(draft, this.source, client.clock.now());
+    this.#resumption = new Resumption(this.#proofs, proof, draft);
+    const spec = { ...draft.spec, reuse: await this.#resumption.findSource() };
     await this.#proofs.create(proof).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the proof of the job cannot be written to ${this.#proofs.path} (${code})`, {
         hint: 'make this folder writable, or add --sandbox',
@@ -51,14 +55,25 @@ export class InPlaceMode implements JobMode {
     let isSent = false;
     const { signal } = submission;
     const onSent = (): void => ((isSent = true), submission.onSent());
-    const job = await this.#send(client, draft, { signal, onSent }).catch(async (thrown: unknown) => {
+    const job = await this.#send(client, { ...draft, spec }, { signal, onSent }).catch(async (thrown: unknown) => {
       if (!isSent || !mayBeAccepted(thrown, signal)) await this.#proofs.remove(toWorkspaceId(proof.key));
       throw thrown;
     });
     // The job runs already, so an error must not end the command. The next command continues this work.
     const tidying = tidyJobs(client, this.#proofs, proof, toWorkspaceId(proof.key));
     this.#housework = Promise.allSettled([this.#proofs.replace({ ...proof, job: job.id }), tidying]);
+    for (const note of this.#resumption.listNotes(job)) this.note(note);
     return job;
+  }
+
+  async recordEnd(job: JobView, now: number): Promise<void> {
+    await this.#resumption
+      ?.save(job, now)
+      .catch((error: unknown) =>
+        this.note(
+          `--resume cannot continue this job, because the state of its files was not saved: ${getErrorMessage(error)}`,
+        ),
+      );
   }
 
   /** A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them. */

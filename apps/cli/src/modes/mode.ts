@@ -2,6 +2,7 @@ import type { ClusterClient } from '@das/client';
 import type { JobView } from '@das/contracts';
 import type { InputPart, SubmissionParts } from '../client/multipart.js';
 import type { Submission } from '../client/send-submission.js';
+import { formatCount } from '../core/format.js';
 import type { FileList } from '../input/list-files.js';
 import type { CommandOptions, Program } from '../input/program.js';
 
@@ -27,6 +28,8 @@ export interface JobMode {
   submit(client: ClusterClient, draft: Draft, submission: Submission): Promise<JobView>;
   /** The headers with which the client adds items to the submitted job. */
   readonly headers: Readonly<Record<string, string>>;
+  /** Is called as soon as the job has ended, before its result is written. `now` is in ms since 1970. Never throws. */
+  recordEnd(job: JobView, now: number): Promise<void>;
   /** Must be called when the client leaves the submitted job, with its last known state. Never throws. */
   leave(job: JobView): Promise<void>;
 }
@@ -35,3 +38,7 @@ export interface JobMode {
 export const toFileInput = ({ files }: FileList, readLines: InputPart['open']): InputPart[] => [
   { name: files.length === 1 ? (files[0]?.name ?? '') : `${files.length} files`, open: readLines },
 ];
+
+/** Says how many results a job has kept from an earlier one. */
+export const formatResumed = ({ reused, items }: JobView): string =>
+  `resumed ${reused?.items ?? 0} of ${formatCount(items.total, 'item')}`;

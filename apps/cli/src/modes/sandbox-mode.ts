@@ -14,7 +14,7 @@ import { JobFiles } from '../input/file-items.js';
 import { type FileList, checkSentList } from '../input/list-files.js';
 import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
 import { listVariableNotes } from '../output/variable-notes.js';
-import { type Draft, type JobMode, toFileInput } from './mode.js';
+import { type Draft, type JobMode, formatResumed, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
 
 /** Sends all that a job needs to the cluster, so that any node can run it without this machine. */
@@ -48,8 +48,11 @@ export class SandboxMode implements JobMode {
     const job = await submitJob(client, all, `das-${createId()}`, submission);
     // The job runs already, so an error must not end the command. The next command continues this work.
     this.#housework = Promise.allSettled([tidyOpenJobs(client, new ProofFolder(io.env))]);
+    if (job.reused !== undefined) note(`${formatResumed(job)} from job ${job.reused.of}`);
     return job;
   }
+
+  async recordEnd(): Promise<void> {}
 
   async leave(): Promise<void> {
     await this.#housework;

@@ -1,5 +1,4 @@
-import { dirname } from 'node:path/posix';
-
+const dirname = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 const contains = (folder: string, path: string): boolean => folder === '/' || `${path}/`.startsWith(`${folder}/`);
 
 /**

@@ -13,6 +13,16 @@ export interface ProvenCode {
 /** The soft and the hard value of each resource limit, by its name in getrlimit(2) without `RLIMIT_`. Null is unlimited. */
 export type ProcessLimits = Readonly<Record<string, readonly [soft: number | null, hard: number | null]>>;
 
+/** The facts with which `--resume` finds a job and its programs. */
+export interface Resumable {
+  /** One digest of all variables. A digest for each would let a reader guess a short password. */
+  readonly variables: string;
+  /** The time of the submission (ms since 1970). */
+  readonly submittedAt: number;
+  /** Omitted unless the code is shell text. */
+  readonly shellText?: string | undefined;
+}
+
 /** What the client remembers of a job, also after its end. It contains no variable and no key. */
 export interface JobNote {
   /** The identity of the cluster, from `GET /v1/job-defaults`. */
@@ -28,8 +38,8 @@ export interface JobNote {
   readonly code: ProvenCode;
   /** The parameters as the person has given them, before the script declares their types and defaults. */
   readonly params: Readonly<Record<string, unknown>>;
-  /** For `--resume`: a digest of the variables, and the time of the submission (ms since 1970). Only `das` writes it. */
-  readonly resumable?: { readonly variables: string; readonly submittedAt: number } | undefined;
+  /** The Python client omits this field. */
+  readonly resumable?: Resumable | undefined;
   /** The absolute paths and the names of variables that the person permits to leave this machine. */
   readonly grants: { readonly paths: readonly string[]; readonly variables: readonly string[] };
 }

@@ -1,8 +1,9 @@
 import type { JobNote } from './proof.js';
-import { type Stamps, digestVariables, findChange, findEarlierJob, needsSnapshot } from './resume.js';
+import { type Stamps, describeVariables, findChange, findEarlierJob, needsSnapshot } from './resume.js';
 
-describe('the digest of the variables', () => {
-  const counts = (name: string): boolean => digestVariables({ A: '1', [name]: 'x' }) !== digestVariables({ A: '1' });
+describe('the description of the variables', () => {
+  const counts = (name: string): boolean =>
+    describeVariables({ A: '1', [name]: 'x' }) !== describeVariables({ A: '1' });
 
   it.each(['PATH', 'LANG', 'CFLAGS', 'TERMS', 'MY_DISPLAY', 'XDG_CONFIG_HOME', 'CUDA_VISIBLE_DEVICES'])(
     'includes %s',
@@ -19,7 +20,7 @@ describe('the digest of the variables', () => {
       { B: '2', A: '1' },
       { A: '2', B: '1' },
     ];
-    expect(others.map((other) => digestVariables(other) === digestVariables({ A: '1', B: '2' }))).toEqual([
+    expect(others.map((other) => describeVariables(other) === describeVariables({ A: '1', B: '2' }))).toEqual([
       true,
       false,
     ]);

@@ -1,5 +1,4 @@
 /* Decides whether a job in place may keep the results of an earlier one. What an item has read is unknown, so every change counts. */
-import { createHash } from 'node:crypto';
 import type { Variables } from '@das/contracts';
 import { type JobNote, describeCode, toSortedJson } from './proof.js';
 
@@ -33,18 +32,14 @@ const ofSession = new RegExp(
   ].join('|')})$`,
 );
 
-/** Returns one digest of all variables that count. A digest for each variable would let a reader guess a short password. */
-export function digestVariables(variables: Variables): string {
-  const counted = Object.entries(variables).filter(([name]) => !ofSession.test(name));
-  return createHash('sha256')
-    .update(toSortedJson(Object.fromEntries(counted)))
-    .digest('hex');
-}
+/** Returns a text that is equal for environments that differ only in their session. It contains secrets, so only its digest is stored. */
+export const describeVariables = (variables: Variables): string =>
+  toSortedJson(Object.fromEntries(Object.entries(variables).filter(([name]) => !ofSession.test(name))));
 
-const describeWork = ({ cluster, folder, codeFolder, code, params }: JobNote): string =>
-  toSortedJson([cluster, folder, codeFolder, describeCode(code), params]);
+const describeWork = ({ cluster, user, folder, codeFolder, code, params }: JobNote): string =>
+  toSortedJson([cluster, user, folder, codeFolder, describeCode(code), params]);
 
-/** Returns whether two jobs have the same cluster, folder, code, parameters and variables. */
+/** Returns whether two jobs have the same cluster, user, folder, code, parameters and variables. */
 export const isSameWork = (one: JobNote, other: JobNote): boolean =>
   describeWork(one) === describeWork(other) && one.resumable?.variables === other.resumable?.variables;
 

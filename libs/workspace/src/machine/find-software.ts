@@ -8,7 +8,7 @@ import { findProject } from '../core/project.js';
 import type { Proof } from '../core/proof.js';
 import { type StampScope, tryRead } from './read-stamps.js';
 
-type Job = Pick<Proof, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables'>;
+type Job = Pick<Proof, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables' | 'resumable'>;
 
 /** Limits the search in a long shell text, because each word is looked up in each folder of `PATH`. */
 const wordsMax = 1_000;
@@ -16,9 +16,9 @@ const pythonTimeoutMs = 30_000;
 const printPath = 'import sys; print(*sys.path, sep="\\n")';
 const isPython = (path: string): boolean => /^(python|pypy)[\d.]*$/.test(basename(path));
 
-/** Finds the project, the programs and the packages of a job. `shellText` is empty for other code. @throws file system errors. */
-export async function findSoftware(job: Job, shellText: string): Promise<Omit<StampScope, 'exempt'>> {
-  const { folder, codeFolder, code, interpreter, variables } = job;
+/** Finds the project, the programs and the packages of a job. @throws file system errors. */
+export async function findSoftware(job: Job): Promise<Omit<StampScope, 'exempt'>> {
+  const { folder, codeFolder, code, interpreter, variables, resumable: { shellText = '' } = {} } = job;
   const home = getUserFolder(variables);
   // Any word can be a program or its script, as in `nice python3 fit.py`. A word too many only makes the comparison stricter.
   const words = [...new Set([...(code.command?.words ?? []), ...shellText.split(/[\s;&|()<>"'`=]+/)])].slice(

@@ -28,7 +28,7 @@ describe('the stamps of a project', () => {
     write({ 'p/.env': '', 'p/a/b': '', 'p/.git/index': '', 'p/a/__pycache__/b.pyc': '' });
     symlinkSync('.', join(root, 'p/loop'));
     writeFileSync(Buffer.concat([Buffer.from(join(root, 'p/x')), Buffer.of(0xff)]), '');
-    expect(shorten(Object.keys(read() ?? {}))).toEqual(['p/.env', 'p/a/b', 'p/loop', 'p/x\ufffd']);
+    expect(shorten(Object.keys(read() ?? {}))).toEqual(['p/.env', 'p/a/b', 'p/input', 'p/loop', 'p/x\ufffd']);
   });
 
   it('change with the target of a link', () => {
@@ -57,7 +57,10 @@ it('finds the programs of shell text and the packages of their Python, and no pr
   symlinkSync('/bin/sh', join(root, 'bin/sh'));
   const code = { language: 'command', filename: 'command', digest: '' } as const;
   const job = { folder: root, code, variables: { HOME: root, PATH: `${root}/bin` } };
-  const { project, programs, packages } = await findSoftware(job, 'x=$(tool "fit.R" {})|cat ~/other.R');
+  const { project, programs, packages } = await findSoftware({
+    ...job,
+    resumable: { variables: '', submittedAt: 0, shellText: 'x=$(tool "fit.R" {})|cat ~/other.R' },
+  });
   expect([project, shorten(programs), shorten(packages)]).toEqual([
     undefined,
     ['bin/python3', 'bin/tool', 'fit.R', 'other.R'],

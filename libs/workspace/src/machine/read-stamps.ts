@@ -1,4 +1,5 @@
 import { type BigIntStats, type Dirent, lstatSync, readdirSync, statSync } from 'node:fs';
+import { toStamp } from '../core/paths.js';
 import type { Stamps } from '../core/resume.js';
 
 /** Maximum number of files in a project that are compared. */
@@ -26,7 +27,8 @@ export function readStamps(
   { project, programs, packages, exempt }: StampScope,
   filesMax = projectFilesMax,
 ): Stamps | undefined {
-  const stamps: Record<string, string | null> = {};
+  // The file of the result does not exist yet when its job ends, so the mark does not depend on the walk.
+  const stamps: Record<string, string | null> = Object.fromEntries([...exempt].map((path) => [path, null]));
   const add = (path: Buffer | string): boolean => {
     const name = path.toString();
     const stamp = exempt.has(name) ? null : readStamp(path);
@@ -58,7 +60,7 @@ function readStamp(path: Buffer | string): string | undefined {
   const target = tryRead(() => statSync(path, { bigint: true }));
   const stats: BigIntStats | undefined =
     target?.isFile() === true ? target : tryRead(() => lstatSync(path, { bigint: true }));
-  return stats && `${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}`;
+  return stats && toStamp(stats);
 }
 
 /** Returns undefined if the path does not exist or is not accessible. @throws other file system errors. */

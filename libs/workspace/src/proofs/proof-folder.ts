@@ -63,6 +63,16 @@ export class ProofFolder {
     return (await this.#read('open', id, jobNoteSchema)) ?? this.#read('ended', id, jobNoteSchema);
   }
 
+  /** Returns the notes of all jobs, each with the ID of its workspace. */
+  async readNotes(): Promise<(JobNote & { readonly id: string })[]> {
+    const notes = [];
+    for (const { id } of [...(await this.list('open')), ...(await this.list('ended'))]) {
+      const note = await this.readNote(id);
+      if (note !== undefined) notes.push({ ...note, id });
+    }
+    return notes;
+  }
+
   /** Erases the key and the variables of a job that has ended, and keeps its note. Several processes may do this at once. */
   async end(id: string): Promise<void> {
     const note = await this.#read('open', id, jobNoteSchema);

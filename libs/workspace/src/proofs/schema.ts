@@ -24,7 +24,7 @@ export const jobNoteSchema = z.object({
     command: z.object({ run, words, once, stdin }).optional(),
   }),
   params: z.record(z.string(), z.unknown()),
-  resumable: z.object({ variables: z.string(), submittedAt: z.number() }).optional(),
+  resumable: z.object({ variables: z.string(), submittedAt: z.number(), shellText: z.string().optional() }).optional(),
   grants: z.object({ paths: z.array(path), variables: z.array(z.string()) }),
 }) satisfies z.ZodType<JobNote>;
 

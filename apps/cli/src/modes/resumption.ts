@@ -1,0 +1,120 @@
+/* `--resume` for a job in place: compares the files with those after an earlier job, and saves them for the next one. */
+import { readlinkSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
+import { isOutside } from '@das/bundles';
+import type { JobView, Origin } from '@das/contracts';
+import { getUserFolder } from '@das/platform/basics';
+import {
+  type Proof,
+  type ProofFolder,
+  type Snapshot,
+  type StampScope,
+  findChange,
+  findEarlierJob,
+  findSoftware,
+  isSameWork,
+  needsSnapshot,
+  projectFilesMax,
+  readStamps,
+  resolveFolderLinks,
+  toWorkspaceId,
+} from '@das/workspace';
+import { formatCount } from '../core/format.js';
+import { type Draft, formatResumed } from './mode.js';
+
+/** Connects one job in place with the job before it and the job after it. Its methods throw file system errors. */
+export class Resumption {
+  /** `mixed`: the job keeps results from other code, variables or files, so no later job may keep its results. */
+  #lineage: 'new' | 'continued' | 'mixed' = 'new';
+  /** The inputs of the job that this one retries. */
+  #oldInputs: readonly string[] = [];
+  /** The reason why all items run despite `--resume`. */
+  #obstacle: string | undefined;
+  #project: string | undefined;
+
+  constructor(
+    private readonly proofs: ProofFolder,
+    private readonly proof: Proof,
+    private readonly draft: Draft,
+  ) {}
+
+  /** Returns the job whose results `--resume` can keep. Must be called before the submission, also for a retry. */
+  async findSource(): Promise<string | undefined> {
+    const { retryOf, spec } = this.draft;
+    if (retryOf !== undefined) await this.#followRetry(retryOf, spec['items'] === 'all');
+    if (retryOf !== undefined || spec['resume'] !== true) return undefined;
+    this.#lineage = 'continued';
+    const earlier = findEarlierJob(await this.proofs.readNotes(), this.proof);
+    if (typeof earlier === 'string') return void (this.#obstacle = earlier);
+    this.#obstacle = await this.#findObstacle(earlier.job, await this.proofs.readSnapshot(earlier.id));
+    return this.#obstacle === undefined ? earlier.job : undefined;
+  }
+
+  /** Says what `--resume` has done for the accepted job. If the cluster has kept no results, the job has the reason as a note. */
+  listNotes(job: JobView): string[] {
+    if (this.#obstacle !== undefined) return [`all items run, because ${this.#obstacle}`];
+    if (job.reused === undefined) return [];
+    const limits =
+      this.#project === undefined
+        ? 'Only the script or program was compared, because your home and the folders above it are no project.'
+        : `Files outside ${this.#abbreviate(this.#project)}, and edits while that job ran, were not compared.`;
+    return [`${formatResumed(job)}. ${limits}`];
+  }
+
+  /** Saves the state of the files after the job has ended, if a later job is likely to need it. */
+  async save({ state, items }: JobView, now: number): Promise<void> {
+    const isUnfinished = state !== 'succeeded' || items.failed > 0;
+    const job = {
+      continues: this.#lineage === 'continued',
+      isUnfinished,
+      elapsedMs: now - (this.proof.resumable?.submittedAt ?? now),
+    };
+    if (this.#lineage === 'mixed' || !needsSnapshot(job)) return;
+    const stamps = readStamps(await this.#findScope());
+    if (stamps !== undefined) await this.proofs.saveSnapshot(toWorkspaceId(this.proof.key), { stamps, isUnfinished });
+  }
+
+  async #followRetry(job: string, runsAll: boolean): Promise<void> {
+    const old = (await this.proofs.readNotes()).find((note) => note.job === job);
+    const snapshot = old && (await this.proofs.readSnapshot(old.id));
+    this.#oldInputs = Object.entries(snapshot?.stamps ?? {}).flatMap(([path, stamp]) => (stamp === null ? path : []));
+    const isSame = old !== undefined && isSameWork(old, this.proof);
+    const isPure = runsAll || (isSame && (await this.#findObstacle(job, snapshot)) === undefined);
+    this.#lineage = isPure ? 'continued' : 'mixed';
+  }
+
+  /** Returns why the results of an earlier job may be out of date, or undefined. */
+  async #findObstacle(job: string, snapshot: Snapshot | undefined): Promise<string | undefined> {
+    const scope = await this.#findScope();
+    const { project } = scope;
+    this.#project = project;
+    const stamps = readStamps(scope);
+    if (stamps === undefined) return `the project has more than ${formatCount(projectFilesMax, 'file')} to compare`;
+    if (snapshot === undefined) return `the state of the files after job ${job} was not saved`;
+    const change = findChange(snapshot.stamps, stamps);
+    if (change === undefined) return undefined;
+    const isInProject = project !== undefined && !isOutside(relative(project, change.path));
+    const path = isInProject ? relative(this.proof.folder, change.path) : this.#abbreviate(change.path);
+    const hint = snapshot.isUnfinished ? `. To finish the earlier job instead, run das retry ${job}` : '';
+    return `${path} ${change.kind}${hint}`;
+  }
+
+  async #findScope(): Promise<StampScope> {
+    const { spec, list, input = [] } = this.draft;
+    const inputs = list?.files.map(({ path }) => path.toString()) ?? input.map(({ name }) => name);
+    const own = [...inputs, (spec['origin'] as Origin | undefined)?.output ?? []].flat();
+    const paths = own.map((path) => resolveFolderLinks(resolve(this.proof.folder, path)));
+    return {
+      ...(await findSoftware(this.proof)),
+      exempt: new Set([...paths, ...this.#oldInputs, ...listStandardFiles()]),
+    };
+  }
+
+  #abbreviate(path: string): string {
+    const short = relative(getUserFolder(this.proof.variables), path);
+    return isOutside(short) ? path : `~/${short}`;
+  }
+}
+
+/** Returns the files to which the shell has connected the standard streams of this process. */
+const listStandardFiles = (): string[] => [0, 1, 2].map((descriptor) => readlinkSync(`/proc/self/fd/${descriptor}`));
