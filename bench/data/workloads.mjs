@@ -122,7 +122,18 @@ const compareWithServer = (...flags) => ({
   ours: (trial) => measureCopy(trial, large, copyWithDas(trial, ...flags)),
 });
 
+const copyWithXargs = (files) => ({
+  limitName: `\`xargs -P${slots} cp\``,
+  limit: (trial) => measureCopy(trial, files, shell(`ls in | xargs -P${slots} -I{} cp in/{} out/{}`)),
+});
+const runInPlace = ({ das }, command, ...flags) => [das, 'run', '--no-sandbox', '--command', command, ...flags];
+const copyInPlace = (files) => ({
+  ...copyWithXargs(files),
+  ours: (trial) => measureCopy(trial, files, runInPlace(trial, 'cp {} out/{/}', '--files', 'in')),
+});
+
 /**
+ * The titles name the jobs in place. All others are sandbox jobs.
  * `goal`: the highest acceptable ratio of the wall times.
  * @type {{ id: string, title: string, goal: number, limitName: string, limit: Function, ours: Function, isJoined?: boolean }[]}
  */
@@ -131,8 +142,7 @@ export const workloads = [
     id: 'A',
     title: '5,000 files of 10 kB, `cp`, in and out',
     goal: 1.5,
-    limitName: `\`xargs -P${slots} cp\``,
-    limit: (trial) => measureCopy(trial, small, shell(`ls in | xargs -P${slots} -I{} cp in/{} out/{}`)),
+    ...copyWithXargs(small),
     ours: (trial) => measureCopy(trial, small, copyWithDas(trial)),
   },
   { id: 'B', title: '100 files of 5 MB, the same command', goal: 1.3, ...compareWithServer() },
@@ -173,6 +183,16 @@ export const workloads = [
   },
   { id: 'G', title: '`echo {}`, 2,000 items', goal: 1.06, ...compareEcho() },
   { id: 'G-cpu-time', title: 'G with `--cpu-time`', goal: 1.06, ...compareEcho('--cpu-time', '1m') },
+  { id: 'H', title: '5,000 files of 10 kB, `cp`, in place', goal: 1.3, ...copyInPlace(small) },
+  { id: 'I', title: '100 files of 5 MB, `cp`, in place', goal: 1.2, ...copyInPlace(large) },
+  {
+    id: 'J',
+    title: '`echo {}`, one item, in place',
+    goal: 1,
+    limitName: 'GNU parallel',
+    limit: (trial) => measureOutput(trial, ['parallel', 'echo', '{}', ':::', '0'], '0\n', scaled(20, trial)),
+    ours: (trial) => measureOutput(trial, runInPlace(trial, 'echo {}', '--range', '0:1'), '0\n', scaled(20, trial)),
+  },
 ];
 
 /** Calls `use` with a trial in a new folder, and removes the folder afterwards. */

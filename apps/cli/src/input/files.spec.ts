@@ -7,6 +7,8 @@ import { sha256 } from '@das/bundles';
 import type { ClusterClient } from '@das/client';
 import { createTestFolder } from '@das/testing/folder';
 import { UsageError } from '../core/parse.js';
+import { toFileInput } from '../modes/mode.js';
+import { JobFiles } from './file-items.js';
 import { findFiles, formatSkipped } from './find-files.js';
 import { type Upload, openFiles, openInput } from './input.js';
 import { listFiles } from './list-files.js';
@@ -26,14 +28,16 @@ describe('input from files', () => {
   const stdin = Readable.from([]) as never;
   const open = (...paths: string[]) =>
     openInput(paths, undefined, { cwd, env: {}, stdin: Readable.from([Buffer.from('1\n')]) });
-  const readParts = async ({ parts, files }: Upload) => {
+  const readParts = async ({ list, parts: named }: Upload) => {
+    const files = list && new JobFiles(list.files, list.option);
+    const parts = list && files ? toFileInput(list, () => files.readLines()) : named;
     const storesAll = { call: async () => ({ sha256: [] }) } as unknown as ClusterClient;
     await files?.send(storesAll, new AbortController().signal);
     const texts: [string, string][] = [];
     for (const part of parts) texts.push([part.name, (await buffer(Readable.from(part.open()))).toString()]);
     return texts;
   };
-  const readFileItems = async (...paths: string[]) => parseItems(await openFiles(paths, { cwd, env: {}, stdin }));
+  const readFileItems = async (...paths: string[]) => parseItems(await openFiles(paths, { cwd, stdin }));
   const listNames = async (upload: Upload) => (await parseItems(upload)).map(({ name }) => name);
   const parseItems = async (upload: Upload) => {
     const [[, text] = ['', '']] = await readParts(upload);
@@ -52,9 +56,7 @@ describe('input from files', () => {
       { name: 'sub/c.bin', bytes: 3, pack: { offset: 21 } },
     ];
     expect(await readFileItems('data')).toMatchObject(items);
-    expect(await readParts(await open('data'))).toEqual(
-      await readParts(await openFiles(['data'], { cwd, env: {}, stdin })),
-    );
+    expect(await readParts(await open('data'))).toEqual(await readParts(await openFiles(['data'], { cwd, stdin })));
   });
 
   it('contains the files that match a pattern, with names relative to its fixed part', async () =>
@@ -110,7 +112,7 @@ describe('input from files', () => {
   ])(
     'has the files of a folder from standard input only if the list does not select them: %j',
     async (list, expected) => {
-      const upload = await openFiles(['-', 'one.txt'], { cwd, env: {}, stdin: Readable.from([Buffer.from(list)]) });
+      const upload = await openFiles(['-', 'one.txt'], { cwd, stdin: Readable.from([Buffer.from(list)]) });
       expect(await listNames(upload)).toEqual(expected);
     },
   );
@@ -134,10 +136,10 @@ describe('input from files', () => {
   });
 
   it('says how to use hidden files, and does not report those that another argument names', async () => {
-    expect(formatSkipped((await listFiles(['data'], { cwd, env: {} }, '--files')).skipped)).toContain("'FOLDER/**/.*'");
+    expect(formatSkipped((await listFiles(['data'], { cwd }, '--files')).skipped)).toContain("'FOLDER/**/.*'");
     expect(formatSkipped(['pipe (not a regular file)'])).not.toContain('hidden');
     for (const folder of ['data', './data', join(cwd, 'data')]) {
-      const { files, skipped } = await listFiles([folder, `${folder}/**/.*`], { cwd, env: {} }, '--files');
+      const { files, skipped } = await listFiles([folder, `${folder}/**/.*`], { cwd }, '--files');
       expect([files.length, skipped]).toEqual([4, []]);
     }
   });
@@ -188,7 +190,7 @@ describe('input from files', () => {
     async (given) => {
       mkdirSync(join(cwd, 'n'));
       for (const name of ['\xe8', '\xe9', '\xef\xbf\xbd']) writeFileSync(Buffer.from(`${cwd}/n/${name}`, 'latin1'), '');
-      const { files, skipped } = await listFiles(given, { cwd, env: {} }, '--files');
+      const { files, skipped } = await listFiles(given, { cwd }, '--files');
       expect([files.length, skipped]).toEqual([3, []]);
     },
   );
@@ -200,7 +202,7 @@ describe('input from files', () => {
   it('can be a list of paths from standard input, and a leading slash or .. is removed from the names of items', async () => {
     for (const end of ['\0', '\n']) {
       const names = Readable.from([Buffer.from([join(cwd, 'one.txt'), './data/../data/a.txt', ''].join(end))]) as never;
-      const [[, text] = ['', '']] = await readParts(await openFiles(['-'], { cwd, env: {}, stdin: names }));
+      const [[, text] = ['', '']] = await readParts(await openFiles(['-'], { cwd, stdin: names }));
       expect(text).toContain(`"name":"${cwd.slice(1)}/one.txt"`);
       expect(text).toContain('"name":"data/a.txt"');
     }
@@ -213,10 +215,10 @@ describe('input from files', () => {
 
   it('leads to errors that name the option that was used', async () => {
     await expect(open('data/*.nix')).rejects.toMatchObject({ details: { field: '--input' } });
-    await expect(openFiles(['data/*.nix'], { cwd, env: {}, stdin })).rejects.toMatchObject({
+    await expect(openFiles(['data/*.nix'], { cwd, stdin })).rejects.toMatchObject({
       details: { field: '--files' },
     });
-    const uploads = { '--input': await open('data'), '--files': await openFiles(['data'], { cwd, env: {}, stdin }) };
+    const uploads = { '--input': await open('data'), '--files': await openFiles(['data'], { cwd, stdin }) };
     rmSync(join(cwd, 'data/a.txt'));
     for (const [field, upload] of Object.entries(uploads))
       await expect(readParts(upload)).rejects.toMatchObject({ details: { field } });

@@ -3,8 +3,15 @@ import { dirname, join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { createSpec } from '../commands/run.js';
 import type { ProcessIo } from '../process-io.js';
-import { openFiles, openInput } from './input.js';
+import { openInput } from './input.js';
+import { checkSentList, listFiles } from './list-files.js';
 import { resolveProgram } from './program.js';
+
+async function sendFiles(given: string[], io: ProcessIo) {
+  const list = await listFiles(given, io, '--files');
+  await checkSentList(list, io);
+  return list;
+}
 
 /** Creates a project whose links lead to the folder `place` of the home. */
 function createProject(place: string): ProcessIo {
@@ -28,7 +35,7 @@ const ways: Record<string, (io: ProcessIo) => Promise<unknown>> = {
   '--include of a script': (io) => resolveProgram(['job.py'], { include: ['data/key.py'] }, io),
   '--include of a command': (io) => resolveProgram([], { command: 'true', include: ['data'] }, io),
   '--param-json': (io) => createSpec({ io, options: { paramJson: 'data/package.json' } } as never),
-  '--files': (io) => openFiles(['.'], io),
+  '--files': (io) => sendFiles(['.'], io),
   '--input': (io) => openInput(['*/*.py'], undefined, io),
 };
 
@@ -47,9 +54,9 @@ describe('a hidden entry of the home', () => {
     const io = createProject('notes');
     writeFileSync(join(io.env['HOME']!, '.bash_history'), '');
     symlinkSync('../.bash_history', join(io.cwd, 'data/photo.jpg'));
-    await expect(openFiles(['data'], io)).rejects.toThrow('is hidden in your home folder');
+    await expect(sendFiles(['data'], io)).rejects.toThrow('is hidden in your home folder');
     await expect(resolveProgram(['data'], {}, io)).rejects.toThrow(/photo\.jpg/);
-    await openFiles([join(io.env['HOME']!, '.bash*')], io);
+    await sendFiles([join(io.env['HOME']!, '.bash*')], io);
   });
 
   it.each(['a script', 'a folder', '--include of a script', '--include of a command'])(
@@ -75,7 +82,7 @@ it('the home folder is no package', () =>
 describe('a link in an input', () => {
   function send(target: string, io = createProject('notes')): Promise<unknown> {
     symlinkSync(target, join(io.cwd, 'photo.jpg'));
-    return openFiles(['photo.jpg'], io);
+    return sendFiles(['photo.jpg'], io);
   }
 
   it.each(['self', 'thread-self'])('does not reveal the variables in /proc/%s', (process) =>

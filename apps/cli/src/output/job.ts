@@ -109,7 +109,7 @@ export function formatJob(job: JobView, submission?: Submission): string {
     ['open parts', job.openParts > 0 ? formatNumber(job.openParts) : undefined],
     ['code', job.code && formatCode(job.code)],
     ['process', job.command && formatCommandRun(job.command)],
-    ['runs', job.workspace === undefined ? 'in a sandbox' : 'in place, in the environment of its submitter'],
+    ['runs', job.workspace && 'in place, in the environment of its submitter'],
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['functions', defined.map(([name]) => name).join(', ')],

@@ -49,7 +49,8 @@ export class StubCluster {
   readonly routes: Record<string, Route> = {
     'GET /health/live': (_, response) => response.end('{}'),
     'GET /v1/nodes': (_, response) => response.end(JSON.stringify({ nodes: [] })),
-    'GET /v1/job-defaults': (_, response) => response.end(JSON.stringify({ sandbox: true, cluster: 'stub' })),
+    'GET /v1/job-defaults': (_, response) =>
+      response.end(JSON.stringify({ sandbox: true, user: 'admin', cluster: 'stub' })),
     'POST /v1/jobs': (request, response) =>
       void text(request).then(
         (body) => (this.uploads.push(body), response.writeHead(202).end(JSON.stringify(view('running')))),

@@ -1,0 +1,87 @@
+import { type JobSpec, commandSchema, jobDefaults } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
+import { testNodeLimits } from '@das/sandbox';
+import { FakeClock } from '@das/testing';
+import { type Proof, readNodePlace } from '@das/workspace';
+import { ProofChecker } from './proof-checker.js';
+import { Workspaces } from './workspaces.js';
+
+const spec = {
+  job: 'j-1',
+  language: 'python',
+  filename: 'a.py',
+  code: 'd',
+  params: {},
+  options: jobDefaults,
+  workspace: { id: 'w' },
+} as unknown as JobSpec;
+
+/** Returns a node that has the proof of `spec`. `ofNode` changes the place in which the node finds itself. */
+async function createNode(changes: Partial<Proof> = {}, ofNode = {}) {
+  const place = await readNodePlace('/');
+  const stored = new Map<string, Proof>().set('w', {
+    ...{ key: 'k', cluster: 'c', folder: '/', place, params: {}, umask: 0o27, limits: {}, interpreter: '/bin/py' },
+    code: { language: 'python', filename: 'a.py', digest: 'd' },
+    variables: { PATH: '/home/ann/bin', TOKEN: 'open sesame', TMPDIR: '/a' },
+    grants: { paths: [], variables: ['TOKEN'] },
+    ...changes,
+  });
+  const [clock, notes] = [new FakeClock(), [] as string[]];
+  const readPlace = async () => ({ ...place, isContainer: false, ...ofNode });
+  const workspaces = new Workspaces({
+    node: parseNodeId('lab-2'),
+    env: { TMPDIR: '/b', DAS_TOKEN: 'of the node' },
+    limits: { ...testNodeLimits, fileBytes: testNodeLimits.total.diskBytes },
+    checker: new ProofChecker({ readProof: async (id) => stored.get(id) }, 'c', clock, readPlace),
+    note: (_job, _topic, message) => void notes.push(message),
+  });
+  return { workspaces, stored, clock, notes };
+}
+
+it('starts the interpreter of the submitter with the variables of the proof, and hides those of --env', async () => {
+  const { workspaces, notes } = await createNode();
+  const { binding, script, mask, processLimits } = await workspaces.open(spec);
+  const variables = { PATH: '/home/ann/bin', TMPDIR: '/a', PYTHONHASHSEED: '0', OMP_NUM_THREADS: '1' };
+  expect(binding).toMatchObject({ isInPlace: true, interpreter: { path: '/bin/py', folder: '/', variables } });
+  expect(JSON.stringify(binding)).not.toContain('of the node');
+  expect([script.umask, processLimits, notes]).toEqual([0o27, {}, []]);
+  expect(mask.hideInFailure({ code: 'X', message: 'open sesame' }).message).not.toContain('sesame');
+});
+
+it('gives a command its variables without a hash seed, and the limits of its job', async () => {
+  const command = commandSchema.parse({});
+  const code = { language: 'command', filename: 'command', digest: 'd', command } as const;
+  const { workspaces } = await createNode({ code, interpreter: undefined });
+  const options = { ...jobDefaults, cpus: 3, limits: { fileBytes: 2_048 } };
+  const { script, processLimits } = await workspaces.open({ ...spec, language: 'command', command, options });
+  expect(script.workspace?.variables).toMatchObject({ TOKEN: 'open sesame', OMP_NUM_THREADS: '3' });
+  expect(script.workspace?.variables).not.toHaveProperty('PYTHONHASHSEED');
+  expect(processLimits).toEqual({ FSIZE: [2_048, 2_048] });
+});
+
+it('says that another host uses its own programs', async () => {
+  const { workspaces, notes } = await createNode({}, { boot: 'other', host: 'other', isNetworkFolder: true });
+  expect((await workspaces.open(spec)).binding.interpreter?.variables).toMatchObject({ TMPDIR: '/b' });
+  expect(notes).toEqual(['lab-2 shares your files, but uses its own system programs and /tmp']);
+});
+
+it.each<[string, Partial<Proof>, object, object]>([
+  ['does not share your account', {}, { workspace: { id: 'x' } }, {}],
+  ['differs from your submission in its code', {}, { code: 'e' }, {}],
+  ['another cluster', { cluster: 'other' }, {}, {}],
+  ['as in a container', {}, {}, { root: { device: '0', inode: '0' } }],
+])('refuses a job with the reason "%s"', async (reason, ofProof, ofJob, ofNode) => {
+  const { workspaces } = await createNode(ofProof, ofNode);
+  await expect(workspaces.open({ ...spec, ...ofJob })).rejects.toMatchObject({
+    failure: 'WORKSPACE_UNAVAILABLE',
+    message: expect.stringContaining(reason),
+  });
+});
+
+it('stops trusting a proof soon after it was erased', async () => {
+  const { workspaces, stored, clock } = await createNode();
+  await workspaces.open(spec);
+  stored.clear();
+  clock.advance(2_000);
+  await expect(workspaces.open(spec)).rejects.toThrow('does not share your account');
+});

@@ -1,0 +1,30 @@
+import { place } from '../testing/proofs.js';
+import { type NodePlace, comparePlaces } from './places.js';
+
+const renumbered = {
+  root: { device: '8', inode: '2' },
+  usr: { device: '8', inode: '30' },
+  folder: { device: '9', inode: '77' },
+};
+const other = { device: '40', inode: '41' };
+const otherHost = { ...renumbered, boot: 'boot-2', host: 'lab 99', root: other, usr: other };
+
+it.each<[string, Partial<NodePlace>, RegExp]>([
+  ['the same machine', {}, /"machine"/],
+  ['a renamed machine', { host: 'desk 1234' }, /"machine"/],
+  ['the same container', { isContainer: true }, /"machine"/],
+  ['the machine after a reboot with other device numbers', { ...renumbered, boot: 'boot-2' }, /"machine"/],
+  ['a container with the project mounted', { root: other, usr: other, isNetworkFolder: true }, /container/],
+  ['a container whose root has the same inode', { root: renumbered.root }, /container/],
+  ['a container with another /usr', { usr: other }, /container/],
+  ['a container with the name of the host, after a reboot', { boot: 'boot-2', usr: other }, /container/],
+  ['a folder that was created again', { folder: { device: '5', inode: '78' } }, /another folder/],
+  ['another disk at the same path', { folder: renumbered.folder }, /another folder/],
+  ['another host with NFS', { ...otherHost, isNetworkFolder: true }, /"files"/],
+  ['another host with a cloned disk', { ...otherHost, ...renumbered }, /not on a network file system/],
+  ['another host with another export', { ...otherHost, isNetworkFolder: true, folder: other }, /another folder/],
+  ['a container on another host with NFS', { ...otherHost, isNetworkFolder: true, isContainer: true }, /container/],
+])('recognizes %s', (_, changes, expected) => {
+  const node = { ...place, isContainer: false, isNetworkFolder: false, ...changes };
+  expect(JSON.stringify(comparePlaces(place, node))).toMatch(expected);
+});

@@ -1,0 +1,18 @@
+import { fitProcessLimits, parseProcessLimits } from './process-limits.js';
+
+it('reads the limits that ulimit sets', () => {
+  const text = `Limit                     Soft Limit           Hard Limit           Units
+Max stack size            8388608              unlimited            bytes
+Max core file size        0                    unlimited            bytes
+Max open files            1024                 4096                 files
+Max nice priority         0                    0`;
+  expect(parseProcessLimits(text)).toEqual({ STACK: [8_388_608, null], CORE: [0, null], NOFILE: [1_024, 4_096] });
+});
+
+it('lowers a limit to the hard limit of the node, and names those that a program can notice', () => {
+  const wanted = { STACK: [null, null], AS: [10, 50], NOFILE: [900, 900], CPU: [1, null] } as const;
+  expect(fitProcessLimits(wanted, { STACK: [8, 64], AS: [5, 20], NOFILE: [1, 500] })).toEqual({
+    limits: { STACK: [64, 64], AS: [10, 20], NOFILE: [500, 500], CPU: [1, null] },
+    lowered: ['STACK'],
+  });
+});

@@ -1,0 +1,23 @@
+import { combineVariables } from './variables.js';
+
+const submitted = { PATH: '/home/ann/bin', OMP_NUM_THREADS: '8', SLURM_JOB_ID: '1', TMPDIR: '/scratch/1' };
+
+it('adds a default only if the submitter has not set the variable', () =>
+  expect(combineVariables({ submitted, defaults: { OMP_NUM_THREADS: '1', GOMAXPROCS: '1' } })).toEqual({
+    ...submitted,
+    GOMAXPROCS: '1',
+  }));
+
+it('keeps the settings of das, but not the variables of the item that has submitted the job', () => {
+  const ofItem = { DAS_URL: 'u', DAS_WORKER: 'w', DAS_PARAM_x: '1', DAS_JOB: 'j-0', TRACEPARENT: 't' };
+  expect(combineVariables({ submitted: ofItem, defaults: {} })).toEqual({ DAS_URL: 'u' });
+});
+
+it('takes only the variables that describe a host from another host', () => {
+  const otherHost = { PATH: '/bin', DAS_TOKEN: 'secret', SLURM_NODEID: '3', TMPDIR: undefined };
+  expect(combineVariables({ submitted, defaults: {}, otherHost })).toEqual({
+    PATH: '/home/ann/bin',
+    OMP_NUM_THREADS: '8',
+    SLURM_NODEID: '3',
+  });
+});
