@@ -26,7 +26,7 @@ import { resourceLimitsSchema } from './values/resources.js';
 import { memberStateSchema } from './membership.js';
 import { defineNodeOperation } from './operation.js';
 import { waitingSchema } from './values/waiting.js';
-import { ownNodesSchema } from './values/workspace.js';
+import { ownNodesSchema } from './access/workspace.js';
 import { cgroupLimitsSchema, sandboxSchema, sandboxWarningSchema, weakSandboxesSchema } from './values/sandbox.js';
 
 /* The bodies of requests and replies of the public API. The folder `api` declares the operations. */

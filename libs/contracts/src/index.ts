@@ -23,7 +23,7 @@ export * from './values/waiting.js';
 export * from './values/option-text.js';
 export * from './values/origin.js';
 export * from './values/variables.js';
-export * from './values/workspace.js';
+export * from './access/workspace.js';
 export * from './job-options.js';
 export * from './job.js';
 export * from './values/output/pending.js';

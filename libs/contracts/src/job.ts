@@ -6,7 +6,7 @@ import { count, digestSchema, jobIdSchema, nodeIdSchema, partIdSchema } from './
 import { languageSchema } from './values/language.js';
 import { limits } from './values/limits.js';
 import { weakSandboxesSchema } from './values/sandbox.js';
-import { workspaceSchema } from './values/workspace.js';
+import { workspaceSchema } from './access/workspace.js';
 
 /** States of a job. Diagram: docs/internals/architecture.md#jobs. */
 export const jobTransitions = {

@@ -13,7 +13,7 @@ import { createCodeParts } from '../input/code.js';
 import { JobFiles } from '../input/file-items.js';
 import { type FileList, checkSentList } from '../input/list-files.js';
 import { type CommandOptions, type Program, isCommand, resolveProgram } from '../input/program.js';
-import { listVariableNotes } from '../output/variable-notes.js';
+import { listVariableNotes } from '../output/sandbox/variable-notes.js';
 import { type Draft, type JobMode, formatResumed, toFileInput } from './mode.js';
 import { tidyOpenJobs } from './tidy.js';
 

@@ -2,7 +2,7 @@ import { type Failure, type JobView, type Submission, getOption, optionFields, o
 import { formatBytes } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
 import { formatCount, formatDuration, formatNumber, formatShellWords, getHookName } from '../core/format.js';
-import { withSandboxHint } from './sandbox-hint.js';
+import { withSandboxHint } from './sandbox/sandbox-hint.js';
 import { describeRunningItem } from './stall-watch.js';
 
 /** Returns the lines that report the outcome of a job on standard error. */

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { jobStateSchema } from '../job.js';
 import { limits } from '../values/limits.js';
-import { workspaceKeyHeader, workspaceKeySchema } from '../values/workspace.js';
+import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { digest, ofJob, text, wholeNumber } from './fields.js';
 

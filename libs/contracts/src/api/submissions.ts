@@ -6,7 +6,7 @@ import { retryRequestSchema } from '../retry.js';
 import { idempotencyKeySchema } from '../values/ids.js';
 import { limits } from '../values/limits.js';
 import type { OptionField } from '../values/option-text.js';
-import { workspaceKeyHeader, workspaceKeySchema } from '../values/workspace.js';
+import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
 import { defineApiOperation, defineRoute } from './define.js';
 import { binary, digest, flag, limit, noFields, ofJob, text, wholeNumber } from './fields.js';
 

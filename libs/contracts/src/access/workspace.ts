@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { digestSchema, nodeIdSchema } from './ids.js';
+import { digestSchema, nodeIdSchema } from '../values/ids.js';
 
 /** The header with which a client presents the key of a workspace. Only REST has it, so the key never reaches the message bus. */
 export const workspaceKeyHeader = 'Das-Workspace-Key';

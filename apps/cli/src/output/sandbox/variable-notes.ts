@@ -1,4 +1,4 @@
-import type { ProcessIo } from '../process-io.js';
+import type { ProcessIo } from '../../process-io.js';
 
 /** Variables that a worker or its shell sets, or that describe only the user's session. */
 const ownVariable =

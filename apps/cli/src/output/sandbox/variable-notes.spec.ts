@@ -1,4 +1,4 @@
-import { StubCluster } from '../testing/stub-cluster.js';
+import { StubCluster } from '../../testing/stub-cluster.js';
 
 const stub = StubCluster.forTests();
 

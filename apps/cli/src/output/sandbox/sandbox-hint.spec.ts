@@ -1,6 +1,6 @@
 import type { JobView } from '@das/contracts';
-import { view } from '../testing/stub-cluster.js';
-import { formatOutcome } from './job.js';
+import { view } from '../../testing/stub-cluster.js';
+import { formatOutcome } from '../job.js';
 
 const failure = { code: 'ITEM_RAISED', message: 'KeyError' };
 const listHints = (job: Partial<JobView>): string[] =>

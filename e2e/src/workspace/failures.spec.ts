@@ -1,0 +1,52 @@
+// @tier always
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createTestFolder } from '@das/testing/folder';
+import { readJobId, runDasWith, startProgram } from '../command-line.js';
+import { clusterForTests, dasProgram, until } from '../harness.js';
+
+describe('the failures of a job in place', () => {
+  const [home, otherHome] = [createTestFolder(), createTestFolder()];
+  const toEnv = (HOME: string) => ({ HOME, XDG_STATE_HOME: join(HOME, '.local/state') });
+  // node-2 does not see the proofs.
+  const running = clusterForTests({
+    nodes: 2,
+    inPlace: true,
+    nodeEnv: (node) => toEnv(node === 'node-2' ? otherHome : home),
+  });
+  const das = (...words: string[]) => runDasWith(running, home, words, { env: toEnv(home) });
+  const runOnce = (command: string, ...flags: string[]) => das('run', '--command', command, '--range', '0:1', ...flags);
+  const countLines = (name: string): number => readFileSync(join(home, name), 'utf8').split('\n').length - 1;
+
+  it('repeat an error only with --retries, also in a retry', async () => {
+    const failed = await runOnce('echo {} >> plain; exit 3');
+    expect([failed.code, countLines('plain')]).toEqual([1, 1]);
+    await das('retry', readJobId(failed));
+    await runOnce('echo {} >> explicit; exit 3', '--retries', '1');
+    expect([countLines('plain'), countLines('explicit')]).toEqual([2, 2]);
+  });
+
+  it('repeat an item whose worker has crashed', async () => {
+    const ended = await runOnce('echo {} >> crashed; [ $(wc -l < crashed) = 2 ] || kill -9 $PPID');
+    expect([ended.code, countLines('crashed')]).toEqual([0, 2]);
+  });
+
+  it.each([
+    ['run', '--node', 'node-2', '--range', '0:9', '--command', 'echo {}'],
+    ['exec', '--node', 'node-2', '--', 'true'],
+  ])('end das %s on a node without the workspace', async (...words) => {
+    const { code, stderr } = await das(...words);
+    expect(code).not.toBe(0);
+    expect(stderr).toMatch(/no node can run items in your environment: node-2: [^]*--sandbox uses/);
+  });
+
+  it('do not include an own node that is down', async () => {
+    const env = { ...toEnv(home), DAS_HOME: running.home };
+    await running.cluster.getNode('node-1').stop();
+    const words = [process.execPath, dasProgram, 'run', '--range', '0:2', '--command', 'echo {}'];
+    const run = startProgram(running, home, words, { env });
+    await until('the job waits', () => run.stderr().includes('It waits for the return of node-1'));
+    await running.cluster.getNode('node-1').restart();
+    expect(await run.ended).toMatchObject({ code: 0, stdout: '0\n1\n' });
+  });
+});
