@@ -127,11 +127,13 @@ describe('a script in place', () => {
       log,
       nodes,
     );
-    const inspect = (id: string) =>
-      scripts.inspect({ ...submission(), venv: undefined, workspace: { id } }).then(
-        (found) => found.functions.map,
-        (error: Fault) => error.code,
-      );
+    const inspect = (id: string, text = '') =>
+      scripts
+        .inspect({ ...submission(), code: { ...submission().code, text }, venv: undefined, workspace: { id } })
+        .then(
+          (found) => found.functions.map,
+          (error: Fault) => error.code,
+        );
     return { inspect, asked };
   }
 
@@ -139,6 +141,15 @@ describe('a script in place', () => {
     const { inspect, asked } = createCluster(() => ({ functions }));
     expect([await inspect(own), asked]).toEqual([true, [undefined]]);
   });
+
+  it.each(['from lib import a, gather', 'from lib import (\n  a,\n  reduce)', 'from .lib import *'])(
+    'is parsed in its folder if it has %j',
+    async (text) => {
+      const { inspect, asked } = createCluster(() => ({ functions }));
+      await inspect(own, text);
+      expect(asked).toContain(own);
+    },
+  );
 
   const lackRuntime = (): never => {
     throw new Fault('SERVICE_UNAVAILABLE', 'this node has no workers for python');

@@ -75,7 +75,7 @@ export class Scripts {
     const where = JSON.stringify([venv, python, placement]);
     const digest = sha256Hex([bundle === undefined ? 'text' : 'bundle', language ?? '', where, ...about].join('\n'));
     const known = this.#known.get(digest);
-    if (known !== undefined && (workspace === undefined || isRunnable(known))) return known;
+    if (known !== undefined && (workspace === undefined || isComplete(known, text))) return known;
     const source = { language, filename, codeText: text, bundle, pack: bundle === undefined ? undefined : pack, entry };
     const { reply, isPrivate } = await this.parseFor(workspace?.id, { ...source, venv, python }, placement);
     const found = { entry: reply.entry ?? filename, language: reply.language ?? language ?? 'python' };
@@ -98,7 +98,13 @@ export class Scripts {
     placement: Readers,
   ): Promise<{ reply: ReplyOf<typeof inspectScript>; isPrivate: boolean }> {
     const first = this.parse(request, placement);
-    if (workspace !== undefined && !(await first.then(isRunnable, () => false))) {
+    if (
+      workspace !== undefined &&
+      !(await first.then(
+        (reply) => isComplete(reply, request.codeText),
+        () => false,
+      ))
+    ) {
       const reply = await this.parse({ ...request, workspace }, placement).catch((error: unknown) =>
         this.log.warn({ error: getErrorMessage(error) }, 'no node could parse the script in its workspace'),
       );
@@ -157,8 +163,13 @@ export class Scripts {
   }
 }
 
-const isRunnable = ({ functions }: { readonly functions?: Functions | undefined }): boolean =>
-  functions !== undefined && (functions.map || functions.main);
+/** Matches a statement of Python that possibly takes a function of the job from a module next to the script. */
+const importsFunction =
+  /\bfrom [\w.]+ import(?: \*| (?:\([^)]{0,2000}|[^\n(]{0,200})\b(?:split|map|map_item|combine|reduce|gather|main|on_success|on_failure)\b)/;
+
+/** Returns whether a parser without the folder of a script has found all its functions. */
+const isComplete = ({ functions }: { readonly functions?: Functions | undefined }, text: string): boolean =>
+  functions !== undefined && (functions.map || functions.main) && !importsFunction.test(text);
 
 /** Returns whether an error says that a node does not have the virtual environment, the version of Python or the workspace. */
 const lacksInterpreter = (error: unknown): boolean =>

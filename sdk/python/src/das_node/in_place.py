@@ -99,11 +99,12 @@ class InPlace:
         is_session: bool,
     ) -> Accepted:
         connection, folder = self._connection, find_proof_folder()
-        cluster = connection.call('GET', '/v1/job-defaults')['cluster']
-        _end_missed_proofs(connection, folder, cluster)
+        defaults = connection.call('GET', '/v1/job-defaults')
+        owner = {name: defaults[name] for name in ('cluster', 'user')}
+        _end_missed_proofs(connection, folder, owner)
         if own_nodes := connection.endpoint.home and list_home_nodes(connection.endpoint.home):
             spec = {**spec, 'ownNodes': own_nodes}
-        content = {**fields, 'cluster': cluster, 'params': spec.get('params', {}), 'grants': self._grants}
+        content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
         proof = Proof(folder, content, is_session=is_session)
         try:
             view = submit_job(connection, spec, parts, {**trace, **proof.headers})
@@ -129,10 +130,11 @@ def _find_node(search_path: str | None) -> str:
     return os.path.abspath(program)
 
 
-def _end_missed_proofs(connection: Connection, folder: Path, cluster: str) -> None:
-    """Erases the variables of the jobs that have ended after their client had exited, or was killed."""
+def _end_missed_proofs(connection: Connection, folder: Path, owner: Mapping[str, str]) -> None:
+    """Erases the variables of the jobs that have ended after their client had exited, or was killed. Asks only for the
+    jobs of `owner`, because the cluster reports those of other users as missing."""
     old = (path for checked_at, path in list_proofs(folder) if checked_at < time.time() - CHECK_PAUSE)
-    notes = [(path, note) for path in old if (note := read_note(path)) and note.get('cluster') == cluster]
+    notes = [(path, note) for path in old if (note := read_note(path)) and owner.items() <= note.items()]
     for path, job in [(path, note['job']) for path, note in notes if 'job' in note][:CHECKED_PROOFS_MAX]:
         with suppress(FileNotFoundError):
             os.utime(path)

@@ -16,7 +16,7 @@ from typing import Any
 
 KEY_HEADER = 'Das-Workspace-Key'
 # The fields that remain when a job has ended.
-NOTE_FIELDS = ('cluster', 'job', 'folder', 'codeFolder', 'code', 'params')
+NOTE_FIELDS = ('cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'params', 'grants', 'resumable')
 
 # The proofs of the sessions that are open, with the process that has written each.
 _session_proofs: dict[Proof, int] = {}

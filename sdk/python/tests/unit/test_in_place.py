@@ -32,7 +32,7 @@ class FakeCluster(Handler):
             return self.reply('id: 1\nevent: note\ndata: {"event":"note","message":"lab-2 cannot run this job"}\n\n')
         replies = {
             '/v1/nodes': {'nodes': [{'name': 'a', 'state': 'alive', 'slots': 1}]},
-            '/v1/job-defaults': {'sandbox': test.policy, 'cluster': 'the-cluster'},
+            '/v1/job-defaults': {'sandbox': test.policy, 'user': 'ann', 'cluster': 'the-cluster'},
             '/v1/jobs/j-1': {**test.view, **test.later_view},
         }
         return self.reply(json.dumps(replies[path])) if path in replies else self.refuse(404, 'CODE_NOT_FOUND')
@@ -101,7 +101,7 @@ class InPlace(ClientTest):
         self.view['state'] = 'succeeded'
         job.wait()
         note = json.loads((self.proofs / 'ended' / self.view['workspace']).read_text())
-        self.assertEqual(set(note), {'cluster', 'job', 'folder', 'codeFolder', 'code', 'params'})
+        self.assertEqual(set(note), {'cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'params', 'grants'})
         self.assertEqual(self.list_proofs(), [])
 
     def test_the_exit_ends_only_the_proof_of_a_job_that_has_ended(self):
