@@ -14,7 +14,7 @@ export interface Context<Options extends GlobalOptions = GlobalOptions> {
   /** Returns a client of the cluster that the options and the environment specify. @throws UsageError. */
   createClient(): Promise<ClusterClient>;
   /** Prints a note on standard error. A note is not an error. */
-  note(message: string): void;
+  readonly note: (message: string) => void;
   /** With `--json`, prints `value` as JSON. Otherwise prints `text`. */
   print(value: unknown, text: string): Promise<void>;
 }

@@ -102,7 +102,7 @@ describe('input from files', () => {
 
   it('has complete paths as names if two files would have the same name', async () => {
     writeFileSync(join(cwd, 'data/one.txt'), '');
-    const upload = await openFiles(['one.txt', '../one.txt'], { cwd: join(cwd, 'data'), env: {}, stdin });
+    const upload = await openFiles(['one.txt', '../one.txt'], { cwd: join(cwd, 'data'), stdin });
     expect(await listNames(upload)).toEqual([`${cwd.slice(1)}/data/one.txt`, `${cwd.slice(1)}/one.txt`]);
   });
 

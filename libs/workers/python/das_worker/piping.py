@@ -49,7 +49,7 @@ class Run:
         self.tick: Callable[[], None] | None = None
         self.tick_ms: int | None = None
         self._pidfd = None
-        self._is_reaped = False
+        self._is_reaped = self._is_finished = False
         theirs = self._open(source is not None)
         try:
             self.pid = program.start(argv, theirs, env, cpu_s)
@@ -83,11 +83,14 @@ class Run:
         self.state.commands.add(self.pid)
         try:
             self._exchange(is_patient)
+            self._is_finished = True
         finally:
             self.state.commands.discard(self.pid)
-            if not self._is_reaped:
+            if not self._is_finished:
+                # The ID of the group is not assigned again while one of its processes holds the output open.
                 self._kill()
-                self._reap()
+                if not self._is_reaped:
+                    self._reap()
             self._close()
 
     def _exchange(self, is_patient: bool) -> None:
@@ -115,6 +118,9 @@ class Run:
                 has_ended = True
                 if self._pidfd is not None:
                     poll.unregister(self._pidfd)
+                if is_patient:
+                    # A background process may wait until the shell is gone, and a zombie still exists.
+                    self._reap()
         self._end(is_patient, outputs)
 
     def _end(self, is_patient: bool, outputs: dict[int, Callable[[bytes], None]]) -> None:
@@ -122,7 +128,7 @@ class Run:
             # Kills the process group before the command is reaped. As soon as it is reaped, the kernel can assign the
             # ID of the group to other processes.
             self._kill()
-        self._reap()
+            self._reap()
         # All output of the command is in the pipes by now. Read only this output. Do not wait until the pipes are
         # closed, because background processes could keep them open forever.
         for handle, on_output in outputs.items():

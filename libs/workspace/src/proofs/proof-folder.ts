@@ -1,17 +1,17 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { type Stats, constants } from 'node:fs';
 import { mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import process from 'node:process';
 import { createFile, replaceFile } from '@das/durable';
-import { type Env, getUserFolder } from '@das/platform/basics';
+import { type Env, createRandomKey, getUserFolder } from '@das/platform/basics';
 import type { z } from 'zod';
 import type { JobNote, Proof } from '../core/proof.js';
 import type { Snapshot } from '../core/resume.js';
 import { jobNoteSchema, proofSchema, snapshotSchema } from './schema.js';
 
 /** Draws the secret of a new workspace. */
-export const createWorkspaceKey = (): string => randomBytes(32).toString('hex');
+export const createWorkspaceKey = (): string => Buffer.from(createRandomKey(32)).toString('hex');
 
 /** Returns the name under which the cluster knows a workspace. */
 export const toWorkspaceId = (key: string): string => createHash('sha256').update(key).digest('hex');
