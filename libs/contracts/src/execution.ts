@@ -54,6 +54,10 @@ export const assignmentSchema = attemptRefSchema.extend({
     .boolean()
     .optional()
     .describe('an earlier attempt of the part still runs; the node returns this one if it requests a lock'),
+  copy: z
+    .enum(['trial', 'final'])
+    .optional()
+    .describe('the node may run the part on a copy; after `trial`, it returns the part if an item fails'),
   timeSlice: z
     .object({
       runMs: z.number().positive().describe('time after which the worker stops between two items'),

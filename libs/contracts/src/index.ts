@@ -23,6 +23,7 @@ export * from './values/waiting.js';
 export * from './values/option-text.js';
 export * from './values/origin.js';
 export * from './values/variables.js';
+export * from './access/file-requests.js';
 export * from './access/workspace.js';
 export * from './job-options.js';
 export * from './job.js';

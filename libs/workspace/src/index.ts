@@ -24,4 +24,5 @@ export {
 } from './core/resume.js';
 export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
+export type { Block, Listing, PartWrites, View, ViewChange, ViewSource } from './view/ports.js';
 export { tidyProofs } from './proofs/tidy-proofs.js';

@@ -23,5 +23,9 @@ export const ownNodesSchema = z
 export const workspaceSchema = z.object({
   id: digestSchema.describe('SHA-256 of the key, and the name of the proof on the machine of the submitter'),
   ownNodes: ownNodesSchema,
+  mayCopy: z
+    .boolean()
+    .optional()
+    .describe('other machines may run the job on a copy, because its owner may use their network'),
 });
 export type WorkspaceRef = z.infer<typeof workspaceSchema>;

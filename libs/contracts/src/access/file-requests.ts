@@ -1,0 +1,177 @@
+import { z } from 'zod';
+import { digestSchema } from '../values/ids.js';
+
+/*
+ * What a node that runs a job on a copy can ask the file service of the submitter (ADR 83). Neither side trusts the other, so both parse
+ * every message with these schemas.
+ */
+
+/** A file travels, and is cached, in blocks of this size (bytes). */
+export const fileBlockBytes = 256 * 1024;
+/** A request or a reply contains at most this much content (bytes), so that it fits into one message of the bus. */
+export const fileMessageBytes = 4 * fileBlockBytes;
+/** A request or a reply names at most this number of paths. */
+export const fileMessagePaths = 256;
+
+const bytes = z.int().min(0);
+const content = z.base64().max(Math.ceil(fileMessageBytes / 3) * 4);
+const several = <T extends z.ZodType>(schema: T) => z.array(schema).max(fileMessagePaths);
+const errorName = z.string().regex(/^E[A-Z\d]{2,16}$/);
+
+/** A byte that is not UTF-8 is a lone surrogate, as in Python (PEP 383). */
+const name = z
+  .string()
+  .max(255)
+  .regex(/^(?!\.\.?$)[^/\0]+$/, 'expected the name of a file');
+/** The kernel of the node follows links itself, so a path has none before its last name. */
+const path = z
+  .string()
+  .max(4_096)
+  .regex(/^(\/|(\/(?!\.\.?(\/|$))[^/\0]+)+)$/, 'expected an absolute path without . and ..');
+
+/**
+ * What a node may do with a path.
+ * - `hidden`: nothing.
+ * - `private`: `stat` and `readlink`.
+ * - `software`: also read. The answers hold for the whole job.
+ * - `work`: read and write. The answers hold for one part, and the changes return.
+ * - `throwaway`: read what exists, and write. Nothing returns.
+ * - `temporary`: the path is a folder for temporary files, or a free name below one. What an item creates there must be gone when its part ends.
+ */
+export const zoneSchema = z.enum(['hidden', 'private', 'software', 'work', 'throwaway', 'temporary']);
+export type Zone = z.infer<typeof zoneSchema>;
+
+export const fileEntrySchema = z.object({
+  kind: z.enum(['file', 'folder', 'link', 'other']),
+  bytes,
+  mode: z.int().min(0).max(0o777).describe('the bits of the owner are the effective rights of the submitter'),
+  modifiedNs: z.string().regex(/^-?\d{1,20}$/),
+  links: z.int().min(0),
+  target: z.string().max(4_096).optional().describe('for a link'),
+  version: digestSchema.describe('changes with the file; no other user can guess it'),
+});
+export type FileEntry = z.infer<typeof fileEntrySchema>;
+
+/** Has either `entry` or `error`. A hidden path has neither. For a missing path, `zone` says what an item may create there. */
+export const pathFactsSchema = z.object({
+  zone: zoneSchema,
+  entry: fileEntrySchema.optional(),
+  error: errorName.optional(),
+});
+export type PathFacts = z.infer<typeof pathFactsSchema>;
+
+/** The reason why a node cannot continue a job on a copy. */
+export const copyRefusalSchema = z.object({
+  kind: z.enum([
+    /** An item reads, lists or examines a path that stays on the machine of the submitter. */
+    'read',
+    /** An item writes outside the work folders. */
+    'write',
+    /** The file is no longer what the node has seen. */
+    'changed',
+    /** Several items change the file, or an item changes a file that it has read and does not name. */
+    'shared',
+    /** A file in a folder for temporary files outlives its part. */
+    'leftover',
+    /** A change that cannot be returned exactly. `detail` completes "an item …", for example "creates a link". */
+    'unsupported',
+    /** The command needs the machine of the submitter. `detail` is a withheld variable, or `localhost`. */
+    'named',
+    /** The disk of the submitter is full, or has failed. `detail` is the name of the error. */
+    'submitterDisk',
+    'nodeDisk',
+  ]),
+  path: z.string().max(4_096).optional(),
+  detail: z.string().max(200).optional(),
+});
+export type CopyRefusal = z.infer<typeof copyRefusalSchema>;
+
+/** `seen` is the version that the node saw at the path before the change. It is omitted if the path was free. */
+const changed = { path, seen: digestSchema.optional() };
+const mode = z.int().min(0).max(0o777);
+
+/** What a part has done to a path in a work folder. */
+export const fileChangeSchema = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('file'),
+    ...changed,
+    mode,
+    bytes,
+    modifiedNs: fileEntrySchema.shape.modifiedNs.optional(),
+  }),
+  z.object({ kind: z.literal('folder'), ...changed, mode }),
+  z.object({ kind: z.literal('removal'), ...changed }),
+]);
+export type FileChange = z.infer<typeof fileChangeSchema>;
+
+export const fileRequestSchema = z.discriminatedUnion('ask', [
+  /** `publicKey`: X25519, for the variables. */
+  z.object({ ask: z.literal('describe'), publicKey: z.base64().max(100), arch: z.string().max(32) }),
+  z.object({ ask: z.literal('stat'), paths: several(path) }),
+  /** Returns the names of a folder in pages, beginning at the index `from` of the sorted names. */
+  z.object({ ask: z.literal('list'), path, from: z.int().min(0) }),
+  /** Together, the blocks have at most {@link fileMessageBytes}. */
+  z.object({
+    ask: z.literal('read'),
+    blocks: several(z.object({ path, version: digestSchema, block: z.int().min(0) })),
+  }),
+  /**
+   * Collects changes for `apply`. The content of a file follows its change in order, in the same request or in later ones. `step` counts
+   * these requests of an attempt from 0, so a repeated one has no effect, and a new service notices that it lacks the earlier ones.
+   */
+  z.object({
+    ask: z.literal('stage'),
+    step: z.int().min(0),
+    changes: several(fileChangeSchema),
+    pieces: several(z.object({ path, content })),
+  }),
+  /** Makes the changes of `steps` earlier requests visible. Repeating it has no effect. */
+  z.object({ ask: z.literal('apply'), steps: z.int().min(1) }),
+]);
+export type FileRequest = z.infer<typeof fileRequestSchema>;
+
+const limit = z.number().min(0).nullable();
+
+/** All that a worker on a copy needs besides the files. */
+export const copySettingsSchema = z.object({
+  folder: path,
+  home: path,
+  codeFolder: path.optional(),
+  interpreter: z.string().max(4_096).optional(),
+  modulePath: z.array(z.string().max(4_096)).max(1_000).optional(),
+  uid: z.int().min(0),
+  gid: z.int().min(0),
+  umask: mode,
+  limits: z.record(z.string().max(16), z.tuple([limit, limit])),
+  /** The texts that replace /etc/passwd and /etc/group. */
+  accounts: z.object({ passwd: z.string().max(8_192), group: z.string().max(8_192) }),
+  variables: z.record(z.string(), z.string()),
+  /** The names of the variables whose values are masked in logs. */
+  secrets: z.array(z.string()),
+});
+export type CopySettings = z.infer<typeof copySettingsSchema>;
+
+export const fileReplySchema = z.discriminatedUnion('answer', [
+  /** The JSON of {@link CopySettings}, encrypted for the key of the request. */
+  z.object({ answer: z.literal('describe'), publicKey: z.base64().max(100), sealed: content }),
+  z.object({ answer: z.literal('stat'), facts: several(pathFactsSchema) }),
+  z.object({
+    answer: z.literal('list'),
+    names: several(z.object({ name, facts: pathFactsSchema })),
+    next: z.int().min(1).optional(),
+    error: errorName.optional(),
+  }),
+  /** A block has a refusal of its own, because the node also asks for blocks that no item has read yet. */
+  z.object({
+    answer: z.literal('read'),
+    blocks: several(
+      z.object({ content: content.optional(), error: errorName.optional(), refusal: copyRefusalSchema.optional() }),
+    ),
+  }),
+  /** The reply to `stage` and `apply`. */
+  z.object({ answer: z.literal('done') }),
+  /** The service has restarted and lacks earlier steps. The node begins again with step 0. */
+  z.object({ answer: z.literal('restart') }),
+  z.object({ answer: z.literal('refused'), refusal: copyRefusalSchema }),
+]);
+export type FileReply = z.infer<typeof fileReplySchema>;
