@@ -37,6 +37,7 @@ export { type Announcement, listAnnouncements, listSplitAnnouncements } from './
 export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock } from './core/open-jobs.js';
 export {
   checkKeptResults,
+  findLiveNode,
   isAttemptLive,
   decideAppend,
   decideRestart,

@@ -8,6 +8,7 @@ import type { FileSpool } from '../files/file-spool.js';
 import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
+import type { FileRelayClient } from '../copies/file-relay-client.js';
 import type { StartTimes } from '../rate/start-times.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { JobLogs } from './job-logs.js';
@@ -40,4 +41,5 @@ export interface AttemptContext {
   readonly workspaces: Workspaces;
   readonly claims: CommandClaims;
   readonly objects: ObjectClient;
+  readonly fileRelay: FileRelayClient;
 }

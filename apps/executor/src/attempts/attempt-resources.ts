@@ -1,6 +1,8 @@
 import { getJob, isJobEnded } from '@das/contracts';
 import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
+import type { ServiceBus } from '@das/messaging';
 import {
+  BUS,
   CLOCK,
   CommonSettings,
   loadSecretBox,
@@ -18,6 +20,7 @@ import { openJobCode } from '../code/open-job-code.js';
 import { DirectPages, ObjectClient } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
 import { ExecutorSettings, getCommandFolder, getScratchFolder } from '../config.js';
+import { FileRelayClient } from '../copies/file-relay-client.js';
 import { ProofChecker } from '../environments/proof-checker.js';
 import { Sandboxes } from '../environments/sandboxes.js';
 import { Workspaces } from '../environments/workspaces.js';
@@ -49,6 +52,7 @@ export class AttemptResources {
     @Inject(NEW_ID) private readonly createId: () => string,
     @Inject(LOGGER) private readonly log: Logger,
     @Inject(ENVIRONMENT) private readonly env: Env,
+    @Inject(BUS) private readonly bus: ServiceBus,
     private readonly settings: ExecutorSettings,
     private readonly common: CommonSettings,
     private readonly store: StoreClient,
@@ -136,6 +140,7 @@ export class AttemptResources {
       workspaces,
       claims,
       objects,
+      fileRelay: new FileRelayClient(this.bus, clock, createId),
     };
     return this.#context;
   }

@@ -29,6 +29,7 @@ import { changeJob } from './pace/change-job.js';
 import { reserveStarts } from './pace/reserve-starts.js';
 import { PolicyTable } from './policy/policy-table.js';
 import { checkClaim } from './reads/claims.js';
+import { findLiveAttempt } from './reads/live-attempts.js';
 import { readOutput } from './reads/read-output.js';
 import { type ReplicationFacts, readReplicationFacts } from './reads/replication.js';
 import { readTimeline } from './reads/timeline.js';
@@ -64,6 +65,7 @@ const handlers = {
   changeJob,
   createJob,
   deleteJob,
+  findLiveAttempt,
   readOutput,
   readTimeline,
   reserveStarts,

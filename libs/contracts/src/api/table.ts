@@ -2,6 +2,7 @@
 export * from './submissions.js';
 export * from './jobs.js';
 export * from './open-jobs.js';
+export * from './file-service.js';
 export * from './running.js';
 export * from './results.js';
 export * from './objects.js';

@@ -17,6 +17,7 @@ export * from './events.js';
 export * from './input.js';
 export * from './job-changes.js';
 export * from './leader.js';
+export * from './live-attempts.js';
 export * from './locks.js';
 export * from './nodes.js';
 export * from './objects.js';

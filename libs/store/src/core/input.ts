@@ -127,6 +127,13 @@ export function isAttemptLive(
   return !isJobEnded(job.state) && job.generation === generation && part !== undefined && hasLiveAttempt(part, attempt);
 }
 
+/** Returns the node of an attempt, or undefined unless {@link isAttemptLive} holds. */
+export function findLiveNode(...[job, part, ref]: Parameters<typeof isAttemptLive>): NodeId | undefined {
+  return isAttemptLive(job, part, ref)
+    ? part?.attempts.find(({ attempt }) => attempt === ref.attempt)?.node
+    : undefined;
+}
+
 const isSameBlock = (a: BlockHead, b: BlockHead): boolean =>
   a.digest === b.digest && a.from === b.from && a.to === b.to;
 

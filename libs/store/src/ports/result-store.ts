@@ -33,6 +33,7 @@ export const storeOperations = {
   advanceJob: { operation: contracts.advanceJob },
   loadJobs: { operation: contracts.loadJobs },
   loadParts: { operation: contracts.loadParts },
+  findLiveAttempt: { operation: contracts.findLiveAttempt },
   stageOutput: { operation: contracts.stageOutput, raw: 'request' },
   commitPart: { operation: contracts.commitPart, raw: 'request' },
   readOutput: { operation: contracts.readOutput, raw: 'reply' },

@@ -1,0 +1,11 @@
+import { z } from 'zod';
+import { defineOperation } from '../operation.js';
+import { nodeIdSchema } from '../values/ids.js';
+import { attemptRefSchema } from './attempt.js';
+
+/** Returns the node of an attempt if the attempt is live. */
+export const findLiveAttempt = defineOperation(
+  'store.find-live-attempt',
+  attemptRefSchema,
+  z.object({ node: nodeIdSchema.optional() }),
+);
