@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { commandOptionsSchema, commandSchema } from './command.js';
+import { participantSchema } from './nodes/participation.js';
 import { runningItemSchema } from './running-item.js';
 import { bundlePathSchema, digestSchema, jobIdSchema, nodeIdSchema } from './values/ids.js';
 import {
@@ -190,6 +191,10 @@ export const jobViewSchema = z.object({
     .describe('outcome of the job, if the script has a hook for it'),
   limits: resourceLimitsSchema.optional().describe('resource limits that the user set'),
   sandboxes: weakSandboxesSchema,
+  nodes: z
+    .array(participantSchema)
+    .optional()
+    .describe('for a job with a workspace: how each node takes part; omitted in lists'),
   hookFailure: failureSchema
     .optional()
     .describe('why on_success or on_failure failed; the outcome of the job does not change'),

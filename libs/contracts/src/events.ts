@@ -40,7 +40,16 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     waiting: waitingSchema.optional(),
     etaMs: z.number().optional(),
   }),
-  z.object({ event: z.literal('note'), job: jobIdSchema, at: z.number(), message: z.string().max(4000) }),
+  z.object({
+    event: z.literal('note'),
+    job: jobIdSchema,
+    at: z.number(),
+    message: z.string().max(4000),
+    left: z
+      .object({ node: nodeIdSchema, reason: z.string().max(4000) })
+      .optional()
+      .describe('set if the note says that a node has left the job'),
+  }),
   z.object({
     event: z.literal('log'),
     job: jobIdSchema,

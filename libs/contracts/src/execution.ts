@@ -163,6 +163,7 @@ export const attemptFinished = defineAnnouncement(
     fatal: failureSchema.optional(),
     sealed: z.object({ items: z.int() }).optional(),
     ended: z.boolean().optional().describe('the job succeeded with this commit'),
+    isOnCopy: z.boolean().optional().describe('for a commit: the attempt ran on a copy'),
     /** The reason why the node ended the attempt without a commit. Set only if the outcome is `abandoned`. */
     reason: z.string().max(1000).optional(),
     unstarted: z

@@ -91,6 +91,7 @@ export class AttemptRun {
       onFinished: (item) => this.#files?.removeFinished(item),
       findFileName: (item) => this.#files?.findName(item),
       readLimitHits: () => this.#stopper.readLimitHits(),
+      readFetchedBytes: () => undefined,
       onLimitReached: (limit) => this.#stopper.stop(limit),
     });
     this.#recall = new PartRecall(attempt, context.clock, this.#stop.signal);

@@ -22,5 +22,9 @@ export const phasesSchema = z
   .describe('time for which the attempt was queued, started its worker, fetched input, and ran user code (ms)');
 
 /** The slot of an attempt, and the durations of its phases, which the node measures with its monotonic clock. */
-export const attemptTimingSchema = z.object({ slot: count('number of its slot on the node'), phases: phasesSchema });
+export const attemptTimingSchema = z.object({
+  slot: count('number of its slot on the node'),
+  phases: phasesSchema,
+  fetchedBytes: count('set exactly if the attempt ran on a copy: what the node fetched for it (bytes)').optional(),
+});
 export type AttemptTiming = z.infer<typeof attemptTimingSchema>;

@@ -32,7 +32,7 @@ export type AttemptReport = Omit<AttemptFinished, 'attempt' | 'kind' | 'node'>;
 export const emptyReport = { items: 0, busyMs: 0, children: [], failed: [] };
 
 export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport {
-  const { fatal, failures, sealed, busyMs } = commit.request;
+  const { fatal, failures, sealed, busyMs, timing } = commit.request;
   return {
     outcome: reply.isSame === true ? 'committed' : reply.outcome,
     items: commit.items,
@@ -43,6 +43,7 @@ export function toAttemptReport({ commit, reply }: CommitResult): AttemptReport 
     // the failure of this run is not reported.
     ...(fatal !== undefined && reply.failed.length > 0 ? { fatal } : {}),
     sealed,
+    ...(timing?.fetchedBytes !== undefined && { isOnCopy: true }),
     ...(reply.ended === true ? { ended: true } : {}),
   };
 }

@@ -55,7 +55,12 @@ export class PartAttempt {
   /** Ends the measurement of the phases, and adds their durations to the commit. */
   addTiming(commit: Commit): Commit {
     this.enter();
-    const timing = { slot: this.slot, phases: this.#phases.read() };
+    const fetchedBytes = this.run.readFetchedBytes();
+    const timing = {
+      slot: this.slot,
+      phases: this.#phases.read(),
+      ...(fetchedBytes !== undefined && { fetchedBytes }),
+    };
     return { ...commit, request: { ...commit.request, timing } };
   }
 

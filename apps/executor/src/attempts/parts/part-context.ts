@@ -31,6 +31,8 @@ export interface PartContext {
   readonly isKept?: boolean;
   /** Returns which cgroup limits the worker has hit since the last call. */
   readonly readLimitHits: () => Promise<{ readonly memory: boolean; readonly processes: boolean }>;
+  /** Returns how many bytes the node has fetched for the attempt. Returns undefined unless the attempt runs on a copy. */
+  readonly readFetchedBytes: () => number | undefined;
   /** Stops the worker. Called when the part has reached a limit. */
   readonly onLimitReached: (limit: LimitKind) => void;
   /** Called when all items before `item` are finished. */

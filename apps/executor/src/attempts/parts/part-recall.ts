@@ -28,8 +28,10 @@ export class PartRecall {
 
   /** Resolves when the worker has finished, and no division is in progress. Also rejects with the errors of a dividing commit. */
   async run(worker: PooledWorker, work: Work, onDivided: DivisionListener): Promise<RunResult> {
-    const { timeSlice, from, to } = this.current.assignment;
-    if (timeSlice === undefined || to - from === 1) return worker.runtime.run(work, this.current.part);
+    const { timeSlice, from, to, copy } = this.current.assignment;
+    // The files of a copy return only when its part ends, so no earlier commit may contain its items.
+    if (timeSlice === undefined || to - from === 1 || copy !== undefined)
+      return worker.runtime.run(work, this.current.part);
     const cancel = watchSlice(worker.runtime, this.clock, timeSlice.runMs, (blockage) =>
       this.#onBlocked(worker, blockage, onDivided),
     );
