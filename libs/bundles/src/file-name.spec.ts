@@ -1,4 +1,4 @@
-import { decodeFileName, isOutside } from './file-name.js';
+import { decodeExactly, decodeFileName, encodeExactly, isOutside } from './file-name.js';
 
 describe('the name of a file', () => {
   it.each([
@@ -8,6 +8,7 @@ describe('the name of a file', () => {
     [Buffer.of(0xe2, 0x82), '%E2%82'],
   ])('is text, and other bytes are written as numbers: %j', (name, text) => {
     expect(decodeFileName(name)).toBe(text);
+    expect(encodeExactly(decodeExactly(name))).toEqual(name);
   });
 });
 

@@ -14,6 +14,14 @@ export const decodeFileName = (name: Buffer): string =>
 export const decodeExactly = (bytes: Buffer): string =>
   decodeWith(bytes, (byte) => String.fromCharCode(0xdc_00 + byte));
 
+/** Reverses {@link decodeExactly}. Several texts can have the same bytes, so a caller that checks a text must compare it with its decoded form. */
+export const encodeExactly = (text: string): Buffer =>
+  Buffer.concat(
+    text
+      .split(/([\udc80-\udcff])/u)
+      .map((part, at) => (at % 2 === 0 ? Buffer.from(part) : Buffer.from(part, 'latin1'))),
+  );
+
 function decodeWith(name: Buffer, escape: (byte: number) => string): string {
   if (isUtf8(name)) return name.toString();
   let text = '';

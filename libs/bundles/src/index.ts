@@ -23,5 +23,5 @@ export { type CacheOptions, FolderCache, type MakeFolder } from './cache/folder-
 export { type PackedFile, cutFromPack } from './file-pack.js';
 export { type BuiltPack, PackBuilder } from './pack-builder.js';
 export { hashFile, readChunks, readFileChunks } from './hash-file.js';
-export { decodeExactly, decodeFileName, isOutside } from './file-name.js';
+export { decodeExactly, decodeFileName, encodeExactly, isOutside } from './file-name.js';
 export { decodeSource } from './source-text.js';

@@ -26,3 +26,6 @@ export { findSoftware, resolveFolderLinks } from './machine/find-software.js';
 export { type StampScope, projectFilesMax, readStamps } from './machine/read-stamps.js';
 export type { Block, Listing, PartWrites, View, ViewChange, ViewSource } from './view/ports.js';
 export { tidyProofs } from './proofs/tidy-proofs.js';
+export { listFileGrants } from './machine/file-grants.js';
+export { type FileCall, FileService, type FileServiceEvent } from './service/file-service.js';
+export { type SettingsKey, createSettingsKey } from './service/sealing.js';

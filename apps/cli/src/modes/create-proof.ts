@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { relative } from 'node:path';
-import { decodeExactly, decodeSource, isOutside } from '@das/bundles';
+import { decodeExactly, decodeSource } from '@das/bundles';
 import { type CommandSpec, type Language, type Variables, withUnixLines } from '@das/contracts';
 import { toPlainJson } from '@das/input';
 import { findProgram } from '@das/platform/basics';
@@ -11,6 +10,7 @@ import {
   type ProvenCode,
   createWorkspaceKey,
   describeVariables,
+  listFileGrants,
   readPlace,
   readProcessSettings,
 } from '@das/workspace';
@@ -38,12 +38,8 @@ export async function createProof({ spec, program, list }: Draft, source: ProofS
   const given = (spec['env'] ?? {}) as Variables;
   const variables = { ...readShellVariables(io), ...given };
   const { code, codeFolder, shellText } = describeProgram(program, earlier);
-  const outside = (list?.named ?? []).filter((path) => isOutside(relative(folder, path)));
-  const paths = [
-    ...(earlier?.grants.paths ?? []),
-    ...source.include.map((path) => toGrantedPath(path, io)),
-    ...outside,
-  ];
+  const include = [...(earlier?.grants.include ?? []), ...source.include.map((path) => toGrantedPath(path, io))];
+  const files = [...(earlier?.grants.files ?? []), ...(list ? listFileGrants(list, { folder, variables }) : [])];
   const names = [...(earlier?.grants.variables ?? []), ...Object.keys(given)];
   checkRecalledVariables(names, variables);
   return {
@@ -59,7 +55,7 @@ export async function createProof({ spec, program, list }: Draft, source: ProofS
       submittedAt: now,
       shellText,
     },
-    grants: { paths: [...new Set(paths)], variables: [...new Set(names)] },
+    grants: { include: [...new Set(include)], files: [...new Set(files)], variables: [...new Set(names)] },
     place: await readPlace(folder).catch(({ code }: NodeJS.ErrnoException) => {
       throw new UsageError(`the folder of the job, ${folder}, cannot be opened (${code})`, {});
     }),

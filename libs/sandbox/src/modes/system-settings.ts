@@ -1,12 +1,8 @@
 import { type Stats, lstatSync, readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { isHiddenEntry, isSecretName, isSecretSetting } from '@das/kernel';
 import type { BindMount } from '../core/bwrap-args.js';
-import { containsSecret, isHiddenEntry, isSecretName } from '../core/private-settings.js';
 
-/** Larger files are data, not settings, so they are not searched for secrets (bytes). */
-const searchedBytesMax = 128 * 1024;
-/** The original versions of these files have lines that look like passwords. The C library and Node.js need them. */
-const unsearched = new Set(['nsswitch.conf', 'openssl.cnf']);
 /** Indexes that distributions generate from the packages in /usr. */
 const generated = ['/var/cache/fontconfig', ...['ghostscript', 'texmf', 'aspell'].map((name) => `/var/lib/${name}`)];
 /** Files for name resolution. They are often links to /run, so the sandbox shows their targets. */
@@ -37,8 +33,7 @@ function listPublic(path: string, owner: number): BindMount[] {
     if (stats.uid !== owner || !isForAll(stats) || isSecretName(basename(path))) return [];
     if (stats.isDirectory()) return listFolder(path, owner);
     if (!stats.isFile()) return [];
-    const isSearched = stats.size <= searchedBytesMax && !unsearched.has(basename(path));
-    return isSearched && containsSecret(readFileSync(path, 'latin1')) ? [] : [{ path }];
+    return isSecretSetting(basename(path), stats.size, () => readFileSync(path, 'latin1')) ? [] : [{ path }];
   } catch {
     // The entry was deleted in the meantime, or this process cannot read it.
     return [];

@@ -1,5 +1,4 @@
-const dirname = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
-const contains = (folder: string, path: string): boolean => folder === '/' || `${path}/`.startsWith(`${folder}/`);
+import { contains, getParent } from './path-names.js';
 
 /**
  * Returns the project of a working directory: its Git root, or the folder itself. The home and the folders above it are never a project,
@@ -7,6 +6,6 @@ const contains = (folder: string, path: string): boolean => folder === '/' || `$
  */
 export function findProject(folder: string, home: string, isGitRoot: (folder: string) => boolean): string | undefined {
   if (contains(folder, home)) return undefined;
-  for (let parent = folder; !contains(parent, home); parent = dirname(parent)) if (isGitRoot(parent)) return parent;
+  for (let parent = folder; !contains(parent, home); parent = getParent(parent)) if (isGitRoot(parent)) return parent;
   return folder;
 }

@@ -23,6 +23,16 @@ export interface Resumable {
   readonly shellText?: string | undefined;
 }
 
+/** What the person permits to leave this machine, besides the project and the software. All paths are absolute. */
+interface Grants {
+  /** The paths and patterns of `--include`. */
+  readonly include: readonly string[];
+  /** The files and folders of `--files` that the project does not contain. */
+  readonly files: readonly string[];
+  /** The names of `--env`. */
+  readonly variables: readonly string[];
+}
+
 /** What the client remembers of a job, also after its end. It contains no variable and no key. */
 export interface JobNote {
   /** The identity of the cluster, from `GET /v1/job-defaults`. */
@@ -40,8 +50,7 @@ export interface JobNote {
   readonly params: Readonly<Record<string, unknown>>;
   /** The Python client omits this field. */
   readonly resumable?: Resumable | undefined;
-  /** The absolute paths and the names of variables that the person permits to leave this machine. */
-  readonly grants: { readonly paths: readonly string[]; readonly variables: readonly string[] };
+  readonly grants: Grants;
 }
 
 /** A private file of the submitter. Only the submitter can have written it, so it proves to a node of the same user who wants the job. */

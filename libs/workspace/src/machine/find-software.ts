@@ -2,23 +2,45 @@ import { execFile } from 'node:child_process';
 import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import type { Variables } from '@das/contracts';
 import { getUserFolder } from '@das/platform/basics';
 import { findProject } from '../core/project.js';
 import type { Proof } from '../core/proof.js';
 import { type StampScope, tryRead } from './read-stamps.js';
+import { resolveLinks } from './resolve-links.js';
 
 type Job = Pick<Proof, 'folder' | 'codeFolder' | 'code' | 'interpreter' | 'variables' | 'resumable'>;
 
 /** Limits the search in a long shell text, because each word is looked up in each folder of `PATH`. */
 const wordsMax = 1_000;
 const pythonTimeoutMs = 30_000;
-const printPath = 'import sys; print(*sys.path, sep="\\n")';
-const isPython = (path: string): boolean => /^(python|pypy)[\d.]*$/.test(basename(path));
+/** The editable packages of setuptools are not on `sys.path`. Their finders map each name to a folder, or to a file without its ending. */
+const printPath = `import sys
+print(*sys.path, sep="\\n")
+for name, finder in list(sys.modules.items()):
+    for path in getattr(finder, "MAPPING", {}).values() if name.startswith("__editable__") else ():
+        print(path, path + ".py", sep="\\n")`;
+
+/** Returns whether a program is a Python interpreter. */
+export const isPython = (path: string): boolean => /^(python|pypy)[\d.]*$/.test(basename(path));
 
 /** Finds the project, the programs and the packages of a job. @throws file system errors. */
 export async function findSoftware(job: Job): Promise<Omit<StampScope, 'exempt'>> {
-  const { folder, codeFolder, code, interpreter, variables, resumable: { shellText = '' } = {} } = job;
+  const programs = findPrograms(job);
+  const paths = await Promise.all(programs.filter(isPython).map((python) => listModulePath(python, job)));
+  const packages = paths
+    .flat()
+    .filter((path) => /\/(site|dist)-packages$/.test(path))
+    .flatMap((path) => tryRead(() => realpathSync(path)) ?? []);
+  return { project: readProject(job), programs, packages: [...new Set(packages)] };
+}
+
+/** Returns the project of a job, without links. @throws file system errors. */
+export const readProject = ({ folder, variables }: Pick<Job, 'folder' | 'variables'>): string | undefined =>
+  findProject(resolveLinks(folder), resolveLinks(getUserFolder(variables)), (path) => existsSync(join(path, '.git')));
+
+/** Returns the files that a job names, and their interpreters. `more` are further names of programs. @throws file system errors. */
+export function findPrograms(job: Job, more: readonly string[] = []): string[] {
+  const { codeFolder, code, interpreter, variables, resumable: { shellText = '' } = {} } = job;
   const home = getUserFolder(variables);
   // Any word can be a program or its script, as in `nice python3 fit.py`. A word too many only makes the comparison stricter.
   const words = [...new Set([...(code.command?.words ?? []), ...shellText.split(/[\s;&|()<>"'`=]+/)])].slice(
@@ -26,17 +48,10 @@ export async function findSoftware(job: Job): Promise<Omit<StampScope, 'exempt'>
     wordsMax,
   );
   const script = codeFolder && resolve(codeFolder, code.filename);
-  const named = [script, interpreter, ...words].flatMap((word) =>
+  const named = [script, interpreter, ...words, ...more].flatMap((word) =>
     word ? findFiles(word.replace(/^(~|\$HOME)(?=\/)/, home), job) : [],
   );
-  const programs = [...new Set([...named, ...named.flatMap((path) => findInterpreter(path, job))])];
-  const packages = await Promise.all(
-    programs.filter(isPython).map((python) => listSitePackages(python, folder, variables)),
-  );
-  const project = findProject(folder, tryRead(() => realpathSync(home)) ?? home, (path) =>
-    existsSync(join(path, '.git')),
-  );
-  return { project, programs, packages: [...new Set(packages.flat())] };
+  return [...new Set([...named, ...named.flatMap((path) => findInterpreter(path, job))])];
 }
 
 /** Returns a path whose folder is no link, so that it equals the path that a walk of the project finds. */
@@ -65,12 +80,12 @@ function findInterpreter(path: string, job: Job): string[] {
   return word === undefined ? [] : findFiles(word, job);
 }
 
-/** Asks the interpreter, because shims, venvs and distributions each have their own layout. An interpreter that fails has no packages. */
-async function listSitePackages(python: string, cwd: string, env: Variables): Promise<string[]> {
+/**
+ * Returns the places from which Python imports. Asks the interpreter, because shims, venvs and distributions each have their own layout. An
+ * interpreter that fails has none.
+ */
+export async function listModulePath(python: string, { folder: cwd, variables: env }: Job): Promise<string[]> {
   const asking = promisify(execFile)(python, ['-c', printPath], { cwd, env, timeout: pythonTimeoutMs });
   const { stdout } = await asking.catch(() => ({ stdout: '' }));
-  return stdout
-    .split('\n')
-    .filter((path) => /\/(site|dist)-packages$/.test(path))
-    .flatMap((path) => tryRead(() => realpathSync(path)) ?? []);
+  return stdout.split('\n');
 }

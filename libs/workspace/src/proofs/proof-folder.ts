@@ -33,10 +33,12 @@ const isOwn = ({ uid, mode }: Stats, forbidden: number): boolean =>
 
 /** The proofs of one user. No sandbox shows this folder, because it is a private place. All methods throw file system errors. */
 export class ProofFolder {
+  readonly home: string;
   readonly path: string;
 
   constructor(env: Env) {
-    this.path = join(getUserFolder(env), '.local/state/das/workspaces');
+    this.home = getUserFolder(env);
+    this.path = join(this.home, '.local/state/das/workspaces');
   }
 
   /** Stores a new proof. It survives a power cut, as its job does. */

@@ -1,6 +1,7 @@
 import type { JobNote } from '../core/proof.js';
 import { canAskFor, isAbandoned } from '../core/tidy.js';
 import type { ProofFolder, Shelf } from './proof-folder.js';
+import { removeStagedLeftovers } from './staging-journal.js';
 
 /** The cluster with which a client works. */
 export interface JobSource extends Pick<JobNote, 'cluster' | 'user'> {
@@ -11,11 +12,12 @@ export interface JobSource extends Pick<JobNote, 'cluster' | 'user'> {
 const questionsMax: Readonly<Record<Shelf, number>> = { open: 32, ended: 3 };
 
 /**
- * Erases the variables of jobs that have ended without their client, and deletes the notes of deleted jobs. Begins with the files that were
- * checked least recently. `now` is in ms since 1970, and `except` is the workspace of the caller's own job.
+ * Erases the variables of jobs that have ended without their client. Deletes the notes of deleted jobs, and the files of killed file services.
+ * Begins with the proofs that were checked least recently. `now` is in ms since 1970, and `except` is the workspace of the caller's own job.
  * @throws file system errors, and those of `findState`. A later call continues the work.
  */
 export async function tidyProofs(proofs: ProofFolder, source: JobSource, now: number, except?: string): Promise<void> {
+  removeStagedLeftovers(proofs);
   for (const shelf of ['ended', 'open'] as const) {
     let questions = questionsMax[shelf];
     for (const { id, touchedAt } of await proofs.list(shelf)) {

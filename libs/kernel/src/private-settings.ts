@@ -1,6 +1,6 @@
 /*
- * Decides which settings in /etc a sandbox hides although every user of the machine may read them. Programs of the distribution need
- * their settings, so a list of permitted names would always be incomplete.
+ * Decides which settings in /etc a sandbox or a copy lacks although every user of the machine may read them. Programs of the distribution
+ * need their settings, so a list of permitted names would always be incomplete.
  */
 
 /** Entries of /etc that identify the users, the machine or its network. A backup such as `passwd-` counts as its original. */
@@ -33,3 +33,12 @@ export const isSecretName = (name: string): boolean => secretName.test(name);
 
 /** Returns whether the text of a file contains a private key, or sets a password or a token. */
 export const containsSecret = (text: string): boolean => secretTexts.some((pattern) => pattern.test(text));
+
+/** Larger files are data, not settings, so they are not searched for secrets (bytes). */
+const searchedBytesMax = 128 * 1024;
+/** The original versions of these files have lines that look like passwords. The C library and Node.js need them. */
+const unsearched = new Set(['nsswitch.conf', 'openssl.cnf']);
+
+/** Returns whether a file in /etc is hidden because of its content. */
+export const isSecretSetting = (name: string, bytes: number, readText: () => string): boolean =>
+  bytes <= searchedBytesMax && !unsearched.has(name) && containsSecret(readText());

@@ -1,0 +1,132 @@
+import process from 'node:process';
+import type { FileReply, FileRequest } from '@das/contracts';
+import type { Clock } from '@das/kernel';
+import { SystemClock } from '@das/platform/basics';
+import type { Proof } from '../core/proof.js';
+import { readPathRules } from '../machine/read-path-rules.js';
+import type { ProofFolder } from '../proofs/proof-folder.js';
+import { readSalt } from '../proofs/salt.js';
+import { StagingJournal, removeStagedLeftovers } from '../proofs/staging-journal.js';
+import { type JobDescription, describeJob } from './describe-job.js';
+import { Inspector } from './inspector.js';
+import { Reader } from './reader.js';
+import { RefusalError, toRefusal } from './refusal.js';
+import { sealSettings } from './sealing.js';
+import { Writer } from './writer.js';
+
+/** A node has received the settings of the job for the first time. */
+export interface FileServiceEvent {
+  readonly node: string;
+  /** What the node can read and write: the project, the folders of `--files`, and the paths of `--include`. */
+  readonly workFolders: readonly string[];
+  /** The names of the withheld variables that look secret. */
+  readonly secretVariables: readonly string[];
+}
+
+export interface FileServiceOptions {
+  readonly proofs: ProofFolder;
+  readonly onEvent?: ((event: FileServiceEvent) => void) | undefined;
+  readonly clock?: Clock | undefined;
+}
+
+/** A request that has passed its schema, from an attempt that is live. */
+export interface FileCall {
+  readonly node: string;
+  /** Identifies the attempt. */
+  readonly attempt: string;
+  /** Is equal for all attempts of a part. A part may replace the files that it has returned before. */
+  readonly part?: string | undefined;
+  readonly request: FileRequest;
+}
+
+interface Handlers {
+  readonly job: JobDescription;
+  readonly workFolders: readonly string[];
+  readonly reader: Reader;
+  readonly writer: Writer;
+}
+
+/** Gives the nodes of one job what the path rules permit, and writes their changes (ADR 83). It trusts only the proof. */
+export class FileService {
+  readonly #servedBytes = new Map<string, number>();
+  readonly #described = new Set<string>();
+  #handlers: Promise<Handlers> | undefined;
+  #isClosed = false;
+
+  private constructor(
+    private readonly proof: Proof,
+    private readonly options: FileServiceOptions,
+  ) {}
+
+  /** Deletes what killed services have left. All other work waits for the first request, which most jobs never get. @throws file system errors. */
+  static async open(proof: Proof, options: FileServiceOptions): Promise<FileService> {
+    removeStagedLeftovers(options.proofs);
+    return new FileService(proof, options);
+  }
+
+  /** Never rejects: a failure becomes a refusal. Calls may overlap. */
+  async answer(call: FileCall): Promise<FileReply> {
+    try {
+      return await this.#dispatch(await (this.#handlers ??= this.#prepare()), call);
+    } catch (error) {
+      return { answer: 'refused', refusal: toRefusal(error) };
+    }
+  }
+
+  /** Returns how much content this service has sent to a node (bytes). */
+  getServedBytes(node: string): number {
+    return this.#servedBytes.get(node) ?? 0;
+  }
+
+  /** Waits for the changes that are being applied, and deletes all other staged files. Later changes are not accepted. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await (await this.#handlers?.catch(() => undefined))?.writer.close();
+  }
+
+  async #prepare(): Promise<Handlers> {
+    const { proofs, clock = new SystemClock() } = this.options;
+    const rules = await readPathRules(this.proof, proofs.home);
+    const inspector = new Inspector(rules, readSalt(proofs));
+    return {
+      job: describeJob(this.proof),
+      workFolders: [...new Set([...rules.workFolders, ...this.proof.grants.include])],
+      reader: new Reader(inspector),
+      writer: new Writer(inspector, new StagingJournal(proofs), clock),
+    };
+  }
+
+  #dispatch(handlers: Handlers, { node, attempt, part, request }: FileCall): FileReply | Promise<FileReply> {
+    const caller = `${node} ${attempt}`;
+    switch (request.ask) {
+      case 'describe':
+        return this.#describe(handlers, node, request);
+      case 'stat':
+        return handlers.reader.stat(request);
+      case 'list':
+        return handlers.reader.list(request, caller);
+      case 'read': {
+        const { reply, bytes } = handlers.reader.read(request);
+        this.#servedBytes.set(node, this.getServedBytes(node) + bytes);
+        return reply;
+      }
+      case 'stage':
+      case 'apply':
+        return this.#isClosed ? { answer: 'restart' } : handlers.writer.answer(caller, part ?? attempt, request);
+    }
+  }
+
+  #describe(
+    { job, workFolders }: Handlers,
+    node: string,
+    { arch, publicKey }: Extract<FileRequest, { ask: 'describe' }>,
+  ): FileReply {
+    if (arch !== process.arch)
+      throw new RefusalError({ kind: 'unsupported', detail: `needs the processor ${process.arch}` });
+    if (job.localName !== undefined) throw new RefusalError({ kind: 'named', detail: job.localName.slice(0, 200) });
+    const sealed = sealSettings(job.settings, publicKey);
+    if (!this.#described.has(node)) this.options.onEvent?.({ node, workFolders, secretVariables: job.secretVariables });
+    this.#described.add(node);
+    return { answer: 'describe', ...sealed };
+  }
+}

@@ -1,0 +1,111 @@
+import { constants, fstatSync, readSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { decodeExactly } from '@das/bundles';
+import {
+  type FileReply,
+  type FileRequest,
+  type Zone,
+  fileBlockBytes,
+  fileMessageBytes,
+  fileMessagePaths,
+} from '@das/contracts';
+import { deleteOldest } from '@das/kernel';
+import type { Inspector } from './inspector.js';
+import { RefusalError, getCode, toRefusal } from './refusal.js';
+import { type Walker, pathErrors, withWalker } from './walker.js';
+
+type Request<Ask> = Extract<FileRequest, { ask: Ask }>;
+type Reply<Answer> = Extract<FileReply, { answer: Answer }>;
+
+/** Number of listings whose later pages have not been requested yet. */
+const openListingsMax = 64;
+const readableZones: ReadonlySet<Zone> = new Set(['software', 'work', 'throwaway']);
+
+/** Returns the names in a folder. @throws file system errors. */
+export const listNames = (walker: Walker, folder: string): string[] =>
+  readdirSync(walker.enter(folder), 'buffer').map(decodeExactly);
+
+/** Answers the requests that change nothing. The calls are synchronous, because that is several times faster and a request is small. */
+export class Reader {
+  /** The pages of a listing come from the same names. Otherwise, a deletion between two pages would hide another file. */
+  readonly #listings = new Map<string, readonly string[]>();
+
+  constructor(private readonly inspector: Inspector) {}
+
+  /** @throws file system errors. */
+  stat({ paths }: Request<'stat'>): Reply<'stat'> {
+    return {
+      answer: 'stat',
+      facts: withWalker((walker) => paths.map((path) => this.inspector.describe(walker, path))),
+    };
+  }
+
+  /** `caller` identifies who will ask for the next page. @throws file system errors and RefusalError. */
+  list({ path, from }: Request<'list'>, caller: string): Reply<'list'> {
+    return withWalker((walker) => {
+      const { zone, error } = this.inspector.inspect(walker, path);
+      if (error !== undefined) return { answer: 'list', names: [], error };
+      if (!readableZones.has(zone)) throw new RefusalError({ kind: 'read', path });
+      try {
+        return this.#listPage(walker, path, from, `${caller}\0${path}`);
+      } catch (thrown) {
+        if (!pathErrors.has(getCode(thrown))) throw thrown;
+        return { answer: 'list', names: [], error: getCode(thrown) };
+      }
+    });
+  }
+
+  /** Returns the blocks, and the size of their content (bytes). */
+  read({ blocks }: Request<'read'>): { readonly reply: Reply<'read'>; readonly bytes: number } {
+    let bytes = 0;
+    const answers = withWalker((walker) =>
+      blocks.map((block): Reply<'read'>['blocks'][number] => {
+        try {
+          const content = this.#readBlock(walker, block, fileMessageBytes - bytes);
+          bytes += content?.length ?? 0;
+          return content === undefined ? { error: 'EMSGSIZE' } : { content: content.toString('base64') };
+        } catch (error) {
+          return getCode(error) === 'EACCES' ? { error: 'EACCES' } : { refusal: toRefusal(error, block.path) };
+        }
+      }),
+    );
+    return { reply: { answer: 'read', blocks: answers }, bytes };
+  }
+
+  #listPage(walker: Walker, path: string, from: number, key: string): Reply<'list'> {
+    const all = (from > 0 ? this.#listings.get(key) : undefined) ?? listNames(walker, path).sort();
+    const next = from + fileMessagePaths;
+    const names = all
+      .slice(from, next)
+      .map((name) => ({ name, facts: this.inspector.describe(walker, join(path, name)) }))
+      .filter(({ facts }) => facts.error !== 'ENOENT');
+    this.#listings.delete(key);
+    if (next >= all.length) return { answer: 'list', names };
+    deleteOldest(this.#listings.set(key, all), openListingsMax);
+    return { answer: 'list', names, next };
+  }
+
+  /** Returns undefined if the block has more than `bytesMax`. */
+  #readBlock(
+    walker: Walker,
+    { path, version, block }: Request<'read'>['blocks'][number],
+    bytesMax: number,
+  ): Buffer | undefined {
+    const { zone, stats } = this.inspector.inspect(walker, path, true);
+    if (!readableZones.has(zone)) throw new RefusalError({ kind: 'read', path });
+    if (stats === undefined || this.inspector.toVersion(stats) !== version)
+      throw new RefusalError({ kind: 'changed', path });
+    if (!stats.isFile())
+      throw new RefusalError({ kind: 'unsupported', path, detail: 'reads a pipe, a socket or a device' });
+    const start = Math.min(block * fileBlockBytes, Number(stats.size));
+    const bytes = Math.min(fileBlockBytes, Number(stats.size) - start);
+    if (bytes > bytesMax) return undefined;
+    return walker.open(path, constants.O_RDONLY, (file) => {
+      const content = Buffer.allocUnsafe(bytes);
+      const isComplete = readSync(file, content, 0, bytes, start) === bytes;
+      // This also proves that the open file is the one that was inspected.
+      if (isComplete && this.inspector.toVersion(fstatSync(file, { bigint: true })) === version) return content;
+      throw new RefusalError({ kind: 'changed', path });
+    });
+  }
+}

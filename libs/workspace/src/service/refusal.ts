@@ -1,0 +1,28 @@
+import type { CopyRefusal } from '@das/contracts';
+
+/** Ends the work on a request, which is then answered with the refusal. */
+export class RefusalError extends Error {
+  constructor(readonly refusal: CopyRefusal) {
+    super(`the file service refuses the request (${refusal.kind})`);
+  }
+}
+
+/** Returns the name of a system error, or an empty text. */
+export const getCode = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? '';
+
+/** Converts what the work on `path` has thrown. A node learns only the name of an error, because its message can contain other paths. */
+export function toRefusal(error: unknown, path?: string): CopyRefusal {
+  if (error instanceof RefusalError) return error.refusal;
+  if (path !== undefined && ['EEXIST', 'ENOENT', 'ENOTEMPTY'].includes(getCode(error)))
+    return { kind: 'changed', path };
+  return { kind: 'submitterDisk', path, detail: getCode(error) || (error as Error).name };
+}
+
+/** Runs `act`. @throws RefusalError, which names the path. */
+export function actOn<T>(path: string, act: () => T): T {
+  try {
+    return act();
+  } catch (error) {
+    throw new RefusalError(toRefusal(error, path));
+  }
+}

@@ -1,0 +1,116 @@
+import { type BigIntStats, closeSync, constants, fstatSync, lstatSync, openSync } from 'node:fs';
+import { encodeExactly } from '@das/bundles';
+import { getName, getParent, listNamesBelow } from '../core/path-names.js';
+import { RefusalError, getCode } from './refusal.js';
+
+/** O_PATH, which Node.js does not export. It needs no right to read the folder. */
+const onlyPath = 0o10_000_000;
+const folderFlags = onlyPath | constants.O_DIRECTORY | constants.O_NOFOLLOW;
+/** With these flags, `open` follows no link, and does not wait for a pipe that has replaced a file. */
+export const safeFlags = constants.O_NOFOLLOW | constants.O_NONBLOCK | constants.O_NOCTTY;
+/** A program on this machine would get these errors too. All others are failures of the service. */
+export const pathErrors: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ENAMETOOLONG']);
+
+interface OpenFolder {
+  readonly name: string;
+  readonly descriptor: number;
+  readonly isPublic: boolean;
+}
+
+/** What a walk has found. It has either `stats` or `error`. */
+export interface Finding {
+  readonly stats?: BigIntStats;
+  readonly error?: string;
+  /** For a missing path: the innermost folder above it that exists. */
+  readonly freeIn?: string | undefined;
+  /** Everyone can read all that exists of the path. */
+  readonly isPublic: boolean;
+}
+
+const isForAll = (stats: BigIntStats): boolean =>
+  stats.isDirectory() ? (stats.mode & 0o5n) === 0o5n : (stats.mode & 0o4n) !== 0n;
+
+/**
+ * Opens a path name by name, and follows no link. So a path always means the place for which the rules have decided, also if a folder becomes
+ * a link meanwhile. Node.js lacks `openat`, but /proc/self/fd has the same effect. The folders of the last path stay open for the next one.
+ */
+export class Walker {
+  readonly #folders: OpenFolder[] = [];
+
+  /** Returns an address of a folder, which is valid until the next call. @throws file system errors; ENOTDIR for a link. */
+  enter(folder: string): string {
+    const names = ['/', ...listNamesBelow('/', folder)];
+    const firstOther = this.#folders.findIndex(({ name }, at) => name !== names[at]);
+    if (firstOther >= 0) this.#leave(firstOther);
+    for (const name of names.slice(this.#folders.length)) {
+      const descriptor = openSync(name === '/' ? name : encodeExactly(`${this.#address}/${name}`), folderFlags);
+      const isPublic = this.#isPublic && isForAll(fstatSync(descriptor, { bigint: true }));
+      this.#folders.push({ name, descriptor, isPublic });
+    }
+    return this.#address;
+  }
+
+  /** Like {@link enter}, for any path. The caller must not follow a link in the last name. */
+  locate(path: string): Buffer {
+    return encodeExactly(`${this.enter(getParent(path))}/${getName(path) || '.'}`);
+  }
+
+  /** @throws file system errors other than {@link pathErrors}. */
+  find(path: string): Finding {
+    try {
+      const stats = lstatSync(this.locate(path), { bigint: true, throwIfNoEntry: false });
+      return stats === undefined
+        ? this.#describeError('ENOENT')
+        : { stats, isPublic: this.#isPublic && isForAll(stats) };
+    } catch (error) {
+      if (!pathErrors.has(getCode(error))) throw error;
+      return this.#describeError(getCode(error));
+    }
+  }
+
+  /** Runs `use` with a descriptor of a regular file. @throws file system errors, and RefusalError if the path is something else. */
+  open<T>(path: string, flags: number, use: (descriptor: number) => T): T {
+    const descriptor = openSync(this.locate(path), flags | safeFlags, 0o600);
+    try {
+      if (!fstatSync(descriptor).isFile()) throw new RefusalError({ kind: 'changed', path });
+      return use(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
+  }
+
+  /** Closes all folders. The walker remains usable. */
+  close(): void {
+    this.#leave(0);
+  }
+
+  get #address(): string {
+    return `/proc/self/fd/${this.#folders.at(-1)?.descriptor ?? -1}`;
+  }
+
+  get #isPublic(): boolean {
+    return this.#folders.at(-1)?.isPublic ?? true;
+  }
+
+  #describeError(error: string): Finding {
+    const reached = `/${this.#folders
+      .slice(1)
+      .map(({ name }) => name)
+      .join('/')}`;
+    return { error, freeIn: error === 'ENOENT' ? reached : undefined, isPublic: this.#isPublic };
+  }
+
+  #leave(depth: number): void {
+    for (const { descriptor } of this.#folders.splice(depth)) closeSync(descriptor);
+  }
+}
+
+/** Runs a synchronous function with a walker of its own. */
+export function withWalker<T>(use: (walker: Walker) => T): T {
+  const walker = new Walker();
+  try {
+    return use(walker);
+  } finally {
+    walker.close();
+  }
+}
