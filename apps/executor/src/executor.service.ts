@@ -11,7 +11,7 @@ import {
   detectLanguage,
 } from '@das/contracts';
 import type { Inspection, ScriptText } from '@das/workers';
-import { type Cancel, type Clock, withTimeout } from '@das/kernel';
+import { type Cancel, type Clock, type JobId, withTimeout } from '@das/kernel';
 import { countFreeSlots, drainMs, heartbeatMs } from '@das/execution';
 import type { ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, DESCRIBE_NODE, LOGGER, type Logger, type ServiceContext } from '@das/platform';
@@ -229,8 +229,8 @@ export class ExecutorService implements OnApplicationBootstrap, OnModuleDestroy 
    * Returns the number of free slots. Returns 0 for a drained node, although commands that run once and name this node can still use its
    * slots.
    */
-  countFreeSlots(warmFor?: string): number {
-    const isCold = warmFor !== undefined && !this.resources.context.pools.hasIdle(warmFor);
+  countFreeSlots(warmFor?: JobId): number {
+    const isCold = warmFor !== undefined && !this.shell.isWarmFor(warmFor);
     return this.isDrained || isCold ? 0 : countFreeSlots(this.shell.state);
   }
 

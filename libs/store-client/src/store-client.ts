@@ -3,6 +3,7 @@ import {
   type JobCounts,
   type JobRecord,
   type Operation,
+  type ReplyOf,
   commitPart,
   getJob,
   jobIdSchema,
@@ -104,11 +105,14 @@ export class StoreClient {
   }
 
   /** Like {@link readJob}, but also returns an unreadable job. Only display the result. */
-  async readJobOrPlaceholder(id: string): Promise<JobWithCounts> {
+  async readJobOrPlaceholder(
+    id: string,
+    more: { readonly withNodes?: boolean } = {},
+  ): Promise<JobWithCounts & Pick<ReplyOf<typeof getJob>, 'nodes'>> {
     const job = await this.resolve(id);
-    const { body } = await this.ask(getJob, { job });
+    const { body } = await this.ask(getJob, { job, ...more });
     if (body.job === undefined) throw createUnknownJobFault(id);
-    return { record: body.job, counts: body.counts };
+    return { record: body.job, counts: body.counts, ...(body.nodes && { nodes: body.nodes }) };
   }
 
   /**

@@ -21,6 +21,22 @@ describe('das job', () => {
     expect(formatJob(job)).not.toContain('limits');
   });
 
+  it('prints how each node takes part', () => {
+    const nodes = [
+      { node: 'laptop', mode: 'inPlace', items: 1 },
+      { node: 'lab-2', mode: 'copy', items: 12, fetchedBytes: 285 * 2 ** 20 },
+      { node: 'lab-3', mode: 'copy', items: 0, leftBecause: 'an item reads ~/.rc' },
+    ] as JobView['nodes'];
+    expect(formatJob({ ...job, nodes })).toContain(
+      [
+        'nodes       laptop: in place, 1 item',
+        '            lab-2: on a copy, 12 items, 285 MiB fetched',
+        '            lab-3: on a copy, 0 items; left the job, because an item reads ~/.rc',
+      ].join('\n'),
+    );
+    expect(formatJob({ ...job, nodes: [] })).not.toContain('nodes');
+  });
+
   it('prints the sandbox mode if it was not the full sandbox, also with the outcome of the job', () => {
     const none = 'no sandbox (DAS_SANDBOX=none)';
     expect(formatJob({ ...job, sandboxes: ['none'] })).toContain(`sandbox     ${none}`);

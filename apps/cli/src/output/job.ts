@@ -1,4 +1,12 @@
-import { type Failure, type JobView, type Submission, getOption, optionFields, optionUnits } from '@das/contracts';
+import {
+  type Failure,
+  type JobView,
+  type Participant,
+  type Submission,
+  getOption,
+  optionFields,
+  optionUnits,
+} from '@das/contracts';
 import { formatBytes } from '@das/kernel';
 import { formatChangeable } from '../core/changes.js';
 import { formatCount, formatDuration, formatNumber, formatShellWords, getHookName } from '../core/format.js';
@@ -109,7 +117,8 @@ export function formatJob(job: JobView, submission?: Submission): string {
     ['open parts', job.openParts > 0 ? formatNumber(job.openParts) : undefined],
     ['code', job.code && formatCode(job.code)],
     ['process', job.command && formatCommandRun(job.command)],
-    ['runs', job.workspace && 'in place, in the environment of its submitter'],
+    ['runs', job.workspace && 'in the environment of its submitter'],
+    ['nodes', job.nodes?.map(formatParticipant).join(`\n${' '.repeat(12)}`) || undefined],
     ['venv', job.venv],
     ['placement', job.placement && optionUnits.labels.format(job.placement)],
     ['functions', defined.map(([name]) => name).join(', ')],
@@ -128,6 +137,13 @@ export function formatJob(job: JobView, submission?: Submission): string {
   const failed = job.failure ? ['failure', ...formatFailure(job.failure)] : [];
   const hook = job.hookFailure ? ['hook failed', ...formatFailure(job.hookFailure)] : [];
   return [...lines, ...failed, ...hook].join('\n');
+}
+
+/** Describes how a node takes part: `lab-2: on a copy, 12 items, 285 MiB fetched`. */
+function formatParticipant({ node, mode, items, fetchedBytes, leftBecause }: Participant): string {
+  const fetched = fetchedBytes === undefined ? '' : `, ${formatBytes(fetchedBytes)} fetched`;
+  const left = leftBecause === undefined ? '' : `; left the job, because ${leftBecause.split('\n')[0]}`;
+  return `${node}: ${mode === 'copy' ? 'on a copy' : 'in place'}, ${formatCount(items, 'item')}${fetched}${left}`;
 }
 
 /** Returns a command as a person would type it. Further lines are indented to the column of the first one. */

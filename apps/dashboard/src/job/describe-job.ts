@@ -1,6 +1,6 @@
-import type { JobRow, JobView, Report } from '@das/contracts';
-import { formatDuration } from '@das/kernel';
-import { endSentence, formatAge } from '../format.js';
+import type { JobRow, JobView, Participant, Report } from '@das/contracts';
+import { formatBytes, formatDuration } from '@das/kernel';
+import { endSentence, formatAge, formatNumber } from '../format.js';
 
 /** Maximum number of sentences below the name of a job. The report panel shows the notes that do not fit. */
 const sentencesMax = 2;
@@ -18,6 +18,13 @@ export function describeJob(
     ...[...describeState(job, row, now), ...notes].slice(0, sentencesMax),
     ...(job.notes ?? []).map((note) => endSentence(`Note: ${note}`)),
   ];
+}
+
+/** Returns the name of a node, its items, what it has fetched, and how it takes part in the job. */
+export function toParticipantCells({ node, mode, items, fetchedBytes, leftBecause }: Participant): string[] {
+  const how = mode === 'copy' ? 'on a copy' : 'in place';
+  const fetched = fetchedBytes === undefined ? '' : formatBytes(fetchedBytes);
+  return [node, formatNumber(items), fetched, leftBecause === undefined ? how : `left the job, because ${leftBecause}`];
 }
 
 function describeState(

@@ -17,6 +17,7 @@ import { describeJob } from './describe-job.js';
 import { FailuresPanel } from './failures-panel.js';
 import styles from './job.module.css';
 import { LogsPanel } from './logs-panel.js';
+import { NodesPanel } from './nodes-panel.js';
 import { PartsTab } from './parts-tab.js';
 import { Progress } from './progress.js';
 import { ReportPanel, useReport } from './report-panel.js';
@@ -87,8 +88,8 @@ function Head({ job, row }: { readonly job: JobView; readonly row: JobRow }) {
             submitted {formatAge(now - row.createdAt)} ago to {job.contact}
             {job.owner !== undefined && job.owner !== 'admin' && ` by ${job.owner}`}
             {job.workspace !== undefined && (
-              <span title="The items use the folder, the programs and the rights of the submitter, without a sandbox.">
-                , runs in place
+              <span title="The items use the folder and the programs of the submitter, in place or on a copy.">
+                , runs in the environment of its submitter
               </span>
             )}
             {job.retryOf !== undefined && (
@@ -126,6 +127,7 @@ function Overview({ job, row }: { readonly job: JobView; readonly row: JobRow })
     <div className={styles.overview}>
       {hasTimeline && <TimelinePanel job={job} row={row} chart={chart} />}
       {hasRunning && !hasEnded(job) && <RunningPanel job={job.id} />}
+      {job.workspace !== undefined && <NodesPanel job={job} />}
       <div className={styles.pair}>
         {hasReport && <ReportPanel job={job} onPeriod={showPeriod} />}
         {hasFailures ? <FailuresPanel job={job} /> : <ResultsPanel job={job} isShort />}

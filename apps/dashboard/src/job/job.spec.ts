@@ -1,6 +1,6 @@
-import type { JobRow, JobView, LogLine, PartView, Report } from '@das/contracts';
+import type { JobRow, JobView, LogLine, PartView, Participant, Report } from '@das/contracts';
 import { type Filters, matchesLine, matchesPartView } from './filters.js';
-import { describeJob } from './describe-job.js';
+import { describeJob, toParticipantCells } from './describe-job.js';
 import { toFailureCells, toTable } from './result-table.js';
 import { describeSpeedUp, roundParts, toShareRows } from './shares.js';
 
@@ -31,6 +31,20 @@ describe('the shares of time in a report', () => {
 
   it('compares the job with one slot', () => {
     expect(describeSpeedUp({ speedUp: 5.61, slots: 6 })).toBe('5.6 times as fast as one slot (maximum: 6)');
+  });
+});
+
+describe('the nodes of a job', () => {
+  it.each([
+    [{ mode: 'inPlace' }, ['', 'in place']],
+    [{ mode: 'copy', fetchedBytes: 285 * 2 ** 20 }, ['285 MiB', 'on a copy']],
+    [{ mode: 'copy', leftBecause: 'an item reads ~/.rc' }, ['', 'left the job, because an item reads ~/.rc']],
+  ])('show %j', (more, cells) => {
+    expect(toParticipantCells({ node: 'lab', items: 1_200, ...more } as Participant)).toEqual([
+      'lab',
+      '1,200',
+      ...cells,
+    ]);
   });
 });
 

@@ -52,6 +52,8 @@ export class ExecutorShell {
   readonly #reporter: AttemptReporter;
   /** The subscriptions to the ends of the jobs that have attempts or workers on this node. */
   readonly #jobs = new Map<JobId, Cancel>();
+  /** The jobs of `#jobs` that this node runs on a copy. */
+  readonly #copied = new Set<JobId>();
   readonly #busy = new Set<Promise<void>>();
 
   /** `kept`: the attempts whose output was already in the spool when the service started. */
@@ -79,6 +81,7 @@ export class ExecutorShell {
 
   assign({ leaderRef, spec, assignments }: RequestOf<typeof assignParts>): ReplyOf<typeof assignParts> {
     this.#watchJob(spec.job);
+    if (assignments.some(({ copy }) => copy !== undefined)) this.#copied.add(spec.job);
     const outcome = this.#handle({ kind: 'assigned', term: leaderRef.term, assignments }, spec);
     const { highestTerm } = this.#state;
     if (!mustRefuseByReport(outcome, spec)) return { outcome, highestTerm };
@@ -92,12 +95,18 @@ export class ExecutorShell {
     return { outcome: verdict === 'staleTerm' ? 'staleTerm' : 'stopped', highestTerm: this.#state.highestTerm };
   }
 
+  /** Returns whether a part of the job can start here without the leader. Only the leader decides what may run on a copy. */
+  isWarmFor(job: JobId): boolean {
+    return this.attemptContext.pools.hasIdle(job) && !this.#copied.has(job);
+  }
+
   /** Ends the subscriptions for jobs that have neither an attempt nor a worker here. */
   forgetIdleJobs(): void {
     const active = new Set([...this.#state.attempts.values()].map(({ assignment }) => assignment.job));
     for (const [job, cancel] of this.#jobs) {
       if (active.has(job) || this.attemptContext.pools.hasIdle(job)) continue;
       this.#jobs.delete(job);
+      this.#copied.delete(job);
       cancel();
     }
   }

@@ -224,8 +224,8 @@ export class Scheduler {
     this.handle({ kind: 'readFailed', read: ask, refusal: toRefusal(error) });
   }
 
-  #note({ job, message }: Of<'note'>): void {
-    this.#publish({ event: 'note', job, at: this.context.clock.now(), message });
+  #note({ job, message, left }: Of<'note'>): void {
+    this.#publish({ event: 'note', job, at: this.context.clock.now(), message, ...(left && { left }) });
   }
 
   #publish(event: Parameters<ServiceContext['events']['append']>[0]): void {

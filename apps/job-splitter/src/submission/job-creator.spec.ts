@@ -65,6 +65,13 @@ describe('creating a job with one part', () => {
     expect(assigned).toEqual([]);
   });
 
+  it('leaves the job to the leader if this node probably needs a copy', async () => {
+    free = 1;
+    const workspace = { id: 'a'.repeat(64), mayCopy: true };
+    expect(await create({ ...one, contact: node, workspace }, 1)).toBe('by the leader');
+    expect(await create({ ...one, contact: node, workspace: { ...workspace, ownNodes: [node] } }, 1)).toHaveLength(1);
+  });
+
   it('uses each free slot for one job only', async () => {
     free = 1;
     await Promise.all([create(one, 1), create(one, 1)]);

@@ -138,6 +138,15 @@ class CommitCounterEntity {
   @Column('int') last_no!: number;
 }
 
+/** What a node has committed for a job with a workspace. */
+@Entity('job_nodes')
+class JobNodeEntity {
+  @PrimaryColumn('int') job_no!: number;
+  @PrimaryColumn('text') node!: string;
+  @Column('bigint') items!: number;
+  @Column('bigint', { nullable: true }) fetched_bytes!: number | null;
+}
+
 /** Output that an attempt stored before its commit. `run` separates the output of several runs of the same attempt. */
 @Entity('staged_outputs')
 class StagedOutputEntity extends OutputRowEntity {
@@ -258,6 +267,7 @@ export const jobTables = [
   StagedOutputEntity,
   OutputEntity,
   CommitCounterEntity,
+  JobNodeEntity,
   OpenPartEntity,
   PartEntity,
   BlockEntity,

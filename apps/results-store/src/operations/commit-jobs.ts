@@ -1,8 +1,9 @@
 import { type WeakSandbox, isWeak } from '@das/contracts';
-import { completesJob, isWholeResult } from '@das/store';
+import { addNodeWork, completesJob, isWholeResult } from '@das/store';
 import type { WriteAtCommit, Query } from '../database/database.js';
 import type { CommitReply, CommitTask, CommitOutcome } from './commit-task.js';
 import { type FactsRow, recordSandbox, toWeakSandboxes } from '../tables/job-rows.js';
+import { type JobNodeWork, createWorkUpsert } from '../tables/job-node-rows.js';
 import { createCommitNumbering } from '../tables/output-rows.js';
 import { moveJob, countParts } from './move-job.js';
 
@@ -40,6 +41,17 @@ export function recordSandboxes(writeAtCommit: WriteAtCommit, accepted: readonly
   }
   for (const { job, layer } of [...news.values()].sort((a, b) => a.job.no - b.job.no))
     recordSandbox(writeAtCommit, job, layer);
+}
+
+/** Adds the commits of jobs with a workspace to the sums of their nodes. */
+export function recordNodeWork(writeAtCommit: WriteAtCommit, accepted: readonly CommitOutcome[]): void {
+  const sums = new Map<string, JobNodeWork>();
+  for (const { job, task } of accepted) {
+    const key = `${job.no} ${task.request.node}`;
+    const work = addNodeWork(sums.get(key), task.request);
+    if (work !== undefined) sums.set(key, { ...work, no: job.no });
+  }
+  if (sums.size > 0) writeAtCommit(createWorkUpsert([...sums.values()]));
 }
 
 /** The numbers of the commits in one transaction that store results of items. */

@@ -14,7 +14,7 @@ import { sql } from '../database/sql.js';
 import { type NewOutput, createOutputInsert } from '../tables/output-rows.js';
 import { pack } from '../tables/pack.js';
 import { restart, seal } from './input.js';
-import { CommitNumbers, endJobs, recordSandboxes } from './commit-jobs.js';
+import { CommitNumbers, endJobs, recordNodeWork, recordSandboxes } from './commit-jobs.js';
 import { type FactsRow, lockJobs } from '../tables/job-rows.js';
 import {
   type FoundPart,
@@ -163,6 +163,7 @@ async function write(
     decision.settled.map((part) => toEndedPartJson(createPartKey(job.no, job.generation, part), part)),
   );
   recordSandboxes(writeAtCommit, accepted);
+  recordNodeWork(writeAtCommit, accepted);
   // The counters are the last rows that the transaction may have to wait for, which prevents deadlocks.
   numbers.take(query);
   const outputs = createOutputInsert(collectRows((one) => collectOutputs(one, numbers.countLater(one))));

@@ -25,7 +25,7 @@ afterAll(async () => {
 
 /** Resets the database. Creating a new database would take ten times as long. */
 const empty = `truncate jobs, deleted_jobs, blocks, open_parts, parts, outputs, staged_outputs, blobs, objects, gone_objects,
-  nodes, tokens, job_objects, events, user_locks, submission_keys, sessions;
+  nodes, tokens, job_objects, job_nodes, events, user_locks, submission_keys, sessions;
   update fence_floor set fence = 0;
   update leadership_term set term = 0, leader = null`;
 

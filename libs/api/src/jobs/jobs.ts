@@ -49,7 +49,7 @@ export class Jobs {
 
   /** @throws Fault JOB_NOT_FOUND. */
   async read(id: string): Promise<JobView> {
-    const { record, counts } = await this.store.readJobOrPlaceholder(id);
+    const { record, counts, nodes } = await this.store.readJobOrPlaceholder(id, { withNodes: true });
     const { spec, state } = record;
     const known = isJobEnded(state) ? undefined : await this.heartbeats.readOrOmit({ job: spec.job, perJob: itemsMax });
     const running = listRunningItems(spec.job, known?.nodes ?? []);
@@ -59,6 +59,7 @@ export class Jobs {
       ...view,
       ...(jaeger && view.traceId && { traceUrl: `${jaeger}/trace/${view.traceId}` }),
       ...this.reasons.findForRecord(record),
+      ...(nodes && { nodes }),
       ...(running.length > 0 && { running }),
     };
   }

@@ -14,6 +14,7 @@ import type {
 import type { JobId, NodeId } from '@das/kernel';
 import type { AssignerEvent } from './assigner/events.js';
 import type { Plan } from './assigner/plan.js';
+import type { Note } from './assigner/state.js';
 import type { AssignerState } from './assigner/state.js';
 
 /** A job as loaded from the store. */
@@ -147,7 +148,7 @@ export type SchedulerEffect =
   | { readonly kind: 'readJob'; readonly read: JobRead }
   | { readonly kind: 'readParts'; readonly read: PartsRead }
   /** A message for the clients that follow the job. */
-  | { readonly kind: 'note'; readonly job: JobId; readonly message: string }
+  | ({ readonly kind: 'note' } & Note)
   | { readonly kind: 'wait'; readonly epoch: number; readonly ms: number }
   /** Asks the store to seal or cancel an open job whose idle time or lease has run out. */
   | { readonly kind: 'expire'; readonly job: JobId }

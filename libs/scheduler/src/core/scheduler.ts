@@ -213,7 +213,7 @@ function perform(scheduler: SchedulerState, planned: Plan, stale: ReadonlySet<Jo
   for (const job of planned.loads)
     if (!postponeRead(scheduler, job))
       effects.push({ kind: 'readJob', read: { epoch: scheduler.epoch, job, polled: false } });
-  for (const { job, message } of planned.notes) effects.push({ kind: 'note', job, message });
+  for (const note of planned.notes) effects.push({ kind: 'note', ...note });
   if (planned.nextAt !== undefined) effects.push({ kind: 'planAt', at: planned.nextAt });
   return effects;
 }

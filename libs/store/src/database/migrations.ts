@@ -79,6 +79,10 @@ const up = [
   `create index outputs_commits on outputs (job_no, commit_no, from_item, seq) where commit_no > 0`,
   // This counter is not in `jobs`, because commits would then wait for the transactions that add items or save plans.
   `create table commit_counters (job_no integer primary key, last_no integer not null) with (fillfactor = 50)`,
+  // What each node has committed for a job with a workspace. `fetched_bytes` is null for a node in place.
+  `create table job_nodes (
+    items bigint not null, fetched_bytes bigint, job_no integer not null, node text not null, primary key (job_no, node)
+  ) with (fillfactor = 50)`,
   `create table staged_outputs (
     part_from bigint not null, part_to bigint not null, from_item bigint not null, to_item bigint not null,
     job_no integer not null, attempt integer not null, seq integer not null, bytes integer not null,
@@ -147,6 +151,8 @@ const up = [
     job text not null, kind text not null, key text, event text not null, primary key (job, seq)
   ) with (autovacuum_vacuum_scale_factor = 0.05, autovacuum_vacuum_threshold = 1000)`,
   `create unique index events_key on events (job, key) where key is not null`,
+  // Without this index, the view of a job would read all its logs to find the nodes that have left.
+  `create index events_notes on events (job, seq) where kind = 'note'`,
   `create index events_stored_at on events (stored_at)`,
 ];
 

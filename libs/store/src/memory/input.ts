@@ -41,6 +41,7 @@ export const createJob: MemoryOperation<'createJob'> = (context, request, raw) =
     decision: undefined,
     hookFailure: undefined,
     sandboxes: undefined,
+    nodeWork: new Map(),
     command: undefined,
     printed: [],
     createdAt: context.clock.now(),

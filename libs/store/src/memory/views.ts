@@ -10,6 +10,7 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { takeOutputPage } from '../core/pages.js';
+import { listParticipants } from '../core/participants.js';
 import { calculateHookCooldown } from '../core/outcome.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../core/parts.js';
 import { takeFittingJson, takeFittingParts, pages } from '../ports/reply-pages.js';
@@ -85,7 +86,11 @@ export const readOutput: MemoryOperation<'readOutput'> = (context, request) => {
 
 export const getJob: MemoryOperation<'getJob'> = (context, request) => {
   const job = context.data.jobs.get(request.job);
-  return job ? { job: toJobRecord(job, context), counts: toJobCounts(job) } : {};
+  if (job === undefined) return {};
+  const view = { job: toJobRecord(job, context), counts: toJobCounts(job) };
+  if (request.withNodes !== true || job.spec.workspace === undefined) return view;
+  const events = context.data.events.map(({ event }) => event).filter((event) => event.job === request.job);
+  return { ...view, nodes: listParticipants(job.nodeWork.values(), events) };
 };
 
 /** Lists jobs, newest first. */

@@ -5,6 +5,7 @@ import { type Committed, decideCommit, isSameCommit } from '../core/commit.js';
 import { checkRows, isRowInside } from '../core/commit-check.js';
 import type { PartTally } from '../core/advance-decision.js';
 import { decideAdvance, decideCancel, hasEndedJob, completesJob, isWholeResult } from '../core/advance.js';
+import { addNodeWork } from '../core/participants.js';
 import { decideSave } from '../core/save-plan.js';
 import { checkKeptResults } from '../core/input.js';
 import { createPart, toOpenPart, isPartOpen, mayCommit } from '../core/parts.js';
@@ -171,6 +172,8 @@ function apply(
   for (const part of [...decision.settled, ...decision.children]) job.parts.set(part.part, part);
   for (const key of [...job.staged.keys()]) if (key.startsWith(`${request.attempt.part} `)) job.staged.delete(key);
   if (isWeak(request.sandbox)) job.sandboxes = [...new Set([...(job.sandboxes ?? []), request.sandbox])].sort();
+  const work = addNodeWork(job.nodeWork.get(request.node), request);
+  if (work !== undefined) job.nodeWork.set(request.node, work);
   if (decision.sealed === undefined) return;
   job.sealed = true;
   moveJob(context, job, 'running');

@@ -29,6 +29,7 @@ import {
   sumsJoin,
   toJobSums,
 } from '../../tables/job-rows.js';
+import { readParticipants } from '../../tables/job-node-rows.js';
 import type { StoreOperation, StoreRequest } from '../operation.js';
 import { openPart, toEndedPart } from '../../tables/part-rows.js';
 
@@ -48,9 +49,12 @@ export const loadJobs: StoreOperation<'loadJobs'> = async (db, { after, job }) =
   return { jobs, more: jobs.length < rows.length };
 };
 
-export const getJob: StoreOperation<'getJob'> = async (db, { job }) => {
+export const getJob: StoreOperation<'getJob'> = async (db, { job, withNodes }) => {
   const [row] = await db.query<RecordRow & CountsRow>(sql`${withCounts} where id = ${job}`);
-  return row ? { job: toJobRecord(row), counts: toJobCounts(row) } : {};
+  if (row === undefined) return {};
+  const view = { job: toJobRecord(row), counts: toJobCounts(row) };
+  if (withNodes !== true || view.job.spec.workspace === undefined) return view;
+  return { ...view, nodes: await readParticipants(db.query, row) };
 };
 
 /** Lists jobs, newest first. */

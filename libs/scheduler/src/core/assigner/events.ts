@@ -17,6 +17,7 @@ import { finishDeferred } from './plan-limits.js';
 import { applyDecision } from './decision.js';
 import { withRetryDelay } from './conditions/retry-delay.js';
 import { markCompatible, markIncompatible } from './conditions/compatibility.js';
+import { recordCopyCommit, recordCopyReturn } from './conditions/copies.js';
 import { stopLosers } from './second-attempts/second-attempts.js';
 import { recordReturn } from './conditions/returns.js';
 import {
@@ -160,7 +161,8 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   if (job === undefined || job.record.generation !== finished.attempt.generation) return;
   const part = job.parts.get(finished.attempt.part);
   const former = part?.former?.ref.attempt === finished.attempt.attempt ? part.former : undefined;
-  const owner = (part?.live.get(finished.attempt.attempt) ?? former)?.node;
+  const live = part?.live.get(finished.attempt.attempt) ?? former;
+  const owner = live?.node;
   if (owner !== undefined && owner !== finished.node) return;
   if (finished.outcome === 'abandoned' || finished.outcome === 'staleAttempt')
     return onAttemptAborted(state, job, finished, now);
@@ -179,10 +181,11 @@ function onAttemptFinished(state: AssignerState, finished: AttemptFinished, now:
   if (part === undefined) return;
   stopLosers(state, part, finished.attempt.attempt);
   removePart(state, job, part);
+  recordCopyCommit(state, job, part, finished, now);
   // A new part with a live attempt contains an item that has exceeded its time slice. So no estimate says when its slot is free.
   for (const child of children)
     for (const kept of addPart(state, job, child, now).live.values()) kept.endsAt = Number.POSITIVE_INFINITY;
-  updateCounts(job, finished);
+  updateCounts(job, finished, live?.isFetching !== true);
   // If the attempt ran twice, its first run may have created other parts than this one reports.
   if (finished.outcome === 'alreadyCommitted') startReload(state, finished.attempt.job);
 }
@@ -201,7 +204,9 @@ function onAttemptAborted(state: AssignerState, job: TrackedJob, finished: Attem
     if (part.kind === 'map') endAttempt(state, live, 'it did not succeed, and another attempt was running', now);
     startReload(state, finished.attempt.job);
   } else if (incompatible !== undefined) {
-    markIncompatible(state, job, live, incompatible, now);
+    const kind = recordCopyReturn(state, job, live, incompatible, now);
+    if (kind === 'faulty') return returnPart(state, job, live, reason, now, unstarted);
+    if (kind === 'other') markIncompatible(state, job, live, incompatible, now);
     endAttempt(state, live, reason, now, { unstarted });
   } else if (live.isSecond) endAttempt(state, live, reason, now);
   else returnPart(state, job, live, reason, now, unstarted);

@@ -116,6 +116,7 @@ function useRunningAttempt(state: AssignerState, live: LiveAttempt, reported: No
   const job = state.jobs.get(reported.job);
   if (job === undefined) return;
   if (showsCompatibility(job, live.node, reported)) markCompatible(job, live.node, live.ref, now);
+  if (live.isFetching) return;
   recordItemTime(job, live, reported.itemMs ?? 0);
   if (job.msPerItem !== undefined || reported.items === 0 || !reported.part.startsWith('map:')) return;
   job.msPerItem = reported.runningMs / reported.items;

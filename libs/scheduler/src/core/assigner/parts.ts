@@ -20,6 +20,7 @@ import { canEndWith } from '../first-assignment.js';
 import { getCutConfig, toBudgetMs } from './capacity/budget.js';
 import { calculateTargetMs, updateItemCost } from './part-size.js';
 import { selectLines } from './conditions/added-items.js';
+import { lacksWorkspace } from './conditions/compatibility.js';
 import { forgetReady } from './conditions/ready-jobs.js';
 import { countAttemptSlots, estimateEnd } from './slots.js';
 
@@ -94,7 +95,8 @@ export function addAttempt(
   const items = part.to - part.from;
   const size = { slots: countAttemptSlots(job, tracked, part), gpus: job.record.spec.options.gpus ?? 0 };
   const isSecond = part.live.size > 0;
-  const isTypical = part.kind === 'map' && !isSecond;
+  const isFetching = job.copying.isFetching(node);
+  const isTypical = part.kind === 'map' && !isSecond && !isFetching;
   const endsAt = isTypical ? estimateEnd(tracked, job, items, size.slots, now) : Number.POSITIVE_INFINITY;
   const unreported = {
     absent: 0,
@@ -104,7 +106,7 @@ export function addAttempt(
     queuedSince: undefined,
     itemMs: 0,
   };
-  const live: LiveAttempt = { ref, node, isSecond, endsAt, sentAt: now, ...size, ...unreported };
+  const live: LiveAttempt = { ref, node, isSecond, isFetching, endsAt, sentAt: now, ...size, ...unreported };
   part.lastAttempt = Math.max(part.lastAttempt, attempt);
   part.hadSecond ||= isSecond;
   part.live.set(attempt, live);
@@ -180,8 +182,20 @@ export function endAttempt(
   state.ending.push({ ...ref, reason: reason.slice(0, reasonCharsMax), ...more });
   const part = state.jobs.get(live.ref.job)?.parts.get(live.ref.part);
   if (part?.kind === 'hook') part.cooldownUntil = now + limits.hookCooldownMs;
+  if (job !== undefined && !unstarted && mayHaveRunInPlace(job, live)) job.copying.pin(ref.part);
   removeAttempt(state, live, now);
 }
+
+/** Returns whether an attempt has possibly changed the files of the submitter. Its part then stays in place, where it finds them. */
+const mayHaveRunInPlace = (
+  { record, copying, incompatible }: TrackedJob,
+  { node, copy, queuedSince }: LiveAttempt,
+): boolean =>
+  record.spec.workspace?.mayCopy === true &&
+  copy === undefined &&
+  queuedSince === undefined &&
+  !copying.nodes.has(node) &&
+  !lacksWorkspace(incompatible.get(node)?.reason);
 
 /**
  * Fails the job of a command whose result is unknown, because the command must not run twice. The attempt stays live in the store until the
@@ -225,15 +239,15 @@ function recordItemCost(job: TrackedJob, items: number, busyMs: number): void {
   job.itemTimes.add(items, busyMs, job.record.spec.options.itemsPerSlot);
 }
 
-/** Updates the counts of the job after a commit. */
-export function updateCounts(job: TrackedJob, finished: AttemptFinished): void {
+/** Updates the counts of the job after a commit. `isTypical` is false if its duration must not change the estimate. */
+export function updateCounts(job: TrackedJob, finished: AttemptFinished, isTypical: boolean): void {
   if (finished.kind === 'map') {
     job.counts = {
       ...job.counts,
       committed: job.counts.committed + finished.items,
       failed: job.counts.failed + finished.failed.length,
     };
-    recordItemCost(job, finished.items, finished.busyMs);
+    if (isTypical) recordItemCost(job, finished.items, finished.busyMs);
   } else if (finished.failed[0] !== undefined) job.fatal ??= finished.failed[0];
   job.firstFailure ??= finished.failed[0];
   job.fatal ??= finished.fatal;
@@ -300,6 +314,7 @@ export function toAssignment(state: AssignerState, job: TrackedJob, part: Tracke
     ...(lines === undefined ? {} : { lines }),
     ...(live.slots > 1 ? { slots: live.slots } : {}),
     ...(live.gpus > 0 ? { gpus: live.gpus } : {}),
+    ...(live.copy === undefined ? {} : { copy: live.copy }),
     ...(isLast(job, part) ? { mayEndJob: true } : {}),
     // A second attempt must reach the slow item, so it has no time slice.
     ...(live.isSecond ? { second: true } : { timeSlice: createTimeSlice(state, job, part) }),

@@ -16,17 +16,25 @@ import {
   type AssignerState,
   type TrackedJob,
   type LiveAttempt,
+  type Note,
   type StopRequest,
   type TrackedNode,
   type TrackedPart,
   countFailedItems,
 } from './state.js';
 import { addAttempt, addPart, resizeAttempt, toAssignment, canStopBetweenItems } from './parts.js';
+import { reviewCopies } from './conditions/copies.js';
 import { reviewJobInPlace } from './conditions/in-place.js';
 import { failUnrunnableJob, recordTrial } from './conditions/compatibility.js';
 import { calculatePartItems } from './part-size.js';
 import { finishDeferred, takeDrops, takeEnded } from './plan-limits.js';
-import { forgetReady, listJobsToReview, findNextPending, updateReady } from './conditions/ready-jobs.js';
+import {
+  forgetReady,
+  listJobsToReview,
+  findNextPending,
+  findPendingFor,
+  updateReady,
+} from './conditions/ready-jobs.js';
 import { countPlaces } from './conditions/room.js';
 import { countAttemptSlots } from './slots.js';
 import { failLateJob } from './conditions/deadlines.js';
@@ -46,7 +54,7 @@ export interface Plan {
   readonly drops: StopRequest[];
   readonly advances: Advance[];
   readonly loads: JobId[];
-  readonly notes: Array<{ readonly job: JobId; readonly message: string }>;
+  readonly notes: Note[];
   /** Time at which the next plan is due, even if no event arrives before that time. */
   nextAt: number | undefined;
 }
@@ -123,6 +131,7 @@ function reviewJobs(state: AssignerState, planned: Plan, now: number): void {
       forgetReady(state, id, now);
       continue;
     }
+    reviewCopies(state, job, now);
     advanceJob(state, job, planned, now);
     updateReady(state, job, now);
   }
@@ -140,18 +149,18 @@ function assignParts(state: AssignerState, planned: Plan, now: number): void {
     const id = state.ready.peek(now);
     const job = id === undefined ? undefined : state.jobs.get(id);
     if (job === undefined) break;
-    const pending = findNextPending(job);
-    const node = nodes.choose(job, pending);
+    const node = nodes.choose(job, findNextPending(job));
     if (node === undefined) {
       state.ready.skip(job.record.spec.job);
       continue;
     }
+    const pending = findPendingFor(job, node.node);
     if (pending === undefined) cutJobs.add(job);
     assignPart(
       state,
       planned,
       job,
-      pending ?? cutPart(state, job, countNextItems(state, job), planned, now),
+      pending ?? cutPart(state, job, countNextItems(state, job, node), planned, now),
       node,
       now,
     );
@@ -227,6 +236,7 @@ function assignPart(
   job.pending.delete(part);
   node.level = state.ready.serve(spec.job, spec.options.priority, node.level);
   const live = addAttempt(state, job, part, part.lastAttempt + 1, node.node, now);
+  live.copy = job.copying.assign(node.node);
   recordTrial(job, live, now);
   addToPlan(state, planned, job, part, live, now);
 }
@@ -244,8 +254,9 @@ function addToPlan(
   updateReady(state, job, now);
 }
 
-function countNextItems(state: AssignerState, job: TrackedJob): number {
+function countNextItems(state: AssignerState, job: TrackedJob, { node }: TrackedNode): number {
   const { record } = job;
+  const { itemsPerPart, itemsPerSlot } = record.spec.options;
   const input = {
     remaining: record.items - record.cut,
     slots: countPlaces(state, job),
@@ -253,8 +264,9 @@ function countNextItems(state: AssignerState, job: TrackedJob): number {
     measuredItems: job.measuredItems,
     bytesPerItem: job.bytesPerItem,
     canStop: canStopBetweenItems(record.spec),
-    fixed: record.spec.options.itemsPerPart,
-    itemsPerSlot: record.spec.options.itemsPerSlot,
+    // The first items of a copy wait for its files, and no recall frees the items behind them.
+    fixed: itemsPerPart ?? (job.copying.isFetching(node) ? (itemsPerSlot ?? 1) : undefined),
+    itemsPerSlot,
   };
   return calculatePartItems(input, getCutConfig(state, job));
 }

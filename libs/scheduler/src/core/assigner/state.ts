@@ -3,6 +3,7 @@ import {
   type EndedAttempt,
   type Failure,
   type JobCounts,
+  type JobEvent,
   type JobRecord,
   type OpenPart,
   type PartKind,
@@ -11,6 +12,7 @@ import {
   toLabelledNode,
 } from '@das/contracts';
 import type { JobId, NodeId, PartId } from '@das/kernel';
+import { Copying } from './queues/copying.js';
 import { NodeQueue } from './queues/node-queue.js';
 import type { AssignerConfig } from './config.js';
 import { PendingParts } from './queues/pending-parts.js';
@@ -68,6 +70,8 @@ export interface Incompatibility {
   readonly returns?: number;
   /** The node has the label `temporary`, so an allocator or an autoscaler has started it. */
   readonly isTemporary?: boolean;
+  /** The node has run the job on a copy, and has left it. It does not return after a restart, because the cause is not on the node. */
+  readonly hasLeft?: boolean;
 }
 
 /** A job with its open parts. */
@@ -84,7 +88,9 @@ export class TrackedJob {
   lines: { readonly from: number; readonly texts: readonly string[] } = { from: 0, texts: [] };
   readonly parts = new Map<PartId, TrackedPart>();
   /** Open parts without a live attempt. */
-  readonly pending = new PendingParts<TrackedPart>();
+  readonly pending: PendingParts<TrackedPart> = new PendingParts(
+    (part) => this.record.spec.workspace?.mayCopy === true && this.copying.isPortable(part),
+  );
   /** Number of open parts with an item that is retried. */
   retrying = 0;
   liveAttempts = 0;
@@ -110,6 +116,7 @@ export class TrackedJob {
   compatibleAt: number | undefined;
   /** For a job in place: the nodes that have run it, and have not refused it since. */
   ranOn = new Set<NodeId>();
+  copying = new Copying();
   /** The job has run before this leader loaded it, so `ranOn` is incomplete. */
   hasRunEarlier = false;
   /** Set while a job in place waits for a node that is not available. */
@@ -143,6 +150,9 @@ export class TrackedJob {
     this.fatal = counts.fatal;
   }
 }
+
+/** A message for the clients that follow a job. */
+export type Note = Pick<Extract<JobEvent, { event: 'note' }>, 'job' | 'message' | 'left'>;
 
 /** A request to stop attempts on a node. */
 export interface StopRequest {
@@ -211,7 +221,7 @@ export class AssignerState {
   readonly loads = new Set<JobId>();
   readonly stops: StopRequest[] = [];
   /** Messages for the clients that follow a job, sent with the next plan. */
-  readonly notes: Array<{ readonly job: JobId; readonly message: string }> = [];
+  readonly notes: Note[] = [];
 
   constructor(
     readonly config: AssignerConfig,

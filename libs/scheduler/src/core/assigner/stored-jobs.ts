@@ -168,5 +168,7 @@ function replaceJob(state: AssignerState, before: TrackedJob, after: TrackedJob,
   after.itemTimes = before.itemTimes;
   after.measuredItems = before.measuredItems;
   copyCompatibility(before, after);
+  after.copying = before.copying;
   if (sameGeneration) for (const kind of before.ensured) after.ensured.add(kind);
+  else after.copying.forgetParts();
 }

@@ -1,5 +1,6 @@
 /// <reference types="jest" />
-import { type NewScenario, node1, node2, type Scenario } from './scenario.js';
+import { parseNodeId } from '@das/kernel';
+import { type NewScenario, createJobSpec, node1, node2, type Scenario } from './scenario.js';
 
 export function timingRules(given: NewScenario): void {
   describe('the timing of an attempt', () => {
@@ -7,6 +8,27 @@ export function timingRules(given: NewScenario): void {
     beforeEach(async () => void (s = await given()));
 
     const timing = { slot: 2, phases: [5, 30, 8, 900] };
+
+    it('shows how each node takes part in a job with a workspace', async () => {
+      const job = await s.create(createJobSpec({ workspace: { id: 'a'.repeat(64), ownNodes: [] } }));
+      const [inPlace] = await s.assign(job, [0, 2]);
+      const copied = await s.assign(job, [2, 3, 5, 10], 1, node2);
+      const commitCopy = (at: number, fetchedBytes: number) =>
+        s.commit(job, copied[at]!, { node: node2, more: { timing: { ...timing, fetchedBytes } } });
+      await s.commit(job, inPlace!, { more: { timing } });
+      await Promise.all([commitCopy(0, 2 ** 33), commitCopy(1, 5)]);
+      await commitCopy(2, 0);
+      const note = { event: 'note', job, at: 0, message: 'no' } as const;
+      const left = { node: parseNodeId('node-3'), reason: 'it reads ~/.rc' };
+      const events = [note, { ...note, left }].map((event, at) => ({ key: `${at}`, event }));
+      await s.store.appendEvents({ events });
+      expect((await s.store.getJob({ job, withNodes: true })).nodes).toEqual([
+        { node: node1, mode: 'inPlace', items: 2 },
+        { node: node2, mode: 'copy', items: 8, fetchedBytes: 2 ** 33 + 5 },
+        { node: left.node, mode: 'copy', items: 0, leftBecause: left.reason },
+      ]);
+      expect((await s.store.getJob({ job })).nodes).toBeUndefined();
+    });
 
     it('is stored with its part', async () => {
       const [job, part] = await s.start();

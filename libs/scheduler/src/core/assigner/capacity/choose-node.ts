@@ -1,5 +1,7 @@
 import { getOpenInput } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
 import { canAssign } from '../conditions/compatibility.js';
+import { listOwnNodes } from '../conditions/in-place.js';
 import { findRoom } from '../conditions/room.js';
 import { countOpen, hasRoom } from '../queues/tracked-node.js';
 import type { AssignerState, TrackedJob, TrackedNode, TrackedPart } from '../state.js';
@@ -52,11 +54,19 @@ export class NodeChooser {
     const last = this.#used.size >= spreadNodesMax && !isStep(part) ? this.#last : undefined;
     if (last !== undefined && countOpen(last) < last.slots && isGood(last)) return [last];
     const nodes = state.rooms.listBest(now, isGood);
-    const contact = state.nodes.get(job.record.spec.contact);
-    if (contact !== undefined && hasRoom(state.config, contact, now)) nodes.push(contact);
+    for (const name of [job.record.spec.contact, ...listPreferred(job)]) {
+      const node = state.nodes.get(name);
+      if (node !== undefined && hasRoom(state.config, node, now)) nodes.push(node);
+    }
     return nodes.filter(isUsable);
   }
 }
+
+/**
+ * Returns the nodes of the submitter if another node has needed a copy. In a cluster with many such nodes, a returned part would otherwise
+ * try one after the other.
+ */
+const listPreferred = (job: TrackedJob): readonly NodeId[] => (job.copying.nodes.size > 0 ? listOwnNodes(job) : []);
 
 const usesGpus = ({ record }: TrackedJob): boolean => (record.spec.options.gpus ?? 0) > 0;
 const isStep = (part: TrackedPart | undefined): boolean =>
@@ -77,8 +87,9 @@ function findBestNode(
     const room = findRoom(node, job, part);
     if (room === 'full' || room === 'blocked') continue;
     let score = (node.slots - countOpen(node)) / node.slots;
-    // A node that rejected the job receives a part only if no other node has a free slot.
-    if (job.incompatible.has(node.node)) score -= 1;
+    if (score > 0 && listPreferred(job).includes(node.node)) score += 1;
+    // A node that rejected the job or needs a copy receives a part only if no other node has a free slot.
+    if (job.incompatible.has(node.node) || job.copying.isOnTrial(node.node)) score -= 1;
     else if (isStep(part) && node.node === job.record.spec.contact) score += 1_000;
     // If nodes are equal, an open job uses its contact node. That node can then start single items without the leader.
     else if (getOpenInput(job.record.spec) && node.node === job.record.spec.contact) score += 0.001;

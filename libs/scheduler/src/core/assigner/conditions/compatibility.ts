@@ -19,9 +19,11 @@ import {
   type Incompatibility,
   type TrackedJob,
   type LiveAttempt,
+  type Note,
   type TrackedNode,
   toAttemptKey,
 } from '../state.js';
+import { copyDelayMs } from '../queues/copying.js';
 
 /*
  * Records which nodes cannot run a job, for example because a virtual environment is missing. A node rejects the job when it receives a
@@ -47,8 +49,8 @@ export const returnsMax = 3;
 const startMsMax = 60_000;
 
 /** Maximum number of nodes that get their own note because they lack the workspace of a job. */
-const notedNodesMax = 10;
-/** Pause between two checks of a job in place that waits for a node (ms). No event reports that an allocator has ended. */
+export const notedNodesMax = 10;
+/** Pause between two checks of a job in place that waits for a node or has copies (ms). No event reports that an allocator has ended. */
 const reviewAwaitedMs = 1_000;
 
 /** Returns whether new nodes can arrive for the job. Their names are new, so they never fit a job that names its nodes. */
@@ -65,6 +67,10 @@ export function findUnplacedEnd(state: AssignerState, { record, unplacedSince }:
 /** Returns whether the node rejected the job only because the object storage is unavailable. The job then waits without a time limit. */
 export const isStorageAway = ({ reason }: Incompatibility): boolean => reason.code === 'OBJECTS_UNAVAILABLE';
 
+/** Returns whether the node returned a part only because the file service of the submitter is unavailable. The job waits likewise. */
+export const areFilesAway = ({ reason }: Pick<Incompatibility, 'reason'>): boolean =>
+  reason.code === 'FILES_UNAVAILABLE';
+
 /**
  * Returns whether the node returned parts of the job without a result, but fewer than {@link returnsMax} in a row. The cause is then
  * probably temporary.
@@ -72,7 +78,8 @@ export const isStorageAway = ({ reason }: Incompatibility): boolean => reason.co
 const isBriefly = ({ returns }: Incompatibility): boolean => returns !== undefined && returns < returnsMax;
 
 /** Returns whether a refusal is a reason to fail the job, because it is unlikely to end by itself. */
-export const isFinal = (refusal: Incompatibility): boolean => !isBriefly(refusal) && !isStorageAway(refusal);
+export const isFinal = (refusal: Incompatibility): boolean =>
+  !isBriefly(refusal) && !isStorageAway(refusal) && !areFilesAway(refusal);
 
 /** Returns whether a node has refused a job because it does not have the environment of the submitter. */
 export const lacksWorkspace = (reason: Failure | undefined): boolean => reason?.code === 'WORKSPACE_UNAVAILABLE';
@@ -86,11 +93,22 @@ export function markIncompatible(
   now: number,
 ): void {
   const known = job.incompatible.get(live.node);
+  if (known?.hasLeft === true) return;
   if (known === undefined) notifyRefusal(state, job, live.node, reason);
-  const trial = known?.trial === toAttemptKey(live.ref) ? undefined : known?.trial;
-  const isTemporary = temporaryLabel in (state.nodes.get(live.node)?.labelled.labels ?? {});
-  job.incompatible.set(live.node, { reason, askedAt: now, trial, isTemporary });
-  job.ranOn.delete(live.node);
+  recordRefusal(state, job, live.node, { reason, askedAt: now });
+}
+
+/** Like {@link markIncompatible}, but without a note. A test attempt that still runs on the node stays the test. */
+export function recordRefusal(
+  state: AssignerState,
+  job: TrackedJob,
+  node: NodeId,
+  refusal: Pick<Incompatibility, 'reason' | 'askedAt' | 'hasLeft'>,
+): void {
+  const trial = refusal.hasLeft === true ? undefined : job.incompatible.get(node)?.trial;
+  const isTemporary = temporaryLabel in (state.nodes.get(node)?.labelled.labels ?? {});
+  job.incompatible.set(node, { ...refusal, trial, isTemporary });
+  if (!areFilesAway(refusal)) job.ranOn.delete(node);
   // The slots that the job can use have changed.
   state.sums.delete(job.record.spec);
 }
@@ -121,6 +139,8 @@ export function markCompatible(job: TrackedJob, node: NodeId, ref: AttemptRef, n
  */
 export function showsCompatibility(job: TrackedJob, node: NodeId, { items, runningMs }: NodeAttempt): boolean {
   const refusal = job.incompatible.get(node);
+  // The node itself waits for the file service for `startMsMax`.
+  if (refusal !== undefined && areFilesAway(refusal)) return items > 0 || runningMs > 2 * startMsMax;
   const mayWait = refusal !== undefined && (isStorageAway(refusal) || refusal.returns !== undefined);
   return items > 0 || runningMs > (mayWait ? startMsMax : 0);
 }
@@ -129,8 +149,12 @@ export function showsCompatibility(job: TrackedJob, node: NodeId, { items, runni
 export function recordEarlierRuns(job: TrackedJob, parts: readonly OpenPart[], now: number): void {
   job.hasRunEarlier = hasRun(job.record, job.counts);
   if (job.hasRunEarlier) job.compatibleAt = now;
-  if (job.record.spec.workspace !== undefined)
-    for (const { live } of parts) for (const { node } of live) job.ranOn.add(node);
+  if (job.record.spec.workspace === undefined) return;
+  for (const { part, live, lastAttempt } of parts) {
+    for (const { node } of live) job.ranOn.add(node);
+    // The ended attempts have possibly run in place.
+    if (lastAttempt > live.length) job.copying.pin(part);
+  }
 }
 
 /** Returns whether the stored data of the job shows that a part of it already ran on some node. */
@@ -147,7 +171,9 @@ function hasRun({ state, spec, items, kept = 0, decision }: JobRecord, { committ
 export function reviewRestrictedJobs(state: AssignerState, started?: NodeId): void {
   for (const [id, job] of state.jobs) {
     if (isRestricted(job)) state.changed.add(id);
-    if (started !== undefined) job.incompatible.delete(started);
+    if (started === undefined || job.incompatible.get(started)?.hasLeft === true) continue;
+    job.incompatible.delete(started);
+    job.copying.nodes.delete(started);
   }
 }
 
@@ -184,17 +210,18 @@ export function isPlacedOn(job: TrackedJob, node: TrackedNode): boolean {
 const isSelective = ({ record: { spec } }: TrackedJob): boolean =>
   spec.options.placement !== undefined || !fitsAnySlot(spec.options);
 
-/** Returns whether the job requires certain nodes, or a node has rejected it. */
-const isRestricted = (job: TrackedJob): boolean => job.incompatible.size > 0 || isSelective(job);
+/** Returns whether the job requires certain nodes, or a node has rejected it or needs a copy. */
+const isRestricted = (job: TrackedJob): boolean =>
+  job.incompatible.size + job.copying.nodes.size > 0 || isSelective(job);
 
 /** Returns a key for the set of nodes that can run the job now. Jobs with the same key need the same room on the same nodes. */
 export function toPlacementKey(state: AssignerState, job: TrackedJob, now: number): string {
   if (!isRestricted(job)) return '';
   const { command } = job.record.spec;
   const { placement, cpus, gpus, limits: wanted } = job.record.spec.options;
-  const rejecting = [...job.incompatible.keys()].filter((name) => {
+  const rejecting = [...new Set([...job.incompatible.keys(), ...job.copying.nodes.keys()])].filter((name) => {
     const node = state.nodes.get(name);
-    return node !== undefined && !acceptsPart(job, node, now);
+    return node !== undefined && !(acceptsPart(job, node, now) && job.copying.admits(node, now));
   });
   return !isSelective(job) && rejecting.length === 0
     ? ''
@@ -212,6 +239,9 @@ export function findNextRestriction(state: AssignerState, job: TrackedJob, now: 
   const lost = job.reportedIncompatible ? [...state.lost.values()].map(({ at }) => at + awayMs) : [];
   const never = Number.NEGATIVE_INFINITY;
   const waits = [findUnplacedEnd(state, job) ?? never, (job.compatibleAt ?? never) + awayMs];
+  const { nodes, waitingSince } = job.copying;
+  // A node in place can be drained without an event for this job.
+  if (nodes.size > 0 && waitingSince !== undefined) waits.push(waitingSince + copyDelayMs, now + reviewAwaitedMs);
   return Math.min(...[state.graceUntil, ...rechecks, ...lost, ...waits].filter((at) => at > now));
 }
 
@@ -220,6 +250,10 @@ export function findNextRestriction(state: AssignerState, job: TrackedJob, now: 
  * part at a time.
  */
 export const canAssign = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
+  canRun(job, node, now) && job.copying.admits(node, now);
+
+/** Like {@link canAssign}, but also true for a copy that is held back in favour of the nodes in place. */
+export const canRun = (job: TrackedJob, node: TrackedNode, now: number): boolean =>
   isPlacedOn(job, node) && acceptsPart(job, node, now);
 
 function acceptsPart(job: TrackedJob, node: TrackedNode, now: number): boolean {
@@ -231,7 +265,7 @@ function acceptsPart(job: TrackedJob, node: TrackedNode, now: number): boolean {
 function recheckPauseMs(refusal: Incompatibility): number {
   if (lacksWorkspace(refusal.reason)) return Number.POSITIVE_INFINITY;
   if (isBriefly(refusal)) return recheckReturnMs;
-  return isStorageAway(refusal) ? recheckStorageMs : recheckAfterMs;
+  return isStorageAway(refusal) || areFilesAway(refusal) ? recheckStorageMs : recheckAfterMs;
 }
 
 /** If the node rejected the job earlier, records that this attempt tests whether the node still rejects the job. */
@@ -327,8 +361,8 @@ function notifyWaiting(state: AssignerState, job: TrackedJob, unavailable: reado
   );
 }
 
-export function notify(state: AssignerState, job: TrackedJob, message: string): void {
-  state.notes.push({ job: job.record.spec.job, message: truncateMessage(message) });
+export function notify(state: AssignerState, job: TrackedJob, message: string, left?: Note['left']): void {
+  state.notes.push({ job: job.record.spec.job, message: truncateMessage(message), ...(left && { left }) });
 }
 
 /** Cuts a message to the length that failures and notes permit. */

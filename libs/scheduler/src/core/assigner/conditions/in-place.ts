@@ -1,6 +1,6 @@
 import { type Failure, type Waiting, formatList, isPermitted, shortenList, toLabelledNode } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import type { AssignerState, TrackedJob } from '../state.js';
+import type { AssignerState, Incompatibility, TrackedJob } from '../state.js';
 import {
   awaitsNewNodes,
   failJob,
@@ -17,7 +17,7 @@ import {
  * job does not wait for just any node. It waits for certain nodes without a time limit, or it fails at once.
  */
 
-type Refusals = ReadonlyArray<readonly [NodeId, Failure]>;
+type Refusals = ReadonlyArray<readonly [NodeId, Incompatibility]>;
 
 /** Every running node sends two heartbeats within this time (ms). */
 const firstHeartbeatsMs = 2_000;
@@ -31,7 +31,7 @@ export function reviewJobInPlace(state: AssignerState, job: TrackedJob, now: num
   job.awaited = undefined;
   const refusals = listRefusals(state, job);
   if (refusals === undefined) return false;
-  const isRefused = refusals.some(([, reason]) => lacksWorkspace(reason));
+  const isRefused = refusals.some(([, { reason }]) => lacksWorkspace(reason));
   job.awaited = findAwaited(state, job, now);
   if (job.awaited === undefined) {
     if (isRefused) failJob(job, createFailure(refusals));
@@ -52,12 +52,17 @@ function listRefusals(state: AssignerState, job: TrackedJob): Refusals | undefin
     // A drained node gets no part, so it would never refuse.
     if (refusal === undefined && node.drained && !isExpected(job, node.node)) continue;
     if (refusal === undefined || !isFinal(refusal) || isTrialRunning(job, node)) return undefined;
-    refusals.push([node.node, refusal.reason]);
+    refusals.push([node.node, refusal]);
   }
   return refusals;
 }
 
-const listOwnNodes = ({ record }: TrackedJob): readonly NodeId[] => record.spec.workspace?.ownNodes ?? [];
+/** Returns whether a running node possibly has not sent a heartbeat to this leader yet. */
+export const awaitsFirstHeartbeats = ({ graceUntil, config }: AssignerState, now: number): boolean =>
+  now < graceUntil - config.lostMs + firstHeartbeatsMs;
+
+/** Returns the nodes on the machine of the submitter. */
+export const listOwnNodes = ({ record }: TrackedJob): readonly NodeId[] => record.spec.workspace?.ownNodes ?? [];
 
 const isExpected = (job: TrackedJob, node: NodeId): boolean => job.ranOn.has(node) || listOwnNodes(job).includes(node);
 
@@ -67,12 +72,14 @@ function findAwaited(state: AssignerState, job: TrackedJob, now: number): Waitin
       code: 'placement',
       text: 'It waits for a new node; das alloc list or your autoscaler shows the requests.',
     };
-  if (now < state.graceUntil - state.config.lostMs + firstHeartbeatsMs)
+  if (awaitsFirstHeartbeats(state, now))
     return { code: 'leader', text: 'The leader waits for the first heartbeats of the nodes.' };
   const expected = new Set([...listOwnNodes(job).filter((name) => mayBePermitted(job, name)), ...job.ranOn]);
   const down = [...expected].filter((name) => isDown(state, name, now));
   if (down.length > 0)
     return { code: 'workspace', text: `It waits for the return of ${formatList(down)}.`.slice(0, 300) };
+  // The remedy for a copy that has left helps more than a wait for an unknown node.
+  if ([...job.incompatible.values()].some(({ hasLeft }) => hasLeft)) return undefined;
   // The store does not say where a job has run. If even a node of the submitter refuses, the proof or the folder was deleted.
   if (job.hasRunEarlier && !listOwnNodes(job).some((name) => lacksWorkspace(job.incompatible.get(name)?.reason)))
     return { code: 'workspace', text: 'It waits for the return of a node on which it has run.' };
@@ -93,16 +100,23 @@ function mayBePermitted({ record }: TrackedJob, node: NodeId): boolean {
   return id.length === 0 && isPermitted({ name }, toLabelledNode(node, undefined));
 }
 
-const isDown = ({ nodes, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
+/** Returns whether the leader has no recent heartbeat of the node. */
+export const isDown = ({ nodes, slotless, config }: AssignerState, node: NodeId, now: number): boolean =>
   !nodes.has(node) && now - (slotless.get(node) ?? -Infinity) > config.lostMs;
 
 function createFailure(refusals: Refusals): Failure {
   const groups = new Map<string, NodeId[]>();
-  for (const [node, { message }] of refusals) groups.set(message, [...(groups.get(message) ?? []), node]);
-  const reasons = shortenList([...groups].map(([message, nodes]) => `${formatList(nodes)}: ${message}`));
+  const left = refusals.filter(([, { hasLeft }]) => hasLeft);
+  for (const [node, { reason, hasLeft }] of new Map([...left, ...refusals])) {
+    const text = `${hasLeft === true ? ' left the job, because' : ':'} ${reason.message}`;
+    groups.set(text, [...(groups.get(text) ?? []), node]);
+  }
+  const reasons = shortenList([...groups].map(([text, nodes]) => `${formatList(nodes)}${text}`));
   return {
     code: 'WORKSPACE_UNAVAILABLE',
     message: truncateMessage(`no node can run items in your environment: ${reasons.join('; ')}`),
-    hint: "--sandbox uses the nodes' own programs",
+    hint:
+      left.find(([, { reason }]) => reason.hint !== undefined)?.[1].reason.hint ??
+      "--sandbox uses the nodes' own programs",
   };
 }

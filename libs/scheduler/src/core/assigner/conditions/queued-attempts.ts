@@ -1,6 +1,6 @@
 import { spareReasons } from '@das/contracts';
 import type { AssignerState, LiveAttempt, TrackedNode } from '../state.js';
-import { canAssign } from './compatibility.js';
+import { canRun } from './compatibility.js';
 import { endAttempt, runsOnce } from '../parts.js';
 import { countOpen } from '../queues/tracked-node.js';
 import { countAttemptSlots } from '../slots.js';
@@ -29,7 +29,10 @@ export function moveLateAttempts(state: AssignerState, { node, live }: TrackedNo
     if (job === undefined || part === undefined) continue;
     const countNeeded = (other: TrackedNode): number => countAttemptSlots(job, other, part);
     const fits = (other: TrackedNode): boolean =>
-      countFree(other) >= countNeeded(other) && canAssign(job, other, now) && findRoom(other, job, part) === 'fits';
+      countFree(other) >= countNeeded(other) &&
+      canRun(job, other, now) &&
+      job.copying.permits(other, part) &&
+      findRoom(other, job, part) === 'fits';
     const target = state.rooms.listBest(now, fits).find(fits);
     if (target === undefined) continue;
     taken.set(target, (taken.get(target) ?? 0) + countNeeded(target));

@@ -1,4 +1,4 @@
-import type { JobId } from '@das/kernel';
+import type { JobId, NodeId } from '@das/kernel';
 import { canAssign, findNextRestriction, toPlacementKey } from './compatibility.js';
 import { isHalted, mustRetryFirst } from '../failed-items.js';
 import type { AssignerState, TrackedJob, TrackedPart } from '../state.js';
@@ -22,12 +22,15 @@ export function listJobsToReview({ changed, reviews }: AssignerState, now: numbe
 export function updateReady(state: AssignerState, job: TrackedJob, now: number): void {
   const { spec } = job.record;
   job.pending.endCooldowns(now);
+  const isWaiting = hasWork(job, now);
+  job.copying.waitingSince = isWaiting ? (job.copying.waitingSince ?? now) : undefined;
+  job.copying.hasOnlyPinnedWork = isWaiting && findNextPortable(job) === undefined && !canCut(job);
   state.changed.delete(spec.job);
   const reviewAt = findNextReview(state, job, now);
   if (reviewAt < Number.POSITIVE_INFINITY) state.reviews.set(spec.job, reviewAt, 0);
   else state.reviews.delete(spec.job);
   const { priority } = spec.options;
-  const demand = { priority, running: job.liveSlots, isWaiting: hasWork(job, now), order: job.order };
+  const demand = { priority, running: job.liveSlots, isWaiting, order: job.order };
   state.ready.set(spec.job, toPlacementKey(state, job, now), demand, now, () => findLevel(state, job, now));
 }
 
@@ -62,6 +65,16 @@ function findLevel(state: AssignerState, job: TrackedJob, now: number): number {
 
 /** Returns the pending part of the job that starts next. */
 export const findNextPending = (job: TrackedJob): TrackedPart | undefined => job.pending.peek(mustRetryFirst(job));
+
+const findNextPortable = (job: TrackedJob): TrackedPart | undefined =>
+  mustRetryFirst(job) ? undefined : job.pending.peekPortable();
+
+/** Returns the pending part that the node gets next. Returns undefined if it gets a new part. */
+export function findPendingFor(job: TrackedJob, node: NodeId): TrackedPart | undefined {
+  if (!job.copying.isOnTrial(node)) return findNextPending(job);
+  // A new part for such a node is small, so few items wait while the node fetches.
+  return job.copying.isFetching(node) && canCut(job) ? undefined : findNextPortable(job);
+}
 
 /** Returns how many live attempts the user permits. A pause does not apply to the hook, because nobody can resume a finalizing job. */
 export function getAttemptsMax({ record: { spec, decision } }: TrackedJob): number {

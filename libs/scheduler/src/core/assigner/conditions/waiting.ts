@@ -3,12 +3,14 @@ import { type JobId, formatDuration } from '@das/kernel';
 import {
   awaitsNewNodes,
   canAssign,
+  canRun,
   explainNoneSuitable,
   findUnplacedEnd,
   isStorageAway,
   isSuitable,
   lacksWorkspace,
 } from './compatibility.js';
+import { explainMissingFiles } from './copies.js';
 import { type Room, findRoom } from './room.js';
 import { canCut, hasWork, findNextPending, getAttemptsMax } from './ready-jobs.js';
 import { type AssignerState, type TrackedJob, type TrackedNode, countOnce, countSlots } from '../state.js';
@@ -61,6 +63,8 @@ export function explainWaiting(state: AssignerState, job: TrackedJob, context: W
   if (job.reload !== undefined || job.advancing || isHalted(job)) return undefined;
   const { record, liveAttempts } = job;
   if (getAttemptsMax(job) === 0) return explainPause(record.spec.job, record.spec.options.concurrency);
+  const missing = explainMissingFiles(state, job);
+  if (missing !== undefined) return missing;
   if (findNextPending(job) === undefined && !canCut(job)) return explainRetry(job, now, epochMs) ?? explainNoWork(job);
   if (liveAttempts >= getAttemptsMax(job))
     return {
@@ -93,7 +97,7 @@ function isAtRate({ record, liveAttempts, msPerItem = Infinity }: TrackedJob): b
 }
 
 function hasNode({ nodes }: AssignerState, job: TrackedJob, now: number): boolean {
-  for (const node of nodes.values()) if (canAssign(job, node, now)) return true;
+  for (const node of nodes.values()) if (canRun(job, node, now)) return true;
   return false;
 }
 

@@ -13,6 +13,10 @@ export class PendingParts<
   readonly #others = new PendingQueue<Part>();
   /** Parts in their cooldown, sorted by the end of the cooldown. */
   readonly #cooling = new RankedQueue<Part>();
+  /** The parts of `#interrupted` and `#others` that may run on a copy. So a part that waits for a node in place blocks no copy. */
+  readonly #portable = new PendingQueue<Part>();
+
+  constructor(private readonly isPortable: (part: Part) => boolean) {}
 
   get size(): number {
     return this.#retries.size + this.#interrupted.size + this.#others.size + this.#cooling.size;
@@ -25,11 +29,12 @@ export class PendingParts<
 
   push(part: Part, now: number): void {
     if (part.cooldownUntil > now) this.#cooling.set(part, part.cooldownUntil, 0);
-    else this.#queueFor(part).push(part);
+    else this.#enqueue(part);
   }
 
   delete(part: Part): void {
-    for (const queue of [this.#cooling, this.#retries, this.#interrupted, this.#others]) queue.delete(part);
+    for (const queue of [this.#cooling, this.#retries, this.#interrupted, this.#others, this.#portable])
+      queue.delete(part);
   }
 
   /** Makes parts available if their cooldown has ended. */
@@ -37,13 +42,23 @@ export class PendingParts<
     for (let part = this.#cooling.peek(); part !== undefined; part = this.#cooling.peek()) {
       if (part.cooldownUntil > now) return;
       this.#cooling.delete(part);
-      this.#queueFor(part).push(part);
+      this.#enqueue(part);
     }
   }
 
   /** Returns the next part that may start. With `retriesOnly`, returns only a part whose item is retried. */
   peek(retriesOnly: boolean): Part | undefined {
     return this.#retries.peek() ?? (retriesOnly ? undefined : (this.#interrupted.peek() ?? this.#others.peek()));
+  }
+
+  /** Returns the next part that may start on a copy. */
+  peekPortable(): Part | undefined {
+    return this.#portable.peek();
+  }
+
+  #enqueue(part: Part): void {
+    this.#queueFor(part).push(part);
+    if (this.isPortable(part)) this.#portable.push(part);
   }
 
   #queueFor({ tries, lastAttempt }: Part): PendingQueue<Part> {

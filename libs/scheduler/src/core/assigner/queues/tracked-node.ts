@@ -1,4 +1,4 @@
-import type { AttemptRef, LabelledNode, NodeAttempt } from '@das/contracts';
+import type { Assignment, AttemptRef, LabelledNode, NodeAttempt } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 import type { AssignerConfig } from '../config.js';
 
@@ -13,6 +13,10 @@ export interface LiveAttempt {
   readonly node: NodeId;
   /** The attempt started while another attempt of its part was live. */
   readonly isSecond: boolean;
+  /** What the assignment permits on a copy. Omitted for an attempt that was loaded from the store. */
+  copy?: Assignment['copy'];
+  /** The attempt is one of the first on its copy. It waits for files, so its duration says nothing about the items. */
+  readonly isFetching: boolean;
   /** Expected end of the attempt. Infinity if it is unknown. */
   endsAt: number;
   /** Time when the assignment was last sent, or when a new leader loaded it. */

@@ -1,0 +1,310 @@
+import type { AttemptFinished, ExecutorHeartbeat, Failure, JobRecord, JobSpec, NodeAttempt } from '@das/contracts';
+import { parseNodeId } from '@das/kernel';
+import { Scenario, createHeartbeat, createJobRecord, noFunctions, openPart } from '../assigner.scenario.js';
+import type { Plan } from '../plan.js';
+import { copyDelayMs } from '../queues/copying.js';
+import { awayMs } from './compatibility.js';
+import { listWaiting } from './waiting.js';
+
+const options = { priority: 100, retries: 2, tolerate: 0, buckets: 1, itemsPerPart: 1 };
+const needed = { code: 'COPY_NEEDED', message: 'no proof' };
+const failed = { code: 'COPY_FAILED', message: 'item 7 failed there: SIGILL: illegal instruction' };
+const away = { code: 'FILES_UNAVAILABLE', message: 'no answer' };
+const refused = { code: 'WORKSPACE_UNAVAILABLE', message: 'an item reads ~/.rc', hint: 'Add --include ~/.rc' };
+
+let cluster: Scenario;
+let slots: Record<string, number>;
+beforeEach(() => {
+  cluster = new Scenario().wait(5_000);
+  slots = {};
+});
+
+function createRecord(items = 100, spec: Partial<JobSpec> = {}): JobRecord {
+  const workspace = { id: 'a'.repeat(64), ownNodes: [parseNodeId('own')], mayCopy: true };
+  return createJobRecord('j', items, { spec: { options, workspace, ...spec } });
+}
+function report(name: string, more: Partial<ExecutorHeartbeat> = {}): Plan {
+  const node = parseNodeId(name);
+  const heartbeat = createHeartbeat(node, slots[name] ?? 1, cluster.listAttempts(node));
+  return cluster.do({ kind: 'heartbeat', heartbeat: { ...heartbeat, ...more } });
+}
+const reportAs = (name: string, more: Partial<NodeAttempt>): Plan =>
+  report(name, { attempts: cluster.listAttempts(parseNodeId(name)).map((attempt) => ({ ...attempt, ...more })) });
+const listLive = (name: string) =>
+  [...(cluster.state.nodes.get(parseNodeId(name))?.live.values() ?? [])].map(({ ref, node }) => ({ ...ref, node }));
+const commit = (name: string, more: Partial<AttemptFinished> = {}): Plan =>
+  cluster.finish(listLive(name)[0]!, { busyMs: 60_000, isOnCopy: name !== 'own', ...more });
+const giveBack = (name: string, incompatible: Failure, more: Partial<AttemptFinished> = {}): Plan =>
+  cluster.finish(listLive(name)[0]!, { outcome: 'abandoned', incompatible, ...more });
+const lose = (name: string): Plan => cluster.do({ kind: 'nodeLost', node: parseNodeId(name), reason: 'dead' });
+/** Returns the assignments of a plan, such as `lab map:1-2 trial`. */
+const listSent = ({ sends }: Plan): string[] =>
+  sends.flatMap(({ node, assignments }) => assignments.map(({ part, copy }) => `${node} ${part} ${copy ?? 'plain'}`));
+const listNotes = (): string[] => cluster.plans.flatMap(({ notes }) => notes.map(({ message }) => message));
+const findFailure = () => cluster.plans.flatMap(({ advances }) => advances)[0]?.failure;
+const findWaiting = () => listWaiting(cluster.state, cluster.now, 0)[0]?.waiting;
+
+/** Starts a job. All nodes but `own` return their first parts. */
+function start(nodes: Record<string, number>, record = createRecord()): void {
+  slots = nodes;
+  for (const name of Object.keys(nodes)) report(name);
+  cluster.load(record);
+  for (const name of Object.keys(nodes).filter((one) => one !== 'own'))
+    for (const _ of listLive(name)) giveBack(name, needed, { unstarted: true });
+}
+const waitForCopies = (): Plan => (cluster.wait(copyDelayMs), report('own'));
+/** `own` runs item 0, and `lab` runs item 1 on trial, after it has committed item 2. */
+function startTrial(record = createRecord()): void {
+  start({ own: 1, lab: 1 }, record);
+  waitForCopies();
+  commit('lab');
+}
+
+describe('a node that needs a copy', () => {
+  it('gets parts on trial after items have waited, without a note, although it has returned several', () => {
+    start({ own: 1, lab: 3 });
+    cluster.wait(copyDelayMs - 1);
+    expect(listSent(report('lab'))).toEqual([]);
+    cluster.wait(1);
+    expect(listSent(report('lab'))).toEqual(['lab map:4-5 trial', 'lab map:5-6 trial', 'lab map:6-7 trial']);
+    expect([listNotes(), listSent(commit('lab'))]).toEqual([[], ['lab map:1-2 trial']]);
+  });
+
+  it('gets no part if the items have stopped waiting in between', () => {
+    start({ own: 1, lab: 1 }, createRecord(2));
+    commit('own');
+    cluster.wait(copyDelayMs);
+    expect(listSent(cluster.load(createRecord(3)))).toEqual([]);
+    expect(listSent(waitForCopies())).toEqual(['lab map:2-3 trial']);
+  });
+
+  it('passes its part to the node of the submitter, and not to the next foreign node', () => {
+    slots = { own: 2 };
+    for (const name of ['own', 'lab', 'lab-2']) report(name);
+    cluster.load(createRecord(2));
+    expect(listSent(giveBack('lab', needed))).toEqual(['own map:1-2 plain']);
+  });
+
+  it.each([
+    ['has no slots', () => report('own', { slots: 0 })],
+    ['is drained', () => report('own', { drained: true })],
+    ['is down', () => undefined],
+  ])('runs the job at once if the own node %s', (_, prepare) => {
+    prepare();
+    start({ lab: 1 });
+    expect(listSent(cluster.plans.at(-1)!)).toEqual(['lab map:0-1 final']);
+  });
+
+  it('waits for the first heartbeat of the own node under a new leader', () => {
+    cluster = new Scenario();
+    start({ lab: 1 });
+    expect(listLive('lab')).toEqual([]);
+    cluster.wait(2_000);
+    expect(listSent(report('lab'))).toEqual(['lab map:0-1 final']);
+  });
+
+  it('is asked again after its restart', () => {
+    startTrial();
+    lose('lab');
+    expect(listSent(report('lab'))).toEqual(['lab map:1-2 plain']);
+  });
+
+  it('begins with one item, which does not change the estimate', () => {
+    start({ own: 1, lab: 1 }, createRecord(1_000, { options: { ...options, itemsPerPart: undefined } }));
+    expect(listSent(waitForCopies())).toEqual(['lab map:438-439 trial']);
+    reportAs('lab', { items: 1, runningMs: 20_000, itemMs: 20_000 });
+    const job = cluster.state.jobs.get(createRecord().spec.job)!;
+    expect(job.slowAttempts.size).toBe(0);
+    commit('lab');
+    expect(job.msPerItem).toBeUndefined();
+    commit('lab', { items: 10, busyMs: 50 });
+    expect(job.msPerItem).toBe(5);
+  });
+
+  it('gets no second attempt, and neither do its parts', () => {
+    start({ own: 1, lab: 2 }, createRecord(4, { options: { ...options, secondAttempts: true } }));
+    waitForCopies();
+    commit('lab', { busyMs: 10 });
+    commit('lab', { busyMs: 10 });
+    commit('own', { busyMs: 10 });
+    expect(listLive('lab')).toHaveLength(1);
+    expect(listSent(reportAs('lab', { itemMs: 600_000 }))).toEqual([]);
+  });
+
+  it.each([needed, failed])('cannot return a final part with $code without end', (reason) => {
+    start({ lab: 1 }, createRecord(1));
+    for (let returns = 0; returns < cluster.state.config.returnsMax; returns++) giveBack('lab', reason);
+    expect(findFailure()).toMatchObject({ code: 'PART_RETURNED' });
+  });
+});
+
+describe('work that stays in place', () => {
+  it('includes retries, which do not block the other items', () => {
+    startTrial();
+    const retries = [0, 50].map((item) => openPart('map', item, item + 1, { tries: 1 }));
+    expect(listSent(commit('own', { children: retries }))).toEqual(['own map:0-1~1 plain']);
+    expect(listSent(commit('lab'))).toEqual(['lab map:3-4 trial']);
+  });
+
+  it('includes steps, until no node is in place', () => {
+    startTrial(createRecord(3, { functions: { ...noFunctions, map: true, gather: true } }));
+    commit('lab');
+    commit('own');
+    cluster.load(createJobRecord('other', 1, { spec: { options: { ...options, placement: { name: ['own'] } } } }));
+    const { job, parts } = cluster.plans.flatMap(({ advances }) => advances)[0]!;
+    const record = { ...cluster.state.jobs.get(job)!.record, state: 'gathering' as const };
+    expect(listSent(cluster.do({ kind: 'advanced', job, outcome: 'advanced', record, parts }))).toEqual([]);
+    expect(listSent(waitForCopies())).toEqual([]);
+    expect(listSent(lose('own'))).toEqual(['lab gather:0-1 final']);
+  });
+
+  it('includes the parts of a lost node, also after a reload', () => {
+    startTrial(createRecord(4));
+    report('nfs');
+    lose('own');
+    cluster.do({ kind: 'jobsStale', jobs: [createRecord().spec.job] });
+    const live = [{ attempt: 1, node: parseNodeId('nfs') }];
+    const parts = [openPart('map', 0, 1, { lastAttempt: 1 }), openPart('map', 3, 4, { lastAttempt: 1, live })];
+    cluster.load({ ...createRecord(4), cut: 4 }, {}, parts);
+    cluster.wait(60_000);
+    expect(listSent(report('lab'))).toEqual([]);
+    expect(listSent(lose('nfs'))).toEqual(['lab map:0-1 final']);
+  });
+
+  it('includes the parts that an earlier leader has started', () => {
+    for (const name of ['own', 'lab']) report(name);
+    const parts = [0, 1].map((item) => openPart('map', item, item + 1, { lastAttempt: 1 }));
+    cluster.load({ ...createRecord(2), cut: 2 }, {}, parts);
+    giveBack('lab', needed);
+    expect(listSent(waitForCopies())).toEqual([]);
+  });
+
+  it('does not include a part that has only waited for a slot', () => {
+    start({ own: 1, lab: 1 }, createRecord(2));
+    commit('own');
+    reportAs('own', { phase: 'queued' });
+    cluster.wait(2_000);
+    expect(reportAs('own', { phase: 'queued' }).drops).toMatchObject([{ node: 'own' }]);
+  });
+});
+
+describe('a command that runs once', () => {
+  const createCommand = (placement?: { name: string[] }): JobRecord =>
+    createRecord(1, { command: { once: true } as JobSpec['command'], options: { ...options, placement } });
+
+  it('runs on a copy if it names the node', () => {
+    start({ lab: 1, own: 1 }, createCommand({ name: ['lab'] }));
+    expect(listSent(cluster.plans.at(-1)!)).toEqual(['lab map:0-1 final']);
+  });
+
+  it('does not otherwise', () => {
+    report('own', { slots: 0 });
+    start({ lab: 1 }, createCommand());
+    expect(findFailure()?.message).toContain('only if --node names the node');
+  });
+});
+
+describe('a failure on trial', () => {
+  const note = 'lab left the job, because item 7 failed there and succeeded here: SIGILL: illegal instruction';
+  beforeEach(() => {
+    startTrial();
+    giveBack('lab', failed);
+  });
+
+  it('runs in place without a retry, and the node leaves for good if it succeeds', () => {
+    expect(listLive('lab')).toEqual([]);
+    expect(listSent(commit('own'))).toEqual(['own map:1-2 plain']);
+    expect(commit('own').notes).toMatchObject([{ message: note, left: { node: 'lab' } }]);
+    cluster.wait(awayMs);
+    expect(listSent(report('lab', { epoch: 'e2' }))).toEqual([]);
+  });
+
+  it.each([
+    ['finally', { failed: [{ code: 'SCRIPT_ERROR', message: 'no' }] }],
+    ['with a retry', { children: [openPart('map', 1, 2, { tries: 1 })] }],
+  ])('keeps the node if the item also fails in place %s', (_, outcome) => {
+    commit('own');
+    commit('own', outcome);
+    expect(listLive('lab')).toHaveLength(1);
+    commit('own');
+    expect(listNotes()).toEqual([]);
+  });
+
+  it('is decided only when the rest of a divided part has run', () => {
+    commit('own');
+    expect(listSent(commit('own', { children: [openPart('map', 70, 71)] }))).toEqual(['own map:70-71 plain']);
+    expect(listNotes()).toEqual([]);
+    commit('own');
+    expect(listNotes()).toEqual([note]);
+  });
+
+  it('runs on the copy again if no node is in place any more', () => {
+    expect(listSent(lose('own'))).toEqual(['lab map:1-2 final']);
+    expect(commit('lab').notes).toEqual([]);
+  });
+});
+
+describe('a refusal on a copy', () => {
+  it('removes the node, takes its other parts back, and keeps the refused part from other copies', () => {
+    start({ own: 1, lab: 2, 'lab-2': 1 });
+    waitForCopies();
+    const [first, second] = listLive('lab');
+    const { notes, drops } = giveBack('lab', refused);
+    expect(notes).toMatchObject([{ message: 'lab left the job, because an item reads ~/.rc. Add --include ~/.rc' }]);
+    expect(drops).toMatchObject([{ node: 'lab', attempts: [{ part: second!.part }] }]);
+    const later = Array.from({ length: 6 }, () => listSent(commit('lab-2'))).flat();
+    expect(later).toContain(`lab-2 ${second!.part} trial`);
+    expect(later).not.toContain(`lab-2 ${first!.part} trial`);
+  });
+
+  it('lets a part commit whose files have returned', () => {
+    start({ own: 1, lab: 2 });
+    waitForCopies();
+    reportAs('lab', { phase: 'committing' });
+    giveBack('lab', refused);
+    expect(listLive('lab')).toHaveLength(1);
+    giveBack('lab', away);
+    expect(listNotes()).toHaveLength(1);
+  });
+
+  it('fails the job with its text and hint if no node is left', () => {
+    report('own', { slots: 0 });
+    start({ lab: 1 });
+    commit('lab');
+    giveBack('lab', refused);
+    const message = 'no node can run items in your environment: lab left the job, because an item reads ~/.rc';
+    expect(findFailure()).toEqual({ ...refused, message });
+  });
+
+  it('lets the job wait if its own node is down', () => {
+    start({ lab: 1 });
+    giveBack('lab', refused);
+    expect([findFailure(), findWaiting()?.text]).toEqual([undefined, 'It waits for the return of own.']);
+  });
+});
+
+describe('a file service that is away', () => {
+  const text = 'waiting for files from own. On that machine, run: das results j';
+
+  it('lets the job wait without a limit, with one note, and one part asks again', () => {
+    start({ lab: 2 }, createRecord(2));
+    giveBack('lab', away);
+    for (let round = 0; round < 2 * cluster.state.config.returnsMax; round++) {
+      giveBack('lab', away);
+      expect([listLive('lab'), findWaiting()]).toEqual([[], { code: 'files', text }]);
+      cluster.wait(awayMs);
+      expect(listSent(report('lab'))).toHaveLength(1);
+      reportAs('lab', { runningMs: 60_500 });
+      expect(findWaiting()).toEqual({ code: 'files', text });
+    }
+    expect([listNotes(), findFailure()]).toEqual([[text], undefined]);
+    commit('lab');
+    expect([listLive('lab').length, findWaiting()]).toEqual([1, undefined]);
+  });
+
+  it('is not the reason to wait while a node is in place', () => {
+    startTrial();
+    giveBack('lab', away);
+    expect([listNotes(), findWaiting()?.code]).toEqual([[text], 'slots']);
+  });
+});
