@@ -241,7 +241,14 @@ export const folders = {
     setup: ['home', 'nats', 'postgres'],
   },
   'apps/membership': { core: [], keys: ['core'], gossip: ['core', 'keys'], discovery: ['core', 'keys', 'gossip'] },
-  'apps/job-splitter': { core: [], api: ['submission'], grpc: ['api', 'submission'], submission: ['core'], leader: [] },
+  'apps/job-splitter': {
+    core: [],
+    api: ['submission', 'relay'],
+    relay: ['core'],
+    grpc: ['api', 'submission'],
+    submission: ['core'],
+    leader: [],
+  },
   'apps/executor': {
     commands: ['output', 'store', 'variables'],
     attempts: [

@@ -1,4 +1,4 @@
-import type { TokenScope } from '@das/contracts';
+import { type TokenScope, hasScope } from '@das/contracts';
 import type { ModalSubmission } from './job-modes.js';
 
 /** A scope, and the feature that needs it. */
@@ -23,3 +23,9 @@ export function listNeededScopes(submission: ModalSubmission): NeededScope[] {
     needed.push({ scope: 'folders', what: 'a virtual environment outside of /usr' });
   return needed;
 }
+
+/** Returns whether other machines may run a job on a copy. A copy has their network, and their folders of `read` and `write`. */
+export const mayRunOnCopy = (
+  { read, write }: Pick<ModalSubmission, 'read' | 'write'>,
+  scopes: readonly TokenScope[],
+): boolean => hasScope(scopes, 'network') && ((read ?? write) === undefined || hasScope(scopes, 'folders'));

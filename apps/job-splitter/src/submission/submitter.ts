@@ -18,6 +18,7 @@ import { beginJobTrace, withSpan, NODE_ID, CLOCK, BUS, NEW_ID } from '@das/platf
 import { type ServiceBus, requestPages } from '@das/messaging';
 import { StoreClient } from '@das/store-client';
 import { checkMode, checkRetryMode, checkVariableSource } from '../core/job-modes.js';
+import { mayRunOnCopy } from '../core/submission-scopes.js';
 import { createJobName } from './command.js';
 import { checkObjects } from './input/check-objects.js';
 import { explainConcurrency } from './check-options.js';
@@ -221,7 +222,7 @@ export class Submitter {
       ...stored,
       command,
       ...plan,
-      workspace,
+      workspace: workspace && { ...workspace, mayCopy: mayRunOnCopy(submission, caller.scopes) },
       params: toPlainJson(params),
       exactParams: hasExactNumber(params) ? formatExactJson(params) : undefined,
       contact: this.node,

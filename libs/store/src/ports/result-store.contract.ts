@@ -10,6 +10,7 @@ import { openJobRules } from './contract/open-jobs.contract.js';
 import { outcomeRules } from './contract/outcome.contract.js';
 import { inputRules } from './contract/input.contract.js';
 import { lastCommitRules } from './contract/last-commits.contract.js';
+import { liveAttemptRules } from './contract/live-attempts.contract.js';
 import { lockRules } from './contract/locks.contract.js';
 import { keyRules } from './contract/keys.contract.js';
 import { retryRules } from './contract/retries.contract.js';
@@ -55,6 +56,7 @@ export function resultStoreContract(name: string, start: () => Promise<StoreHarn
       commandOutputRules,
       userTextRules,
       termRules,
+      liveAttemptRules,
       lockRules,
       startRules,
       changeRules,

@@ -1,0 +1,8 @@
+import { ApiModule } from '@das/api';
+import { Module } from '@nestjs/common';
+import { FileRelay } from '../relay/file-relay.js';
+import { FileRelayController } from './file-relay.controller.js';
+
+/** Connects the nodes that run a job on a copy with the file service of its submitter. */
+@Module({ imports: [ApiModule], controllers: [FileRelayController], providers: [FileRelay] })
+export class FileRelayModule {}
