@@ -70,6 +70,10 @@ export function addJobCommands(program: Command, bound: Bind): void {
     .command('stack <id> [item]')
     .description('show where a running item is now; by default the oldest')
     .action(bound(async () => (await import('./commands/jobs.js')).printStack));
+  program
+    .command('serve-files <id> <workspace>', { hidden: true })
+    .description('answer the nodes that run a job on a copy; das and the Python client start this command')
+    .action(bound(async () => (await import('./commands/serve-files.js')).serveFiles));
   addChangeCommands(program, bound);
 }
 

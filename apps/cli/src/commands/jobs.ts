@@ -7,6 +7,7 @@ import type { Context } from '../context.js';
 import { formatChangeable, parseChanges } from '../core/changes.js';
 import { formatDuration, formatNumber, formatTable } from '../core/format.js';
 import { parseInteger } from '../core/parse.js';
+import { resumeService } from '../modes/serving/background.js';
 import { copyCommandOutput } from '../output/command-output.js';
 import { formatEvent, parseLogLine } from '../output/event.js';
 import { hasItems, formatJob, shortenDigest } from '../output/job.js';
@@ -109,6 +110,7 @@ export async function deleteJob(context: Context, given: string): Promise<void> 
 export async function printLogs(context: Context<FollowOptions>, id: string): Promise<void> {
   const client = await context.createClient();
   const [view] = await Promise.all([client.call(api.getJob, { job: id }), client.learn()]);
+  if (context.options.follow === true) await resumeService(context, client, view);
   await withWaitNotes({ client, job: view }, copyLogs(context, client, view));
 }
 
@@ -135,6 +137,7 @@ export async function printEvents(context: Context<FollowOptions>, id: string): 
   const client = await context.createClient();
   const view = await client.call(api.getJob, { job: id });
   await client.learn();
+  if (options.follow === true) await resumeService(context, client, view);
   const unread = new AbortController();
   let written = Promise.resolve();
   const printEvent = (event: JobEvent): void => {

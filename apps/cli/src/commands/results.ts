@@ -7,6 +7,7 @@ import type { Context } from '../context.js';
 import { parseOutputName } from '../core/output-name.js';
 import { UsageError } from '../core/parse.js';
 import { ExitError, exitCodes } from '../errors.js';
+import { resumeService } from '../modes/serving/background.js';
 import { FollowedResult } from '../output/followed-result.js';
 import { type Destination, openDestination } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
@@ -42,7 +43,7 @@ export async function printResults(context: Context<ResultsOptions>, id: string)
   await checkOutputFolder(context.options, context.io);
   const client = await context.createClient();
   const job = await client.call(api.getJob, { job: id });
-  await client.learn();
+  await Promise.all([client.learn(), resumeService(context, client, job)]);
   for (const note of listRowNotes(job, context.options)) context.note(note);
   const isFollowed =
     isUnordered(job, context.options) || (follow === true && !isJobEnded(job.state) && table === undefined);

@@ -11,6 +11,7 @@ import { createOrigin, describeChanges, isOwn, readSubmission, recallOutputs } f
 import { type Program, checkScriptArguments, isCommand } from '../input/program.js';
 import { recallMode } from '../modes/choose-mode.js';
 import type { JobMode } from '../modes/mode.js';
+import { resumeService } from '../modes/serving/background.js';
 import { checkOutput } from '../output/destination/destination.js';
 import { checkOutputFolder } from '../output/destination/output-folder.js';
 import { type RunOptions, createSpec, runJob } from './run.js';
@@ -28,6 +29,7 @@ export async function retry(base: Context<RetryOptions>, id: string): Promise<vo
   const changes = await createSpec(given);
   const reader = await given.createClient();
   const job = await withWaitNotes({ client: reader }, findJob(reader, id));
+  await resumeService(given, reader, job);
   const old = await readSubmission(reader, job);
   const mode = await recallMode(given, reader, job);
   const isInPlace = job.workspace !== undefined;

@@ -17,6 +17,8 @@ import { resolveLocalProgram } from './local-program.js';
 import { type Draft, type JobMode, toFileInput } from './mode.js';
 import { readPathItems } from './path-items.js';
 import { Resumption } from './resumption.js';
+import { startBackgroundService } from './serving/background.js';
+import { ForegroundService } from './serving/foreground.js';
 import { tidyJobs } from './tidy.js';
 
 /** Leaves the files and the variables of a job on this machine, and writes the proof with which its nodes run the job (ADR 82). */
@@ -24,6 +26,7 @@ export class InPlaceMode implements JobMode {
   readonly #proofs: ProofFolder;
   #key = '';
   #resumption: Resumption | undefined;
+  #service: ForegroundService | undefined;
   #housework: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -62,6 +65,7 @@ export class InPlaceMode implements JobMode {
     // The job runs already, so an error must not end the command. The next command continues this work.
     const tidying = tidyJobs(client, this.#proofs, proof, toWorkspaceId(proof.key));
     this.#housework = Promise.allSettled([this.#proofs.replace({ ...proof, job: job.id }), tidying]);
+    this.#service = new ForegroundService({ client, job: job.id, proof, proofs: this.#proofs, note: this.note });
     for (const note of this.#resumption.listNotes(job)) this.note(note);
     return job;
   }
@@ -77,13 +81,24 @@ export class InPlaceMode implements JobMode {
   }
 
   /** A command of `das exec` that has succeeded is neither retried nor resumed, and make can run thousands of them. */
-  async leave({ state, command }: JobView): Promise<void> {
-    await this.#housework;
+  async leave({ state, command, open }: JobView): Promise<void> {
+    // An open job ends without its client.
+    await Promise.all([this.#housework, this.#stopService(!isJobEnded(state) && open === undefined)]);
     if (!isJobEnded(state)) return;
     const id = toWorkspaceId(this.#key);
     await (command !== undefined && state === 'succeeded' ? this.#proofs.remove(id) : this.#proofs.end(id)).catch(
       (error: unknown) => this.note(`your variables remain in ${this.#proofs.path}/${id}: ${getErrorMessage(error)}`),
     );
+  }
+
+  async #stopService(isStillNeeded: boolean): Promise<void> {
+    const [service, { io }] = [this.#service, this.source];
+    if (service === undefined || !isStillNeeded) return service?.stop();
+    // A closing terminal sends a second hangup, which must not end this process before its successor has started.
+    const removeListener = io.onInterrupt(() => undefined);
+    await service.stop();
+    await startBackgroundService({ io, options: this.options }, service.served);
+    removeListener();
   }
 
   async #send(client: ClusterClient, { spec, program, list, ...parts }: Draft, submission: Submission) {

@@ -65,6 +65,8 @@ export class StubCluster {
   piped: string | undefined = undefined;
   /** Terminal for commands that use the complete screen. */
   screen: Terminal | undefined = undefined;
+  /** The script that commands start in the background. */
+  program: string | undefined = undefined;
   /** Simulates Ctrl-C. Undefined while no command has a listener. */
   interrupt: ((signal?: NodeJS.Signals) => void) | undefined = undefined;
 
@@ -86,6 +88,7 @@ export class StubCluster {
     const io: ProcessIo = {
       env: { DAS_HOME: join(this.cwd, 'home'), ...env },
       cwd: this.cwd,
+      program: this.program,
       stdin: Readable.from([Buffer.from(this.piped ?? '{"a":1}\n')]),
       piped: this.piped !== undefined,
       terminal: false,

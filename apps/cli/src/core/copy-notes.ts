@@ -1,0 +1,24 @@
+/** What a node has got when it begins to run a job on a copy. */
+interface CopyStart {
+  readonly node: string;
+  readonly workFolders: readonly string[];
+  readonly secretVariables: readonly string[];
+}
+
+/** `--files` can grant many folders, which would hide the message. */
+const foldersShownMax = 3;
+
+/** Returns the notes that tell the submitter what a node can reach, and what it lacks. */
+export function listCopyNotes({ node, workFolders, secretVariables }: CopyStart, home: string): string[] {
+  const folders = workFolders.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
+  const more = workFolders.length > foldersShownMax ? ` and ${workFolders.length - foldersShownMax} more` : '';
+  const writes = folders.length === 0 ? '' : `, and read and write ${folders.join(', ')}${more}`;
+  const start = `${node} runs items on a copy. It can read your software${writes}.`;
+  const [secret] = secretVariables;
+  if (secret === undefined) return [start];
+  const names = secretVariables.join(', ');
+  return [start, `these variables look secret, and stay on this machine: ${names}. To send one, add --env ${secret}`];
+}
+
+const shortenPath = (path: string, home: string): string =>
+  `${path}/`.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path;

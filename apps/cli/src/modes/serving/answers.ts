@@ -1,0 +1,42 @@
+import type { FileReply, RelayedRequest } from '@das/contracts';
+import { FileService } from '@das/workspace';
+import { listCopyNotes } from '../../core/copy-notes.js';
+import type { ServedJob } from './served-job.js';
+
+/** Passes the requests of nodes to the file service, and prints its notes. The service opens at the first request, which most jobs never get. */
+export class Answers {
+  readonly #shown = new Set<string>();
+  #service: Promise<FileService> | undefined;
+
+  constructor(private readonly served: ServedJob) {}
+
+  /** Never rejects. */
+  async answer({ node, attempt: { generation, part, attempt }, request }: RelayedRequest): Promise<FileReply> {
+    try {
+      const service = await (this.#service ??= this.#open());
+      const name = `${generation} ${part}`;
+      return await service.answer({ node, part: name, attempt: `${name} ${attempt}`, request });
+    } catch (error) {
+      const detail = (error as NodeJS.ErrnoException).code ?? 'EIO';
+      return { answer: 'refused', refusal: { kind: 'submitterDisk', detail } };
+    }
+  }
+
+  /** Deletes the changes that no node has applied. @throws file system errors. */
+  async close(): Promise<void> {
+    await (await this.#service?.catch(() => undefined))?.close();
+  }
+
+  #open(): Promise<FileService> {
+    const { proof, proofs, client } = this.served;
+    const onEvent = (event: Parameters<typeof listCopyNotes>[0]): void => this.#show(listCopyNotes(event, proofs.home));
+    return FileService.open(proof, { proofs, clock: client.clock, onEvent });
+  }
+
+  #show(notes: readonly string[]): void {
+    for (const note of notes.filter((text) => !this.#shown.has(text))) {
+      this.#shown.add(note);
+      this.served.note(note);
+    }
+  }
+}

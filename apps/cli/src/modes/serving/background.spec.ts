@@ -1,0 +1,91 @@
+import { execFileSync } from 'node:child_process';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { ProofFolder, toWorkspaceId } from '@das/workspace';
+import { StubCluster, view } from '../../testing/stub-cluster.js';
+import { takeServiceLock } from './service-lock.js';
+
+const stub = StubCluster.forTests();
+let key: string;
+let cluster: string;
+const getEnv = () => ({ DAS_URL: stub.url, HOME: stub.cwd, PATH: process.env['PATH']! });
+const das = (...words: string[]) => stub.das(words, getEnv());
+const submit = () => das('run', 'job.py', '--range', '0:3', '--detach');
+const serve = () => das('serve-files', 'j-1', toWorkspaceId(key));
+const pollRoute = 'POST /v1/jobs/j-1/workspace';
+
+/** Replaces `das` with a program that writes its arguments to a pipe. Returns the function that waits for them. */
+async function recordStarts(): Promise<() => Promise<string>> {
+  const pipe = join(stub.cwd, 'started');
+  execFileSync('mkfifo', [pipe]);
+  stub.program = join(stub.cwd, 'das.cjs');
+  await writeFile(stub.program, `require('fs').writeFileSync('started', process.argv.slice(2).join(' '))`);
+  return () => readFile(pipe, 'utf8');
+}
+
+function refusePolls(status: number, code: string): void {
+  const problem = { type: 't', title: 't', status, detail: `refused with ${code}`, code };
+  stub.routes[pollRoute] = (_, response) => response.writeHead(status).end(JSON.stringify(problem));
+}
+
+beforeEach(() => {
+  cluster = 'stub';
+  const getView = () => JSON.stringify(view('running', { workspace: toWorkspaceId(key) }));
+  stub.routes['GET /v1/job-defaults'] = (_, response) =>
+    response.end(JSON.stringify({ sandbox: false, user: 'ann', cluster }));
+  stub.routes['GET /v1/jobs/j-1'] = (_, response) => response.end(getView());
+  stub.routes['GET /v1/jobs/j-1/results?*'] = (_, response) => response.end('');
+  stub.routes['POST /v1/jobs'] = (request, response) =>
+    void text(request).then(() => {
+      key = request.headers['das-workspace-key'] as string;
+      response.writeHead(202).end(getView());
+    });
+});
+
+describe('the file service in the background', () => {
+  it('starts after --detach, without the key in its arguments', async () => {
+    const readStart = await recordStarts();
+    expect(await submit()).toMatchObject({ code: 0 });
+    expect(await readStart()).toBe(`serve-files j-1 ${toWorkspaceId(key)}`);
+  });
+
+  it('is started again by das results', async () => {
+    await submit();
+    const readStart = await recordStarts();
+    await das('results', 'j-1', '--partial');
+    expect(await readStart()).toContain('serve-files j-1');
+  });
+
+  it('is not started while one runs, or for another cluster', async () => {
+    await submit();
+    // This program cannot be started, so each try causes a note.
+    stub.program = '\0';
+    const tries = async () => (await das('results', 'j-1', '--partial')).err.includes('did not start');
+    const unlock = await takeServiceLock(key);
+    const whileLocked = await tries();
+    unlock?.();
+    const whenFree = await tries();
+    cluster = 'other';
+    expect([whileLocked, whenFree, await tries()]).toEqual([false, true, false]);
+  });
+
+  it('ends with its job, and reports other refusals', async () => {
+    await submit();
+    refusePolls(409, 'JOB_ENDED');
+    expect(await serve()).toMatchObject({ code: 0, err: '' });
+    refusePolls(403, 'WORKSPACE_KEY_MISSING');
+    expect((await serve()).err).toContain('refused with WORKSPACE_KEY_MISSING');
+  });
+
+  it('ends when its proof is gone', async () => {
+    await submit();
+    stub.routes[pollRoute] = () => void new ProofFolder(getEnv()).remove(toWorkspaceId(key));
+    expect(await serve()).toMatchObject({ code: 0 });
+  });
+
+  it('serves no other job with the proof', async () => {
+    await submit();
+    expect((await das('serve-files', 'j-2', toWorkspaceId(key))).err).toContain('was not submitted from this machine');
+  });
+});
