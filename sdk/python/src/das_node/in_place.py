@@ -17,6 +17,7 @@ from .bundle import Bundle
 from .connection import Connection
 from .discovery import list_home_nodes
 from .errors import DasError, Refused
+from .file_service import FileService
 from .frozen import ORIGINS, to_frozen_name
 from .models import ENDED, Node
 from .modules import ENTRY, Project
@@ -114,7 +115,7 @@ class InPlace:
             if isinstance(error, Refused) and error.code == 'WORKSPACE_UNAVAILABLE':
                 raise to_error({'code': error.code, 'message': error.args[0]}) from None
             raise
-        return Accepted(view, proof)
+        return Accepted(view, proof, FileService(connection, view['id'], proof))
 
 
 def _arrange(files: Mapping[str, Path]) -> tuple[bytes, dict[str, bytes]]:

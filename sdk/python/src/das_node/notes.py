@@ -19,6 +19,16 @@ NOTES_PAUSE = 2.0
 _shown: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
 
 
+def show_notes(connection: Connection, notes: Iterable[str]) -> None:
+    """Warns of each note that is new for the connection."""
+    shown = _shown.setdefault(connection, set())
+    for note in notes:
+        if note not in shown:
+            shown.add(note)
+            # No line of the caller has caused the note, so the warning has no position in the source.
+            warnings.warn_explicit(note, DasWarning, 'das_node', 0)
+
+
 class Notes:
     """The notes of one job. All jobs of a connection together show each text once."""
 
@@ -26,12 +36,11 @@ class Notes:
         self._connection = connection
         self._job = view['id']
         self._of_submission = view.get('notes', [])
-        self._shown = _shown.setdefault(connection, set())
         self._last_event = '0'
 
     def show_submitted(self) -> None:
         """Warns of the notes about the submission."""
-        self._show(self._of_submission)
+        show_notes(self._connection, self._of_submission)
 
     def show_new(self) -> None:
         """Warns of the notes that have arrived. After a failed request, the next call gets them."""
@@ -44,14 +53,7 @@ class Notes:
         fields = [line.partition(b': ') for line in stream.split(b'\n')]
         self._last_event = next((value.decode() for name, _, value in fields[::-1] if name == b'id'), self._last_event)
         events = [json.loads(value) for name, _, value in fields if name == b'data']
-        self._show(event['message'] for event in events if event.get('event') == 'note')
-
-    def _show(self, notes: Iterable[str]) -> None:
-        for note in notes:
-            if note not in self._shown:
-                self._shown.add(note)
-                # No line of the caller has caused the note, so the warning has no position in the source.
-                warnings.warn_explicit(note, DasWarning, 'das_node', 0)
+        show_notes(self._connection, (event['message'] for event in events if event.get('event') == 'note'))
 
 
 class NoteWatcher:

@@ -14,6 +14,7 @@ from typing import Any
 
 from .connection import NETWORK_ERRORS, Connection, read_lines
 from .errors import DasError, publish
+from .file_service import FileService
 from .models import ENDED, JobView
 from .modes import Mode
 from .notes import NOTES_PAUSE, Notes
@@ -31,10 +32,11 @@ _open_jobs: set[Job] = set()
 class Job:
     """A job of the cluster. It continues if this process exits, and `Cluster.job(id)` finds it again."""
 
-    def __init__(self, connection: Connection, view: JobView, *, is_own: bool) -> None:
+    def __init__(self, connection: Connection, view: JobView, *, is_own: bool, service: FileService | None = None) -> None:
         self.id = view['id']
         self._connection = connection
         self._is_own = is_own
+        self._service = service
         self._notes = Notes(connection, view)
         self._proof_folder = find_proof_folder() if 'workspace' in view else None
         if is_own and self._proof_folder:
@@ -47,6 +49,8 @@ class Job:
         self._view = view
         if view['state'] in ENDED and self._proof_folder:
             _open_jobs.discard(self)
+            if self._service:
+                self._service.stop()
             end_proof(self._proof_folder, view['workspace'], self.id)
 
     @property
@@ -116,12 +120,15 @@ class Job:
 
 @atexit.register
 def _end_proofs_at_exit() -> None:
-    """A job that still runs needs its proof. The next submission of this user ends that one."""
+    """A job that still runs needs its proof and its file service. The next submission of this user ends that proof."""
     with suppress(DasError, *NETWORK_ERRORS):
         for job in list(_open_jobs):
             connection, path = job._connection, f'/v1/jobs/{job.id}'
             ask = partial(connection.request_once, method='GET', path=path)
             job._update(json.loads(connection.repeat(ask, patience=0, may_start=False)))
+    for job in _open_jobs.copy():
+        if job._service:
+            job._service.detach()
 
 
 def run_script(connection: Connection, mode: Mode, script: Path, entry: str | None, items: Iterable[Any] | None) -> Job:
@@ -134,4 +141,5 @@ def run_script(connection: Connection, mode: Mode, script: Path, entry: str | No
         spec['input'] = {'format': 'ndjson'}
         text = ''.join(json.dumps(item, allow_nan=False) + '\n' for item in items).encode()
         parts.append(('input', 'items.ndjson', [text[at : at + 2**20] for at in range(0, len(text), 2**20)]))
-    return Job(connection, mode.submit_script(spec, script, entry, parts).view, is_own=True)
+    accepted = mode.submit_script(spec, script, entry, parts)
+    return Job(connection, accepted.view, is_own=True, service=accepted.service)

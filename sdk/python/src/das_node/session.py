@@ -51,6 +51,7 @@ class Session:
         self._on_outcome = on_outcome
         self._on_change = on_change
         self._proof = job.proof
+        self._service = job.service
         self._headers = {'Content-Type': 'application/x-ndjson', **(job.proof.headers if job.proof else {})}
         self._count = 0
         self._count_at_notes = 0
@@ -103,6 +104,8 @@ class Session:
                 self._is_closed = True
                 self._notes.stop(0 if self.has_orphans else CLOSE_PATIENCE)
                 self._end_job()
+                if self._service:
+                    self._service.stop()
                 if self._proof:
                     self._proof.remove()
 

@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from .bundle import Bundle
 from .connection import Connection
 from .errors import Refused
+from .file_service import FileService
 from .models import JobView
 from .workspace import Proof
 
@@ -20,10 +21,11 @@ Part = tuple[str, str, Sequence[bytes]]
 
 
 class Accepted(NamedTuple):
-    """A job that the cluster has accepted. Only a job in place has a proof."""
+    """A job that the cluster has accepted. Only a job in place has a proof and a file service."""
 
     view: JobView
     proof: Proof | None = None
+    service: FileService | None = None
 
 
 def submit_job(

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 KEY_HEADER = 'Das-Workspace-Key'
+PROOF_FOLDER = Path('.local/state/das/workspaces')
 # The fields that remain when a job has ended.
 NOTE_FIELDS = ('cluster', 'user', 'job', 'folder', 'codeFolder', 'code', 'params', 'grants', 'resumable')
 
@@ -24,7 +25,7 @@ _session_proofs: dict[Proof, int] = {}
 
 def find_proof_folder() -> Path:
     """Returns the folder in which the nodes of this user look for proofs."""
-    return Path(os.path.abspath(os.environ.get('HOME') or Path.home()), '.local/state/das/workspaces')
+    return Path(os.path.abspath(os.environ.get('HOME') or Path.home()), PROOF_FOLDER)
 
 
 class Proof:
@@ -44,6 +45,11 @@ class Proof:
         if is_session:
             _session_proofs[self] = os.getpid()
         _store(self.path, self._fields)
+
+    @property
+    def home(self) -> Path:
+        """The folder of the user, below which the proof is."""
+        return self.path.parents[len(PROOF_FOLDER.parts)]
 
     def bind(self, job: str) -> None:
         """Adds the job that the cluster has accepted. From now on, the proof is valid for no other job."""

@@ -39,6 +39,8 @@ class FakeCluster(Handler):
 
     def do_POST(self):
         test, body = self.test, self.rfile.read(int(self.headers['Content-Length']))
+        if self.path.endswith('/workspace'):
+            return self.refuse(403, 'SCOPE_MISSING')
         proofs = [json.loads(path.read_text()) for path in test.list_proofs()]
         test.posts.append((self.path, self.headers, body, proofs))
         if '/items' in self.path:
