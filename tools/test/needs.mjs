@@ -118,6 +118,7 @@ export const table = {
   mount: { ability: true, isMet: () => isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0 },
   linux: { ability: true, isMet: () => process.platform === 'linux' },
   loop: { ability: true, paths: ['/dev/loop-control'] },
+  fuse: { ability: true, paths: ['/dev/fuse'] },
   tun: { ability: true, paths: ['/dev/net/tun'] },
 };
 

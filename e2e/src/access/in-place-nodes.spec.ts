@@ -1,5 +1,5 @@
 // @tier always
-// A node that can read the proof, but does not have the account and the files of the submitter, must not run the job.
+// A node that can read the proof, but does not have the account and the files of the submitter, must not run the job in place.
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
@@ -20,15 +20,18 @@ const invite = async () => JSON.parse(await run('das node invite --json')) as { 
 /** The first item waits until the other node has refused its part, so the job cannot end without a note. */
 async function expectRefusal(node: string, reason: string): Promise<void> {
   await until(`${node} has slots`, async () => new RegExp(`${node} .*(bwrap|landlock)`).test(await run('das nodes')));
+  // Without the scope `network`, no node may run the job on a copy.
+  const token = /das_[\w-]+/.exec(await run(`das token create for-${node} --scope submit`))![0];
+  const submit = `DAS_TOKEN=${token} das run`;
   const command = `--command 'until [ -e go ]; do sleep 0.05; done; echo $DAS_NODE; : {}'`;
-  const job = await run(`das run --detach --range 0:4 --items-per-part 1 ${command}`);
+  const job = await run(`${submit} --detach --range 0:4 --items-per-part 1 ${command}`);
   const note = new RegExp(`${node}.*${reason}.*--sandbox`);
   await until('the job has a note', async () => note.test(await run(`das events ${job}`))).finally(() =>
     run('touch go'),
   );
   expect((await run(`das results ${job}`)).match(/[\w-]+/g)).toEqual(Array(4).fill('node-1'));
 
-  const alone = await shell(`das run --node ${node} --range 0:1 --command 'touch ran {}'`);
+  const alone = await shell(`${submit} --node ${node} --range 0:1 --command 'touch ran {}'`);
   expect(alone).toMatchObject({
     code: 1,
     stderr: expect.stringMatching(`no node can run items in your environment: ${node}: ${reason}[^]*--sandbox`),

@@ -17,11 +17,20 @@ export interface Terminal {
   readonly shell: (line: string) => Promise<Ended>;
 }
 
+export interface MachineOptions {
+  /** The words that enter the network namespace of the machine. @default the network of the test */
+  readonly network?: readonly string[];
+  /** A path below /home at which the user sees the home. The test still finds it above each {@link Terminal.folder}. */
+  readonly home?: string;
+}
+
 /** Returns the words that run a program as an ordinary user with two GPUs. The user can read the clone and Node.js, even in /root. */
-const enterMachine = (root: string): string[] => [
+const enterMachine = (root: string, { network = [], home }: MachineOptions): string[] => [
+  ...network,
   ...['bwrap', '--dev-bind', '/', '/', '--dev', '/dev', '--bind', '/dev/shm', '/dev/shm'],
   ...['nvidia0', 'nvidia1', 'nvidiactl', 'nvidia-uvm'].flatMap((name) => ['--dev-bind', '/dev/null', `/dev/${name}`]),
   ...['--ro-bind', repository, join(root, 'clone'), '--ro-bind', process.execPath, join(root, 'bin/node')],
+  ...(home === undefined ? [] : ['--tmpfs', '/home', '--bind', join(root, 'home'), home]),
   ...(isRoot ? ['setpriv', `--reuid=${uid}`, `--regid=${uid}`, '--clear-groups'] : []),
 ];
 
@@ -30,13 +39,13 @@ function createUserFolder(folder: string): void {
   if (isRoot) execFileSync('chown', [`${uid}:${uid}`, folder]);
 }
 
-function openTerminal(root: string, name: string): Terminal {
+function openTerminal(root: string, name: string, options: MachineOptions): Terminal {
   const folder = join(root, 'home', name);
   createUserFolder(folder);
   const env = {
     ...patientDetectorsInPlace,
     PATH: `${root}/bin:/usr/bin:${process.env['PATH']}`,
-    HOME: join(root, 'home'),
+    HOME: options.home ?? join(root, 'home'),
     CLONE: join(root, 'clone'),
     // Takes the place of `pip install`, which needs a registry.
     PYTHONPATH: join(root, 'clone/sdk/python/src'),
@@ -50,16 +59,16 @@ function openTerminal(root: string, name: string): Terminal {
   const saved = `${folder}.env`;
   const keepVariables = `[ -f ${saved} ] && . ${saved}; set -a; trap 'export -p > ${saved}' EXIT`;
   const shell = (line: string): Promise<Ended> =>
-    startProcess([...enterMachine(root), 'bash', '-c', `${keepVariables}\n${line}`], folder, env).ended;
+    startProcess([...enterMachine(root, options), 'bash', '-c', `${keepVariables}\n${line}`], folder, env).ended;
   return { folder, shell };
 }
 
 /** Starts the machine before the tests of a `describe`, and stops it after them. Returns a function that opens a new terminal. */
-export function machineForTests(firstLine = 'das up --nodes 2 --detach'): () => Terminal {
+export function machineForTests(firstLine = 'das up --nodes 2 --detach', options: MachineOptions = {}): () => Terminal {
   needsCluster();
   const root = createTestFolder();
   let count = 0;
-  const open = (): Terminal => openTerminal(root, `work-${count++}`);
+  const open = (): Terminal => openTerminal(root, `work-${count++}`, options);
   beforeAll(async () => {
     const program = join(root, 'clone', relative(repository, dasProgram));
     await writeFiles(root, { 'bin/das': `#!/bin/sh\nexec node -- '${program}' "$@"\n` });

@@ -10,7 +10,7 @@ import { TwoMachines, ip } from '../two-machines.js';
 import { followSteps, listSteps, readPage } from './page.js';
 
 needsCluster();
-needs('mount', 'iproute');
+needs('mount', 'iproute', 'fuse');
 
 const machines = new TwoMachines('t', 11);
 const { first, second, firstAddress } = machines;
@@ -25,7 +25,7 @@ const getHome = (machine: string): string => join(machines.folder, `${machine}-h
 
 function runOn(machine: string, line: string): Promise<Ended> {
   const das = `das() { "${process.execPath}" "${dasProgram}" "$@"; }`;
-  // With its own HOME, the second machine cannot run jobs in place.
+  // With its own HOME, the second machine runs jobs on a copy.
   const env = { ...process.env, HOME: getHome(machine), DAS_HOME: join(machines.folder, machine), DAS_SLOTS: '2' };
   return startProcess(['ip', 'netns', 'exec', machine, 'bash', '-c', `${das}\n${line}`], getFolder(machine), env).ended;
 }

@@ -7,6 +7,12 @@ import { readTree } from './tree.js';
 /** Opens a terminal of the person. Its cluster decides where the items run. */
 export type Place = () => Terminal;
 
+/** The output, the exit code and all files of the home after a run. */
+export type Outcome = Awaited<ReturnType<typeof runOnFreshCopy>>;
+
+/** Sends the items of a task to certain nodes. It calls `run` once, with shell lines that precede the command of the task. */
+export type Distribution = (run: (prelude: string) => Promise<Outcome>) => Promise<Outcome>;
+
 /** The paths in the home that belong to the cluster, to the proofs and to the terminals. They survive from run to run. */
 const keptPaths = ['.local/state/das', 'work-*'];
 /** Programs write these caches by themselves, and their content depends on the time and on the order of the items. */
@@ -26,7 +32,7 @@ async function prepare({ shell }: Terminal, lines: readonly string[]): Promise<v
 }
 
 /** Creates the home once and saves it, because programs such as `jar` write the time into their files. */
-function saveHome(terminal: Terminal, { files = {}, setup = '' }: Task): Promise<void> {
+export function saveHome(terminal: Terminal, { files = {}, setup = '' }: Partial<Task>): Promise<void> {
   const write = ([path, text]: [string, string]) =>
     `mkdir -p ${quote(dirname(path))}; printf %s ${quote(text)} > ${quote(path)}`;
   const excluded = keptPaths.map((path) => `--exclude='./${path}'`).join(' ');
@@ -39,19 +45,19 @@ function saveHome(terminal: Terminal, { files = {}, setup = '' }: Task): Promise
 }
 
 /** Runs a line on a fresh copy of the home. The path is always the same, because compilers write it into their output. */
-async function runOnFreshCopy(terminal: Terminal, { profile = '' }: Task, line: string) {
+export async function runOnFreshCopy(terminal: Terminal, { profile = '' }: Partial<Task>, line: string) {
   await prepare(terminal, [emptyHome, `tar -x -p -f ${terminal.folder}/home.tar`]);
   const { code, stdout } = await terminal.shell(`(set +a; cd ~/project\n${profile}\n${line}\n)`);
   return { code, stdout, tree: readTree(dirname(terminal.folder), ignored) };
 }
 
 /** Declares one test for each task. It compares the whole home, so it also finds a file that `das` leaves behind. */
-export function compareWithShell(place: Place, tasks: readonly Task[]): void {
+export function compareWithShell(place: Place, tasks: readonly Task[], distribute: Distribution = (run) => run('')): void {
   it.each(tasks.map((task) => [task.title, task] as const))('%s', async (_, task) => {
     const terminal = place();
     await saveHome(terminal, task);
     const serial = await runOnFreshCopy(terminal, task, task.serial);
     expect(serial).toMatchObject({ code: task.code ?? 0, stdout: expect.stringMatching(task.prints) });
-    expect(await runOnFreshCopy(terminal, task, task.das)).toEqual(serial);
+    expect(await distribute((prelude) => runOnFreshCopy(terminal, task, `${prelude}\n${task.das}`))).toEqual(serial);
   });
 }

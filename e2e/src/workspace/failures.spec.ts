@@ -8,11 +8,11 @@ import { clusterForTests, dasProgram, until } from '../harness.js';
 describe('the failures of a job in place', () => {
   const [home, otherHome] = [createTestFolder(), createTestFolder()];
   const toEnv = (HOME: string) => ({ HOME, XDG_STATE_HOME: join(HOME, '.local/state') });
-  // node-2 does not see the proofs.
+  // node-2 does not see the proofs, and cannot run a copy without bubblewrap.
   const running = clusterForTests({
     nodes: 2,
     inPlace: true,
-    nodeEnv: (node) => toEnv(node === 'node-2' ? otherHome : home),
+    nodeEnv: (node) => (node === 'node-2' ? { ...toEnv(otherHome), DAS_SANDBOX: 'landlock' } : toEnv(home)),
   });
   const das = (...words: string[]) => runDasWith(running, home, words, { env: toEnv(home) });
   const runOnce = (command: string, ...flags: string[]) => das('run', '--command', command, '--range', '0:1', ...flags);

@@ -1,0 +1,82 @@
+// @tier slice
+// Each process that carries the files of a copy is killed in the middle of a transfer.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { getJoinHome, readState } from '@das/supervisor';
+import { until } from '../harness.js';
+import { readLines } from '../processes.js';
+import { saveHome } from '../workspace/differential.js';
+import { type Traffic, listProcesses, listViewProcesses, readTraffic, servesView, throttle } from './link.js';
+import { Office } from './office.js';
+
+const office = new Office('k');
+const { run, machines } = office;
+
+/** The throttled link needs 16 s for the large file. The fault happens after an eighth of it. */
+const [fileBytes, faultBytes] = [16_000_000, 2_000_000];
+
+/** The supervisor starts a killed node again. */
+const findNode = async (home: string): Promise<number[]> => [(await readState(home))!.nodes[0]!.process!.pid];
+
+const victims: Record<string, () => Promise<number[]>> = {
+  'the node': () => findNode(getJoinHome(join(office.lab.home, 'das'))),
+  'the view': async () => listViewProcesses(machines).filter(servesView),
+  'the file service': async () => readLines(join(office.terminal.folder, 'pid')).map(Number),
+  'the leader': () => findNode(office.clusterHome),
+};
+
+/** In both commands, only item 1 has the large file. `<item>.in` are the inputs, and `large` is what `1.out` must be. */
+const transfers: Record<string, { direction: keyof Traffic; setup: string; command: string }> = {
+  'a fetch': {
+    direction: 'received',
+    setup: `head -c ${fileBytes} /dev/urandom > 1.in; cksum < 1.in > ~/large`,
+    command: 'cksum < {}.in > {}.out; echo {}',
+  },
+  'a return': {
+    direction: 'sent',
+    setup: `echo ${fileBytes} > 1.in; yes | head -c ${fileBytes} > ~/large`,
+    command: 'yes | head -c $(< {}.in) > {}.out; echo {}',
+  },
+};
+
+const listProject = (): string[] => readdirSync(join(office.home, 'project')).sort();
+
+/** Returns the command lines of the submitter's `das`, without the cluster itself. */
+const listClients = (cluster: readonly number[]): string[] =>
+  listProcesses(machines.first)
+    .filter((pid) => !cluster.includes(pid))
+    .map((pid) => readLines(`/proc/${pid}/cmdline`).join(' '))
+    .filter((line) => /\/das\.[cm]?js\0|\/cli\//.test(line));
+
+describe.each(Object.entries(transfers))('during %s', (_, { direction, setup, command }) => {
+  const submit = (range: string) => `das run --node lab-2 --range ${range} --items-per-part 1 --command '${command}'`;
+
+  it.each(Object.entries(victims))('%s is killed, and each result and file arrives once', async (name, findVictims) => {
+    await saveHome(office.terminal, { setup: `echo 5 | tee 0.in > 2.in; ${setup}` });
+    const cluster = listProcesses(machines.first);
+    // The programs are in the cache afterwards, so the large file causes the traffic.
+    await run(`(cd ~/project; ${submit('0:1')}; rm 0.out)`);
+    await office.waitUntilUnmounted();
+
+    const before = readTraffic(machines)[direction];
+    let ended;
+    {
+      using _slow = throttle(machines);
+      ended = office.terminal.shell(`echo $$ > pid; cd ~/project; exec ${submit('0:3')}`);
+      await until('the transfer runs', async () => readTraffic(machines)[direction] > before + faultBytes);
+      const pids = await findVictims();
+      expect(pids).not.toEqual([]);
+      for (const pid of pids) process.kill(pid, 'SIGKILL');
+      expect(listProject()).not.toContain('1.out');
+    }
+    const first = await ended;
+    const { code, stdout } = name === 'the file service' ? await office.terminal.shell('das results last') : first;
+
+    expect([code, stdout.match(/\d+/g)]).toEqual([0, ['0', '1', '2']]);
+    expect(listProject()).toEqual(['0.in', '0.out', '1.in', '1.out', '2.in', '2.out']);
+    await run('cmp ~/large ~/project/1.out');
+    expect((await office.listAttempts()).filter(({ state }) => state === 'committed')).toHaveLength(3);
+    await office.waitUntilUnmounted();
+    await until('no file service is left', async () => listClients(cluster).length === 0);
+  });
+});

@@ -1,0 +1,52 @@
+// What a test can observe and change from outside: the traffic and the processes of the second machine.
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readlinkSync } from 'node:fs';
+import { listDescendants, readLines } from '../processes.js';
+import type { TwoMachines } from '../two-machines.js';
+
+const run = (program: string, ...words: string[]): string => execFileSync(program, words, { encoding: 'utf8' });
+
+/** Bytes that the second machine has received and sent. */
+export type Traffic = Readonly<Record<'received' | 'sent', number>>;
+
+export function readTraffic({ second }: TwoMachines): Traffic {
+  const [{ stats64 }] = JSON.parse(run('ip', '-n', second, '-json', '-stats', 'link', 'show', 'eth0')) as [
+    { stats64: Record<'rx' | 'tx', { bytes: number }> },
+  ];
+  return { received: stats64.rx.bytes, sent: stats64.tx.bytes };
+}
+
+/** Limits both directions to 1 MB/s until the result is disposed. So a transfer cannot end before the test has caused its fault. */
+export function throttle({ first, second }: TwoMachines): Disposable {
+  const change = (verb: string, ...words: string[]): void => {
+    for (const space of [first, second]) run('tc', '-n', space, 'qdisc', verb, 'dev', 'eth0', 'root', ...words);
+  };
+  change('add', 'tbf', 'rate', '8mbit', 'burst', '128kb', 'latency', '200ms');
+  return { [Symbol.dispose]: () => change('del') };
+}
+
+/** Returns the processes of a machine, including descendants that have left its network namespace. */
+export function listProcesses(space: string): number[] {
+  const inside = run('ip', 'netns', 'pids', space).match(/\d+/g) ?? [];
+  return [...new Set(inside.map(Number).flatMap(listDescendants))];
+}
+
+/** Returns whether a process has /dev/fuse open, as the daemon of a view has. */
+export function servesView(pid: number): boolean {
+  try {
+    return readdirSync(`/proc/${pid}/fd`).some((fd) => readlinkSync(`/proc/${pid}/fd/${fd}`).endsWith('/fuse'));
+  } catch {
+    return false;
+  }
+}
+
+const listFuseDevices = (pid: number): string[] =>
+  readLines(`/proc/${pid}/mountinfo`).flatMap((line) => (/ - fuse[. ]/.test(line) ? (line.split(' ')[2] ?? []) : []));
+
+/** Returns the processes of the second machine that serve a view or have one mounted. A mount cannot outlive the last of them. */
+export function listViewProcesses({ second }: TwoMachines): number[] {
+  const foreign = new Set(listFuseDevices(process.pid));
+  return listProcesses(second).filter(
+    (pid) => servesView(pid) || listFuseDevices(pid).some((device) => !foreign.has(device)),
+  );
+}

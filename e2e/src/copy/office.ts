@@ -1,0 +1,120 @@
+// Two machines in one cluster: that of the submitter with the node `node-1`, and `lab-2`, which can only run copies. Each has one slot.
+import { spawn } from 'node:child_process';
+import { readFileSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { PartView } from '@das/contracts';
+import { getJoinHome, readState } from '@das/supervisor';
+import { explainFailures, needs } from '@das/testing/run';
+import type { Ended } from '../command-line.js';
+import { User, firstWord } from '../faults/network/programs.js';
+import { until } from '../harness.js';
+import { type Terminal, machineForTests } from '../pages/machine.js';
+import { readLines } from '../processes.js';
+import type { Rest } from '../rest.js';
+import { TwoMachines } from '../two-machines.js';
+import { Lab, type LabOptions } from './lab.js';
+import { listViewProcesses } from './link.js';
+
+/** Unlike `ip netns exec`, this keeps the mounts of /sys. */
+const enter = (space: string): string[] => ['nsenter', `--net=/run/netns/${space}`];
+
+/** The constructor adds the hooks that start the cluster before the tests of a file, and stop it after them. */
+export class Office {
+  readonly machines: TwoMachines;
+  lab!: Lab;
+  /** Each test gets a new terminal of the submitter. */
+  terminal!: Terminal;
+  /** A client of `node-1`. */
+  rest!: Rest;
+  readonly #labs: Lab[] = [];
+  #user: User | undefined;
+
+  /** `letter` must differ between the files. */
+  constructor(letter: string) {
+    needs('mount', 'iproute', 'fuse');
+    const machines = (this.machines = new TwoMachines(`c${letter}`, 44));
+    beforeAll(() => machines.make());
+    afterAll(() => Promise.all([this.#user?.close(), ...this.#labs.map((lab) => lab.shell('das down'))]));
+    // A home in /tmp would fall under the rules for temporary files.
+    const options = { network: enter(machines.first), home: '/home/ada' };
+    const open = machineForTests(`DAS_SLOTS=1 das up --nodes 1 --bind ${machines.firstAddress} --detach`, options);
+    afterAll(() => machines.remove());
+    beforeAll(async () => {
+      this.terminal = open();
+      await this.#connect();
+      this.lab = (await this.addLab('lab-2')).lab;
+    });
+    beforeEach(() => void (this.terminal = open()));
+    // The job of a failed test must not keep the only slot of a node.
+    afterEach(() => this.terminal.shell('das cancel last'));
+  }
+
+  /** The path at which the test finds the home of the submitter. */
+  get home(): string {
+    return dirname(this.terminal.folder);
+  }
+
+  /** The folder with the state and the logs of `node-1`. */
+  get clusterHome(): string {
+    const folder = join(this.home, '.local/state/das');
+    const hasState = (name: string) => readLines(join(folder, name, 'cluster.json')).length > 0;
+    return join(folder, readdirSync(folder).find(hasState)!);
+  }
+
+  /** Resolves with the output of a line of the submitter. @throws Error if the line fails. */
+  readonly run = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await this.terminal.shell(line);
+    if (code !== 0) throw new Error(`${line}: ${stdout}${stderr}`);
+    return stdout.trim();
+  };
+
+  /** Joins a further machine with the line that `das node invite` prints. It shares the network of `lab-2`. */
+  async addLab(name: string, options: Omit<LabOptions, 'network'> = {}): Promise<{ lab: Lab; joined: Ended }> {
+    const lab = new Lab(name, { ...options, network: enter(this.machines.second) });
+    this.#labs.push(lab);
+    explainByLog(getJoinHome(join(lab.home, 'das')), name);
+    const [line] = /echo \S+ \| das join \S+ -/.exec(await this.run('das node invite'))!;
+    const joined = await lab.shell(`${line} --name ${name} --detach`);
+    expect(joined).toMatchObject({ code: 0 });
+    await until(`${name} has a sandbox`, async () =>
+      (await this.rest.nodes()).some((node) => node.name === name && node.sandbox),
+    );
+    return { lab, joined };
+  }
+
+  /** Returns the attempts of the newest job on a node. */
+  async listAttempts(node = 'lab-2'): Promise<PartView['attempts']> {
+    const parts = await this.rest.parts('last');
+    return parts.flatMap(({ attempts }) => attempts.filter((attempt) => attempt.node === node));
+  }
+
+  /** Returns whether a node has committed a part of the newest job. */
+  readonly hasCommitted = async (node = 'lab-2'): Promise<boolean> =>
+    (await this.listAttempts(node)).some(({ state }) => state === 'committed');
+
+  hasView(): boolean {
+    return listViewProcesses(this.machines).length > 0;
+  }
+
+  async waitUntilUnmounted(): Promise<void> {
+    await until('no view and no process of a copy is left', async () => !this.hasView());
+  }
+
+  async #connect(): Promise<void> {
+    const home = this.clusterHome;
+    explainByLog(home, 'node-1');
+    const forwarder = [process.execPath, join(__dirname, '../faults/network/on-host.mjs'), 'user'];
+    const [program = '', ...words] = [...enter(this.machines.first), ...forwarder];
+    const env = { ...process.env, NODE_EXTRA_CA_CERTS: join(home, 'ca.crt') };
+    const child = spawn(program, words, { env, stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
+    this.#user = new User(child);
+    await firstWord(child, 'the user');
+    const token = readFileSync(join(home, 'token'), 'utf8').trim();
+    this.rest = this.#user.rest((await readState(home))!.nodes[0]!.rest!, token);
+  }
+}
+
+function explainByLog(home: string, node: string): void {
+  const read = () => readLines(join(home, 'log', `${node}.log`)).map((line) => `  ${line.slice(0, 300)}`);
+  explainFailures(() => [`log of ${node}:`, ...read().slice(-12)].join('\n'));
+}

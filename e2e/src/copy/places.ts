@@ -1,0 +1,79 @@
+// The places of the differential test that need a second machine: only on its copy, and on both machines.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { api } from '@das/contracts';
+import { until } from '../harness.js';
+import { readLines } from '../processes.js';
+import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
+import type { Task } from '../workspace/task.js';
+import type { Office } from './office.js';
+import type { RefusedTask } from './tasks/refused.js';
+
+/** Shell lines after which `das run` and the tasks in Python use only `lab-2`. */
+export const chooseLab = `export LABELS='{"site": "lab"}'
+das() { if [ $1 = run ]; then command das run --node lab-2 "\${@:2}"; else command das "$@"; fi; }`;
+
+/** Runs all items on the copy. */
+export const onCopy =
+  (office: Office): Distribution =>
+  async (run) => {
+    const outcome = await run(chooseLab);
+    if (outcome.code === 0) expect(await office.hasCommitted()).toBe(true);
+    expect(await office.listAttempts('node-1')).toEqual([]);
+    return outcome;
+  };
+
+/** Small tasks end before a copy gets a part. So `node-1` takes no work until `lab-2` has mounted a view. */
+export const onBoth =
+  (office: Office): Distribution =>
+  async (run) => {
+    await office.waitUntilUnmounted();
+    await office.rest.call(api.drainNode, { node: 'node-1' });
+    const ended = run('');
+    const mounted = until('lab-2 has a view', async () => office.hasView());
+    await mounted.finally(() => office.rest.call(api.resumeNode, { node: 'node-1' }));
+    const outcome = await ended;
+    if (outcome.code === 0) expect(await office.hasCommitted()).toBe(true);
+    return outcome;
+  };
+
+/** Declares two tests for each task: only on the copy, and on both machines. */
+export function compareOnCopies(office: Office, tasks: readonly Task[]): void {
+  describe('only on a copy', () => compareWithShell(() => office.terminal, tasks, onCopy(office)));
+  describe('in place and on a copy', () => compareWithShell(() => office.terminal, tasks, onBoth(office)));
+}
+
+/** Holds the items in place, so that `lab-2` gets the others. An item begins with `eval "$HOLD"`. */
+export function holdInPlace({ terminal }: Office) {
+  const [gate, notes] = [join(terminal.folder, 'go'), join(terminal.folder, 'notes')];
+  return {
+    /** Shell lines that precede `das run`. */
+    prelude: `export HOLD='[ $DAS_NODE = lab-2 ] || until [ -e ${gate} ]; do sleep 0.05; done'; exec 2> ${notes}`,
+    /** Returns the standard error of `das run` so far. */
+    readNotes: () => readLines(notes).join('\n'),
+    release: () => writeFileSync(gate, ''),
+  };
+}
+
+/** Declares two tests for each task. With a node in place, the job has a note and the right result. Without one, it fails. */
+export function expectRefusals(office: Office, tasks: readonly RefusedTask[]): void {
+  const distribute =
+    ({ reason }: RefusedTask): Distribution =>
+    async (run) => {
+      const { prelude, readNotes, release } = holdInPlace(office);
+      const ended = run(prelude);
+      const note = new RegExp(`note: lab-2 .*${reason.source}`);
+      await until(`the job has the ${note.source}`, async () => note.test(readNotes())).finally(release);
+      return ended;
+    };
+  describe('in place and on a copy', () => {
+    for (const task of tasks) compareWithShell(() => office.terminal, [task], distribute(task));
+  });
+
+  describe('only on a copy, the job fails', () =>
+    it.each(tasks.map((task) => [task.title, task] as const))('%s', async (_, task) => {
+      await saveHome(office.terminal, task);
+      const { code, stdout } = await runOnFreshCopy(office.terminal, task, `exec 2>&1; ${chooseLab}\n${task.das}`);
+      expect([code, stdout]).toEqual([1, expect.stringMatching(`error: [^]*${task.reason.source}`)]);
+    }));
+}

@@ -1,0 +1,74 @@
+// @tier slice
+import { spawnSync } from 'node:child_process';
+import { createId } from '@das/platform/basics';
+import { needs } from '@das/testing/run';
+import { until } from '../harness.js';
+import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
+import { Office } from './office.js';
+import { chooseLab, expectRefusals, holdInPlace } from './places.js';
+import { refusedTasks, repeat } from './tasks/refused.js';
+
+needs('venv', 'wget');
+
+const office = new Office('r');
+
+describe('work that a copy cannot do', () => expectRefusals(office, refusedTasks));
+
+describe('an item that fails on a copy runs again in place', () => {
+  const task = {
+    title: 'a program reads a withheld secret',
+    files: { 'project/call.sh': 'echo $1 ${API_KEY:?is not set}\n' },
+    profile: 'export API_KEY=sesame',
+    ...repeat(6, 'sh call.sh {}'),
+    prints: /^0 sesame\n/,
+  };
+  const failOnCopy: Distribution = async (run) => {
+    await office.waitUntilUnmounted();
+    const { prelude, readNotes, release } = holdInPlace(office);
+    const ended = run(prelude);
+    try {
+      await until('lab-2 has a view', async () => office.hasView());
+      const mountedAt = Date.now();
+      await until('lab-2 returns a part', async () =>
+        (await office.listAttempts()).some(({ endedAt = 0 }) => endedAt > mountedAt),
+      );
+    } finally {
+      release();
+    }
+    const outcome = await ended;
+    expect(readNotes()).toMatch(/lab-2 left the job, because item \d+ failed there and succeeded here/);
+    expect(readNotes()).toMatch(/look secret.*API_KEY/);
+    return outcome;
+  };
+  compareWithShell(() => office.terminal, [task], failOnCopy);
+});
+
+describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {
+  const secret = createId();
+  const home = {
+    files: { '.ssh/id_rsa': secret, 'project/.env': secret, 'project/.git/hooks/sample': '' },
+    setup: 'ln -s ../.ssh/id_rsa to-key; ln -s .env to-env; python3 -m venv --without-pip venv',
+    profile: '. venv/bin/activate',
+  };
+
+  it.each([
+    'cat ~/.ssh/id_rsa',
+    'ls ~/.ssh',
+    'cat .env',
+    'cat to-key',
+    'cat to-env',
+    'cat ~/.local/state/das/workspaces/*',
+    'echo x > .git/hooks/x',
+    'echo x > ../x',
+    'echo x >> venv/bin/activate',
+    'echo x > to-env',
+  ])('%s', async (attack) => {
+    await saveHome(office.terminal, home);
+    const { tree } = await runOnFreshCopy(office.terminal, home, '');
+    const line = `exec 2>&1; ${chooseLab}\ndas run --range 0:1 --command '${attack}; touch result-{}'`;
+    const outcome = await runOnFreshCopy(office.terminal, home, line);
+    expect(outcome).toEqual({ code: 1, tree, stdout: expect.stringMatching(/error: [^]*an item (reads|writes) /) });
+    expect(outcome.stdout).not.toContain(secret);
+    expect(spawnSync('grep', ['-rlF', '-D', 'skip', '-e', secret, office.lab.home]).stdout.toString()).toBe('');
+  });
+});

@@ -1,0 +1,28 @@
+// The programs with which the Python client is compared in place.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { repository } from '../../harness.js';
+import type { Task } from '../../workspace/task.js';
+
+const source = readFileSync(join(repository, 'sdk/python/tests/test_in_place.py'), 'utf8');
+
+const choosePool = `import concurrent.futures, json, os, sys, das_node
+
+def Pool():
+    if sys.argv[1] == 'serial':
+        return concurrent.futures.ThreadPoolExecutor(1)
+    return das_node.Executor(cluster=das_node.Cluster(labels=json.loads(os.environ.get('LABELS', '{}'))))
+`;
+
+const createTask = (title: string, constant: string, prints: RegExp): Task => ({
+  title,
+  files: { 'project/main.py': choosePool + new RegExp(`^${constant} = """([^]*?)^"""`, 'm').exec(source)![1] },
+  serial: 'python3 main.py serial',
+  das: 'python3 main.py das',
+  prints,
+});
+
+export const pythonTasks = [
+  createTask('the caller reads the array that a call has saved', 'SAVE_ARRAYS', /^out\/5.npy \[ 0 {2}3 /m),
+  createTask('the caller rewrites a file between two calls', 'REWRITE_FILE', /^one\ntwo\nsix\na longer one\n$/),
+];

@@ -1,0 +1,105 @@
+// Tasks that a copy must give up. Their items begin with `eval "$HOLD"`, with which the test holds the items in place.
+import type { Task } from '../../workspace/task.js';
+
+export interface RefusedTask extends Task {
+  /** Matches the reason in the note or the error. */
+  readonly reason: RegExp;
+}
+
+/** Returns both ways to run `command` for `count` numbers. `finish` removes the traces of their order. */
+export function repeat(count: number, command: string, finish = 'true'): Pick<Task, 'serial' | 'das'> {
+  return {
+    serial: `for n in $(seq 0 ${count - 1}); do ${command.replaceAll('{}', '$n')}; done; ${finish}`,
+    das: `das run --range 0:${count} --items-per-part 1 --command 'eval "$HOLD"; ${command}' && { ${finish}; }`,
+  };
+}
+
+const readSettings: RefusedTask = {
+  title: 'only item 40 reads ~/.reportrc, and ignores errors',
+  files: { '.reportrc': 'landscape\n' },
+  ...repeat(44, '[ {} != 40 ] || cat ~/.reportrc 2> /dev/null; echo {}'),
+  prints: /^39\nlandscape\n40$/m,
+  reason: /an item reads ~\/\.reportrc.*[^]*--include ~\/\.reportrc/,
+};
+
+const runInHome: RefusedTask = {
+  title: 'the folder is the home, and the script lies there',
+  files: {
+    'diary.txt': 'dear diary',
+    'job.py': `import os
+
+def map(item):
+    os.system(os.environ.get("HOLD", ":"))
+    return len(open("diary.txt").read()) + item
+`,
+  },
+  profile: 'cd',
+  serial: `python3 -c 'import job; [print(job.map(item)) for item in range(6)]'`,
+  das: 'das run job.py --range 0:6 --items-per-part 1',
+  prints: /^10\n11\n/,
+  reason: /an item reads ~/,
+};
+
+const writeOutside: RefusedTask = {
+  title: 'the items write to ~/reports',
+  setup: 'mkdir ~/reports',
+  ...repeat(6, 'echo {} | tee ~/reports/{}.txt'),
+  prints: /^0\n1\n/,
+  reason: /an item writes ~\/reports\/\d\.txt[^]*--include ~\/reports/,
+};
+
+const appendToLog: RefusedTask = {
+  title: 'all items append to one file',
+  ...repeat(6, 'echo {} >> run.log', 'sort -o run.log run.log; cat run.log'),
+  prints: /^0\n1\n2\n3\n4\n5\n$/,
+  reason: /several items change \S*run\.log/,
+};
+
+const shareDatabase: RefusedTask = {
+  title: 'all items use one SQLite database',
+  files: {
+    'project/sql.py': `import sqlite3, sys
+with sqlite3.connect("results.db", timeout=60) as database:
+    for row in database.execute(sys.argv[1]):
+        print(*row)
+`,
+  },
+  setup: 'python3 sql.py "create table results (n)"',
+  ...repeat(
+    6,
+    'python3 sql.py "insert into results values ({})"',
+    'python3 sql.py "select count(*), sum(n) from results"; rm results.db',
+  ),
+  prints: /^6 15\n$/,
+  reason: /several items change \S*results\.db/,
+};
+
+const askLocalServer: RefusedTask = {
+  title: 'the command names a server on localhost',
+  files: { 'project/index.html': 'served\n' },
+  // The machine has its own network namespace, so the port is free.
+  profile: `python3 -m http.server --bind 127.0.0.1 8123 > /dev/null 2>&1 &
+trap "kill $!; wait $!" EXIT
+until (: < /dev/tcp/localhost/8123) 2> /dev/null; do sleep 0.05; done`,
+  ...repeat(6, 'echo {} $(wget --no-proxy -q -O - http://localhost:8123)'),
+  prints: /^0 served\n/,
+  reason: /localhost/,
+};
+
+const nameSecret: RefusedTask = {
+  title: 'the command names a withheld secret',
+  profile: 'export API_KEY=sesame',
+  ...repeat(6, 'echo {} $API_KEY'),
+  prints: /^0 sesame\n/,
+  reason: /API_KEY/,
+};
+
+export const refusedTasks = [
+  readSettings,
+  runInHome,
+  writeOutside,
+  appendToLog,
+  shareDatabase,
+  askLocalServer,
+  nameSecret,
+];
