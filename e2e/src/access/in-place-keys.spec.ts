@@ -9,7 +9,7 @@ import { connect } from '@nats-io/transport-node';
 import { waitForEnd, writeFiles } from '../harness.js';
 import { type Rest, getRejection } from '../rest.js';
 import { startSession } from './sessions.js';
-import { Submitter } from './submitter.js';
+import { Submitter, hold } from './submitter.js';
 
 needs('root');
 
@@ -99,6 +99,24 @@ describe('without the key', () => {
       await run('touch go');
     }
     expect(await running).toMatchObject({ code: 0 });
+  });
+
+  it('no client answers for the file service, or sees the requests of a copy', async () => {
+    const job = await run(`das run --detach --range 0:1 --command '${hold}; : {}'`);
+    const { workspace = '' } = await admin.rest.view(job);
+    const body = JSON.stringify({ replies: [], working: [], waits: false, isFirst: true });
+    const poll = async (more: object): Promise<unknown> => {
+      const init = { method: 'POST', headers: { 'content-type': 'application/json', ...more }, body };
+      return (await admin.rest.raw(`/v1/jobs/${job}/workspace`, init)).json();
+    };
+    try {
+      for (const headers of [{}, withKey(workspace), withKey(createWorkspaceKey())])
+        expect(await poll(headers)).toMatchObject({ code: 'WORKSPACE_KEY_MISSING' });
+      expect(await poll(withKey((await victim.readProof(job)).key))).toEqual({ requests: [] });
+    } finally {
+      await run('touch go');
+    }
+    await waitForEnd(admin.rest, job);
   });
 
   it('a job is not repeated, and the victim neither retries nor resumes a job of the adversary', async () => {
