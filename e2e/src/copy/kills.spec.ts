@@ -7,10 +7,10 @@ import { until } from '../harness.js';
 import { readLines } from '../processes.js';
 import { saveHome } from '../workspace/differential.js';
 import { type Traffic, listProcesses, listViewProcesses, readTraffic, servesView, throttle } from './link.js';
-import { Office } from './office.js';
+import { CopySite } from './site.js';
 
-const office = new Office('k');
-const { run, machines } = office;
+const site = new CopySite('k');
+const { run, machines } = site;
 
 /** The throttled link needs 16 s for the large file. The fault happens after an eighth of it. */
 const [fileBytes, faultBytes] = [16_000_000, 2_000_000];
@@ -19,10 +19,10 @@ const [fileBytes, faultBytes] = [16_000_000, 2_000_000];
 const findNode = async (home: string): Promise<number[]> => [(await readState(home))!.nodes[0]!.process!.pid];
 
 const victims: Record<string, () => Promise<number[]>> = {
-  'the node': () => findNode(getJoinHome(join(office.lab.home, 'das'))),
+  'the node': () => findNode(getJoinHome(join(site.lab.home, 'das'))),
   'the view': async () => listViewProcesses(machines).filter(servesView),
-  'the file service': async () => readLines(join(office.terminal.folder, 'pid')).map(Number),
-  'the leader': () => findNode(office.clusterHome),
+  'the file service': async () => readLines(join(site.terminal.folder, 'pid')).map(Number),
+  'the leader': () => findNode(site.clusterHome),
 };
 
 /** In both commands, only item 1 has the large file. `<item>.in` are the inputs, and `large` is what `1.out` must be. */
@@ -39,7 +39,7 @@ const transfers: Record<string, { direction: keyof Traffic; setup: string; comma
   },
 };
 
-const listProject = (): string[] => readdirSync(join(office.home, 'project')).sort();
+const listProject = (): string[] => readdirSync(join(site.home, 'project')).sort();
 
 /** Returns the command lines of the submitter's `das`, without the cluster itself. */
 const listClients = (cluster: readonly number[]): string[] =>
@@ -52,17 +52,17 @@ describe.each(Object.entries(transfers))('during %s', (_, { direction, setup, co
   const submit = (range: string) => `das run --node lab-2 --range ${range} --items-per-part 1 --command '${command}'`;
 
   it.each(Object.entries(victims))('%s is killed, and each result and file arrives once', async (name, findVictims) => {
-    await saveHome(office.terminal, { setup: `echo 5 | tee 0.in > 2.in; ${setup}` });
+    await saveHome(site.terminal, { setup: `echo 5 | tee 0.in > 2.in; ${setup}` });
     const cluster = listProcesses(machines.first);
     // The programs are in the cache afterwards, so the large file causes the traffic.
     await run(`(cd ~/project; ${submit('0:1')}; rm 0.out)`);
-    await office.waitUntilUnmounted();
+    await site.waitUntilUnmounted();
 
     const before = readTraffic(machines)[direction];
     let ended;
     {
       using _slow = throttle(machines);
-      ended = office.terminal.shell(`echo $$ > pid; cd ~/project; exec ${submit('0:3')}`);
+      ended = site.terminal.shell(`echo $$ > pid; cd ~/project; exec ${submit('0:3')}`);
       await until('the transfer runs', async () => readTraffic(machines)[direction] > before + faultBytes);
       const pids = await findVictims();
       expect(pids).not.toEqual([]);
@@ -70,13 +70,13 @@ describe.each(Object.entries(transfers))('during %s', (_, { direction, setup, co
       expect(listProject()).not.toContain('1.out');
     }
     const first = await ended;
-    const { code, stdout } = name === 'the file service' ? await office.terminal.shell('das results last') : first;
+    const { code, stdout } = name === 'the file service' ? await site.terminal.shell('das results last') : first;
 
     expect([code, stdout.match(/\d+/g)]).toEqual([0, ['0', '1', '2']]);
     expect(listProject()).toEqual(['0.in', '0.out', '1.in', '1.out', '2.in', '2.out']);
     await run('cmp ~/large ~/project/1.out');
-    expect((await office.listAttempts()).filter(({ state }) => state === 'committed')).toHaveLength(3);
-    await office.waitUntilUnmounted();
+    expect((await site.listAttempts()).filter(({ state }) => state === 'committed')).toHaveLength(3);
+    await site.waitUntilUnmounted();
     await until('no file service is left', async () => listClients(cluster).length === 0);
   });
 });

@@ -1,4 +1,4 @@
-// A machine that has only `das`: another user, who sees neither the files of the submitter nor the programs of the tasks.
+// A machine that has only `das`: its user sees neither the files of the submitter nor the programs of the tasks.
 import { chmodSync, chownSync, existsSync, mkdirSync, realpathSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';

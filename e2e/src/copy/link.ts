@@ -1,4 +1,4 @@
-// What a test can observe and change from outside: the traffic and the processes of the second machine.
+// Observes the traffic and the processes of the second machine, and slows its link down.
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readlinkSync } from 'node:fs';
 import { listDescendants, readLines } from '../processes.js';

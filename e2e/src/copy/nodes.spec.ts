@@ -4,31 +4,31 @@ import { until } from '../harness.js';
 import { compareWithShell, saveHome } from '../workspace/differential.js';
 import { smallTasks } from '../workspace/tasks/small.js';
 import { readTraffic } from './link.js';
-import { Office } from './office.js';
+import { CopySite } from './site.js';
 import { compareOnCopies, holdInPlace, onBoth } from './places.js';
 import { writeTasks } from './tasks/writes.js';
 
 needs('locales');
 
-const office = new Office('n');
-const { run } = office;
+const site = new CopySite('n');
+const { run } = site;
 const megabyte = 1_000_000;
 const runOnLab = 'cd ~/project; das run --node lab-2';
 
-/** Runs a line, and counts the bytes that the second machine receives meanwhile. */
+/** Runs a line, and counts the bytes that the second machine receives until its end. */
 async function countBytes(line: string): Promise<{ stdout: string; bytes: number }> {
-  const before = readTraffic(office.machines).received;
+  const before = readTraffic(site.machines).received;
   const stdout = await run(line);
-  return { stdout, bytes: readTraffic(office.machines).received - before };
+  return { stdout, bytes: readTraffic(site.machines).received - before };
 }
 
 describe('a job on both machines equals the shell', () =>
-  compareWithShell(() => office.terminal, smallTasks, onBoth(office)));
+  compareWithShell(() => site.terminal, smallTasks, onBoth(site)));
 
-describe('a job that writes equals the shell', () => compareOnCopies(office, writeTasks));
+describe('a job that writes equals the shell', () => compareOnCopies(site, writeTasks));
 
 describe('a copy', () => {
-  beforeEach(() => saveHome(office.terminal, {}));
+  beforeEach(() => saveHome(site.terminal, {}));
 
   it('fetches software only for the first job', async () => {
     await run(`mkdir ~/.local/bin; head -c ${8 * megabyte} /dev/urandom > ~/.local/bin/model`);
@@ -51,24 +51,24 @@ describe('a copy', () => {
     const { stdout, bytes } = await countBytes(
       `cd ~/project; das run --files input --command 'cksum {} > /dev/null; echo $DAS_NODE'`,
     );
-    expect([stdout, await office.hasCommitted()]).toEqual(['node-1', false]);
+    expect([stdout, await site.hasCommitted()]).toEqual(['node-1', false]);
     expect(bytes).toBeLessThan(megabyte / 2);
   });
 
   it('is served in the background after --detach', async () => {
     const job = await run(`echo in > ~/project/a; ${runOnLab} --detach --range 0:2 --command 'cp a {}.out'`);
     // `das results` would start the file service by itself.
-    await until('the job succeeds', async () => (await office.rest.view(job)).state === 'succeeded');
+    await until('the job succeeds', async () => (await site.rest.view(job)).state === 'succeeded');
     expect(await run('cat ~/project/*.out')).toBe('in\nin');
   });
 
   it('takes part in a job that began before its node joined, and das job shows it', async () => {
-    await office.lab.shell('das down');
-    const { prelude, release } = holdInPlace(office);
+    await site.lab.shell('das down');
+    const { prelude, release } = holdInPlace(site);
     const command = `--command 'eval "$HOLD"; echo $DAS_NODE | tee {}.txt'`;
     const job = await run(`(cd ~/project; ${prelude}; das run --detach --range 0:8 --items-per-part 1 ${command})`);
-    expect(await office.lab.shell('das join --detach')).toMatchObject({ code: 0 });
-    await until('lab-2 has committed a part', office.hasCommitted).finally(release);
+    expect(await site.lab.shell('das join --detach')).toMatchObject({ code: 0 });
+    await until('lab-2 has committed a part', site.hasCommitted).finally(release);
     const results = await run(`das results ${job}`);
     expect(new Set(results.match(/[\w-]+/g))).toEqual(new Set(['node-1', 'lab-2']));
     expect(results.match(/[\w-]+/g)).toEqual((await run('cat ~/project/?.txt')).split('\n'));
@@ -77,22 +77,22 @@ describe('a copy', () => {
 });
 
 describe('a further node', () => {
-  beforeEach(() => saveHome(office.terminal, {}));
+  beforeEach(() => saveHome(site.terminal, {}));
 
-  it('without /dev/fuse says so when it joins, and still runs sandbox jobs', async () => {
-    const { lab, joined } = await office.addLab('lab-3', { hasFuse: false });
+  it('without /dev/fuse reports this when it joins, and still runs sandbox jobs', async () => {
+    const { lab, joined } = await site.addLab('lab-3', { hasFuse: false });
     expect(joined.stdout + joined.stderr).toContain('/dev/fuse');
     const line = `cd ~/project; das run --node lab-3 --range 0:1 --command 'echo {} $DAS_NODE'`;
     expect(await run(`${line} --sandbox`)).toBe('0 lab-3');
-    expect(await office.terminal.shell(line)).toMatchObject({
+    expect(await site.terminal.shell(line)).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/lab-3.*\/dev\/fuse[^]*--sandbox/),
     });
     await lab.shell('das down');
   });
 
-  it('of root runs a copy with the IDs of the submitter', async () => {
-    const { lab } = await office.addLab('mighty', { uid: 0 });
+  it('that runs as root gives a copy the IDs of the submitter', async () => {
+    const { lab } = await site.addLab('mighty', { uid: 0 });
     const line = `cd ~/project; das run --node mighty --range 0:1 --command 'id -u > {}.txt'`;
     expect(await run(`${line} && cat 0.txt && stat -c %u 0.txt`)).toBe('65534\n65534');
     await lab.shell('das down');

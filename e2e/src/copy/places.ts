@@ -6,7 +6,7 @@ import { until } from '../harness.js';
 import { readLines } from '../processes.js';
 import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
 import type { Task } from '../workspace/task.js';
-import type { Office } from './office.js';
+import type { CopySite } from './site.js';
 import type { RefusedTask } from './tasks/refused.js';
 
 /** Shell lines after which `das run` and the tasks in Python use only `lab-2`. */
@@ -15,36 +15,36 @@ das() { if [ $1 = run ]; then command das run --node lab-2 "\${@:2}"; else comma
 
 /** Runs all items on the copy. */
 export const onCopy =
-  (office: Office): Distribution =>
+  (site: CopySite): Distribution =>
   async (run) => {
     const outcome = await run(chooseLab);
-    if (outcome.code === 0) expect(await office.hasCommitted()).toBe(true);
-    expect(await office.listAttempts('node-1')).toEqual([]);
+    if (outcome.code === 0) expect(await site.hasCommitted()).toBe(true);
+    expect(await site.listAttempts('node-1')).toEqual([]);
     return outcome;
   };
 
 /** Small tasks end before a copy gets a part. So `node-1` takes no work until `lab-2` has mounted a view. */
 export const onBoth =
-  (office: Office): Distribution =>
+  (site: CopySite): Distribution =>
   async (run) => {
-    await office.waitUntilUnmounted();
-    await office.rest.call(api.drainNode, { node: 'node-1' });
+    await site.waitUntilUnmounted();
+    await site.rest.call(api.drainNode, { node: 'node-1' });
     const ended = run('');
-    const mounted = until('lab-2 has a view', async () => office.hasView());
-    await mounted.finally(() => office.rest.call(api.resumeNode, { node: 'node-1' }));
+    const mounted = until('lab-2 has a view', async () => site.hasView());
+    await mounted.finally(() => site.rest.call(api.resumeNode, { node: 'node-1' }));
     const outcome = await ended;
-    if (outcome.code === 0) expect(await office.hasCommitted()).toBe(true);
+    if (outcome.code === 0) expect(await site.hasCommitted()).toBe(true);
     return outcome;
   };
 
 /** Declares two tests for each task: only on the copy, and on both machines. */
-export function compareOnCopies(office: Office, tasks: readonly Task[]): void {
-  describe('only on a copy', () => compareWithShell(() => office.terminal, tasks, onCopy(office)));
-  describe('in place and on a copy', () => compareWithShell(() => office.terminal, tasks, onBoth(office)));
+export function compareOnCopies(site: CopySite, tasks: readonly Task[]): void {
+  describe('only on a copy', () => compareWithShell(() => site.terminal, tasks, onCopy(site)));
+  describe('in place and on a copy', () => compareWithShell(() => site.terminal, tasks, onBoth(site)));
 }
 
 /** Holds the items in place, so that `lab-2` gets the others. An item begins with `eval "$HOLD"`. */
-export function holdInPlace({ terminal }: Office) {
+export function holdInPlace({ terminal }: CopySite) {
   const [gate, notes] = [join(terminal.folder, 'go'), join(terminal.folder, 'notes')];
   return {
     /** Shell lines that precede `das run`. */
@@ -56,24 +56,24 @@ export function holdInPlace({ terminal }: Office) {
 }
 
 /** Declares two tests for each task. With a node in place, the job has a note and the right result. Without one, it fails. */
-export function expectRefusals(office: Office, tasks: readonly RefusedTask[]): void {
+export function expectRefusals(site: CopySite, tasks: readonly RefusedTask[]): void {
   const distribute =
     ({ reason }: RefusedTask): Distribution =>
     async (run) => {
-      const { prelude, readNotes, release } = holdInPlace(office);
+      const { prelude, readNotes, release } = holdInPlace(site);
       const ended = run(prelude);
       const note = new RegExp(`note: lab-2 .*${reason.source}`);
       await until(`the job has the ${note.source}`, async () => note.test(readNotes())).finally(release);
       return ended;
     };
   describe('in place and on a copy', () => {
-    for (const task of tasks) compareWithShell(() => office.terminal, [task], distribute(task));
+    for (const task of tasks) compareWithShell(() => site.terminal, [task], distribute(task));
   });
 
   describe('only on a copy, the job fails', () =>
     it.each(tasks.map((task) => [task.title, task] as const))('%s', async (_, task) => {
-      await saveHome(office.terminal, task);
-      const { code, stdout } = await runOnFreshCopy(office.terminal, task, `exec 2>&1; ${chooseLab}\n${task.das}`);
+      await saveHome(site.terminal, task);
+      const { code, stdout } = await runOnFreshCopy(site.terminal, task, `exec 2>&1; ${chooseLab}\n${task.das}`);
       expect([code, stdout]).toEqual([1, expect.stringMatching(`error: [^]*${task.reason.source}`)]);
     }));
 }

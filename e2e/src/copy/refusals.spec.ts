@@ -4,15 +4,15 @@ import { createId } from '@das/platform/basics';
 import { needs } from '@das/testing/run';
 import { until } from '../harness.js';
 import { type Distribution, compareWithShell, runOnFreshCopy, saveHome } from '../workspace/differential.js';
-import { Office } from './office.js';
+import { CopySite } from './site.js';
 import { chooseLab, expectRefusals, holdInPlace } from './places.js';
 import { refusedTasks, repeat } from './tasks/refused.js';
 
 needs('venv', 'wget');
 
-const office = new Office('r');
+const site = new CopySite('r');
 
-describe('work that a copy cannot do', () => expectRefusals(office, refusedTasks));
+describe('work that a copy cannot do', () => expectRefusals(site, refusedTasks));
 
 describe('an item that fails on a copy runs again in place', () => {
   const task = {
@@ -23,14 +23,14 @@ describe('an item that fails on a copy runs again in place', () => {
     prints: /^0 sesame\n/,
   };
   const failOnCopy: Distribution = async (run) => {
-    await office.waitUntilUnmounted();
-    const { prelude, readNotes, release } = holdInPlace(office);
+    await site.waitUntilUnmounted();
+    const { prelude, readNotes, release } = holdInPlace(site);
     const ended = run(prelude);
     try {
-      await until('lab-2 has a view', async () => office.hasView());
+      await until('lab-2 has a view', async () => site.hasView());
       const mountedAt = Date.now();
       await until('lab-2 returns a part', async () =>
-        (await office.listAttempts()).some(({ endedAt = 0 }) => endedAt > mountedAt),
+        (await site.listAttempts()).some(({ endedAt = 0 }) => endedAt > mountedAt),
       );
     } finally {
       release();
@@ -40,7 +40,7 @@ describe('an item that fails on a copy runs again in place', () => {
     expect(readNotes()).toMatch(/look secret.*API_KEY/);
     return outcome;
   };
-  compareWithShell(() => office.terminal, [task], failOnCopy);
+  compareWithShell(() => site.terminal, [task], failOnCopy);
 });
 
 describe('an item on a copy gets nothing and changes nothing, even if it ignores the error', () => {
@@ -63,12 +63,12 @@ describe('an item on a copy gets nothing and changes nothing, even if it ignores
     'echo x >> venv/bin/activate',
     'echo x > to-env',
   ])('%s', async (attack) => {
-    await saveHome(office.terminal, home);
-    const { tree } = await runOnFreshCopy(office.terminal, home, '');
+    await saveHome(site.terminal, home);
+    const { tree } = await runOnFreshCopy(site.terminal, home, '');
     const line = `exec 2>&1; ${chooseLab}\ndas run --range 0:1 --command '${attack}; touch result-{}'`;
-    const outcome = await runOnFreshCopy(office.terminal, home, line);
+    const outcome = await runOnFreshCopy(site.terminal, home, line);
     expect(outcome).toEqual({ code: 1, tree, stdout: expect.stringMatching(/error: [^]*an item (reads|writes) /) });
     expect(outcome.stdout).not.toContain(secret);
-    expect(spawnSync('grep', ['-rlF', '-D', 'skip', '-e', secret, office.lab.home]).stdout.toString()).toBe('');
+    expect(spawnSync('grep', ['-rlF', '-D', 'skip', '-e', secret, site.lab.home]).stdout.toString()).toBe('');
   });
 });

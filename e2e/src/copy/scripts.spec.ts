@@ -1,14 +1,14 @@
 // @tier slice
 import { needs } from '@das/testing/run';
 import { scriptTasks } from '../workspace/tasks/scripts.js';
-import { Office } from './office.js';
+import { CopySite } from './site.js';
 import { compareOnCopies } from './places.js';
 import { pythonTasks } from './tasks/python.js';
 
 needs('cloudpickle', 'numpy', 'python-build', 'python-newest', 'venv');
 
-const office = new Office('y');
+const site = new CopySite('y');
 
-describe('a script equals the serial loop', () => compareOnCopies(office, scriptTasks));
+describe('a script equals the serial loop', () => compareOnCopies(site, scriptTasks));
 
-describe('the Python client equals a local pool', () => compareOnCopies(office, pythonTasks));
+describe('the Python client equals a local pool', () => compareOnCopies(site, pythonTasks));

@@ -52,7 +52,11 @@ export async function runOnFreshCopy(terminal: Terminal, { profile = '' }: Parti
 }
 
 /** Declares one test for each task. It compares the whole home, so it also finds a file that `das` leaves behind. */
-export function compareWithShell(place: Place, tasks: readonly Task[], distribute: Distribution = (run) => run('')): void {
+export function compareWithShell(
+  place: Place,
+  tasks: readonly Task[],
+  distribute: Distribution = (run) => run(''),
+): void {
   it.each(tasks.map((task) => [task.title, task] as const))('%s', async (_, task) => {
     const terminal = place();
     await saveHome(terminal, task);

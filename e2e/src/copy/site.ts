@@ -1,4 +1,4 @@
-// Two machines in one cluster: that of the submitter with the node `node-1`, and `lab-2`, which can only run copies. Each has one slot.
+// Two machines in one cluster: the submitter's runs `node-1`, and the other one `lab-2`, which gets only copies. Each node has one slot.
 import { spawn } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -19,7 +19,7 @@ import { listViewProcesses } from './link.js';
 const enter = (space: string): string[] => ['nsenter', `--net=/run/netns/${space}`];
 
 /** The constructor adds the hooks that start the cluster before the tests of a file, and stop it after them. */
-export class Office {
+export class CopySite {
   readonly machines: TwoMachines;
   lab!: Lab;
   /** Each test gets a new terminal of the submitter. */
