@@ -9,7 +9,7 @@ const startInPlace = (env = {}) =>
   pythonClusterForTests(pythons.debian, { slots: 3, inPlace: true, env: { HOME: createTestFolder(), ...env } });
 
 describe('das_node in place', () => {
-  // One test expects that a node without the proof refuses the job. With bubblewrap, that node could run a copy.
+  // One test expects that a node without the proof refuses the job. Under Landlock, it runs no copy.
   const { runPytest } = startInPlace({ DAS_SANDBOX: 'landlock' });
   it('gives the same results as local pools', () => runPytest(['tests/test_in_place.py']));
 });

@@ -8,7 +8,7 @@ import { clusterForTests, dasProgram, until } from '../harness.js';
 describe('the failures of a job in place', () => {
   const [home, otherHome] = [createTestFolder(), createTestFolder()];
   const toEnv = (HOME: string) => ({ HOME, XDG_STATE_HOME: join(HOME, '.local/state') });
-  // node-2 does not see the proofs, and cannot run a copy without bubblewrap.
+  // node-2 does not see the proofs, and a node under Landlock runs no copy.
   const running = clusterForTests({
     nodes: 2,
     inPlace: true,
@@ -42,10 +42,10 @@ describe('the failures of a job in place', () => {
 
   it('do not include an own node that is down', async () => {
     const env = { ...toEnv(home), DAS_HOME: running.home };
-    await running.cluster.getNode('node-1').stop();
+    await running.cluster.getNode('node-1').kill('SIGTERM');
     const words = [process.execPath, dasProgram, 'run', '--range', '0:2', '--command', 'echo {}'];
     const run = startProgram(running, home, words, { env });
-    await until('the job waits', () => run.stderr().includes('It waits for the return of node-1'));
+    await until('the job waits', async () => run.stderr().includes('It waits for the return of node-1'));
     await running.cluster.getNode('node-1').restart();
     expect(await run.ended).toMatchObject({ code: 0, stdout: '0\n1\n' });
   });
