@@ -51,7 +51,11 @@ export const projects = {
   'libs/election': { das: ['kernel', 'contracts', 'durable'], npm: [], node: true },
   'libs/execution': { das: ['kernel', 'contracts', 'durable'], npm: ['zod'], node: true },
   'libs/sandbox': { das: ['kernel', 'contracts', 'platform'], npm: ['zod'], node: true },
-  'libs/workspace': { das: ['kernel', 'contracts', 'platform', 'durable', 'bundles'], npm: ['zod'], node: true },
+  'libs/workspace': {
+    das: ['kernel', 'contracts', 'platform', 'durable', 'bundles', 'sandbox'],
+    npm: ['zod'],
+    node: true,
+  },
   'libs/workers': { das: ['kernel', 'contracts', 'sandbox'], npm: ['zod', 'unbash'], node: true },
   'libs/api': {
     das: [...services, 'store-client', 'store', 'bundles', 'objects', 'input'],
@@ -204,7 +208,7 @@ export const folders = {
     'fork-server': ['core', 'launch'],
     modes: ['core', 'launch', 'fork-server'],
   },
-  'libs/workspace': { core: [], service: ['core', 'machine', 'proofs'], machine: ['core'], proofs: ['core'] },
+  'libs/workspace': { core: [], view: [], service: ['core', 'machine', 'proofs'], machine: ['core'], proofs: ['core'] },
   'libs/workers': {
     core: [],
     ports: ['core'],

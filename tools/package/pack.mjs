@@ -32,7 +32,7 @@ const files = [
   '!docs/node_modules',
   'apps/cli/package.json',
   'apps/job-splitter/proto/*.proto',
-  'libs/{sandbox,workers}/python/**/*.py',
+  'libs/{sandbox,workers,workspace}/python/**/*.py',
   'libs/workers/nodejs/*.{mjs,cjs}',
   'tools/unpack-servers.sh',
 ];

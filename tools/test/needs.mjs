@@ -116,6 +116,10 @@ export const table = {
   root: { ability: true, isMet: () => isRoot },
   // Root in a container usually may not mount.
   mount: { ability: true, isMet: () => isRoot && spawnSync('unshare', ['--mount', 'true']).status === 0 },
+  fuse: {
+    ability: true,
+    isMet: () => spawnSync('unshare', ['--map-root-user', '--mount', 'sh', '-c', ': <> /dev/fuse']).status === 0,
+  },
   linux: { ability: true, isMet: () => process.platform === 'linux' },
   loop: { ability: true, paths: ['/dev/loop-control'] },
   fuse: { ability: true, paths: ['/dev/fuse'] },

@@ -42,3 +42,4 @@ export { getHandlePath, openExactly } from './launch/open-exactly.js';
 export { systemPaths } from './modes/system-folders.js';
 export { listSystemSettings } from './modes/system-settings.js';
 export { type ToolSandbox, runTool } from './launch/run-tool.js';
+export { spawnProcess } from './launch/spawn-process.js';

@@ -1,0 +1,167 @@
+"""The first process in the namespaces of a worker. When it exits, the kernel kills all others and removes the mounts.
+The worker cannot control it: it is not dumpable, and no process can kill the first one of its own PID namespace."""
+
+from __future__ import annotations
+
+import errno
+import os
+import select
+import signal
+import socket
+
+from das_sandbox import limits, native, seccomp
+from das_sandbox.worker_identity import skip_process_ids
+
+from .mounts import Mounts
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import NoReturn
+
+    from das_sandbox.json_types import JsonObject
+
+    from .channel import Channel
+
+# The output and the channel of the worker.
+WORKER_STREAMS = (1, 3)
+# What execvp(3) searches if PATH is not set.
+DEFAULT_PATH = '/bin:/usr/bin'
+
+
+class Init:
+    def __init__(self, plan: JsonObject, executor: Channel, daemon: socket.socket) -> None:
+        self._plan, self._executor, self._daemon = plan, executor, daemon
+        self._mounts = Mounts(os.path.join(plan['store'], 'root'))
+        self._step = 'namespaces'
+
+    def run(self) -> NoReturn:
+        try:
+            self._mount()
+            worker = self._start_worker()
+            self._serve(worker)
+        except EOFError:
+            pass
+        except Exception as fault:
+            self._executor.send_failure(self._step, fault)
+        finally:
+            os._exit(0)
+
+    def _mount(self) -> None:
+        plan, mounts = self._plan, self._mounts
+        native.prctl(native.PR_SET_PDEATHSIG, signal.SIGKILL)
+        # The daemon sends a byte when it has mapped the users.
+        if not self._daemon.recv(1):
+            raise EOFError
+        os.umask(0o022)
+        self._step = 'device'
+        # The kernel accepts only a descriptor that was opened in the user namespace of the mount.
+        device = os.open('/dev/fuse', os.O_RDWR)
+        self._step = 'mount'
+        mounts.mount_view(device, (plan['uid'], plan['gid']))
+        shared_memory = os.path.join(plan['store'], 'shm')
+        mounts.mount_shared_memory(shared_memory, plan['sharedMemoryBytes'])
+        handles = [device, os.open(shared_memory, os.O_RDONLY)]
+        socket.send_fds(self._daemon, [b'.'], handles)
+        # If the daemon dies, its descriptor must be the last one. Otherwise the requests would wait forever.
+        for handle in handles:
+            os.close(handle)
+        self._step = 'folders'
+        mounts.furnish(plan['mounts'], shared_memory)
+
+    def _start_worker(self) -> int:
+        """Returns when the worker runs its program."""
+        skip_process_ids()
+        native.prctl(native.PR_SET_DUMPABLE, 0)
+        reader, writer = os.pipe()
+        worker = os.fork()
+        if worker == 0:
+            self._become_worker(writer)
+        for handle in (writer, *WORKER_STREAMS):
+            os.close(handle)
+        with open(reader, 'rb') as pipe:
+            report = pipe.read()
+        if not report.isdigit():
+            raise EOFError
+        self._executor.send({'started': int(report)})
+        return worker
+
+    def _become_worker(self, report: int) -> NoReturn:
+        """Writes its process ID on the node to `report`. After a failure, it adds a character."""
+        plan = self._plan
+        try:
+            self._step = 'worker'
+            os.write(report, os.readlink(b'/proc/self'))
+            self._confine()
+            self._step = 'folder'
+            os.chdir(plan['folder'])
+            os.umask(plan['umask'])
+            self._step = 'program'
+            execute(plan['argv'], plan['env'])
+        except Exception as fault:
+            self._executor.send_failure(self._step, fault)
+            os.write(report, b'!')
+        finally:
+            os._exit(70)
+
+    def _confine(self) -> None:
+        """Without capabilities and with the filter, a process cannot leave its root folder."""
+        plan = self._plan
+        os.setsid()
+        native.prctl(native.PR_SET_DUMPABLE, 1)
+        limits.kill_first('self')
+        os.chroot(self._mounts.root)
+        os.chdir('/')
+        if 'account' in plan:
+            os.setgroups([])
+        os.setgid(plan['gid'])
+        os.setuid(plan['uid'])
+        native.prctl(native.PR_SET_NO_NEW_PRIVS, 1)
+        native.drop_capabilities()
+        seccomp.apply(network=True)
+
+    def _serve(self, worker: int) -> None:
+        awake, wake = os.pipe2(os.O_NONBLOCK)
+        signal.signal(signal.SIGCHLD, lambda *_: None)
+        # An item could send this signal, for which Python has a handler.
+        signal.signal(signal.SIGINT, signal.SIG_IGN)
+        signal.set_wakeup_fd(wake, warn_on_full_buffer=False)
+        while not self._reap(worker):
+            if awake in select.select([self._executor.socket, awake], [], [])[0]:
+                os.read(awake, 4096)
+            else:
+                for request in self._executor.receive():
+                    self._handle(request)
+
+    def _reap(self, worker: int) -> bool:
+        """Returns whether the worker has ended."""
+        while True:
+            pid, status = os.waitpid(-1, os.WNOHANG)
+            if pid == worker:
+                self._executor.send({'ended': os.waitstatus_to_exitcode(status)})
+            if pid in (0, worker):
+                return pid == worker
+
+    def _handle(self, request: JsonObject) -> None:
+        try:
+            if request['ask'] == 'show':
+                self._mounts.show_later(request['mount'])
+            else:
+                self._mounts.resize_shared_memory(request['bytes'])
+            self._executor.send({'reply': request['id'], 'value': {}})
+        except OSError as fault:
+            self._executor.send({'reply': request['id'], 'error': str(fault)})
+
+
+def execute(argv: list[str], env: dict[str, str]) -> NoReturn:
+    """Works like `os.execvpe`. That function imports a module, which would now come from the view."""
+    for ignored in (signal.SIGPIPE, signal.SIGXFSZ):
+        signal.signal(ignored, signal.SIG_DFL)
+    code = errno.ENOENT
+    for folder in [''] if '/' in argv[0] else env.get('PATH', DEFAULT_PATH).split(':'):
+        try:
+            os.execve(os.path.join(folder, argv[0]), argv, env)
+        except PermissionError:
+            code = errno.EACCES
+        except (FileNotFoundError, NotADirectoryError):
+            continue
+    raise OSError(code, os.strerror(code), argv[0])

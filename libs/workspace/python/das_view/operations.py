@@ -1,0 +1,177 @@
+"""Translates the requests of the kernel into calls of the tree and the overlay."""
+
+from __future__ import annotations
+
+import errno
+import itertools
+import os
+import stat
+
+from . import protocol as fuse
+from .outcomes import Failure, Refusal
+from .tree import NAME_BYTES_MAX
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from .node import Node
+    from .overlay import Overlay
+
+
+class Operations:
+    """`owner`: the user and the group of all files. Each handler takes a node and a request, and returns the reply."""
+
+    def __init__(self, overlay: Overlay, owner: tuple[int, int]) -> None:
+        self._overlay, self._tree, self._owner = overlay, overlay.tree, owner
+        self._handles = itertools.count()
+        self._listings: dict[int, list[bytes]] = {}
+        self._handlers: dict[int, Callable[[Node, bytes], bytes | None]] = {
+            1: self._lookup,
+            3: self._getattr,
+            4: self._setattr,
+            5: lambda node, _: os.fsencode(node.target),
+            6: self._symlink,
+            8: self._mknod,
+            9: self._mkdir,
+            10: self._remove,
+            11: self._remove,
+            12: self._rename,
+            13: self._link,
+            14: self._open,
+            15: self._read,
+            16: self._write,
+            17: self._statfs,
+            18: self._release,
+            21: self._setxattr,
+            26: lambda _, body: fuse.pack_init(body),
+            27: lambda *_: fuse.OPEN_OUT.pack(next(self._handles), 0),
+            28: self._readdir,
+            29: self._releasedir,
+            35: self._create,
+            39: self._ioctl,
+            45: self._rename2,
+        }
+
+    def handle(self, opcode: int, number: int, body: bytes) -> bytes:
+        if opcode not in self._handlers:
+            # The kernel then uses its default, and does not send this request again.
+            raise Failure(errno.ENOSYS)
+        return self._handlers[opcode](self._tree.get(number) if number else self._tree.root, body) or b''
+
+    def _lookup(self, folder: Node, body: bytes) -> bytes:
+        [name] = fuse.read_names(body)
+        node = self._tree.find(folder, name)
+        if node is not None:
+            return fuse.pack_entry(node, self._owner)
+        if self._tree.is_always_missing(folder, name):
+            return fuse.MISSING_ENTRY
+        raise Failure(errno.ENOENT)
+
+    def _getattr(self, node: Node, _: bytes) -> bytes:
+        return fuse.ATTR_OUT.pack(fuse.FOREVER_S) + fuse.pack_attributes(self._tree.refresh(node), self._owner)
+
+    def _setattr(self, node: Node, body: bytes) -> bytes:
+        """The owner cannot change, because the namespace has no other user."""
+        valid, size, seconds, ns, mode = fuse.SETATTR_IN.unpack_from(body)
+        self._tree.refresh(node)
+        if valid & fuse.SET_SIZE:
+            self._overlay.truncate(node, size)
+        if valid & fuse.SET_MODE:
+            self._overlay.set_mode(node, mode)
+        if valid & fuse.SET_MTIME:
+            self._overlay.set_time(node, None if valid & fuse.SET_MTIME_NOW else seconds * fuse.NS_PER_S + ns)
+        return self._getattr(node, body)
+
+    def _symlink(self, folder: Node, body: bytes) -> bytes:
+        name, target = fuse.read_names(body)
+        node = self._overlay.create(folder, name, stat.S_IFLNK | 0o777)
+        node.target = target
+        return fuse.pack_entry(node, self._owner)
+
+    def _mknod(self, folder: Node, body: bytes) -> bytes:
+        [mode], [name] = fuse.MKNOD_IN.unpack_from(body), fuse.read_names(body, fuse.MKNOD_IN.size)
+        return fuse.pack_entry(self._overlay.create(folder, name, mode), self._owner)
+
+    def _mkdir(self, folder: Node, body: bytes) -> bytes:
+        [mode], [name] = fuse.MKDIR_IN.unpack_from(body), fuse.read_names(body, fuse.MKDIR_IN.size)
+        return fuse.pack_entry(self._overlay.create(folder, name, stat.S_IFDIR | mode), self._owner)
+
+    def _create(self, folder: Node, body: bytes) -> bytes:
+        (flags, mode), [name] = fuse.CREATE_IN.unpack_from(body), fuse.read_names(body, fuse.CREATE_IN.size)
+        node = self._overlay.create(folder, name, mode)
+        return fuse.pack_entry(node, self._owner) + self._open_handle(node, flags & ~os.O_TRUNC)
+
+    def _link(self, folder: Node, body: bytes) -> bytes:
+        [number], [name] = fuse.NUMBER_IN.unpack_from(body), fuse.read_names(body, fuse.NUMBER_IN.size)
+        node = self._tree.get(number)
+        self._overlay.link(node, folder, name)
+        return fuse.pack_entry(node, self._owner)
+
+    def _remove(self, folder: Node, body: bytes) -> None:
+        self._overlay.remove(folder, *fuse.read_names(body))
+
+    def _rename(self, folder: Node, body: bytes, names_at: int = fuse.NUMBER_IN.size) -> None:
+        [number], (name, new_name) = fuse.NUMBER_IN.unpack_from(body), fuse.read_names(body, names_at)
+        self._overlay.rename(folder, name, self._tree.get(number), new_name)
+
+    def _rename2(self, folder: Node, body: bytes) -> None:
+        # The kernel has already checked RENAME_NOREPLACE.
+        if fuse.RENAME2_IN.unpack_from(body)[1] & ~fuse.RENAME_NOREPLACE:
+            raise Refusal('unsupported', folder.path, 'exchanges two files')
+        self._rename(folder, body, fuse.RENAME2_IN.size)
+
+    def _open(self, node: Node, body: bytes) -> bytes:
+        return self._open_handle(node, *fuse.OPEN_IN.unpack_from(body))
+
+    def _open_handle(self, node: Node, flags: int) -> bytes:
+        """The handle of a file only says whether it can write."""
+        return fuse.OPEN_OUT.pack(self._overlay.open(node, flags), fuse.KEEP_CACHE)
+
+    def _release(self, node: Node, body: bytes) -> None:
+        self._overlay.close(node, bool(*fuse.NUMBER_IN.unpack_from(body)))
+
+    def _read(self, node: Node, body: bytes) -> bytes:
+        _, offset, size = fuse.TRANSFER_IN.unpack_from(body)
+        return self._overlay.read(node, offset, size)
+
+    def _write(self, node: Node, body: bytes) -> bytes:
+        _, offset, size = fuse.TRANSFER_IN.unpack_from(body)
+        self._overlay.write(node, offset, body[fuse.TRANSFER_IN.size :])
+        return fuse.WRITE_OUT.pack(size)
+
+    def _readdir(self, folder: Node, body: bytes) -> bytes:
+        handle, offset, size = fuse.TRANSFER_IN.unpack_from(body)
+        # A program can remove names while it lists them, so the offsets refer to the first state.
+        if offset == 0 or handle not in self._listings:
+            self._listings[handle] = self._pack_names(folder)
+        names, reply = self._listings[handle], bytearray()
+        while offset < len(names) and len(reply) + len(names[offset]) <= size:
+            reply += names[offset]
+            offset += 1
+        return bytes(reply)
+
+    def _pack_names(self, folder: Node) -> list[bytes]:
+        types = {'.': stat.S_IFDIR, '..': stat.S_IFDIR, **self._tree.list(folder)}
+        numbers = {name: child.number for name, child in folder.children.items() if child is not None}
+        return [
+            fuse.pack_name(name, numbers.get(name, fuse.UNKNOWN_NUMBER), file_type, position)
+            for position, (name, file_type) in enumerate(types.items(), 1)
+        ]
+
+    def _releasedir(self, _: Node, body: bytes) -> None:
+        self._listings.pop(fuse.NUMBER_IN.unpack_from(body)[0], None)
+
+    def _statfs(self, *_: object) -> bytes:
+        disk = os.statvfs(self._tree.disk.folder)
+        counts = (disk.f_blocks, disk.f_bfree, disk.f_bavail, disk.f_files, disk.f_ffree)
+        return fuse.STATFS_OUT.pack(*counts, disk.f_bsize, NAME_BYTES_MAX, disk.f_frsize)
+
+    def _setxattr(self, node: Node, body: bytes) -> None:
+        if node.zone == 'work' and body.startswith(b'user.', fuse.SETXATTR_IN.size):
+            raise Refusal('unsupported', node.path, 'sets an extended attribute')
+        # `cp -p` first tries an access control list, and uses `chmod` after this error.
+        raise Failure(errno.EOPNOTSUPP)
+
+    def _ioctl(self, *_: object) -> None:
+        raise Failure(errno.ENOTTY)

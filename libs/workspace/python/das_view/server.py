@@ -1,0 +1,134 @@
+"""The loop of the daemon. It has one thread, and never waits for a single answer."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import select
+from functools import partial
+
+from . import protocol as fuse
+from .changes import PartEnd
+from .operations import Operations
+from .outcomes import Failure, Pending, Refusal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from das_sandbox.json_types import JsonObject
+
+    from .channel import Channel
+    from .overlay import Overlay
+
+    Step = Callable[[], None]
+    Fail = Callable[[int], None]
+
+# Before a part ends, the daemon handles at most this number of queued requests. A program could send them without end.
+QUEUED_MAX = 4096
+
+
+class Server:
+    """`device`: the descriptor of /dev/fuse. `shared_memory`: that of the worker's /dev/shm."""
+
+    def __init__(self, executor: Channel, overlay: Overlay, owner: tuple[int, int], device: int, shared_memory: int) -> None:
+        self._executor, self._overlay, self._source = executor, overlay, overlay.tree.source
+        self._device, self._shared_memory = device, shared_memory
+        self._operations = Operations(overlay, owner)
+        self._buffer = memoryview(bytearray(fuse.REQUEST_BYTES_MAX))
+        self._waiting: dict[object, list[tuple[Step, Fail]]] = {}
+        os.set_blocking(device, False)
+
+    def serve(self, init: int) -> None:
+        """Returns when the init has closed its socket. Raises EOFError if the executor or the mount has gone."""
+        poll = select.poll()
+        for descriptor in (self._device, self._executor.socket, init):
+            poll.register(descriptor, select.POLLIN)
+        while True:
+            for descriptor, _ in poll.poll():
+                if descriptor == init:
+                    return
+                if descriptor == self._device:
+                    self._take_request()
+                else:
+                    for message in self._executor.receive():
+                        self._take_message(message)
+
+    def _take_request(self) -> bool:
+        """Returns False if the kernel has none."""
+        try:
+            size = os.readv(self._device, [self._buffer])
+        except (BlockingIOError, FileNotFoundError):
+            return False
+        except OSError as fault:
+            if fault.errno == errno.ENODEV:
+                raise EOFError from fault
+            raise
+        opcode, unique, number = fuse.IN_HEADER.unpack_from(self._buffer)
+        if opcode not in fuse.WITHOUT_REPLY:
+            body = bytes(self._buffer[fuse.IN_HEADER.size : size])
+            self._run(
+                lambda: self._tell_kernel(fuse.pack_reply(unique, 0, self._operations.handle(opcode, number, body))),
+                lambda code: self._tell_kernel(fuse.pack_reply(unique, code)),
+            )
+        return True
+
+    def _tell_kernel(self, message: bytes) -> None:
+        # The kernel no longer knows the request or the node.
+        with contextlib.suppress(FileNotFoundError):
+            os.write(self._device, message)
+
+    def _take_message(self, message: JsonObject) -> None:
+        if 'reply' in message:
+            self._source.accept(message, self._resume)
+        elif message['ask'] == 'beginPart':
+            for folder in self._overlay.begin_part():
+                self._tell_kernel(fuse.pack_expiry(folder))
+            self._executor.send({'reply': message['id'], 'value': {}})
+        else:
+            self._end_part(message['id'])
+
+    def _end_part(self, request: int) -> None:
+        # `close` returns before the daemon has read its request.
+        for _ in range(QUEUED_MAX):
+            if not self._take_request():
+                break
+        self._overlay.has_ended = True
+
+        def reply(changes: list[JsonObject]) -> None:
+            self._executor.send({'reply': request, 'value': {'changes': changes}})
+
+        def fail(code: int) -> None:
+            self._executor.send({'reply': request, 'error': 'a changed file cannot be read: ' + os.strerror(code)})
+
+        def compare() -> None:
+            for name in os.listdir(self._shared_memory):
+                raise Refusal('leftover', '/dev/shm/' + name)
+            end = PartEnd(self._overlay)
+            self._run(lambda: reply(end.complete()), fail)
+
+        self._run(compare, lambda _: reply([]))
+
+    def _run(self, step: Step, fail: Fail) -> None:
+        """Runs a step that sends its own reply, or calls `fail` with an error number."""
+        try:
+            step()
+        except Pending as pending:
+            self._waiting.setdefault(pending.key, []).append((step, fail))
+        except Failure as failure:
+            fail(failure.code)
+        except Refusal as refusal:
+            self._run(partial(self._refuse, refusal, errno.EACCES, fail), fail)
+        except OSError as fault:
+            code = fault.errno or errno.EIO
+            self._run(partial(self._refuse, Refusal('nodeDisk', detail=errno.errorcode[code]), code, fail), fail)
+
+    def _refuse(self, refusal: Refusal, code: int, fail: Fail) -> None:
+        """The executor learns first, so the part cannot commit even if the program ignores the error."""
+        self._source.report(refusal)
+        fail(code)
+
+    def _resume(self, key: object) -> None:
+        for step, fail in self._waiting.pop(key, ()):
+            self._run(step, fail)

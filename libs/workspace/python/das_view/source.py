@@ -1,0 +1,120 @@
+"""The files of the submitter, as the `ViewSource` of the executor reports them. No method waits: it returns a known
+answer, or sends the question and raises Pending."""
+
+from __future__ import annotations
+
+import errno
+import itertools
+import os
+from collections import Counter
+
+from .outcomes import PATH_CHARS_MAX, Failure, Pending, Refusal
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+    from das_sandbox.json_types import JsonObject
+
+    Key = tuple[Any, ...]
+
+# A cache that deletes a block this often before it can be read is too small.
+LOSSES_MAX = 5
+
+
+class Source:
+    def __init__(self, send: Callable[[JsonObject], None], block_bytes: int) -> None:
+        self.block_bytes = block_bytes
+        self._send = send
+        self._numbers = itertools.count()
+        self._keys: dict[int, Key] = {}
+        self._asked: set[Key] = set()
+        # None means that the executor could not get the answer.
+        self._answers: dict[Key, JsonObject | None] = {}
+        self._losses: Counter[Key] = Counter()
+
+    def stat(self, path: str) -> JsonObject:
+        """Returns `PathFacts`."""
+        if len(path) > PATH_CHARS_MAX:
+            raise Refusal('unsupported', path, 'uses a path that is too long')
+        return self._ask(('stat', path), {'ask': 'stat', 'path': path})
+
+    def list(self, path: str) -> dict[str, JsonObject]:
+        """Returns the `PathFacts` of each name in a folder."""
+        listing = self._ask(('list', path), {'ask': 'list', 'path': path})
+        if 'error' in listing:
+            raise Failure.from_name(listing['error'])
+        return {name: self._keep_facts(os.path.join(path, name), facts) for name, facts in listing['names']}
+
+    def fetch(self, path: str, entry: JsonObject, block: int) -> str:
+        """Returns the file of a block in the cache."""
+        question = {'ask': 'fetch', 'path': path, 'entry': entry, 'block': block}
+        answer = self._ask(('fetch', entry['version'], block), question)
+        if 'error' in answer:
+            raise Failure.from_name(answer['error'])
+        return answer['file']
+
+    def read(self, path: str, entry: JsonObject, offset: int, size: int) -> bytes:
+        """Returns bytes of one block."""
+        block, start = divmod(offset, self.block_bytes)
+        key = ('fetch', entry['version'], block)
+        try:
+            with open(self.fetch(path, entry, block), 'rb', buffering=0) as file:
+                data = os.pread(file.fileno(), size, start)
+        except FileNotFoundError:
+            self._losses[key] += 1
+            if self._losses[key] > LOSSES_MAX:
+                raise
+            del self._answers[key]
+            return self.read(path, entry, offset, size)
+        self._losses.pop(key, None)
+        if len(data) < size:
+            raise Refusal('changed', path)
+        return data
+
+    def report(self, refusal: Refusal) -> None:
+        """Returns when the executor knows the refusal."""
+        self._ask(('refuse', *refusal.fields.values()), {'ask': 'refuse', 'refusal': refusal.fields})
+
+    def accept(self, reply: JsonObject, resume: Callable[[Key], None]) -> None:
+        """Stores an answer, and resumes the requests that wait for it. Only these see a failure."""
+        key = self._keys.pop(reply['reply'])
+        self._asked.remove(key)
+        self._answers[key] = reply.get('value')
+        resume(key)
+        if 'value' not in reply:
+            self._answers.pop(key, None)
+
+    def forget(self) -> None:
+        """Forgets all answers. The executor knows which of them still hold."""
+        self._answers.clear()
+
+    def _keep_facts(self, path: str, facts: JsonObject) -> JsonObject:
+        """The first answer about a path holds for the whole part."""
+        return self._answers.setdefault(('stat', path), facts) or facts
+
+    def _ask(self, key: Key, question: JsonObject) -> JsonObject:
+        if key in self._answers:
+            answer = self._answers[key]
+            if answer is None:
+                raise Failure(errno.EIO)
+            return answer
+        if key not in self._asked:
+            number = next(self._numbers)
+            self._keys[number] = key
+            self._asked.add(key)
+            self._send({'id': number, **question})
+        raise Pending(key)
+
+
+def ask_together(questions: list[Callable[[], object]]) -> None:
+    """Sends all questions before it waits for one, so that their latencies overlap."""
+    last = None
+    for question in questions:
+        try:
+            question()
+        except Pending as pending:
+            last = pending
+    if last is not None:
+        raise last

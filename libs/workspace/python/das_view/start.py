@@ -1,0 +1,99 @@
+"""Starts the init, serves its mount, and removes both at the end."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import socket
+
+from das_sandbox import native
+from das_sandbox.remove_folder import remove_folder
+from das_sandbox.worker_namespace import write
+
+from .channel import Channel
+from .content import Disk
+from .init import WORKER_STREAMS, Init
+from .mounts import list_mount_points
+from .overlay import Overlay
+from .server import Server
+from .source import Source
+from .tree import Tree
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from das_sandbox.json_types import JsonObject
+
+DAEMON_CHANNEL, INIT_CHANNEL = 4, 5
+NAMESPACES = native.CLONE_NEWUSER | native.CLONE_NEWNS | native.CLONE_NEWPID | native.CLONE_NEWIPC
+# The ID with which the kernel shows users that a namespace does not know.
+NOBODY = 65534
+
+
+def run_view() -> None:
+    executor = Channel(DAEMON_CHANNEL)
+    with contextlib.suppress(EOFError), contextlib.ExitStack() as cleanup:
+        messages = []
+        while not messages:
+            messages = executor.receive()
+        plan = messages[0]['plan']
+        step = 'folders'
+        try:
+            cleanup.callback(remove_folder, plan['store'])
+            create_store(plan)
+            step = 'namespaces'
+            init = start_init(plan, executor, cleanup)
+        except OSError as fault:
+            return executor.send_failure(step, fault)
+        # An init that fails has told the executor, and sends no descriptors.
+        handles = socket.recv_fds(init, 1, 2)[1]
+        for handle in handles:
+            cleanup.callback(os.close, handle)
+        if handles:
+            owner = (plan['uid'], plan['gid'])
+            Server(executor, create_overlay(plan, executor), owner, *handles).serve(init.fileno())
+
+
+def create_store(plan: JsonObject) -> None:
+    os.umask(0o077)
+    os.mkdir(plan['store'])
+    # The table of mounts has real paths.
+    plan['store'] = os.path.realpath(plan['store'])
+    for name in ('root', 'shm', 'files'):
+        os.mkdir(os.path.join(plan['store'], name))
+
+
+def create_overlay(plan: JsonObject, executor: Channel) -> Overlay:
+    source = Source(executor.send, plan['blockBytes'])
+    disk = Disk(os.path.join(plan['store'], 'files'), plan['reserveBytes'])
+    return Overlay(Tree(source, disk, {**plan['texts'], **list_mount_points(plan)}, plan['folder']))
+
+
+def start_init(plan: JsonObject, executor: Channel, cleanup: contextlib.ExitStack) -> socket.socket:
+    """Returns a socket to the init. The cleanup waits until all processes of the namespaces have ended."""
+    ours, theirs = socket.socketpair()
+    pid = native.clone(NAMESPACES)
+    if pid == 0:
+        ours.close()
+        executor.socket.close()
+        Init(plan, Channel(INIT_CHANNEL), theirs).run()
+    cleanup.callback(os.waitpid, pid, 0)
+    cleanup.callback(os.kill, pid, signal.SIGKILL)
+    for handle in (theirs.detach(), INIT_CHANNEL, *WORKER_STREAMS):
+        os.close(handle)
+    map_users(pid, plan)
+    ours.send(b'.')
+    return ours
+
+
+def map_users(pid: int, plan: JsonObject) -> None:
+    """Gives the user of the worker the IDs of the submitter. If the node is root, the init stays root, because it must
+    reach the folders of the node. It needs an ID in the namespace too."""
+    account = plan.get('account')
+    if account is None:
+        write('/proc/%d/setgroups' % pid, 'deny')
+    for kind, own in (('uid', os.geteuid()), ('gid', os.getegid())):
+        inner = plan[kind]
+        spare = NOBODY - (inner == NOBODY)
+        pairs = [(inner, own)] if account is None else [(inner, account[kind]), (spare, own)]
+        write('/proc/%d/%s_map' % (pid, kind), ''.join('%d %d 1\n' % pair for pair in pairs))

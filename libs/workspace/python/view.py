@@ -1,0 +1,18 @@
+"""The root folder of one worker on a copy (ADR 83). Three processes take part:
+
+- The daemon (`server.py`) stays in the namespaces of the node. It answers the FUSE requests of the kernel.
+- The init (`init.py`) is the first process of the new namespaces. It mounts, and waits for the worker.
+- The worker runs the command, with the view as its root folder.
+
+Each of them ends when another one or the executor has ended. The mounts end with the namespaces.
+Argument: the folder of `das_sandbox`. The descriptors 1 to 3 belong to the worker. The descriptors 4 and 5 connect the
+daemon and the init to the executor. `src/view/messages.ts` declares their messages."""
+
+import os
+import sys
+
+# In isolated mode, the module search path does not include the folder of this file.
+sys.path[:0] = [os.path.dirname(os.path.abspath(__file__)), sys.argv[1]]
+from das_view.start import run_view
+
+run_view()

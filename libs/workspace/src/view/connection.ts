@@ -1,0 +1,59 @@
+import { createInterface } from 'node:readline';
+import type { Duplex } from 'node:stream';
+import { ViewEndedError } from './errors.js';
+import type { Notice, Reply, Request, ViewPlan } from './messages.js';
+
+/** The socket to the daemon or to the init of a view, with one JSON message in each line. */
+export class Connection {
+  /** Resolves when the socket is closed and all its messages are delivered. */
+  readonly closed: Promise<void>;
+  readonly #waiting = new Map<number, (reply: Reply | undefined) => void>();
+  #requests = 0;
+
+  constructor(
+    private readonly socket: Duplex,
+    onNotice: (notice: Notice) => void,
+  ) {
+    // An error means that the process has exited, which `closed` reports.
+    socket.on('error', () => undefined);
+    const lines = createInterface({ input: socket }).on('error', () => undefined);
+    lines.on('line', (line) => {
+      const message = parseLine(line);
+      if (message === undefined) return;
+      if ('reply' in message) this.#waiting.get(message.reply)?.(message);
+      else onNotice(message);
+    });
+    this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
+    void this.closed.then(() => this.#waiting.forEach((settle) => settle(undefined)));
+  }
+
+  send(message: Reply | { readonly plan: ViewPlan } | (Request & { readonly id: number })): void {
+    if (this.socket.writable) this.socket.write(`${JSON.stringify(message)}\n`);
+  }
+
+  /** @throws ViewEndedError; Error with the text of the reply. */
+  async request(request: Request): Promise<unknown> {
+    if (!this.socket.writable) throw new ViewEndedError();
+    const id = (this.#requests += 1);
+    this.send({ id, ...request });
+    const reply = await new Promise<Reply | undefined>((resolve) => this.#waiting.set(id, resolve));
+    this.#waiting.delete(id);
+    if (reply === undefined) throw new ViewEndedError();
+    if (reply.error !== undefined) throw new Error(reply.error);
+    return reply.value;
+  }
+
+  /** Makes the process exit. */
+  end(): void {
+    this.socket.end();
+  }
+}
+
+function parseLine(line: string): Reply | Notice | undefined {
+  try {
+    return JSON.parse(line) as Reply | Notice;
+  } catch {
+    // The process was killed while it wrote this line.
+    return undefined;
+  }
+}

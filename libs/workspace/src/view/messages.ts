@@ -1,0 +1,68 @@
+import type { CopyRefusal, FileEntry } from '@das/contracts';
+
+/* The messages between the executor and the processes of python/view.py. No item can reach their sockets, so they are not validated. */
+
+/** A file or folder of the node that the worker sees at `target`. */
+export interface ViewMount {
+  /** An empty text stands for an empty folder. */
+  readonly source: string;
+  readonly target: string;
+  readonly isWritable: boolean;
+  /** The start fails if `source` contains a link. */
+  readonly isExact?: boolean;
+}
+
+/** The first message to the daemon. */
+export interface ViewPlan {
+  /** A folder that the daemon creates for the written files. The worker does not see it. */
+  readonly store: string;
+  readonly argv: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  readonly folder: string;
+  readonly umask: number;
+  /** The IDs that the worker sees. */
+  readonly uid: number;
+  readonly gid: number;
+  /** The IDs that the worker has on the node. @default those of the executor */
+  readonly account: { readonly uid: number; readonly gid: number } | undefined;
+  /** The files that the view makes up, by their paths. */
+  readonly texts: Readonly<Record<string, string>>;
+  /** A mount follows those above it. */
+  readonly mounts: readonly ViewMount[];
+  readonly blockBytes: number;
+  readonly reserveBytes: number;
+  readonly sharedMemoryBytes: number;
+}
+
+/** The daemon answers the first two, and the init the others. */
+export type Request =
+  | { readonly ask: 'beginPart' | 'endPart' }
+  | { readonly ask: 'show'; readonly mount: ViewMount }
+  | { readonly ask: 'resize'; readonly bytes: number };
+
+/** What the daemon asks its source. */
+export type Question =
+  | { readonly ask: 'stat' | 'list'; readonly path: string }
+  | { readonly ask: 'fetch'; readonly path: string; readonly entry: FileEntry; readonly block: number }
+  | { readonly ask: 'refuse'; readonly refusal: CopyRefusal };
+
+/** The step at which a start has failed. `code` is the name of the system's error, or empty. */
+export interface StartFailure {
+  readonly step: 'namespaces' | 'device' | 'mount' | 'folders' | 'worker' | 'folder' | 'program';
+  readonly code: string;
+  readonly message: string;
+}
+
+/** `started` is the process ID of the worker on the node. `ended` is its exit code, or the negative number of a signal. */
+export type Notice =
+  | (Question & { readonly id: number })
+  | { readonly started: number }
+  | { readonly failed: StartFailure }
+  | { readonly ended: number };
+
+/** The reply to the request or question with this ID. It has no value after a failure. */
+export interface Reply {
+  readonly reply: number;
+  readonly value?: unknown;
+  readonly error?: string;
+}

@@ -1,0 +1,75 @@
+import { mkdir, mkdtemp, readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import process from 'node:process';
+import type { CopySettings } from '@das/contracts';
+import { getErrorMessage } from '@das/kernel';
+import { type NodeLimits, removeFolder } from '@das/sandbox';
+import { ViewStartError } from './errors.js';
+import { type ViewObstacle, explainFailure, namespaceSettings } from './obstacles.js';
+import type { ViewSource } from './ports.js';
+import { ViewLauncher } from './view-launcher.js';
+
+const settings: CopySettings = {
+  folder: '/',
+  home: '/',
+  uid: 1_000,
+  gid: 1_000,
+  umask: 0o022,
+  limits: {},
+  accounts: { passwd: '', group: '' },
+  variables: {},
+  secrets: [],
+};
+const bytes = 2 ** 20;
+const limits: NodeLimits = {
+  memoryBytes: bytes,
+  processes: 1,
+  fileBytes: bytes,
+  scratchBytes: bytes,
+  total: { memoryBytes: bytes, diskBytes: bytes },
+};
+const emptySource: ViewSource = {
+  stat: async () => ({ zone: 'software', error: 'ENOENT' }),
+  list: async () => ({ error: 'ENOENT' }),
+  fetch: async () => ({ error: 'ENOENT' }),
+  refuse: () => undefined,
+};
+
+/** Mounts an empty view with the Python of the node. Returns what prevents it, or undefined if this machine can run jobs on a copy. */
+export async function probeView(python: string): Promise<ViewObstacle | undefined> {
+  if (process.platform !== 'linux') return { reason: 'it does not run Linux', remedy: 'use a Linux machine' };
+  try {
+    await launchMissingProgram(python);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof ViewStartError))
+      return { reason: `it cannot start a view: ${getErrorMessage(error)}`, remedy: 'check DAS_PYTHON and TMPDIR' };
+    // The search for the program is the last step, and the view has answered it.
+    if (error.failure.step === 'program' && error.failure.code === 'ENOENT') return undefined;
+    return explainFailure(error.failure, await readKernelSettings());
+  }
+}
+
+async function launchMissingProgram(python: string): Promise<void> {
+  const root = await mkdtemp(join(tmpdir(), 'das-view-'));
+  try {
+    const folder = join(root, 'own');
+    await mkdir(folder);
+    const launcher = new ViewLauncher({ python, settings, source: emptySource });
+    await launcher.launch(
+      { file: '/missing', args: [], env: {} },
+      { folder, account: undefined, mark: 'probe', limits },
+    );
+  } finally {
+    await removeFolder(root);
+  }
+}
+
+async function readKernelSettings(): Promise<Record<string, string>> {
+  const read = async ({ name }: { readonly name: string }): Promise<[string, string]> => [
+    name,
+    (await readFile(`/proc/sys/${name.replace('.', '/')}`, 'utf8').catch(() => '')).trim(),
+  ];
+  return Object.fromEntries(await Promise.all(namespaceSettings.map(read)));
+}

@@ -1,0 +1,148 @@
+import type { ChildProcess } from 'node:child_process';
+import { readdir } from 'node:fs/promises';
+import { constants } from 'node:os';
+import process from 'node:process';
+import type { Duplex, Readable } from 'node:stream';
+import { getErrorMessage } from '@das/kernel';
+import { type Exit, type LaunchedProcess, NotStartedError, removeFolder } from '@das/sandbox';
+import { Connection } from './connection.js';
+import { ViewStartError } from './errors.js';
+import type { Notice, Question, Request, StartFailure, ViewPlan } from './messages.js';
+import type { PartWrites, View, ViewSource } from './ports.js';
+import { nodeFolder } from './view-plan.js';
+
+const errorChars = 500;
+
+/** A worker with its daemon and its init. `pid` is that of the worker, so the limits of a job do not apply to the daemon. */
+export class RunningView implements LaunchedProcess, View {
+  pid = 0;
+  readonly view: View = this;
+  /** The parent of the worker is the first process of its namespace. */
+  readonly start = { parent: 1 };
+  readonly channel: Duplex;
+  readonly stdout: Readable;
+  readonly stderr: Readable;
+  /** Resolves when the mounts and the written files are gone too. */
+  readonly exited: Promise<Exit>;
+  readonly #daemon: Connection;
+  readonly #init: Connection;
+  #onStarted = (): void => undefined;
+  #failure: StartFailure | undefined;
+  #exit: Exit | undefined;
+  #tempNames = new Set<string>();
+
+  constructor(
+    child: ChildProcess,
+    private readonly plan: ViewPlan,
+    private readonly source: ViewSource,
+    /** The path of $TMPDIR on the node. */
+    private readonly tempFolder: string,
+  ) {
+    const [, stdout, stderr, channel, daemon, init] = child.stdio as unknown as readonly Duplex[];
+    [this.stdout, this.stderr, this.channel] = [stdout!, stderr!, channel!];
+    this.#daemon = new Connection(daemon!, (notice) => this.#take(notice));
+    this.#init = new Connection(init!, (notice) => this.#take(notice));
+    this.exited = this.#waitForEnd(child);
+  }
+
+  /** Resolves when the worker runs its program. @throws NotStartedError. After an error, no process is left. */
+  async begin(): Promise<void> {
+    const started = new Promise<void>((resolve) => (this.#onStarted = resolve));
+    let errors = '';
+    // Node.js discards the unread output of a process that has exited.
+    const keepErrors = (): void => undefined;
+    this.stderr.on('readable', keepErrors);
+    this.#daemon.send({ plan: this.plan });
+    await Promise.race([started, this.exited]);
+    if (this.pid === 0) errors = String(this.stderr.read() ?? '').trim();
+    this.stderr.off('readable', keepErrors);
+    if (this.pid !== 0) return;
+    for (const stream of [this.channel, this.stdout, this.stderr]) stream.destroy();
+    if (this.#failure !== undefined) throw new ViewStartError(this.#failure);
+    throw new NotStartedError(`its view has ended: ${errors.slice(-errorChars) || 'it was killed'}`);
+  }
+
+  signal(signal: 'SIGTERM' | 'SIGKILL'): void {
+    if (this.#exit !== undefined) return;
+    try {
+      process.kill(-this.pid, signal);
+    } catch {
+      // The signal cannot be sent, because no process of the group is left.
+    }
+    // A process that waits for a file dies only when the daemon has answered or exited.
+    if (signal === 'SIGKILL') this.#daemon.end();
+  }
+
+  async bind(folder: string, as: Parameters<LaunchedProcess['bind']>[1]): Promise<string> {
+    const target = `${nodeFolder}/${as}`;
+    await this.#changeMounts({ ask: 'show', mount: { source: folder, target, isWritable: as === 'output' } });
+    return target;
+  }
+
+  resize(bytes: number): Promise<void> {
+    return this.#changeMounts({ ask: 'resize', bytes });
+  }
+
+  /** @throws ViewEndedError. */
+  async beginPart(): Promise<void> {
+    await this.#daemon.request({ ask: 'beginPart' });
+  }
+
+  /** Returns no changes after a refusal. @throws ViewEndedError; Error if the rest of a changed file cannot be fetched. */
+  async endPart(): Promise<PartWrites> {
+    const [reply, names] = await Promise.all([
+      this.#daemon.request({ ask: 'endPart' }),
+      // An item can remove the folder.
+      readdir(this.tempFolder).catch(() => []),
+    ]);
+    const hasLeftFiles = names.some((name) => !this.#tempNames.has(name));
+    this.#tempNames = new Set(names);
+    return { changes: (reply as Pick<PartWrites, 'changes'>).changes, hasLeftFiles };
+  }
+
+  async #changeMounts(request: Request): Promise<void> {
+    await this.#init.request(request).catch((cause: unknown) => {
+      throw new NotStartedError(getErrorMessage(cause), { cause });
+    });
+  }
+
+  #take(notice: Notice): void {
+    if ('failed' in notice) this.#failure ??= notice.failed;
+    else if ('ended' in notice) this.#exit = toExit(notice.ended);
+    else if ('started' in notice) {
+      this.pid = notice.started;
+      this.#onStarted();
+    } else {
+      // A source that rejects has already ended the part, with its reason.
+      void answer(this.source, notice).then(
+        (value) => this.#daemon.send({ reply: notice.id, value }),
+        () => this.#daemon.send({ reply: notice.id }),
+      );
+    }
+  }
+
+  async #waitForEnd(child: ChildProcess): Promise<Exit> {
+    await Promise.all([new Promise((resolve) => child.once('exit', resolve)), this.#daemon.closed, this.#init.closed]);
+    this.#exit ??= { code: null, signal: 'SIGKILL' };
+    // A killed daemon leaves its folder. If it cannot be deleted now, the next start of the node deletes or reports it.
+    await removeFolder(this.plan.store).catch(() => undefined);
+    return this.#exit;
+  }
+}
+
+async function answer(source: ViewSource, question: Question): Promise<object> {
+  if (question.ask === 'refuse') {
+    source.refuse(question.refusal);
+    return {};
+  }
+  if (question.ask === 'fetch') return source.fetch(question.path, question.entry, question.block);
+  if (question.ask === 'stat') return source.stat(question.path);
+  const listing = await source.list(question.path);
+  return 'names' in listing ? { names: [...listing.names] } : listing;
+}
+
+function toExit(status: number): Exit {
+  if (status >= 0) return { code: status, signal: null };
+  const [name] = Object.entries(constants.signals).find(([, number]) => number === -status) ?? [`signal ${-status}`];
+  return { code: null, signal: name };
+}

@@ -1,0 +1,215 @@
+// @tier always
+import { linkSync, mkdirSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import { fileBlockBytes } from '@das/contracts';
+import { needs } from '@das/testing/run';
+import { until } from '@das/testing';
+import { applyChanges } from '../testing/local-source.js';
+import { ViewBench } from '../testing/view-bench.js';
+
+let bench: ViewBench;
+let shell: Awaited<ReturnType<ViewBench['startShell']>>;
+const run = (line: string): Promise<string> => shell.run(line);
+const takeRefusals = () =>
+  bench.source.refusals
+    .splice(0)
+    .map(({ kind, path = '', detail }) => [kind, relative(bench.project, path), detail ?? []].flat());
+const listFetched = (name: string): string[] => bench.source.fetched.filter((one) => one.includes(`/${name}:`));
+
+function write(name: string, text: string | Buffer, mode = 0o644): string {
+  const path = join(bench.project, name);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, text, { mode });
+  return path;
+}
+
+async function endPart(): Promise<unknown[]> {
+  const { changes } = await shell.view.endPart();
+  return changes.map(({ change, content, wasRead }) =>
+    [
+      change.kind,
+      relative(bench.project, change.path),
+      content ? readFileSync(content, 'utf8') : [],
+      wasRead ? 'read' : [],
+    ].flat(),
+  );
+}
+
+beforeAll(async () => {
+  needs('fuse', 'python');
+  bench = new ViewBench();
+  for (const name of ['../notes/diary', '../.ssh/id', '../tools/lib']) write(name, 'text');
+  write('../notes/empty', '');
+  write('../notes/locked', 'text', 0o000);
+  write('../tools/fixed', 'text', 0o444);
+  shell = await bench.startShell();
+});
+afterAll(() => bench?.close());
+beforeEach(async () => {
+  for (const name of readdirSync(bench.project)) rmSync(join(bench.project, name), { recursive: true });
+  await shell.view.beginPart();
+});
+afterEach(() => expect(takeRefusals()).toEqual([]));
+
+describe('the zones of a view', () => {
+  it.each([
+    ['test -e ../.ssh/id', 'read', '../.ssh'],
+    ['cat ../notes/diary', 'read', '../notes/diary'],
+    ['cat ../notes/empty', 'read', '../notes/empty'],
+    ['ls ../notes', 'read', '../notes'],
+    ['ls ../tmp', 'read', '../tmp'],
+    ['echo x > ../notes/new', 'write', '../notes/new'],
+    ['echo x >> ../tools/lib', 'write', '../tools/lib'],
+    ['chmod +x ../tools/lib', 'write', '../tools/lib'],
+    ['rm ../tools/lib', 'write', '../tools/lib'],
+    ['mkdir new && echo x > new/a && mv new .git', 'write', '.git'],
+  ])('%s fails after a refusal', async (line, ...refusal) => {
+    expect(await run(line)).toMatch(/@[12]$/);
+    expect(takeRefusals()).toEqual([refusal]);
+  });
+
+  it.each(['cat ../notes/locked', 'echo x > ../tools/fixed'])('%s fails as it does for the submitter', async (line) => {
+    expect(await run(line)).toContain('Permission denied');
+  });
+
+  it('shows the attributes of private files, and the content of software', async () => {
+    expect(await run('stat -c %s ../notes/diary; cat ../tools/lib')).toBe('4\ntext');
+  });
+
+  it('keeps throwaway files for later parts, and returns none', async () => {
+    await run('mkdir ../tools/__pycache__ && echo x > ../tools/__pycache__/a');
+    expect(await endPart()).toEqual([]);
+    await shell.view.beginPart();
+    expect(await run('cat ../tools/__pycache__/a')).toBe('x');
+  });
+
+  it('permits temporary files, links and pipes that are gone when the part ends', async () => {
+    const line =
+      'mkdir ../tmp/d && echo x > ../tmp/d/a && ln -s ../tmp/d s && mkfifo p && ln s/a b && rm -r s p ../tmp/d';
+    expect(await run(line)).toBe('');
+    expect(await endPart()).toEqual([['file', 'b', 'x\n']]);
+  });
+
+  it('sees in each part what the submitter has changed in a work folder', async () => {
+    write('a', 'one');
+    write('d/gone', '');
+    expect(await run('cd d; cat ../a; test -e ../b || ls')).toBe('onegone');
+    write('a', 'two');
+    write('b', '!');
+    rmSync(join(bench.project, 'd/gone'));
+    await shell.view.beginPart();
+    expect(await run('cat ../a ../b; ls; /bin/pwd; cd ..')).toBe(`two!${bench.project}/d`);
+  });
+});
+
+describe('the end of a part', () => {
+  it('returns the changes in an order in which they can be applied, and says which old files were read', async () => {
+    for (const name of ['edited', 'log', 'replaced', 'same', 'old/a']) write(name, 'old\n');
+    await run(
+      'sed -i s/old/new/ edited; echo 2 >> log; echo 3 > replaced; cat same; rm -r old; mkdir -p t/u; echo 4 > t/u/f; mv t out',
+    );
+    expect(await endPart()).toEqual([
+      ['file', 'edited', 'new\n', 'read'],
+      ['file', 'log', 'old\n2\n', 'read'],
+      ['folder', 'out'],
+      ['folder', 'out/u'],
+      ['file', 'out/u/f', '4\n'],
+      ['file', 'replaced', '3\n'],
+      ['removal', 'old/a'],
+      ['removal', 'old'],
+    ]);
+    expect(readFileSync(join(bench.project, 'log'), 'utf8')).toBe('old\n');
+  });
+
+  it('returns a time that an item has set, and names that are not UTF-8', async () => {
+    await run(`touch -d @5 "$(printf 'a\\377')"`);
+    const { changes } = await shell.view.endPart();
+    expect(changes[0]?.change).toEqual({
+      kind: 'file',
+      path: `${bench.project}/a\udcff`,
+      mode: 0o644,
+      bytes: 0,
+      modifiedNs: '5000000000',
+    });
+  });
+
+  it.each([
+    ['echo x > ../tmp/a', 'leftover', '../tmp/a'],
+    ['ln -s a s', 'unsupported', 's', 'creates a link'],
+    ['ln a h', 'unsupported', 'a', 'creates a hard link'],
+    ['mkfifo p', 'unsupported', 'p', 'leaves a pipe or a socket'],
+    ['mv d e', 'unsupported', 'd', 'renames a folder'],
+    ['rm a; mkdir a', 'unsupported', 'a', 'replaces a file by a folder'],
+    ['echo x >> twin', 'unsupported', 'twin', 'changes a file that has several hard links'],
+    ['exec 7> open', 'unsupported', 'open', 'leaves a file open for writing'],
+  ])('%s is a refusal', async (line, ...refusal) => {
+    write('a', 'x');
+    linkSync(write('d/b', 'x'), join(bench.project, 'twin'));
+    await run(line);
+    expect(await endPart()).toEqual([]);
+    await run('exec 7>&-');
+    expect(takeRefusals()).toEqual([refusal]);
+  });
+
+  it('refuses a file that remains in /dev/shm', async () => {
+    await run('touch /dev/shm/a');
+    await endPart();
+    await run('rm /dev/shm/a');
+    expect(bench.source.refusals.splice(0)).toEqual([{ kind: 'leftover', path: '/dev/shm/a' }]);
+  });
+
+  it('refuses a write that comes too late to return', async () => {
+    await endPart();
+    await run('echo x > late');
+    expect(takeRefusals()).toEqual([['unsupported', 'late', 'changes a file after its part has ended']]);
+  });
+
+  it('reports new files in $TMPDIR once', async () => {
+    await run('mktemp');
+    expect((await shell.view.endPart()).hasLeftFiles).toBe(true);
+    await shell.view.beginPart();
+    expect((await shell.view.endPart()).hasLeftFiles).toBe(false);
+  });
+});
+
+describe('the blocks of a file', () => {
+  it('are fetched only where a huge file is read', async () => {
+    const path = write('huge', '');
+    truncateSync(path, 100 * 2 ** 30);
+    await run('ls -l; tail -c 1 huge; echo x >> huge');
+    await endPart();
+    expect(listFetched('huge')).toEqual([`${path}:409599`]);
+    expect(takeRefusals()).toEqual([['unsupported', 'huge', 'moves or changes a large file that it does not read']]);
+  });
+
+  it('keep their bytes around a write that crosses their border', async () => {
+    const bytes = Buffer.from(Array.from({ length: 3 * fileBlockBytes + 5 }, (_, index) => index % 251));
+    const path = write('large', bytes);
+    await run(`printf abcd | dd of=large bs=4 seek=${fileBlockBytes - 2} oflag=seek_bytes conv=notrunc`);
+    expect(listFetched('large')).toHaveLength(2);
+    applyChanges((await shell.view.endPart()).changes);
+    bytes.write('abcd', fileBlockBytes - 2);
+    expect(readFileSync(path).equals(bytes)).toBe(true);
+  });
+
+  it('are requested again after the cache has deleted them', async () => {
+    write('evicted', 'x'.repeat(fileBlockBytes));
+    await run('head -c 1 evicted');
+    for (const name of readdirSync(bench.source.cache)) rmSync(join(bench.source.cache, name));
+    expect(await run('tail -c 1 evicted')).toBe('x');
+    expect(listFetched('evicted')).toHaveLength(2);
+  });
+
+  it('are requested by several programs at the same time', async () => {
+    for (const name of ['left', 'right']) write(name, 'x');
+    const areBothRequested = (): boolean => listFetched('left').length + listFetched('right').length === 2;
+    bench.source.beforeFetch = (path) => path.startsWith(bench.project) && until(areBothRequested);
+    expect(await run('cat left & cat right; wait')).toBe('xx');
+  });
+
+  it('give an I/O error if the source fails', async () => {
+    write('away', 'x');
+    bench.source.beforeFetch = (path) => path.endsWith('/away') && Promise.reject(new Error('away'));
+    expect(await run('cat away')).toContain('Input/output error');
+  });
+});

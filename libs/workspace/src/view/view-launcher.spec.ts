@@ -1,0 +1,202 @@
+// @tier always
+import { spawnSync } from 'node:child_process';
+import { chmodSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import process from 'node:process';
+import { NotStartedError } from '@das/sandbox';
+import { isRunning, until } from '@das/testing';
+import { needs } from '@das/testing/run';
+import { type NodeKind, ViewBench, hostUid, python } from '../testing/view-bench.js';
+import { ViewEndedError } from './errors.js';
+import { probeView } from './probe-view.js';
+
+let bench: ViewBench;
+afterEach(() => bench?.close());
+
+const readStatus = (pid: number, field: string): number =>
+  Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+const listChildren = (pid: number): number[] =>
+  (readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number);
+const listStores = (): string[] => readdirSync(bench.scratch).filter((name) => name.endsWith('-view'));
+
+/** Creates a folder of the node that has one file, and that every user can change. */
+function createFolder(name: string): string {
+  const folder = join(bench.root, name);
+  mkdirSync(folder, { recursive: true });
+  chmodSync(folder, 0o777);
+  writeFileSync(join(folder, 'a'), name);
+  return folder;
+}
+
+describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s', (kind) => {
+  beforeEach(() => {
+    needs('fuse', 'mount', 'python');
+    bench = new ViewBench(kind);
+  });
+
+  it('runs a confined worker with the IDs of the submitter', async () => {
+    const { worker, view, run } = await bench.startShell();
+    expect(await run('id')).toBe('uid=1234(ada) gid=567(lab) groups=567(lab)');
+    expect(await run('echo $PPID $TMPDIR; ls $TMPDIR $DAS_WORKER_FOLDER/..')).toBe(
+      '1 /.das/own/tmp\n/.das/own/..:\nown\n\n/.das/own/tmp:',
+    );
+    expect(await run('cat /etc/hosts')).toBe(readFileSync('/etc/hosts', 'utf8').trim());
+    expect(readFileSync(`/proc/${worker.pid}/comm`, 'utf8')).toBe('sh\n');
+    expect(['Uid', 'Gid', 'CapPrm', 'Seccomp'].map((field) => readStatus(worker.pid, field))).toEqual([
+      hostUid,
+      hostUid,
+      0,
+      2,
+    ]);
+    for (const line of ['ls /proc/1/root/', 'ls /proc/1/fd/', 'unshare -U true', 'touch /dev/a', 'touch /.das/a'])
+      expect(await run(line)).toMatch(/denied|not permitted|Read-only/);
+    expect(await run('grep " /sys" /proc/mounts | grep -c " rw"')).toBe('0\n\n@1');
+    expect(await run('ls /proc/self/fd | xargs; echo x > /dev/null; echo x > new')).toBe('0 1 2 3 4');
+    expect((await view.endPart()).changes).toMatchObject([{ change: { kind: 'file', bytes: 2 } }]);
+  });
+
+  it('shows folders of the node, also after later parts have begun', async () => {
+    const [read, write, code] = [createFolder('home/project/data/set'), createFolder('out'), createFolder('code')];
+    const { worker, view, run } = await bench.startShell({ shared: { read: [read], write: [write] } });
+    expect(await worker.bind(code, 'code')).toBe('/.das/code');
+    await expect(worker.bind(`${code}/missing`, 'files')).rejects.toThrow(NotStartedError);
+    await worker.resize(2 ** 20);
+    await view.beginPart();
+    expect(
+      await run(`mkdir -p data/set; cat data/set/a /.das/code/a > ${write}/b; df --output=size /dev/shm | tail -n 1`),
+    ).toBe('1024');
+    expect(readFileSync(join(write, 'b'), 'utf8')).toBe('home/project/data/setcode');
+    for (const folder of [read, '/.das/code']) expect(await run(`touch ${folder}/b`)).toContain('Read-only');
+    expect(bench.source.fetched.filter((path) => path.startsWith(bench.root))).toEqual([]);
+  });
+
+  it.each(['worker', 'group', 'init', 'daemon'] as const)(
+    'leaves nothing if its %s is killed during a fetch',
+    async (victim) => {
+      writeFileSync(join(bench.project, 'slow'), 'x');
+      const { worker, view, run } = await bench.startShell();
+      bench.source.beforeFetch = (path) => path.endsWith('/slow') && new Promise(() => undefined);
+      await run('echo x > new; setsid cat slow &');
+      await until(() => bench.source.fetched.includes(`${bench.project}/slow:0`));
+      const init = readStatus(worker.pid, 'PPid');
+      const pids = { group: -worker.pid, init, daemon: readStatus(init, 'PPid') };
+      const all = [worker.pid, init, pids.daemon, ...listChildren(worker.pid)];
+      if (victim === 'worker') worker.signal('SIGKILL');
+      else process.kill(pids[victim], 'SIGKILL');
+      expect(await worker.exited).toEqual({ code: null, signal: 'SIGKILL' });
+      await until(() => !all.some(isRunning));
+      expect(listStores()).toEqual([]);
+      expect(readFileSync('/proc/self/mountinfo', 'utf8')).not.toContain(bench.root);
+      await expect(view.endPart()).rejects.toThrow(ViewEndedError);
+    },
+  );
+});
+
+describe('a view', () => {
+  beforeEach(() => {
+    needs('fuse', 'python');
+    bench = new ViewBench();
+  });
+
+  it('passes the output, the exit code and SIGTERM', async () => {
+    const worker = await bench.launch({ args: ['-c', 'trap "echo err >&2; exit 7" TERM; echo out; read a <&3'] });
+    const read = async (name: 'stdout' | 'stderr') =>
+      String(await new Promise((done) => worker[name].once('data', done)));
+    const errors = read('stderr');
+    expect(await read('stdout')).toBe('out\n');
+    worker.signal('SIGTERM');
+    expect([await errors, await worker.exited]).toEqual(['err\n', { code: 7, signal: null }]);
+  });
+
+  it.each([
+    [{ file: 'missing' }, {}, "No such file or directory: 'missing'"],
+    [{ folder: '/missing' }, {}, "No such file or directory: '/missing'"],
+    [{}, { shared: { read: ['/missing'], write: [] } }, 'its view cannot be mounted (folders)'],
+    [{}, { python: '/bin/cat' }, 'invalid option'],
+  ])('says why it cannot start: %j %j', async (command, more, reason) => {
+    await expect(bench.launch(command, more)).rejects.toThrow(reason);
+    expect(listStores()).toEqual([]);
+  });
+
+  it('shows the folders of a job at the requested path, without their hidden places', async () => {
+    const [path, secret, as] = [createFolder('real'), createFolder('real/secret'), join(bench.root, 'alias')];
+    const shown = { path, isWritable: false };
+    const hidden = [{ path: secret, isFolder: true }];
+    const { run } = await bench.startShell({
+      folders: { job: 'j', home: '/', shown: [shown], requested: [{ ...shown, as }], hidden },
+    });
+    expect(await run(`cat ${as}/a; find ${as}/secret ${secret} -type f`)).toBe('real');
+  });
+
+  describe('with a GPU', () => {
+    const before = process.env;
+    afterEach(() => void (process.env = before));
+
+    it('shows the device and the driver of the node', async () => {
+      const folder = createFolder('driver');
+      for (const name of ['libcuda.so.1', 'libcudart.so.12']) writeFileSync(join(folder, name), name);
+      process.env = { ...before, LD_LIBRARY_PATH: folder };
+      const { run } = await bench.startShell({ gpus: [{ id: '0', device: '/dev/ptmx', folders: [] }] });
+      expect(
+        await run('test -c /dev/ptmx && cd $LD_LIBRARY_PATH && cat libcuda.so.1 && ! test -e libcudart.so.12'),
+      ).toBe('libcuda.so.1');
+    });
+  });
+
+  it('leaves nothing if the executor is killed', () => {
+    const script = `
+      import json, os, socket, subprocess, sys
+      pairs = [socket.socketpair() for _ in range(3)]
+      def take_streams():
+          for number, high in enumerate([os.dup2(pair[1].fileno(), 100 + at) for at, pair in enumerate(pairs)], 3): os.dup2(high, number)
+      daemon = subprocess.Popen([sys.executable, '-B', *sys.argv[2:]], preexec_fn=take_streams, close_fds=False)
+      pairs[1][0].sendall(sys.argv[1].encode() + b'\\n')
+      print(json.loads(pairs[1][0].makefile().readline())['ask'])
+      print(open('/proc/%d/task/%d/children' % (daemon.pid, daemon.pid)).read())`.replaceAll('\n      ', '\n');
+    const sizes = { blockBytes: 1, reserveBytes: 0, sharedMemoryBytes: 4_096 };
+    const plan = { store: join(bench.scratch, 'w-view'), folder: '/', uid: 1, gid: 1, texts: {}, mounts: [], ...sizes };
+    const programs = ['../../python/view.py', '../../../sandbox/python'].map((path) => join(__dirname, path));
+    // The call returns when all processes have closed the output.
+    const { stdout } = spawnSync(python, ['-c', script, JSON.stringify(plan), ...programs], { encoding: 'utf8' });
+    const [ask, init] = stdout.split('\n');
+    expect([ask, Number(init) > 0, isRunning(Number(init)), listStores()]).toEqual(['stat', true, false, []]);
+  });
+
+  it('is a refusal if the disk of the node is full', async () => {
+    needs('mount');
+    const small = join(bench.root, 'small-python');
+    const script = `mount -t tmpfs -o size=1m none ${bench.root}/small && cp -a ${bench.scratch}/. ${bench.root}/small && mount --bind ${bench.root}/small ${bench.scratch} && exec ${python} "$@"`;
+    createFolder('small');
+    writeFileSync(small, `#!/bin/sh\nexec unshare --mount sh -c '${script}' sh "$@"\n`, { mode: 0o755 });
+    const { run } = await bench.startShell({ python: small });
+    expect(await run('head -c 2M /dev/zero > large')).toContain('No space left on device');
+    expect(bench.source.refusals).toEqual([{ kind: 'nodeDisk', detail: 'ENOSPC' }]);
+  });
+});
+
+describe('probeView', () => {
+  it('finds no obstacle on a machine with FUSE', async () => {
+    needs('fuse', 'python');
+    expect(await probeView(python)).toBeUndefined();
+  });
+
+  it.each([
+    ['mount -t tmpfs none /dev', 'it has no /dev/fuse', 'modprobe fuse'],
+    ['echo 0 > /proc/sys/user/max_user_namespaces', 'it permits no user namespaces', 'in a container'],
+    [
+      'mount --bind /dev/fuse /dev/fuse && mount -o remount,bind,nodev /dev/fuse',
+      'it cannot open /dev/fuse',
+      'chmod 666 /dev/fuse',
+    ],
+  ])('explains a machine after %s', async (line, reason, remedy) => {
+    needs('fuse', 'python');
+    bench = new ViewBench();
+    const path = join(bench.root, 'python');
+    writeFileSync(
+      path,
+      `#!/bin/sh\nexec unshare --map-root-user --mount sh -c '${line} && exec ${python} "$@"' sh "$@"\n`,
+      { mode: 0o755 },
+    );
+    expect(await probeView(path)).toEqual({ reason, remedy: expect.stringContaining(remedy) });
+  });
+});

@@ -1,0 +1,58 @@
+import { chown, mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { CopySettings } from '@das/contracts';
+import {
+  type Command,
+  type LaunchContext,
+  type LaunchedProcess,
+  type Launcher,
+  createLibraryEnvironment,
+  reaperPath,
+  spawnProcess,
+} from '@das/sandbox';
+import type { View, ViewSource } from './ports.js';
+import { RunningView } from './running-view.js';
+import { type SharedPaths, createViewPlan, tempName } from './view-plan.js';
+
+/** This module is two folders below its package, both in `src` and in `dist`. */
+const program = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'python', 'view.py');
+
+export interface ViewLauncherOptions {
+  /** The interpreter of the node, which runs the daemon. */
+  readonly python: string;
+  readonly settings: CopySettings;
+  readonly source: ViewSource;
+  /** Folders of the node that the worker sees at the same path, besides those of `LaunchContext.folders`. */
+  readonly shared?: SharedPaths | undefined;
+}
+
+/** A worker whose root folder is a view. The view ends with the worker. */
+export type ViewProcess = LaunchedProcess & { readonly view: View };
+
+/** Starts a program of the submitter in a view of the submitter's files, with the network of the node. */
+export class ViewLauncher implements Launcher {
+  constructor(private readonly options: ViewLauncherOptions) {}
+
+  /**
+   * Resolves when the program runs, which needs answers of the source. `command.file` and `command.folder` are paths of the view.
+   * @throws NotStartedError; the errors of the file system. After an error, no process is left.
+   */
+  async launch(command: Command, context: LaunchContext): Promise<ViewProcess> {
+    const { python, source } = this.options;
+    const plan = await createViewPlan(this.options, command, context);
+    const tempFolder = join(context.folder, tempName);
+    await mkdir(tempFolder, { mode: 0o700 });
+    if (context.account !== undefined) await chown(tempFolder, context.account.uid, context.account.gid);
+    const child = await spawnProcess(python, ['-I', '-S', '-B', '-X', 'utf8', program, dirname(reaperPath)], {
+      cwd: '/',
+      env: createLibraryEnvironment(),
+      // Ctrl-C in the terminal of the node must reach only the executor.
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe', 'pipe', 'pipe'],
+    });
+    const running = new RunningView(child, plan, source, tempFolder);
+    await running.begin();
+    return running;
+  }
+}

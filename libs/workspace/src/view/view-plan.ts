@@ -1,0 +1,109 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { type CopySettings, fileBlockBytes, limits } from '@das/contracts';
+import { type Command, type JobFolders, type LaunchContext, listGpuAccess } from '@das/sandbox';
+import { findDriverFiles } from './driver-files.js';
+import type { ViewMount, ViewPlan } from './messages.js';
+
+/** The folder below which a worker sees folders of the node. */
+export const nodeFolder = '/.das';
+/** The worker's private folder. */
+export const ownFolder = `${nodeFolder}/own`;
+/** The name of $TMPDIR in the worker's private folder. */
+export const tempName = 'tmp';
+const driverFolder = `${nodeFolder}/driver`;
+
+/** The modules that the submitter's file names would ask services of the submitter's machine. */
+const nameServices = 'passwd: files\ngroup: files\nhosts: files dns\n';
+
+/** Folders of the node that the worker sees at the same path. */
+export interface SharedPaths {
+  readonly read: readonly string[];
+  readonly write: readonly string[];
+}
+
+/** Adds the variables that name folders of the node. The launcher does this itself, so only variables that replace its own need it. */
+export function addViewVariables(variables: Command['env'], hasGpus: boolean): Command['env'] {
+  const prependDriver = (name: string): string => [driverFolder, variables[name]].filter(Boolean).join(':');
+  return {
+    ...variables,
+    DAS_WORKER_FOLDER: ownFolder,
+    TMPDIR: `${ownFolder}/${tempName}`,
+    ...(hasGpus && { LD_LIBRARY_PATH: prependDriver('LD_LIBRARY_PATH') }),
+    ...(hasGpus && variables['PATH'] !== undefined && { PATH: prependDriver('PATH') }),
+  };
+}
+
+/** Returns all that the processes of a view need for their start. */
+export async function createViewPlan(
+  { settings, shared }: { readonly settings: CopySettings; readonly shared?: SharedPaths | undefined },
+  command: Command,
+  context: LaunchContext,
+): Promise<ViewPlan> {
+  const hasGpus = (context.gpus?.length ?? 0) > 0;
+  const mounts = [
+    ...(existsSync('/sys') ? [showInPlace('/sys', false)] : []),
+    { source: context.folder, target: ownFolder, isWritable: true },
+    ...(shared?.read ?? []).map((path) => showInPlace(path, false)),
+    ...(shared?.write ?? []).map((path) => showInPlace(path, true)),
+    ...(context.folders === undefined ? [] : listJobMounts(context.folders)),
+    ...(hasGpus ? await listGpuMounts(context) : []),
+  ];
+  return {
+    // The reaper and the next start of the node delete it, because its name begins like that of a worker's folder.
+    store: `${context.folder}-view`,
+    argv: [command.file, ...command.args],
+    env: addViewVariables(command.env, hasGpus),
+    folder: command.folder ?? ownFolder,
+    umask: settings.umask,
+    uid: settings.uid,
+    gid: settings.gid,
+    account: context.account,
+    texts: await readTexts(settings),
+    mounts: mounts.sort((one, other) => one.target.length - other.target.length),
+    blockBytes: fileBlockBytes,
+    reserveBytes: limits.freeDiskBytesMin,
+    sharedMemoryBytes: context.limits.memoryBytes,
+  };
+}
+
+const showInPlace = (path: string, isWritable: boolean): ViewMount => ({ source: path, target: path, isWritable });
+
+/** Shows each folder at its real path and at the requested one, and covers the hidden places in both. */
+function listJobMounts({ shown, requested, hidden }: JobFolders): ViewMount[] {
+  const places = [
+    ...shown.map((folder) => ({ ...folder, as: folder.path })),
+    ...requested.filter(({ as, path }) => as !== path),
+  ];
+  return places.flatMap(({ path, as, isWritable }) => [
+    { source: path, target: as, isWritable, isExact: true },
+    ...hidden
+      .filter((place) => place.path.startsWith(`${path}/`))
+      .map((place) => ({
+        source: place.isFolder ? '' : '/dev/null',
+        target: `${as}${place.path.slice(path.length)}`,
+        isWritable: false,
+      })),
+  ]);
+}
+
+async function listGpuMounts({ gpus }: LaunchContext): Promise<ViewMount[]> {
+  const devices = listGpuAccess(gpus).devices.filter((path) => existsSync(path));
+  const files = [...(await findDriverFiles())];
+  return [
+    ...devices.map((path) => showInPlace(path, true)),
+    ...files.map(([name, source]) => ({ source, target: `${driverFolder}/${name}`, isWritable: false })),
+  ];
+}
+
+async function readTexts({ accounts }: CopySettings): Promise<ViewPlan['texts']> {
+  // The C library treats a missing file like an empty one.
+  const readOwn = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
+  return {
+    '/etc/passwd': accounts.passwd,
+    '/etc/group': accounts.group,
+    '/etc/nsswitch.conf': nameServices,
+    '/etc/resolv.conf': await readOwn('/etc/resolv.conf'),
+    '/etc/hosts': await readOwn('/etc/hosts'),
+  };
+}
