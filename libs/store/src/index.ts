@@ -18,7 +18,7 @@ export {
   type Committed,
   type ErrorLine,
 } from './core/commit.js';
-export { type NodeWork, addNodeWork, listParticipants } from './core/participants.js';
+export { type NodeWork, addNodeWork, listParticipants } from './ports/participants.js';
 export { checkRows, isRowInside } from './core/commit-check.js';
 export {
   createPart,

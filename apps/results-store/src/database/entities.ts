@@ -138,7 +138,7 @@ class CommitCounterEntity {
   @Column('int') last_no!: number;
 }
 
-/** What a node has committed for a job with a workspace. */
+/** The sum of a node's commits for a job with a workspace. */
 @Entity('job_nodes')
 class JobNodeEntity {
   @PrimaryColumn('int') job_no!: number;

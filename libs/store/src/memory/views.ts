@@ -10,7 +10,7 @@ import {
 } from '@das/contracts';
 import type { PartId } from '@das/kernel';
 import { takeOutputPage } from '../core/pages.js';
-import { listParticipants } from '../core/participants.js';
+import { listParticipants } from '../ports/participants.js';
 import { calculateHookCooldown } from '../core/outcome.js';
 import { type StoredPart, toOpenPart, isPartOpen, toPartView } from '../core/parts.js';
 import { takeFittingJson, takeFittingParts, pages } from '../ports/reply-pages.js';

@@ -5,7 +5,7 @@ import { type Committed, decideCommit, isSameCommit } from '../core/commit.js';
 import { checkRows, isRowInside } from '../core/commit-check.js';
 import type { PartTally } from '../core/advance-decision.js';
 import { decideAdvance, decideCancel, hasEndedJob, completesJob, isWholeResult } from '../core/advance.js';
-import { addNodeWork } from '../core/participants.js';
+import { addNodeWork } from '../ports/participants.js';
 import { decideSave } from '../core/save-plan.js';
 import { checkKeptResults } from '../core/input.js';
 import { createPart, toOpenPart, isPartOpen, mayCommit } from '../core/parts.js';

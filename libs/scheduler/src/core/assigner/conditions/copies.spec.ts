@@ -103,7 +103,7 @@ describe('a node that needs a copy', () => {
     expect(listSent(report('lab'))).toEqual(['lab map:0-1 final']);
   });
 
-  it('is asked again after its restart', () => {
+  it('gets a part without `copy` after its restart', () => {
     startTrial();
     lose('lab');
     expect(listSent(report('lab'))).toEqual(['lab map:1-2 plain']);
@@ -238,7 +238,7 @@ describe('a failure on trial', () => {
     expect(listNotes()).toEqual([note]);
   });
 
-  it('runs on the copy again if no node is in place any more', () => {
+  it('runs on the copy again if no node is in place', () => {
     expect(listSent(lose('own'))).toEqual(['lab map:1-2 final']);
     expect(commit('lab').notes).toEqual([]);
   });
@@ -276,6 +276,13 @@ describe('a refusal on a copy', () => {
     expect(findFailure()).toEqual({ ...refused, message });
   });
 
+  it('has few notes with many nodes', () => {
+    const names = Array.from({ length: 15 }, (_, index) => `lab-${index}`);
+    start(Object.fromEntries(names.map((name) => [name, 1])));
+    for (const name of names) giveBack(name, refused);
+    expect(listNotes().filter((note) => note.includes('left the job'))).toHaveLength(11);
+  });
+
   it('lets the job wait if its own node is down', () => {
     start({ lab: 1 });
     giveBack('lab', refused);
@@ -283,10 +290,10 @@ describe('a refusal on a copy', () => {
   });
 });
 
-describe('a file service that is away', () => {
+describe('a file service that is unavailable', () => {
   const text = 'waiting for files from own. On that machine, run: das results j';
 
-  it('lets the job wait without a limit, with one note, and one part asks again', () => {
+  it('lets the job wait without a limit, with one note, and one part tests the service', () => {
     start({ lab: 2 }, createRecord(2));
     giveBack('lab', away);
     for (let round = 0; round < 2 * cluster.state.config.returnsMax; round++) {

@@ -25,7 +25,7 @@ interface NamedPart {
 
 type SizedNode = Pick<TrackedNode, 'node' | 'slots'>;
 
-/** What the leader knows about the nodes that can run one job only on a copy. `conditions/copies.ts` has the rules that change it. */
+/** The state of the nodes that can run one job only on a copy. `conditions/copies.ts` has the rules that change it. */
 export class Copying {
   readonly nodes = new Map<NodeId, CopyStage>();
   /** The open parts that have started in place, or that a copy has given up. */

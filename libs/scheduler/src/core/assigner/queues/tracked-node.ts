@@ -13,9 +13,9 @@ export interface LiveAttempt {
   readonly node: NodeId;
   /** The attempt started while another attempt of its part was live. */
   readonly isSecond: boolean;
-  /** What the assignment permits on a copy. Omitted for an attempt that was loaded from the store. */
+  /** The field `copy` of the assignment. Omitted for an attempt that was loaded from the store. */
   copy?: Assignment['copy'];
-  /** The attempt is one of the first on its copy. It waits for files, so its duration says nothing about the items. */
+  /** The attempt is one of the first on its copy. It waits for files, so its duration is not typical of the items. */
   readonly isFetching: boolean;
   /** Expected end of the attempt. Infinity if it is unknown. */
   endsAt: number;

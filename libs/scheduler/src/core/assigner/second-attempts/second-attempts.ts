@@ -71,7 +71,7 @@ function needsSecond(state: AssignerState, { job, part, node }: Located, itemMs:
 
 /** Returns whether the user permits second attempts, or the sandbox of the node proves that the job has no effects outside of it. */
 function mayRunTwice({ record, copying }: TrackedJob, { node, isConfined }: TrackedNode): boolean {
-  // A copy returns its files before its commit, so the attempt that loses could overwrite those of the winner.
+  // A copy returns its files before its commit, so the attempt that loses could overwrite the files of the winner.
   if (copying.nodes.has(node)) return false;
   const { secondAttempts, network = false, write = [], gpus = 0, rate } = record.spec.options;
   const isSandboxed = isConfined && record.spec.workspace === undefined;

@@ -1,7 +1,7 @@
 import { type CommitRequest, type JobEvent, type Participant, participantsMax } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
 
-/** What one node has committed for a job with a workspace. `fetchedBytes` is undefined if it has only run in place. */
+/** The sum of one node's commits for a job with a workspace. `fetchedBytes` is undefined if it has only run in place. */
 export interface NodeWork {
   readonly node: NodeId;
   readonly items: number;
