@@ -101,7 +101,7 @@ export const executorConfig = z.object({
   ),
   DAS_FILE_CACHE_BYTES_MAX: integerSetting(
     { min: limits.inputFileBytesPerPartMax, default: 8 * 1024 * mib },
-    'Maximum size of the input files of jobs on this node (bytes). If it is exceeded, the least recently used files are deleted, except for files in use.',
+    'Maximum size of the input files of jobs on this node (bytes). If it is exceeded, the least recently used files are deleted, except for files in use. The same limit applies separately to the files that copies have fetched.',
   ),
   DAS_OBJECTS: textSetting(
     'Storage for objects, see results-store. If it is a folder, the executor links files instead of copying them.',
@@ -152,6 +152,10 @@ export class ExecutorSettings extends createSettings(executorConfig) {}
 /** Returns the directory for bundles and packages. Parts of it are mounted in sandboxes. */
 export const getCodeCacheFolder = ({ DAS_CODE_CACHE, DAS_HOME }: ExecutorConfig, node: string): string =>
   resolve(DAS_CODE_CACHE ?? `${DAS_HOME}/code`, node);
+
+/** Returns the directory for the blocks that copies have fetched. No sandbox shows it. */
+export const getCopyCacheFolder = ({ DAS_HOME }: ExecutorConfig, node: string): string =>
+  resolve(DAS_HOME, 'copies', node);
 
 /** Returns the directory for the private directories of workers. */
 export const getScratchFolder = ({ DAS_SCRATCH, DAS_HOME }: ExecutorConfig, node: string): string =>

@@ -1,4 +1,5 @@
 export { toStamp, toTypedPath } from './core/paths.js';
+export { type KnownFile, type WantedBlock, measureBlock, planPack } from './core/packs.js';
 export { comparePlaces } from './core/places.js';
 export {
   type JobNote,
@@ -9,6 +10,7 @@ export {
   findForgery,
 } from './core/proof.js';
 export { fitProcessLimits } from './core/process-limits.js';
+export { explainRefusal } from './core/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';

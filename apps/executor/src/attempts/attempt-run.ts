@@ -1,7 +1,8 @@
 import { StoppedError, waitUnlessStopped } from '@das/store-client';
-import { type Assignment, type JobSpec, graceMsDefault, getOpenInput } from '@das/contracts';
+import { type Assignment, Fault, type JobSpec, graceMsDefault, getOpenInput } from '@das/contracts';
 import {
   type EffectiveLimits,
+  NodeIncompatibleError,
   type PooledWorker,
   type RunResult,
   WorkerExitedError,
@@ -64,7 +65,8 @@ export class AttemptRun {
         ? new CommandRun(context, assignment, spec.options.limits?.partOutputBytes)
         : undefined;
     this.#bounds = combineLimits(spec.options.limits ?? {}, context.limits);
-    this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs);
+    const isWaiting = (): boolean => this.#environment.copy?.isWaiting === true;
+    this.#stopper = new WorkerStopper(context.clock, spec.options.timeoutMs, this.#bounds.wallMs, isWaiting);
     const fetched = assignment.kind === 'map' && spec.input.kind !== 'range';
     this.#stop.signal.addEventListener('abort', () => this.#input.abort());
     this.#pages = fetched ? new ItemPages(store, assignment, this.#input.signal) : undefined;
@@ -177,15 +179,23 @@ export class AttemptRun {
     try {
       const commit = await this.#attempt.locks.guard(this.#runAll());
       return this.#attempt.addTiming(commit);
-    } catch (error) {
+    } catch (thrown) {
+      const error = this.#explain(thrown);
       if (this.isStopped || !isPermanent(error)) throw error;
       return this.#attempt.addTiming(this.#attempt.part.toRefusalCommit(error));
     }
   }
 
+  /** Returns the first cause of an error. A command that runs once and has started cannot move, so a refusal of its copy fails it. */
+  #explain(thrown: unknown): unknown {
+    const failure = this.#environment.copy?.failure;
+    if (!(failure instanceof NodeIncompatibleError) || this.preventStart().unstarted !== false) return failure ?? thrown;
+    return new Fault('WORKSPACE_UNAVAILABLE', failure.message, { hint: failure.hint });
+  }
+
   async #runAll(): Promise<Commit> {
     checkJobLimits(this.spec, this.context);
-    this.#environment = await this.context.environments.open(this.spec);
+    this.#environment = await this.context.environments.open(this.spec, this.assignment, this.#stop.signal);
     if (isWidened(this.spec, this.assignment, this.context)) this.context.pools.stopIdle();
     await withSpan('items-read', {}, () =>
       Promise.all([
@@ -199,7 +209,7 @@ export class AttemptRun {
     const { python, gpus } = options;
     this.#attempt.enter('start');
     const keepMs = getOpenInput(this.spec)?.idleMs;
-    const { binding } = this.#environment;
+    const { binding, copy } = this.#environment;
     const worker = await this.context.pools.acquire({ ...binding, language, job, generation, python, gpus, keepMs });
     const logs = new AttemptLogs(this.context, this.assignment, this.#bounds, this.#environment.mask);
     worker.onPrint = logs.hear;
@@ -207,7 +217,9 @@ export class AttemptRun {
     this.#stopper.setWorker((this.#worker = worker));
     try {
       this.#check();
+      await copy?.begin(worker);
       const commit = await withSpan('worker-run', {}, () => this.#runIn(worker));
+      await copy?.complete(commit, worker);
       await drainEventLoop();
       if (worker.loaded && this.#command === undefined) this.context.pools.release(worker);
       else worker.kill();
@@ -284,7 +296,7 @@ export class AttemptRun {
   }
 
   async #work(worker: PooledWorker): Promise<RunResult> {
-    const pages = this.#pages?.next;
+    const pages = this.#pages && (this.#environment.copy?.watchItems(this.#pages.next) ?? this.#pages.next);
     if (this.#hasFiles && pages !== undefined)
       this.#files = await this.context.code.files.createPages(worker, pages, this.assignment.from);
     const { stdin } = this.spec.command ?? {};

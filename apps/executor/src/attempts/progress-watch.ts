@@ -13,14 +13,15 @@ const suspensionFactor = 2;
 export const importing = { readPosition: () => ({ item: undefined, counter: 0 }), waitsForUs: false };
 
 /**
- * Calls `stuck` once if the worker makes no progress for `timeoutMs`. Time does not count while the worker waits for this node, or while
- * the node is suspended.
+ * Calls `stuck` once if the worker makes no progress for `timeoutMs`. Time does not count while the worker waits for this node, while
+ * `isWaiting` returns true, or while the node is suspended.
  */
 export function watchProgress(
   worker: Pick<RuntimeWorker, 'readPosition' | 'waitsForUs'>,
   clock: Clock,
   timeoutMs: number,
   onStuck: () => void,
+  isWaiting = (): boolean => false,
 ): Cancel {
   let last = worker.readPosition();
   let since: number = clock.monotonic();
@@ -33,7 +34,7 @@ export function watchProgress(
     checkedMs = nowMs;
     if (gapMs > suspensionFactor * checkMs) since += gapMs;
     const moved = now.item !== last.item || now.counter !== last.counter;
-    if (moved || worker.waitsForUs) {
+    if (moved || worker.waitsForUs || isWaiting()) {
       last = now;
       since = nowMs;
     } else if (nowMs - since >= timeoutMs) {

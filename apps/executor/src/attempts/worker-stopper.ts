@@ -18,6 +18,8 @@ export class WorkerStopper {
     /** Maximum time without progress. Undefined: no limit. */
     private readonly timeoutMs: number | undefined,
     private readonly wallMs: number | undefined,
+    /** Returns whether the worker waits for a file of a copy. */
+    private readonly isWaiting: () => boolean,
   ) {}
 
   get reason(): StopReason | undefined {
@@ -42,7 +44,7 @@ export class WorkerStopper {
 
   /** Limits the time of the import. */
   watchImport(): Cancel {
-    return watchProgress(importing, this.clock, this.importMs, () => this.stop('importing'));
+    return watchProgress(importing, this.clock, this.importMs, () => this.stop('importing'), this.isWaiting);
   }
 
   /** Limits the time without progress, and the total time of the part. */
@@ -50,7 +52,7 @@ export class WorkerStopper {
     const { timeoutMs, wallMs } = this;
     const cancels: Cancel[] = [];
     if (timeoutMs !== undefined)
-      cancels.push(watchProgress(worker.runtime, this.clock, timeoutMs, () => this.stop('stuck')));
+      cancels.push(watchProgress(worker.runtime, this.clock, timeoutMs, () => this.stop('stuck'), this.isWaiting));
     if (wallMs !== undefined) cancels.push(this.clock.callAfter(wallMs, () => this.stop('wall')));
     return () => cancels.forEach((cancel) => cancel());
   }

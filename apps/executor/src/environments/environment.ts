@@ -1,9 +1,25 @@
-import type { JobSpec } from '@das/contracts';
+import type { Assignment, JobSpec } from '@das/contracts';
+import type { Commit } from '@das/execution';
 import type { ProcessLimits } from '@das/sandbox';
-import type { LanguageBinding, ScriptJob } from '@das/workers';
+import type { LanguageBinding, Pages, PooledWorker, ScriptJob } from '@das/workers';
 import type { SecretMask } from '../variables/secret-mask.js';
 
-/** All that differs between a sandbox job and a job in place on one node. */
+/** The steps that only a part on a copy has. */
+export interface PartCopy {
+  /** Set after a refusal, or if the file service is away. The worker was killed then, so other errors are only consequences. */
+  readonly failure: Error | undefined;
+  /** Whether the worker waits for a file. Timeouts do not count this time. */
+  readonly isWaiting: boolean;
+  readonly fetchedBytes: number;
+  /** Must be called before the worker gets the part. */
+  begin(worker: PooledWorker): Promise<void>;
+  /** Learns which files the items name. */
+  watchItems(pages: Pages): Pages;
+  /** Returns the files of the part to the submitter. @throws if the commit must not be sent. */
+  complete(commit: Commit, worker: PooledWorker): Promise<void>;
+}
+
+/** All that differs between a sandbox, a job in place and a copy on one node. */
 export interface JobEnvironment {
   /** Selects the pool, and with it the launcher. */
   readonly binding: Omit<LanguageBinding, 'job' | 'generation' | 'language'>;
@@ -13,10 +29,11 @@ export interface JobEnvironment {
   readonly processLimits?: ProcessLimits | undefined;
   /** Hides the values of `--env` in logs and failures. */
   readonly mask: SecretMask;
+  readonly copy?: PartCopy;
 }
 
 /** One way to run jobs. */
 export interface Environments {
-  /** @throws NodeIncompatibleError if this node cannot run the job. Nothing was started then. */
-  open(spec: JobSpec): Promise<JobEnvironment>;
+  /** @throws NodeIncompatibleError if this node cannot run the job. Nothing was started then. `signal` ends the attempt. */
+  open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment>;
 }

@@ -13,10 +13,18 @@ export interface CheckedProof {
 /** The parts of a job follow each other quickly, so they share one check for this time (ms). */
 const trustMs = 2_000;
 const checksMax = 16;
+const sandboxHint = 'To use this node, add --sandbox';
 
 /** Returns the error of a node that does not run a job in place. */
-export const createRefusal = (reason: string, hint = 'To use this node, add --sandbox'): NodeIncompatibleError =>
+export const createRefusal = (reason: string, hint = sandboxHint): NodeIncompatibleError =>
   new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', reason, hint);
+
+/** This node lacks the account or the files of the submitter, so it can run the job only on a copy. */
+export class NotSharedError extends NodeIncompatibleError {
+  constructor(reason: string) {
+    super('WORKSPACE_UNAVAILABLE', reason, sandboxHint);
+  }
+}
 
 /** Decides whether this node has the account and the files of a submitter. */
 export class ProofChecker {
@@ -44,17 +52,17 @@ export class ProofChecker {
   async #check(workspace: string): Promise<CheckedProof> {
     const proof = await this.proofs.readProof(workspace);
     if (proof === undefined)
-      throw createRefusal(`it does not share your account and home (it runs as user ${process.getuid?.()})`);
+      throw new NotSharedError(`it does not share your account and home (it runs as user ${process.getuid?.()})`);
     if (this.cluster !== undefined && proof.cluster !== this.cluster)
       throw createRefusal(
         'the job was submitted to another cluster, or before the secrets of this one were replaced',
         'Continue it with das retry',
       );
     const place = await this.readPlace(proof.folder).catch(({ code }: NodeJS.ErrnoException) => {
-      throw createRefusal(`it cannot open the folder in which you have submitted the job (${code})`);
+      throw new NotSharedError(`it cannot open the folder in which you have submitted the job (${code})`);
     });
     const sharing = comparePlaces(proof.place, place);
-    if ('refusal' in sharing) throw createRefusal(sharing.refusal);
+    if ('refusal' in sharing) throw new NotSharedError(sharing.refusal);
     return { proof, shares: sharing.shares };
   }
 }

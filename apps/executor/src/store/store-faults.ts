@@ -14,6 +14,7 @@ const permanentCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'CODE_CORRUPT',
   'CODE_INVALID',
   'REQUIREMENTS_UNAVAILABLE',
+  'WORKSPACE_UNAVAILABLE',
 ]);
 const endedCodes: ReadonlySet<ErrorCode> = new Set(['JOB_NOT_FOUND', 'JOB_ENDED']);
 

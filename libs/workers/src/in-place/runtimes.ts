@@ -24,6 +24,9 @@ export interface OwnInterpreter {
   readonly variables: Command['env'];
 }
 
+/** With these flags, Python ignores the variables and packages of the user. */
+const isolated = ['-I', '-S', '-X', 'utf8'];
+
 const createMarks = (place: LaunchContext): Command['env'] => ({
   ...createWorkerMarks(place),
   DAS_WORKER_FOLDER: place.folder,
@@ -39,7 +42,7 @@ export class InPlaceRuntimes {
   /** The worker of a command only starts programs. So it runs the Python of the node, and can start before its job is known. */
   createForCommands(): Runtime {
     const { path } = this.nodePython;
-    const args = ['-I', '-S', '-X', 'utf8', '-c', readBootstrapSource()];
+    const args = [...isolated, '-c', readBootstrapSource()];
     const start = { modules: getWorkerModules(path), ownAccount: false };
     return {
       language: 'python',
@@ -49,15 +52,20 @@ export class InPlaceRuntimes {
     };
   }
 
+  /** On a copy, the worker of a command needs a Python of the submitter, because the view does not show that of the node. */
+  createForCommandsWith(own: OwnInterpreter): Runtime {
+    return this.createForPython(own, isolated);
+  }
+
   /** An interpreter with the version of the node takes the compiled modules, which halves the time of its start. */
-  createForPython(own: OwnInterpreter): Runtime {
+  createForPython(own: OwnInterpreter, flags: readonly string[] = []): Runtime {
     const { bootstrap, modules } = this.#python;
     const compiled = { version: this.nodePython.version, modules: getWorkerModules(this.nodePython.path) };
     const start = { modules, texts: true, compiled, ownAccount: false };
     return {
       language: 'python',
       createStateFile: openStateFile,
-      createCommand: (place) => createOwnCommand(own, ['-c', bootstrap], place),
+      createCommand: (place) => createOwnCommand(own, [...flags, '-c', bootstrap], place),
       attach: (process, _place, stateFile) => new PythonWorker(process, stateFile, start),
     };
   }

@@ -1,6 +1,5 @@
 import { type JobAccess, NotStartedError } from '@das/sandbox';
 import { countMissingWorkers, countStandbyWorkers, takenMs } from '../core/pool-plan.js';
-import type { Runtime } from '../ports/runtime.js';
 import type { GpuAllocator } from './gpu-allocator.js';
 import type { PooledWorker } from './pooled-worker.js';
 import { type StartOptions, startWorker } from './start-worker.js';
@@ -15,6 +14,9 @@ export interface PoolOptions extends StartOptions {
   /** Time to wait before the pool replaces a fresh worker that a part has taken (ms). @default {@link takenMs} */
   readonly takenMs?: number;
 }
+
+/** How the workers of one job start. */
+export type OwnStart = Partial<Pick<StartOptions, 'runtime' | 'launcher' | 'hasOwnAccount'>>;
 
 /** The running workers of a pool. */
 export interface RunningWorkers {
@@ -70,9 +72,9 @@ export class FreshWorkers {
     return [...this.running.all].filter((worker) => worker.network === this.network && isTaken(worker)).length;
   }
 
-  /** `runtime` replaces the runtime of the pool. @throws NotStartedError. */
-  launch(access: JobAccess = {}, runtime = this.options.runtime): Promise<PooledWorker> {
-    const launching = this.#launchOne(access, runtime);
+  /** `own` replaces the options of the pool. @throws NotStartedError. */
+  launch(access: JobAccess = {}, own: OwnStart = {}): Promise<PooledWorker> {
+    const launching = this.#launchOne(access, own);
     this.#launching.add(launching);
     const settle = (error?: Error): void => {
       this.#launching.delete(launching);
@@ -86,10 +88,10 @@ export class FreshWorkers {
     return launching;
   }
 
-  async #launchOne(access: JobAccess, runtime: Runtime): Promise<PooledWorker> {
+  async #launchOne(access: JobAccess, own: OwnStart): Promise<PooledWorker> {
     const { all, onExit } = this.running;
     if (this.running.closed) throw createClosedError();
-    const worker = await startWorker({ ...this.options, runtime }, this.network, access);
+    const worker = await startWorker({ ...this.options, ...own }, this.network, access);
     all.add(worker);
     if (this.running.closed) worker.kill();
     void worker.process.exited.then(() => onExit(worker));

@@ -1,5 +1,5 @@
 import type { Language } from '@das/contracts';
-import { DirectLauncher } from '@das/sandbox';
+import { DirectLauncher, type Launcher } from '@das/sandbox';
 import type { InPlaceRuntimes, OwnInterpreter } from '../in-place/runtimes.js';
 import { NodeIncompatibleError } from '../ports/errors.js';
 import type { Inspection, Runtime, ScriptText } from '../ports/runtime.js';
@@ -8,16 +8,18 @@ import type { PooledWorker } from './pooled-worker.js';
 import { isPermanentStartFailure } from './probe-worker.js';
 import { type Binding, WorkerPool } from './worker-pool.js';
 
-/** A job in place. A command has no interpreter. */
-export interface InPlaceBinding extends Binding {
+/** A job in the environment of its submitter. A command in place has no interpreter. */
+export interface InPlaceBinding extends Omit<Binding, 'own'> {
   readonly language: Language;
   readonly interpreter?: OwnInterpreter | undefined;
+  /** For a copy: starts the worker in a view. The workers of root then have their own accounts. */
+  readonly launcher?: Launcher | undefined;
 }
 
 /** Time for the start of an interpreter and for parsing a script (ms). */
 const inspectMs = 20_000;
 
-/** The workers that run without a sandbox, as the user of the node. Callers must check the proof of a job before they take one. */
+/** The workers of jobs with a workspace. Without a launcher, they have all rights of the node, so callers must check the proof first. */
 export class InPlacePool extends WorkerPool {
   #opening: Promise<void> | undefined;
 
@@ -30,10 +32,11 @@ export class InPlacePool extends WorkerPool {
   }
 
   /** @throws also NodeIncompatibleError if the interpreter of the submitter cannot run a worker. */
-  override async acquire({ language, interpreter, ...binding }: InPlaceBinding): Promise<PooledWorker> {
+  override async acquire({ language, interpreter, launcher, ...binding }: InPlaceBinding): Promise<PooledWorker> {
     await (this.#opening ??= this.openEmpty());
     const runtime = interpreter && this.#createRuntime(language, interpreter);
-    return super.acquire({ ...binding, runtime }).catch((error: unknown) => {
+    const own = runtime && { runtime, ...(launcher && { launcher, hasOwnAccount: true }) };
+    return super.acquire({ ...binding, own }).catch((error: unknown) => {
       if (interpreter === undefined || !isPermanentStartFailure(error)) throw error;
       const message = `your ${interpreter.path} cannot run the script: ${error.reason}`;
       throw new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Put another interpreter first in your PATH');
@@ -53,6 +56,7 @@ export class InPlacePool extends WorkerPool {
 
   #createRuntime(language: Language, interpreter: OwnInterpreter): Runtime {
     const { runtimes } = this;
+    if (language === 'command') return runtimes.createForCommandsWith(interpreter);
     return language === 'python' ? runtimes.createForPython(interpreter) : runtimes.createForJavaScript(interpreter);
   }
 }

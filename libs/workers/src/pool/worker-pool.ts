@@ -1,10 +1,11 @@
 import type { Cancel } from '@das/kernel';
 import { type IdleWorker, pickWorker, listSurplusFreshWorkers, listSurplusWorkers } from '../core/pool-plan.js';
 import { type JobFolders, NotStartedError } from '@das/sandbox';
-import type { Inspection, Runtime, ScriptText } from '../ports/runtime.js';
+import type { Inspection, ScriptText } from '../ports/runtime.js';
 import { checkPythonVersion } from '../python/python-version.js';
 import {
   FreshWorkers,
+  type OwnStart,
   type PoolOptions,
   type RunningWorkers,
   type StartFailures,
@@ -22,8 +23,8 @@ export interface Binding {
   readonly network?: boolean;
   /** Returns the folders of the job before each start of a worker. If it is set, the job gets no worker that was started in advance. */
   readonly grantFolders?: (() => Promise<JobFolders>) | undefined;
-  /** Starts the workers of this job instead of the runtime of the pool. The job then gets no worker that was started in advance. */
-  readonly runtime?: Runtime | undefined;
+  /** Replaces the options of the pool. The job then gets no worker that was started in advance. */
+  readonly own?: OwnStart | undefined;
   /** Number of GPUs that only this worker may use, until it exits. @default 0 */
   readonly gpus?: number | undefined;
   /** Time for which the worker waits for the next part of the job, if no other job needs its place (ms). @default 10,000 */
@@ -107,7 +108,7 @@ export class WorkerPool {
     const name = `${binding.job}/${binding.generation}${gpus === 0 ? '' : `/${gpus}`}`;
     const kind = this.#kinds[binding.network === true ? 1 : 0];
     const nowMs = this.options.clock.monotonic();
-    if (binding.runtime === undefined) kind.jobMs = nowMs;
+    if (binding.own === undefined) kind.jobMs = nowMs;
     const worker = await this.#obtain(name, kind, binding);
     worker.takenAtMs ??= nowMs;
     worker.binding = name;
@@ -183,18 +184,18 @@ export class WorkerPool {
   async #obtain(
     binding: string,
     kind: FreshWorkers,
-    { gpus = 0, grantFolders, runtime }: Binding,
+    { gpus = 0, grantFolders, own }: Binding,
   ): Promise<PooledWorker> {
     const start: FreshWorkers['launch'] = async (access) =>
-      kind.launch({ ...access, folders: await grantFolders?.() }, runtime);
+      kind.launch({ ...access, folders: await grantFolders?.() }, own);
     for (let tries = 1; ; tries += 1) {
       try {
         if (gpus > 0) return await obtainWithGpus(this.options.gpus, gpus, { binding, idle: this.#idle, start });
-        if ((grantFolders ?? runtime) !== undefined) return this.#pick(binding, kind.network, false) ?? (await start());
+        if ((grantFolders ?? own) !== undefined) return this.#pick(binding, kind.network, false) ?? (await start());
         return this.#pick(binding, kind.network) ?? (await (takeFirst(kind.starting) ?? kind.launch()));
       } catch (error) {
         if (!(error instanceof NotStartedError) || tries === startTriesMax || this.#running.closed) throw error;
-        if (runtime !== undefined && isPermanentStartFailure(error)) throw error;
+        if (own !== undefined && isPermanentStartFailure(error)) throw error;
         await this.#pause(error);
       }
     }

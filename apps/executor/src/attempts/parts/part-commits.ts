@@ -168,19 +168,24 @@ export abstract class PartCommits {
     if (kind !== 'map') return this.#commit(this.#toFailedOutcome(cause), busyMs);
     const failure = this.withOrigin(cause);
     // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
-    if (this.spec.options.outputFiles === true)
+    if (this.#holdsFiles)
       return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
     return this.#commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
   }
 
+  /** Whether the files of the items stay with the worker until the part ends. */
+  get #holdsFiles(): boolean {
+    return this.spec.options.outputFiles === true || this.part.copy !== undefined;
+  }
+
   /** Returns the outcome of a crash that each of several running items can have caused. Returns undefined for any other crash. */
   #toSharedOutcome({ startedUpTo = 0, reason }: RunDetails): PartOutcome | undefined {
-    const { itemsPerSlot = 1, outputFiles } = this.spec.options;
+    const { itemsPerSlot = 1 } = this.spec.options;
     if (itemsPerSlot === 1 || reason === 'partOutput' || reason === 'outputFiles') return undefined;
     const range = { from: this.part.from, to: this.part.to };
     const running = { from: this.next, to: Math.min(startedUpTo, range.to, this.next + startedItemsMax) };
     if (running.to - running.from < 2) return undefined;
-    if (outputFiles === true) return toSharedCrashOutcome(range, range.from, running, []);
+    if (this.#holdsFiles) return toSharedCrashOutcome(range, range.from, running, []);
     return toSharedCrashOutcome(range, this.next, running, this.failures);
   }
 

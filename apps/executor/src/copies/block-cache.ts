@@ -1,0 +1,109 @@
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { mkdir, readFile, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+/** Names a block. No other submitter can guess `version`, and `owner` separates the users of the cluster even if one could. */
+export const toBlockKey = (owner: string, version: string, block: number): string =>
+  createHash('sha256')
+    .update(JSON.stringify([owner, version, block]))
+    .digest('hex');
+
+/** A file occupies at least this much of a disk (bytes). */
+const fileBytesMin = 4_096;
+
+const readBootId = (): string => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8');
+
+/** The blocks that this node has fetched for copies, one file each. At the limit, it deletes the least recently used ones. */
+export class BlockCache {
+  /** The size of each block (bytes), the least recently used first. */
+  readonly #sizes = new Map<string, number>();
+  #bytes = 0;
+  #writes = 0;
+
+  private constructor(
+    private readonly folder: string,
+    private readonly bytesMax: number,
+  ) {}
+
+  /**
+   * Opens the cache. It begins empty after a boot, because blocks are not synced and a power cut can damage them.
+   * @throws file system errors.
+   */
+  static async open(folder: string, bytesMax: number, boot = readBootId()): Promise<BlockCache> {
+    const mark = join(folder, 'boot');
+    if ((await readFile(mark, 'utf8').catch(() => undefined)) !== boot) await rm(folder, { recursive: true, force: true });
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await writeFile(mark, boot);
+    const cache = new BlockCache(folder, bytesMax);
+    await cache.#adoptFiles();
+    return cache;
+  }
+
+  has(key: string): boolean {
+    return this.#sizes.has(key);
+  }
+
+  /** Returns the file of a block, or undefined if the cache lacks it. */
+  async find(key: string): Promise<string | undefined> {
+    const size = this.#sizes.get(key);
+    if (size === undefined) return undefined;
+    const file = join(this.folder, key);
+    this.#record(key, size);
+    if ((await stat(file).catch(() => undefined)) !== undefined) return file;
+    this.#forget(key);
+    return undefined;
+  }
+
+  /** Stores a block. On a full disk, first gives up half of the cache. @throws file system errors; nothing of the block is left then. */
+  async store(key: string, content: Uint8Array): Promise<void> {
+    await this.#shrink(this.bytesMax - content.length);
+    await this.#write(key, content).catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOSPC' && error.code !== 'EDQUOT') throw error;
+      await this.#shrink(this.#bytes / 2);
+      await this.#write(key, content);
+    });
+    this.#record(key, content.length);
+  }
+
+  async #write(key: string, content: Uint8Array): Promise<void> {
+    const partial = join(this.folder, `${(this.#writes += 1)}.partial`);
+    try {
+      await writeFile(partial, content, { mode: 0o600 });
+      await rename(partial, join(this.folder, key));
+    } catch (error) {
+      await rm(partial, { force: true });
+      throw error;
+    }
+  }
+
+  async #adoptFiles(): Promise<void> {
+    const blocks = [];
+    for (const name of await readdir(this.folder)) {
+      const file = join(this.folder, name);
+      if (name.endsWith('.partial')) await rm(file);
+      else if (name !== 'boot') blocks.push({ name, facts: await stat(file) });
+    }
+    blocks.sort((one, other) => one.facts.mtimeMs - other.facts.mtimeMs);
+    for (const { name, facts } of blocks) this.#record(name, facts.size);
+  }
+
+  async #shrink(bytesMax: number): Promise<void> {
+    for (const key of this.#sizes.keys()) {
+      if (this.#bytes <= bytesMax) return;
+      this.#forget(key);
+      await rm(join(this.folder, key), { force: true });
+    }
+  }
+
+  #record(key: string, size: number): void {
+    this.#forget(key);
+    this.#sizes.set(key, Math.max(size, fileBytesMin));
+    this.#bytes += Math.max(size, fileBytesMin);
+  }
+
+  #forget(key: string): void {
+    this.#bytes -= this.#sizes.get(key) ?? 0;
+    this.#sizes.delete(key);
+  }
+}

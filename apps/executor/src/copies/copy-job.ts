@@ -1,0 +1,24 @@
+import type { CopySettings } from '@das/contracts';
+import { KnownPaths } from './known-paths.js';
+
+/** What the parts of one job on this node know together. */
+export class CopyJob {
+  settings: CopySettings | undefined;
+  /** The answers that hold for the whole job. */
+  readonly software = new KnownPaths();
+  readonly #pending = new Map<string, Promise<unknown>>();
+
+  /**
+   * Runs `ask` after all earlier calls with the same topic have ended. So the workers of a job, which start together and read the same
+   * files, find each other's answers. They do not share a request, because a request ends with its attempt.
+   */
+  async takeTurn<T>(topic: string, ask: () => Promise<T>): Promise<T> {
+    const asking = this.#pending.get(topic)?.then(ask, ask) ?? ask();
+    this.#pending.set(topic, asking);
+    try {
+      return await asking;
+    } finally {
+      if (this.#pending.get(topic) === asking) this.#pending.delete(topic);
+    }
+  }
+}

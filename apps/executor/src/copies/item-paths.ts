@@ -1,0 +1,24 @@
+import { resolve } from 'node:path';
+
+const pathCharsMax = 4_096;
+
+function parseItem(line: string): unknown {
+  try {
+    return JSON.parse(line);
+  } catch {
+    return line;
+  }
+}
+
+/** The columns of a table and the axes of a grid are the values of an object. */
+const listTexts = (item: unknown): string[] =>
+  (typeof item === 'object' && item !== null ? Object.values(item) : [item]).filter((one) => typeof one === 'string');
+
+/** Returns the absolute paths that the items of a page can name. `areFiles`: the items come from `--files`, and name one path each. */
+export function listItemPaths(page: Uint8Array, folder: string, areFiles: boolean): string[] {
+  const items = new TextDecoder().decode(page).split('\n').filter(Boolean).map(parseItem);
+  return items
+    .flatMap((item) => listTexts(areFiles ? (item as { readonly path?: unknown } | null)?.path : item))
+    .map((text) => resolve(folder, text))
+    .filter((path) => path.length <= pathCharsMax && !path.includes('\0'));
+}

@@ -1,0 +1,143 @@
+import { dirname } from 'node:path';
+import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
+import { type Block, type Listing, type ViewSource, type WantedBlock, measureBlock, planPack } from '@das/workspace';
+import { type BlockCache, toBlockKey } from './block-cache.js';
+import type { CopyJob } from './copy-job.js';
+import { KnownPaths, toChildPath } from './known-paths.js';
+import type { ServiceLine } from './service-line.js';
+
+/** A folder with more names is not listed on a copy. */
+const namesMax = 1_000_000;
+
+const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'throwaway';
+
+/** The files of the submitter, as one part sees them. Asks the file service for all that the job and the cache of the node lack. */
+export class PartSource implements ViewSource {
+  fetchedBytes = 0;
+  readonly #own = new KnownPaths();
+  #foreseeing: Promise<unknown> | undefined;
+
+  constructor(
+    private readonly job: CopyJob,
+    private readonly line: ServiceLine,
+    private readonly cache: BlockCache,
+    private readonly owner: string,
+  ) {}
+
+  /** Asks for the input files of the part in one request. They then also travel in packs. */
+  foresee(paths: string[]): void {
+    if (paths.length > 0) this.#foreseeing = this.#askFacts(paths).catch(() => undefined);
+  }
+
+  async stat(path: string): Promise<PathFacts> {
+    await this.#foreseeing;
+    return this.#find(path) ?? this.job.takeTurn(`stat ${path}`, () => this.#learn(path));
+  }
+
+  list(path: string): Promise<Listing> {
+    return this.job.takeTurn(`list ${path}`, async () => {
+      const known = this.#choose((await this.stat(path)).zone);
+      const listing = known.findListing(path) ?? (await this.#askNames(path));
+      known.addListing(path, listing);
+      return listing;
+    });
+  }
+
+  async fetch(path: string, entry: FileEntry, block: number): Promise<Block> {
+    const wanted = { path, entry, block };
+    const file = await this.cache.find(this.#toKey(wanted));
+    // The packs of a folder overlap, but the blocks of large files can travel side by side.
+    const topic = measureBlock(wanted) === entry.bytes ? dirname(path) : path;
+    return file === undefined ? this.job.takeTurn(`read ${topic}`, () => this.#fetchMissing(wanted)) : { file };
+  }
+
+  refuse(refusal: CopyRefusal): void {
+    this.line.refuse(refusal);
+  }
+
+  #find(path: string): PathFacts | undefined {
+    return this.job.software.findFacts(path) ?? this.#own.findFacts(path);
+  }
+
+  #choose(zone: Zone | undefined): KnownPaths {
+    return holdsForJob(zone) ? this.job.software : this.#own;
+  }
+
+  #remember(path: string, facts: PathFacts): PathFacts {
+    return this.#find(path) ?? this.#choose(facts.zone).addFacts(path, facts);
+  }
+
+  async #learn(path: string): Promise<PathFacts> {
+    const folder = dirname(path);
+    const parent = this.#find(folder);
+    const isNew = parent?.entry?.kind === 'folder' && holdsForJob(parent.zone) && !this.job.software.hasVisited(folder);
+    if (isNew) await this.#glanceAt(folder);
+    return this.#find(path) ?? (await this.#askFacts([path]))[0]!;
+  }
+
+  /** Learns the first page of a folder of software, because a program that needs one of its files usually needs more. */
+  async #glanceAt(folder: string): Promise<void> {
+    const reply = await this.line.tryAsk({ ask: 'list', path: folder, from: 0 });
+    if (reply.answer !== 'list' || reply.error !== undefined) return;
+    const names = new Map(reply.names.map(({ name, facts }) => [name, this.#remember(toChildPath(folder, name), facts)]));
+    if (reply.next === undefined) this.job.software.addListing(folder, { names });
+  }
+
+  async #askFacts(paths: string[]): Promise<PathFacts[]> {
+    const { facts } = await this.line.ask({ ask: 'stat', paths }, 'stat');
+    if (facts.length !== paths.length) throw this.line.rejectReply();
+    return facts.map((one, at) => this.#remember(paths[at]!, one));
+  }
+
+  async #askNames(path: string): Promise<Listing> {
+    const names = new Map<string, PathFacts>();
+    for (let from = 0; from < namesMax; ) {
+      const { names: page, next, error } = await this.line.ask({ ask: 'list', path, from }, 'list');
+      if (error !== undefined) return { error };
+      for (const { name, facts } of page) names.set(name, this.#remember(toChildPath(path, name), facts));
+      if (next === undefined) return { names };
+      if (next <= from || names.size > next) throw this.line.rejectReply();
+      from = next;
+    }
+    throw this.line.refuse({ kind: 'unsupported', path, detail: 'lists a folder with more than a million names' });
+  }
+
+  async #fetchMissing(wanted: WantedBlock): Promise<Block> {
+    const key = this.#toKey(wanted);
+    const zone = this.#find(wanted.path)?.zone;
+    if (!this.cache.has(key)) {
+      const neighbours = this.#choose(zone).listNeighbours(wanted.path);
+      const { error, refusal } = await this.#askBlocks(planPack(wanted, neighbours, (one) => this.cache.has(this.#toKey(one))));
+      // Items in place rewrite these files at any time, and programs do without them.
+      if (refusal?.kind === 'changed' && zone === 'throwaway') return { error: 'ESTALE' };
+      if (refusal !== undefined) throw this.line.refuse(refusal);
+      if (error !== undefined) return { error };
+    }
+    const file = await this.cache.find(key);
+    if (file === undefined) throw this.line.refuse({ kind: 'nodeDisk' });
+    return { file };
+  }
+
+  /** Stores the blocks that arrive. Returns the answer about the first one. */
+  async #askBlocks(pack: readonly WantedBlock[]) {
+    const request = pack.map(({ path, entry, block }) => ({ path, version: entry.version, block }));
+    const { blocks } = await this.line.ask({ ask: 'read', blocks: request }, 'read');
+    if (blocks.length !== pack.length) throw this.line.rejectReply();
+    await Promise.all(pack.map((wanted, at) => this.#store(wanted, blocks[at]?.content)));
+    return blocks[0]!;
+  }
+
+  async #store(wanted: WantedBlock, content: string | undefined): Promise<void> {
+    if (content === undefined) return;
+    const bytes = Buffer.from(content, 'base64');
+    if (bytes.length !== measureBlock(wanted)) throw this.line.refuse({ kind: 'changed', path: wanted.path });
+    this.fetchedBytes += bytes.length;
+    await this.cache.store(this.#toKey(wanted), bytes).catch(({ code }: NodeJS.ErrnoException) => {
+      throw this.line.refuse({ kind: 'nodeDisk', detail: code });
+    });
+  }
+
+  #toKey({ entry, block }: WantedBlock): string {
+    return toBlockKey(this.owner, entry.version, block);
+  }
+}

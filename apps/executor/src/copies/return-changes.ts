@@ -1,0 +1,59 @@
+import { createReadStream } from 'node:fs';
+import { type FileRequest, fileBlockBytes, fileMessageBytes, fileMessagePaths } from '@das/contracts';
+import type { ViewChange } from '@das/workspace';
+import type { ServiceLine } from './service-line.js';
+
+type Stage = Extract<FileRequest, { readonly ask: 'stage' }>;
+/** One change or one piece of content, with its share of a message (bytes). */
+type Load = Pick<Stage, 'changes' | 'pieces'> & { readonly bytes: number };
+
+/** The number of new file services for which one part sends its changes again. */
+const restartsMax = 5;
+
+/**
+ * Sends the changes of a part to the submitter. They are durable there when this function returns.
+ * @throws the failure of the line; Error if the service restarts again and again, or if the content cannot be read.
+ */
+export async function returnChanges(line: ServiceLine, changes: readonly ViewChange[]): Promise<void> {
+  if (changes.length === 0) return;
+  for (let restarts = 0; restarts <= restartsMax; restarts += 1) if (await tryToReturn(line, changes)) return;
+  throw new Error('the file service has restarted each time that the files of the part were returned');
+}
+
+async function tryToReturn(line: ServiceLine, changes: readonly ViewChange[]): Promise<boolean> {
+  const isDone = async (request: FileRequest): Promise<boolean> =>
+    (await line.ask(request, 'done', 'restart')).answer === 'done';
+  let steps = 0;
+  for await (const loads of groupLoads(listLoads(changes))) {
+    const [staged, pieces] = [loads.flatMap((load) => load.changes), loads.flatMap((load) => load.pieces)];
+    if (!(await isDone({ ask: 'stage', step: steps, changes: staged, pieces }))) return false;
+    steps += 1;
+  }
+  return isDone({ ask: 'apply', steps });
+}
+
+async function* listLoads(changes: readonly ViewChange[]): AsyncGenerator<Load> {
+  for (const { change, content } of changes) {
+    const { path } = change;
+    const pathBytes = Buffer.byteLength(JSON.stringify(path));
+    yield { changes: [change], pieces: [], bytes: pathBytes };
+    if (change.kind !== 'file' || change.bytes === 0 || content === undefined) continue;
+    const stream = createReadStream(content, { end: change.bytes - 1, highWaterMark: fileBlockBytes });
+    for await (const chunk of stream as AsyncIterable<Buffer>)
+      yield { changes: [], pieces: [{ path, content: chunk.toString('base64') }], bytes: pathBytes + chunk.length };
+  }
+}
+
+async function* groupLoads(loads: AsyncIterable<Load>): AsyncGenerator<Load[]> {
+  let group: Load[] = [];
+  let bytes = 0;
+  for await (const load of loads) {
+    if (group.length === fileMessagePaths || bytes + load.bytes > fileMessageBytes) {
+      yield group;
+      [group, bytes] = [[], 0];
+    }
+    group.push(load);
+    bytes += load.bytes;
+  }
+  yield group;
+}

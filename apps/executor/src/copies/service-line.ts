@@ -1,0 +1,67 @@
+import type { CopyRefusal, FileReply, FileRequest } from '@das/contracts';
+import { NodeIncompatibleError } from '@das/workers';
+import { explainRefusal } from '@das/workspace';
+import type { CopyJob } from './copy-job.js';
+
+type Reply<Answer> = Extract<FileReply, { readonly answer: Answer }>;
+
+/** The connection of one attempt to the file service. After its first refusal or error, the attempt must not commit. */
+export class ServiceLine {
+  /** The reason why the attempt is returned to the leader. */
+  failure: Error | undefined;
+  #open = 0;
+
+  constructor(
+    private readonly job: CopyJob,
+    private readonly send: (request: FileRequest) => Promise<FileReply>,
+    private readonly onFailure: () => void,
+  ) {}
+
+  /** Whether a request waits for its reply. */
+  get isWaiting(): boolean {
+    return this.#open > 0;
+  }
+
+  /** Returns any reply, also a refusal. @throws {@link failure}. */
+  async tryAsk(request: FileRequest): Promise<FileReply> {
+    this.check();
+    this.#open += 1;
+    try {
+      return await this.send(request);
+    } catch (error) {
+      throw this.fail(error as Error);
+    } finally {
+      this.#open -= 1;
+    }
+  }
+
+  /** Returns a reply of an expected kind. @throws {@link failure}, which any other reply sets. */
+  async ask<Answer extends FileReply['answer']>(request: FileRequest, ...expected: Answer[]): Promise<Reply<Answer>> {
+    const reply = await this.tryAsk(request);
+    if (expected.some((answer) => answer === reply.answer)) return reply as Reply<Answer>;
+    throw reply.answer === 'refused' ? this.refuse(reply.refusal) : this.rejectReply();
+  }
+
+  /** Ends the attempt because of a refusal. Returns {@link failure}. */
+  refuse(refusal: CopyRefusal): Error {
+    const { message, hint } = explainRefusal(refusal, this.job.settings);
+    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));
+  }
+
+  /** Ends the attempt because a reply does not fit its request. Returns {@link failure}. */
+  rejectReply(): Error {
+    const message = 'the file service has sent an invalid reply';
+    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Install one version of das on both machines'));
+  }
+
+  /** Ends the attempt. Returns the first reason. */
+  fail(error: Error): Error {
+    this.failure ??= error;
+    this.onFailure();
+    return this.failure;
+  }
+
+  check(): void {
+    if (this.failure !== undefined) throw this.failure;
+  }
+}

@@ -1,0 +1,43 @@
+import type { CopyRefusal, FileEntry, PathFacts } from '@das/contracts';
+import type { Block, Listing, ViewSource } from '@das/workspace';
+
+/** Passes the requests of a view to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */
+export class WorkerSource implements ViewSource {
+  #part: ViewSource | undefined;
+  /** The first refusal ends the worker. */
+  #isRefused = false;
+  readonly #waiting: Array<(part: ViewSource) => void> = [];
+
+  /** Without `part`, the worker is idle. */
+  connect(part?: ViewSource): void {
+    this.#part = part;
+    if (part !== undefined) for (const use of this.#waiting.splice(0)) use(part);
+  }
+
+  stat(path: string): Promise<PathFacts> {
+    return this.#ask((part) => part.stat(path));
+  }
+
+  list(path: string): Promise<Listing> {
+    return this.#ask((part) => part.list(path));
+  }
+
+  fetch(path: string, entry: FileEntry, block: number): Promise<Block> {
+    return this.#ask((part) => part.fetch(path, entry, block));
+  }
+
+  refuse(refusal: CopyRefusal): void {
+    if (this.#isRefused) return;
+    this.#isRefused = true;
+    this.#use((part) => part.refuse(refusal));
+  }
+
+  #ask<T>(ask: (part: ViewSource) => Promise<T>): Promise<T> {
+    return new Promise((resolve) => this.#use((part) => resolve(ask(part))));
+  }
+
+  #use(use: (part: ViewSource) => void): void {
+    if (this.#part === undefined) this.#waiting.push(use);
+    else use(this.#part);
+  }
+}

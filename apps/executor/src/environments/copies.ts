@@ -1,0 +1,115 @@
+import type { Assignment, CopySettings, JobSpec, SandboxMode } from '@das/contracts';
+import { type Clock, type JobId, deleteOldest } from '@das/kernel';
+import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
+import type { ViewSource } from '@das/workspace';
+import { ViewLauncher, probeView } from '@das/workspace/view';
+import type { BlockCache } from '../copies/block-cache.js';
+import { CopyJob } from '../copies/copy-job.js';
+import { CopyPart } from '../copies/copy-part.js';
+import type { FileRelayClient } from '../copies/file-relay-client.js';
+import type { FolderAccess } from '../folders/folder-access.js';
+import type { Environments, JobEnvironment } from './environment.js';
+import { type OwnContext, createOwnEnvironment } from './own-environments.js';
+import { NotSharedError, createRefusal } from './proof-checker.js';
+
+export interface CopiesContext extends OwnContext {
+  readonly clock: Clock;
+  readonly sandbox: SandboxMode;
+  /** The Python of the node, which runs the views. */
+  readonly python: string;
+  readonly relay: Pick<FileRelayClient, 'ask'>;
+  readonly folders: Pick<FolderAccess, 'grant'>;
+  readonly openCache: () => Promise<BlockCache>;
+  readonly probe?: typeof probeView;
+}
+
+const jobsMax = 16;
+/** A node that cannot mount a view tries again after this time (ms), so a repair needs no restart. */
+const probeAgainMs = 10_000;
+const systemPython = '/usr/bin/python3';
+
+/** Runs a job in place if this node can, and otherwise on a copy: in a view of the submitter's files (ADR 83). */
+export class Copies implements Environments {
+  readonly #jobs = new Map<JobId, CopyJob>();
+  #cache: Promise<BlockCache> | undefined;
+  #obstacle: Promise<string | undefined> | undefined;
+
+  constructor(
+    private readonly inPlace: Environments,
+    private readonly context: CopiesContext,
+  ) {}
+
+  async open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
+    try {
+      return await this.inPlace.open(spec, assignment, signal);
+    } catch (error) {
+      const { mayCopy, ownNodes = [] } = spec.workspace ?? {};
+      // If a node of the submitter lacks the proof or the folder, no file service has them either.
+      if (!(error instanceof NotSharedError) || mayCopy !== true || ownNodes.includes(this.context.node)) throw error;
+      const obstacle = await (this.#obstacle ??= this.#findObstacle());
+      if (obstacle !== undefined)
+        throw createRefusal(`${error.message}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
+      if (assignment.copy === undefined) throw new NodeIncompatibleError('COPY_NEEDED', error.message, '');
+      return this.#openCopy(spec, assignment, signal);
+    }
+  }
+
+  /** Drops the variables of a job that has ended. */
+  forget(job: JobId): void {
+    this.#jobs.delete(job);
+  }
+
+  async #findObstacle(): Promise<string | undefined> {
+    const { sandbox, python, clock, probe = probeView } = this.context;
+    if (sandbox === 'landlock') return 'its sandbox landlock cannot hold a copy';
+    const found = await probe(python);
+    if (found !== undefined) clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));
+    return found?.reason;
+  }
+
+  async #openCopy(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment> {
+    const { python, folders } = this.context;
+    const copy = await this.#createPart(spec, assignment, signal);
+    const settings = await copy.readSettings();
+    const own = await createOwnEnvironment(this.context, spec, { ...settings, otherHost: {} });
+    const { read, write } = spec.options;
+    const binding: JobEnvironment['binding'] = {
+      ...own.binding,
+      interpreter: own.binding.interpreter ?? (await findCommandPython(copy.source, settings)),
+      launcher: copy.createLauncher((source, ...start) => new ViewLauncher({ python, settings, source }).launch(...start)),
+      grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),
+    };
+    return { ...own, binding, copy };
+  }
+
+  async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
+    const { node, note, relay } = this.context;
+    const { generation, part, attempt } = assignment;
+    const job = this.#jobs.get(spec.job) ?? new CopyJob();
+    this.#jobs.set(spec.job, job);
+    deleteOldest(this.#jobs, jobsMax);
+    return new CopyPart({
+      spec,
+      assignment,
+      job,
+      cache: await this.#openCache(),
+      send: (request) => relay.ask(spec, { job: spec.job, generation, part, attempt }, request, signal),
+      onLeftFiles: () => note(spec.job, 'left', `an item left files in $TMPDIR on ${node}. They are not returned`),
+    });
+  }
+
+  #openCache(): Promise<BlockCache> {
+    return (this.#cache ??= this.context.openCache().catch(({ code }: NodeJS.ErrnoException) => {
+      this.#cache = undefined;
+      throw createRefusal(`it cannot open its cache (${code})`, 'Make room on its disk');
+    }));
+  }
+}
+
+/** The worker of a command is a Python program too, and the view shows only the submitter's interpreters. */
+async function findCommandPython(source: ViewSource, { folder, variables }: CopySettings): Promise<OwnInterpreter> {
+  const hasSystemPython = (await source.stat(systemPython)).entry !== undefined;
+  return hasSystemPython
+    ? { path: systemPython, folder, variables: {} }
+    : { path: 'python3', folder, variables };
+}

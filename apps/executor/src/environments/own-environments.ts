@@ -1,0 +1,66 @@
+import type { JobSpec, Variables } from '@das/contracts';
+import type { NodeId } from '@das/kernel';
+import type { Env } from '@das/platform';
+import { type NodeLimits, type ProcessLimits, createThreadEnvironment, pythonHashSeed } from '@das/sandbox';
+import { type Proof, combineVariables, fitProcessLimits, readProcessSettings } from '@das/workspace';
+import { SecretMask, noMask } from '../variables/secret-mask.js';
+import type { JobEnvironment } from './environment.js';
+
+export interface OwnContext {
+  readonly node: NodeId;
+  readonly limits: NodeLimits;
+  /** Adds a note to a job, once for each topic. */
+  readonly note: (job: JobSpec['job'], topic: string, message: string) => Promise<void> | undefined;
+}
+
+/** The environment of a submitter, from the proof or from the file service. */
+export interface OwnSettings
+  extends Pick<Proof, 'folder' | 'codeFolder' | 'interpreter' | 'modulePath' | 'umask' | 'limits' | 'variables'> {
+  /** The names of the variables whose values are masked in logs. */
+  readonly secrets: readonly string[];
+  /** The variables of the node, if it is another host. */
+  readonly otherHost?: Env | undefined;
+}
+
+const nodeProcessLimits = readProcessSettings().limits;
+
+/** Returns the variables of a worker. A command has no interpreter. */
+export const createVariables = ({ variables, interpreter, otherHost }: OwnSettings, cpus = 1): Variables =>
+  combineVariables({
+    submitted: variables,
+    defaults: { ...createThreadEnvironment(cpus), ...(interpreter !== undefined && pythonHashSeed) },
+    otherHost,
+  });
+
+/** Returns how a worker gets the folder, variables and limits of its submitter. */
+export async function createOwnEnvironment(
+  context: OwnContext,
+  spec: JobSpec,
+  settings: OwnSettings,
+): Promise<JobEnvironment> {
+  const { folder, codeFolder, modulePath, umask, interpreter: path } = settings;
+  const variables = createVariables(settings, spec.options.cpus);
+  const interpreter = path === undefined ? undefined : { path, folder, variables };
+  const wanted = { ...settings.limits, ...limitFiles(spec, context.limits) };
+  const { limits, lowered } = fitProcessLimits(wanted, nodeProcessLimits);
+  if (lowered.length > 0) await noteLowered(context, spec, lowered);
+  const secrets = settings.secrets.flatMap((name) => variables[name] ?? []);
+  return {
+    binding: { isInPlace: true, interpreter },
+    script: { umask, workspace: { folder, codeFolder, modulePath, ...(interpreter === undefined && { variables }) } },
+    processLimits: limits,
+    mask: secrets.length === 0 ? noMask : new SecretMask(secrets),
+  };
+}
+
+/** The default of the node is the size of its own disk, which says nothing about the disks of the submitter. */
+function limitFiles({ options }: JobSpec, { fileBytes, total }: NodeLimits): ProcessLimits {
+  const bytes = options.limits?.fileBytes ?? (fileBytes < total.diskBytes ? fileBytes : undefined);
+  return bytes === undefined ? {} : { FSIZE: [bytes, bytes] };
+}
+
+/** Callers wait for the note, because a short job could otherwise end before its client has read it. */
+function noteLowered({ node, note }: OwnContext, { job }: JobSpec, lowered: readonly string[]) {
+  const names = lowered.map((name) => `RLIMIT_${name}`).join(', ');
+  return note(job, `limits-${node}`, `${node} has lower limits than your shell (${names}); restart it with higher ones`);
+}

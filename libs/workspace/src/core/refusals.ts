@@ -1,0 +1,39 @@
+import type { CopyRefusal, CopySettings } from '@das/contracts';
+
+/** `message` completes "The node left the job, because". */
+export interface RefusalText {
+  readonly message: string;
+  readonly hint: string;
+}
+
+type Folders = Pick<CopySettings, 'folder' | 'home'>;
+
+/** Writes a path as the submitter would type it. */
+function abbreviate(path: string, { folder, home }: Folders): string {
+  if (folder !== home && path.startsWith(`${folder}/`)) return path.slice(folder.length + 1);
+  return `${path}/`.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path;
+}
+
+const inPlace = 'Such items need a node that shares your files';
+
+/** Says why a node cannot continue on a copy, and what the submitter can change. `folders` is unknown before the first reply of a job. */
+export function explainRefusal({ kind, path = '/', detail = '' }: CopyRefusal, folders?: Folders): RefusalText {
+  const show = (one: string): string => (folders === undefined ? one : abbreviate(one, folders));
+  const [shown, parent] = [show(path), show(path.slice(0, path.lastIndexOf('/')) || '/')];
+  const texts: Record<CopyRefusal['kind'], readonly [message: string, hint: string]> = {
+    read: [`an item reads ${shown}, which stays on this machine`, `To send it, add --include ${shown}`],
+    write: [`an item writes ${shown}, outside the project`, `To get it, add --include ${parent}`],
+    changed: [`${shown} has changed while an item used it`, 'Give each item its own file'],
+    shared: [`several items change ${shown}`, 'Give each item its own file'],
+    leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],
+    unsupported: [path === '/' ? `an item ${detail}` : `an item ${detail} (${shown})`, inPlace],
+    named:
+      detail === 'localhost'
+        ? ['the job names localhost, which is another machine there', 'Use the name of this machine']
+        : [`the job names ${detail}, which stays on this machine`, `To send it, add --env ${detail}`],
+    submitterDisk: [`this machine cannot store ${shown} (${detail})`, 'Make room on the disk'],
+    nodeDisk: ['its disk is full', 'Make room on its disk'],
+  };
+  const [message, hint] = texts[kind];
+  return { message, hint };
+}
