@@ -90,7 +90,8 @@ export class Resumption {
     this.#project = project;
     const stamps = readStamps(scope);
     if (stamps === undefined) return `the project has more than ${formatCount(projectFilesMax, 'file')} to compare`;
-    if (snapshot === undefined) return `the state of the files after job ${job} was not saved`;
+    if (snapshot === undefined)
+      return `the state of the files after job ${job} was not saved. A job saves it if it has --resume, fails or runs for 5 s`;
     const change = findChange(snapshot.stamps, stamps);
     if (change === undefined) return undefined;
     const isInProject = project !== undefined && !isOutside(relative(project, change.path));

@@ -1,0 +1,27 @@
+import type { CopyRefusal } from '@das/contracts';
+import { explainRefusal } from './refusals.js';
+
+const folders = { home: '/home/ann', folder: '/home/ann/video' };
+
+it.each<[CopyRefusal, string]>([
+  [
+    { kind: 'read', path: '/home/ann/.reportrc' },
+    'an item reads ~/.reportrc, which stays on this machine. To send it, add --include ~/.reportrc',
+  ],
+  [
+    { kind: 'write', path: '/home/ann/reports/a.txt' },
+    'an item writes ~/reports/a.txt, outside the project. To get it, add --include ~/reports',
+  ],
+  [{ kind: 'shared', path: '/home/ann/video/run.log' }, 'several items change run.log. Give each item its own file'],
+  [{ kind: 'leftover', path: '/home/anna' }, 'an item leaves /home/anna behind'],
+  [{ kind: 'unsupported', path: '/a', detail: 'creates a link' }, 'an item creates a link (/a)'],
+  [{ kind: 'named', detail: 'API_KEY' }, 'To send it, add --env API_KEY'],
+  [{ kind: 'named', detail: 'localhost' }, 'the job names localhost'],
+])('explains %j', (refusal, text) => {
+  const { message, hint } = explainRefusal(refusal, folders);
+  expect(`${message}. ${hint}`).toContain(text);
+});
+
+it('shows the whole path while the home is unknown', () => {
+  expect(explainRefusal({ kind: 'changed', path: '/home/ann/a' }).message).toMatch(/^\/home\/ann\/a has changed/);
+});
