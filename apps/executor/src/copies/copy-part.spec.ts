@@ -1,0 +1,163 @@
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, readdirSync, realpathSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Assignment, FileReply, FileRequest, JobSpec } from '@das/contracts';
+import type { Commit } from '@das/execution';
+import type { Command, LaunchContext } from '@das/sandbox';
+import { createTestFolder } from '@das/testing/folder';
+import type { PooledWorker } from '@das/workers';
+import { type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/workspace';
+import { FileService } from '@das/workspace/service';
+import { BlockCache } from './block-cache.js';
+import { CopyJob } from './copy-job.js';
+import { CopyPart } from './copy-part.js';
+
+const succeeded = { request: { failures: [] }, keepsOutput: true } as unknown as Commit;
+const failed = { request: { failures: [{ item: 7, message: 'SIGILL' }] }, keepsOutput: true } as unknown as Commit;
+
+/** Creates a project with the real file service, and a node whose views are played by the test. */
+async function createMachines() {
+  const [home, node] = [realpathSync(createTestFolder()), createTestFolder()];
+  const folder = join(home, 'project');
+  for (const path of [folder, join(home, 'bin')]) mkdirSync(path);
+  for (const name of ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py', 'notes']) writeFileSync(join(home, name), name);
+  const proof: Proof = {
+    key: 'k',
+    cluster: '',
+    folder,
+    code: { language: 'command', filename: 'command', digest: 'd' },
+    params: {},
+    grants: { include: [], files: [], variables: [] },
+    place: await readPlace(folder),
+    variables: { HOME: home, PATH: join(home, 'bin') },
+    umask: 0o022,
+    limits: {},
+  };
+  const proofs = new ProofFolder({ HOME: home });
+  await proofs.create(proof);
+  const machines = {
+    home,
+    folder,
+    node,
+    asked: [] as FileRequest['ask'][],
+    cache: await BlockCache.open(join(node, 'cache'), 1e9),
+    service: await FileService.open(proof, { proofs }),
+    before: async (_request: FileRequest): Promise<void> => undefined,
+    restart: async () => {
+      await machines.service.close();
+      machines.service = await FileService.open(proof, { proofs });
+    },
+  };
+  return machines;
+}
+type Machines = Awaited<ReturnType<typeof createMachines>>;
+
+let attempts = 0;
+
+async function startPart(machines: Machines, job = new CopyJob(), items = ['a.txt'], copy = 'trial') {
+  const attempt = `${(attempts += 1)}`;
+  const send = async (request: FileRequest): Promise<FileReply> => {
+    machines.asked.push(request.ask);
+    await machines.before(request);
+    return machines.service.answer({ node: 'lab-2', attempt, request });
+  };
+  const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
+  const { cache } = machines;
+  const part = new CopyPart({ spec, assignment: { copy } as Assignment, job, cache, send, onLeftFiles: () => undefined });
+  await part.readSettings();
+  const changes: ViewChange[] = [];
+  const view = { beginPart: async () => undefined, endPart: async () => ({ changes, hasLeftFiles: false }) };
+  const signal = jest.fn();
+  let source!: ViewSource;
+  const launcher = part.createLauncher(async (given) => ((source = given), { view, signal } as never));
+  const worker = { process: await launcher.launch({} as Command, {} as LaunchContext), alive: true } as PooledWorker;
+  await part.begin(worker);
+  const raw = Buffer.from(items.map((path) => `${JSON.stringify({ path })}\n`).join(''));
+  await part.watchItems(async () => ({ count: items.length, source: 0, raw }))();
+  const read = async (name: string): Promise<string> => {
+    const path = join(machines.home, name);
+    await source.stat(join(path, '..'));
+    const block = await source.fetch(path, (await source.stat(path)).entry!, 0);
+    return 'file' in block ? readFileSync(block.file, 'utf8') : block.error;
+  };
+  const write = async (name: string, bytes: Buffer): Promise<void> => {
+    const [path, content] = [join(machines.folder, name), join(machines.node, name)];
+    const seen = (await source.stat(path)).entry?.version;
+    writeFileSync(content, bytes);
+    changes.push({ change: { kind: 'file', path, seen, mode: 0o644, bytes: bytes.length }, content, wasRead: !!seen });
+  };
+  return { part, signal, read, write, complete: (commit = succeeded) => part.complete(commit, worker) };
+}
+
+it('fetches the inputs of a part, and the modules of a folder, with one request each', async () => {
+  const machines = await createMachines();
+  const { read } = await startPart(machines, undefined, ['a.txt', 'b.txt']);
+  const names = ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py'];
+  expect(await Promise.all(names.map(read))).toEqual(names);
+  expect(machines.asked.filter((ask) => ask === 'read')).toHaveLength(2);
+});
+
+it('keeps answers about software for the job, and about the project for one part', async () => {
+  const [machines, job] = [await createMachines(), new CopyJob()];
+  const readBoth = async (): Promise<string[]> => {
+    const { read } = await startPart(machines, job);
+    return [await read('project/a.txt'), await read('bin/a.py')];
+  };
+  await readBoth();
+  for (const name of ['project/a.txt', 'bin/a.py']) writeFileSync(join(machines.home, name), 'new');
+  expect(await readBoth()).toEqual(['new', 'bin/a.py']);
+});
+
+it('fetches nothing for a second job', async () => {
+  const machines = await createMachines();
+  const [first, second] = [await startPart(machines), await startPart(machines)];
+  for (const { read } of [first, second]) await read('bin/a.py');
+  expect([first.part.fetchedBytes, second.part.fetchedBytes]).toEqual([16, 0]);
+});
+
+it('kills the worker and commits nothing after a refusal', async () => {
+  const machines = await createMachines();
+  const { read, write, signal, complete } = await startPart(machines);
+  await write('out', Buffer.from('x'));
+  await read('notes').catch(() => undefined);
+  expect(signal).toHaveBeenCalledWith('SIGKILL');
+  await expect(complete()).rejects.toMatchObject({ hint: 'To send it, add --include ~/notes' });
+  expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt']);
+});
+
+it('returns large files and many small ones, also if the service restarts meanwhile', async () => {
+  const machines = await createMachines();
+  const { write, complete } = await startPart(machines);
+  const large = randomBytes(2_500_000);
+  await write('large', large);
+  for (let number = 0; number < 260; number += 1) await write(`${number}`, Buffer.alloc(number % 2));
+  machines.before = async (request) => {
+    if (request.ask !== 'stage' || request.step !== 2) return;
+    machines.before = async () => undefined;
+    await machines.restart();
+  };
+  await complete();
+  expect(readFileSync(join(machines.folder, 'large')).equals(large)).toBe(true);
+  expect(readdirSync(machines.folder)).toHaveLength(263);
+});
+
+it('returns a file that an item has read and changed only if an item names it', async () => {
+  const machines = await createMachines();
+  const [naming, other] = [await startPart(machines), await startPart(machines)];
+  await naming.write('a.txt', Buffer.from('edited'));
+  await other.write('b.txt', Buffer.from('edited'));
+  await naming.complete();
+  await expect(other.complete()).rejects.toThrow('several items change b.txt');
+  const read = (name: string): string => readFileSync(join(machines.folder, name), 'utf8');
+  expect(['a.txt', 'b.txt'].map(read)).toEqual(['edited', 'project/b.txt']);
+});
+
+it('leaves a failure to a node in place, unless the attempt is final', async () => {
+  const machines = await createMachines();
+  const [trial, final] = [await startPart(machines), await startPart(machines, undefined, [], 'final')];
+  await trial.write('of-trial', Buffer.of());
+  await final.write('of-final', Buffer.of());
+  await expect(trial.complete(failed)).rejects.toMatchObject({ failure: 'COPY_FAILED', message: 'item 7 failed there: SIGILL' });
+  await final.complete(failed);
+  expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt', 'of-final']);
+});
