@@ -8,10 +8,10 @@ import type { FileSpool } from '../files/file-spool.js';
 import type { JobCode } from '../code/job-code.js';
 import type { ObjectClient } from '@das/objects';
 import type { CommandClaims } from '../commands/command-claims.js';
-import type { FileRelayClient } from '../copies/file-relay-client.js';
 import type { StartTimes } from '../rate/start-times.js';
 import type { FolderAccess } from '../folders/folder-access.js';
 import type { JobLogs } from './job-logs.js';
+import type { Copies } from '../environments/copies.js';
 import type { Environments } from '../environments/environment.js';
 import type { Workspaces } from '../environments/workspaces.js';
 
@@ -39,7 +39,7 @@ export interface AttemptContext {
   /** Chooses between a sandbox and the workspace of a job. */
   readonly environments: Environments;
   readonly workspaces: Workspaces;
+  readonly copies: Copies;
   readonly claims: CommandClaims;
   readonly objects: ObjectClient;
-  readonly fileRelay: FileRelayClient;
 }

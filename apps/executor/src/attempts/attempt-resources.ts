@@ -19,8 +19,11 @@ import { Inject, Injectable } from '@nestjs/common';
 import { openJobCode } from '../code/open-job-code.js';
 import { DirectPages, ObjectClient } from '@das/objects';
 import { CommandClaims } from '../commands/command-claims.js';
-import { ExecutorSettings, getCommandFolder, getScratchFolder } from '../config.js';
+import { ExecutorSettings, getCommandFolder, getCopyCacheFolder, getScratchFolder } from '../config.js';
+import { BlockCache } from '../copies/block-cache.js';
 import { FileRelayClient } from '../copies/file-relay-client.js';
+import { Copies } from '../environments/copies.js';
+import type { Environments } from '../environments/environment.js';
 import { ProofChecker } from '../environments/proof-checker.js';
 import { Sandboxes } from '../environments/sandboxes.js';
 import { Workspaces } from '../environments/workspaces.js';
@@ -113,9 +116,6 @@ export class AttemptResources {
     );
     const ledger = new OutputBudget(settings.DAS_OUTPUT_BUFFER_BYTES_MAX, onBufferChanged);
     const limits = readNodeLimits(settings, folder);
-    const sandboxes = new Sandboxes(variables, this.#workers.folders);
-    const checker = new ProofChecker(new ProofFolder(env), box?.clusterId, clock);
-    const workspaces = new Workspaces({ node, env, limits, checker, note: (...note) => logs.note(...note) });
     const claims = new CommandClaims(getCommandFolder(settings, node));
     claims.open();
     this.#cancelTimer = clock.callEvery(claimsEveryMs, () => void this.#deleteOldClaims(claims));
@@ -136,13 +136,35 @@ export class AttemptResources {
       ledger,
       logs,
       fileSpool: this.fileSpool,
-      environments: { open: (spec) => (spec.workspace === undefined ? sandboxes : workspaces).open(spec) },
-      workspaces,
+      ...this.#createEnvironments(this.#workers, variables, limits, box?.clusterId),
       claims,
       objects,
-      fileRelay: new FileRelayClient(this.bus, clock, createId),
     };
     return this.#context;
+  }
+
+  #createEnvironments(
+    { folders, python, sandbox }: ScriptWorkers,
+    variables: ScriptVariables,
+    limits: AttemptContext['limits'],
+    cluster: string | undefined,
+  ): Pick<AttemptContext, 'environments' | 'workspaces' | 'copies'> {
+    const { node, clock, createId, env, settings, logs } = this;
+    const own = { node, limits, note: logs.note.bind(logs) };
+    const sandboxes: Environments = new Sandboxes(variables, folders);
+    const workspaces = new Workspaces({ ...own, env, checker: new ProofChecker(new ProofFolder(env), cluster, clock) });
+    const copies = new Copies(workspaces, {
+      ...own,
+      clock,
+      folders,
+      sandbox: sandbox.layer,
+      python: python.path,
+      relay: new FileRelayClient(this.bus, clock, createId),
+      openCache: () => BlockCache.open(getCopyCacheFolder(settings, node), settings.DAS_FILE_CACHE_BYTES_MAX),
+    });
+    const open: Environments['open'] = (spec, ...attempt) =>
+      (spec.workspace === undefined ? sandboxes : copies).open(spec, ...attempt);
+    return { environments: { open }, workspaces, copies };
   }
 
   /**

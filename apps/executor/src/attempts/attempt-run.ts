@@ -93,7 +93,7 @@ export class AttemptRun {
       onFinished: (item) => this.#files?.removeFinished(item),
       findFileName: (item) => this.#files?.findName(item),
       readLimitHits: () => this.#stopper.readLimitHits(),
-      readFetchedBytes: () => undefined,
+      readFetchedBytes: () => this.#environment.copy?.fetchedBytes,
       onLimitReached: (limit) => this.#stopper.stop(limit),
     });
     this.#recall = new PartRecall(attempt, context.clock, this.#stop.signal);
@@ -189,7 +189,8 @@ export class AttemptRun {
   /** Returns the first cause of an error. A command that runs once and has started cannot move, so a refusal of its copy fails it. */
   #explain(thrown: unknown): unknown {
     const failure = this.#environment.copy?.failure;
-    if (!(failure instanceof NodeIncompatibleError) || this.preventStart().unstarted !== false) return failure ?? thrown;
+    if (!(failure instanceof NodeIncompatibleError) || this.preventStart().unstarted !== false)
+      return failure ?? thrown;
     return new Fault('WORKSPACE_UNAVAILABLE', failure.message, { hint: failure.hint });
   }
 

@@ -32,7 +32,8 @@ export class BlockCache {
    */
   static async open(folder: string, bytesMax: number, boot = readBootId()): Promise<BlockCache> {
     const mark = join(folder, 'boot');
-    if ((await readFile(mark, 'utf8').catch(() => undefined)) !== boot) await rm(folder, { recursive: true, force: true });
+    if ((await readFile(mark, 'utf8').catch(() => undefined)) !== boot)
+      await rm(folder, { recursive: true, force: true });
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await writeFile(mark, boot);
     const cache = new BlockCache(folder, bytesMax);

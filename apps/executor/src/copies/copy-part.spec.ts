@@ -6,8 +6,7 @@ import type { Commit } from '@das/execution';
 import type { Command, LaunchContext } from '@das/sandbox';
 import { createTestFolder } from '@das/testing/folder';
 import type { PooledWorker } from '@das/workers';
-import { type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/workspace';
-import { FileService } from '@das/workspace/service';
+import { FileService, type Proof, ProofFolder, type ViewChange, type ViewSource, readPlace } from '@das/workspace';
 import { BlockCache } from './block-cache.js';
 import { CopyJob } from './copy-job.js';
 import { CopyPart } from './copy-part.js';
@@ -20,7 +19,8 @@ async function createMachines() {
   const [home, node] = [realpathSync(createTestFolder()), createTestFolder()];
   const folder = join(home, 'project');
   for (const path of [folder, join(home, 'bin')]) mkdirSync(path);
-  for (const name of ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py', 'notes']) writeFileSync(join(home, name), name);
+  for (const name of ['project/a.txt', 'project/b.txt', 'bin/a.py', 'bin/b.py', 'notes'])
+    writeFileSync(join(home, name), name);
   const proof: Proof = {
     key: 'k',
     cluster: '',
@@ -63,7 +63,14 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
   };
   const spec = { input: { kind: 'blocks', files: true } } as JobSpec;
   const { cache } = machines;
-  const part = new CopyPart({ spec, assignment: { copy } as Assignment, job, cache, send, onLeftFiles: () => undefined });
+  const part = new CopyPart({
+    spec,
+    assignment: { copy } as Assignment,
+    job,
+    cache,
+    send,
+    onLeftFiles: () => undefined,
+  });
   await part.readSettings();
   const changes: ViewChange[] = [];
   const view = { beginPart: async () => undefined, endPart: async () => ({ changes, hasLeftFiles: false }) };
@@ -157,7 +164,10 @@ it('leaves a failure to a node in place, unless the attempt is final', async () 
   const [trial, final] = [await startPart(machines), await startPart(machines, undefined, [], 'final')];
   await trial.write('of-trial', Buffer.of());
   await final.write('of-final', Buffer.of());
-  await expect(trial.complete(failed)).rejects.toMatchObject({ failure: 'COPY_FAILED', message: 'item 7 failed there: SIGILL' });
+  await expect(trial.complete(failed)).rejects.toMatchObject({
+    failure: 'COPY_FAILED',
+    message: 'item 7 failed there: SIGILL',
+  });
   await final.complete(failed);
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt', 'of-final']);
 });

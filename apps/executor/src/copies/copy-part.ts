@@ -11,6 +11,7 @@ import type { Commit } from '@das/execution';
 import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
 import { type View, type ViewChange, type ViewSource, createSettingsKey } from '@das/workspace';
+import { ViewEndedError } from '@das/workspace/view';
 import type { PartCopy } from '../environments/environment.js';
 import type { BlockCache } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
@@ -81,7 +82,10 @@ export class CopyPart implements PartCopy {
         this.#line.check();
         const source = new WorkerSource();
         source.connect(this.source);
-        const launched = (this.#process = await launch(source, ...start));
+        const launched = await launch(source, ...start).catch((error: unknown) => {
+          throw this.failure ?? error;
+        });
+        this.#process = launched;
         views.set(launched, { view: launched.view, source });
         return launched;
       },
@@ -91,6 +95,7 @@ export class CopyPart implements PartCopy {
   async begin(worker: PooledWorker): Promise<void> {
     const { view, source } = views.get((this.#process = worker.process))!;
     source.connect(this.source);
+    this.#line.check();
     if (worker.loaded) await view.beginPart();
   }
 
@@ -106,13 +111,15 @@ export class CopyPart implements PartCopy {
 
   async complete(commit: Commit, worker: PooledWorker): Promise<void> {
     this.#line.check();
-    // The files of a worker end with it, and the commit then contains no result.
-    if (!worker.alive && !commit.keepsOutput) return this.#checkTrial(commit);
+    this.#checkTrial(commit);
     const { view, source } = views.get(worker.process)!;
-    const { changes, hasLeftFiles } = await view.endPart();
+    const { changes, hasLeftFiles } = await view.endPart().catch((error: unknown) => {
+      // The files of a worker end with it, so only a commit without results is still true.
+      if (commit.keepsOutput || !(error instanceof ViewEndedError)) throw error;
+      return { changes: [], hasLeftFiles: false };
+    });
     source.connect();
     this.#line.check();
-    this.#checkTrial(commit);
     this.#checkNames(changes);
     await returnChanges(this.#line, changes);
     if (hasLeftFiles) await this.context.onLeftFiles();
@@ -122,7 +129,9 @@ export class CopyPart implements PartCopy {
 
   async #askSettings(): Promise<CopySettings> {
     const key = createSettingsKey();
-    return key.open(await this.#line.ask({ ask: 'describe', publicKey: key.publicKey, arch: process.arch }, 'describe'));
+    return key.open(
+      await this.#line.ask({ ask: 'describe', publicKey: key.publicKey, arch: process.arch }, 'describe'),
+    );
   }
 
   /** The copy can be the cause of a failure, so only a node in place may count one. */

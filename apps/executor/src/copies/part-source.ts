@@ -79,7 +79,9 @@ export class PartSource implements ViewSource {
   async #glanceAt(folder: string): Promise<void> {
     const reply = await this.line.tryAsk({ ask: 'list', path: folder, from: 0 });
     if (reply.answer !== 'list' || reply.error !== undefined) return;
-    const names = new Map(reply.names.map(({ name, facts }) => [name, this.#remember(toChildPath(folder, name), facts)]));
+    const names = new Map(
+      reply.names.map(({ name, facts }) => [name, this.#remember(toChildPath(folder, name), facts)]),
+    );
     if (reply.next === undefined) this.job.software.addListing(folder, { names });
   }
 
@@ -91,7 +93,7 @@ export class PartSource implements ViewSource {
 
   async #askNames(path: string): Promise<Listing> {
     const names = new Map<string, PathFacts>();
-    for (let from = 0; from < namesMax; ) {
+    for (let from = 0; from < namesMax;) {
       const { names: page, next, error } = await this.line.ask({ ask: 'list', path, from }, 'list');
       if (error !== undefined) return { error };
       for (const { name, facts } of page) names.set(name, this.#remember(toChildPath(path, name), facts));
@@ -107,7 +109,9 @@ export class PartSource implements ViewSource {
     const zone = this.#find(wanted.path)?.zone;
     if (!this.cache.has(key)) {
       const neighbours = this.#choose(zone).listNeighbours(wanted.path);
-      const { error, refusal } = await this.#askBlocks(planPack(wanted, neighbours, (one) => this.cache.has(this.#toKey(one))));
+      const { error, refusal } = await this.#askBlocks(
+        planPack(wanted, neighbours, (one) => this.cache.has(this.#toKey(one))),
+      );
       // Items in place rewrite these files at any time, and programs do without them.
       if (refusal?.kind === 'changed' && zone === 'throwaway') return { error: 'ESTALE' };
       if (refusal !== undefined) throw this.line.refuse(refusal);

@@ -51,7 +51,9 @@ export class ServiceLine {
   /** Ends the attempt because a reply does not fit its request. Returns {@link failure}. */
   rejectReply(): Error {
     const message = 'the file service has sent an invalid reply';
-    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Install one version of das on both machines'));
+    return this.fail(
+      new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Install one version of das on both machines'),
+    );
   }
 
   /** Ends the attempt. Returns the first reason. */

@@ -2,7 +2,7 @@ import type { Assignment, CopySettings, JobSpec, SandboxMode } from '@das/contra
 import { type Clock, type JobId, deleteOldest } from '@das/kernel';
 import { NodeIncompatibleError, type OwnInterpreter } from '@das/workers';
 import type { ViewSource } from '@das/workspace';
-import { ViewLauncher, probeView } from '@das/workspace/view';
+import { ViewLauncher, addViewVariables, probeView } from '@das/workspace/view';
 import type { BlockCache } from '../copies/block-cache.js';
 import { CopyJob } from '../copies/copy-job.js';
 import { CopyPart } from '../copies/copy-part.js';
@@ -20,7 +20,6 @@ export interface CopiesContext extends OwnContext {
   readonly relay: Pick<FileRelayClient, 'ask'>;
   readonly folders: Pick<FolderAccess, 'grant'>;
   readonly openCache: () => Promise<BlockCache>;
-  readonly probe?: typeof probeView;
 }
 
 const jobsMax = 16;
@@ -60,9 +59,9 @@ export class Copies implements Environments {
   }
 
   async #findObstacle(): Promise<string | undefined> {
-    const { sandbox, python, clock, probe = probeView } = this.context;
+    const { sandbox, python, clock } = this.context;
     if (sandbox === 'landlock') return 'its sandbox landlock cannot hold a copy';
-    const found = await probe(python);
+    const found = await probeView(python);
     if (found !== undefined) clock.callAfter(probeAgainMs, () => (this.#obstacle = undefined));
     return found?.reason;
   }
@@ -72,14 +71,16 @@ export class Copies implements Environments {
     const copy = await this.#createPart(spec, assignment, signal);
     const settings = await copy.readSettings();
     const own = await createOwnEnvironment(this.context, spec, { ...settings, otherHost: {} });
-    const { read, write } = spec.options;
+    const { read, write, gpus = 0 } = spec.options;
     const binding: JobEnvironment['binding'] = {
       ...own.binding,
       interpreter: own.binding.interpreter ?? (await findCommandPython(copy.source, settings)),
-      launcher: copy.createLauncher((source, ...start) => new ViewLauncher({ python, settings, source }).launch(...start)),
+      launcher: copy.createLauncher((source, ...start) =>
+        new ViewLauncher({ python, settings, source }).launch(...start),
+      ),
       grantFolders: (read ?? write) && (() => folders.grant(spec.job, { read, write })),
     };
-    return { ...own, binding, copy };
+    return { ...own, script: withViewVariables(own.script, gpus > 0), binding, copy };
   }
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
@@ -106,10 +107,15 @@ export class Copies implements Environments {
   }
 }
 
+/** The worker of a command replaces the variables with which the view has started it. */
+function withViewVariables(script: JobEnvironment['script'], hasGpus: boolean): JobEnvironment['script'] {
+  const { workspace } = script;
+  if (workspace?.variables === undefined) return script;
+  return { ...script, workspace: { ...workspace, variables: addViewVariables(workspace.variables, hasGpus) } };
+}
+
 /** The worker of a command is a Python program too, and the view shows only the submitter's interpreters. */
 async function findCommandPython(source: ViewSource, { folder, variables }: CopySettings): Promise<OwnInterpreter> {
   const hasSystemPython = (await source.stat(systemPython)).entry !== undefined;
-  return hasSystemPython
-    ? { path: systemPython, folder, variables: {} }
-    : { path: 'python3', folder, variables };
+  return hasSystemPython ? { path: systemPython, folder, variables: {} } : { path: 'python3', folder, variables };
 }

@@ -14,8 +14,10 @@ export interface OwnContext {
 }
 
 /** The environment of a submitter, from the proof or from the file service. */
-export interface OwnSettings
-  extends Pick<Proof, 'folder' | 'codeFolder' | 'interpreter' | 'modulePath' | 'umask' | 'limits' | 'variables'> {
+export interface OwnSettings extends Pick<
+  Proof,
+  'folder' | 'codeFolder' | 'interpreter' | 'modulePath' | 'umask' | 'limits' | 'variables'
+> {
   /** The names of the variables whose values are masked in logs. */
   readonly secrets: readonly string[];
   /** The variables of the node, if it is another host. */
@@ -62,5 +64,9 @@ function limitFiles({ options }: JobSpec, { fileBytes, total }: NodeLimits): Pro
 /** Callers wait for the note, because a short job could otherwise end before its client has read it. */
 function noteLowered({ node, note }: OwnContext, { job }: JobSpec, lowered: readonly string[]) {
   const names = lowered.map((name) => `RLIMIT_${name}`).join(', ');
-  return note(job, `limits-${node}`, `${node} has lower limits than your shell (${names}); restart it with higher ones`);
+  return note(
+    job,
+    `limits-${node}`,
+    `${node} has lower limits than your shell (${names}); restart it with higher ones`,
+  );
 }

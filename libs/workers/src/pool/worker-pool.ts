@@ -181,11 +181,7 @@ export class WorkerPool {
     await Promise.all([...this.#running.all].map(({ gone }) => gone));
   }
 
-  async #obtain(
-    binding: string,
-    kind: FreshWorkers,
-    { gpus = 0, grantFolders, own }: Binding,
-  ): Promise<PooledWorker> {
+  async #obtain(binding: string, kind: FreshWorkers, { gpus = 0, grantFolders, own }: Binding): Promise<PooledWorker> {
     const start: FreshWorkers['launch'] = async (access) =>
       kind.launch({ ...access, folders: await grantFolders?.() }, own);
     for (let tries = 1; ; tries += 1) {

@@ -48,7 +48,8 @@ function* listCandidates(
 ): Generator<WantedBlock> {
   const { path, entry, block } = wanted;
   if (block > 0 && isCached({ ...wanted, block: block - 1 }))
-    for (let ahead = 1; ahead < fileMessageBytes / fileBlockBytes; ahead += 1) yield { ...wanted, block: block + ahead };
+    for (let ahead = 1; ahead < fileMessageBytes / fileBlockBytes; ahead += 1)
+      yield { ...wanted, block: block + ahead };
   const extension = getExtension(path);
   if (entry.bytes > fileBlockBytes || extension === undefined) return;
   for (const other of neighbours) {

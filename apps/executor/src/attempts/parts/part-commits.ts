@@ -168,8 +168,7 @@ export abstract class PartCommits {
     if (kind !== 'map') return this.#commit(this.#toFailedOutcome(cause), busyMs);
     const failure = this.withOrigin(cause);
     // The folder of the worker is deleted with the worker. So the files of the finished items are lost, and these items run again.
-    if (this.#holdsFiles)
-      return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
+    if (this.#holdsFiles) return this.#commit(toCrashOutcome({ from, to }, from, at, failure), busyMs);
     return this.#commit(toCrashOutcome({ from, to }, this.next, item, failure, this.failures), busyMs);
   }
 
