@@ -23,7 +23,7 @@ export interface Resumable {
   readonly shellText?: string | undefined;
 }
 
-/** What the person permits to leave this machine, besides the project and the software. All paths are absolute. */
+/** The data that may leave this machine besides the project and the software. All paths are absolute. */
 interface Grants {
   /** The paths and patterns of `--include`. */
   readonly include: readonly string[];

@@ -26,7 +26,7 @@ export interface PathRules {
   readonly programs: ReadonlySet<string>;
 }
 
-/** What the disk has at a path. */
+/** The state of a path on the disk. */
 export interface PathTraits {
   /** Undefined if nothing was found. */
   readonly kind: FileEntry['kind'] | undefined;
@@ -46,7 +46,7 @@ export interface PathTraits {
 /** The decision on a path. */
 export interface Access {
   readonly zone: Zone;
-  /** The node is told that the path does not exist. */
+  /** The service reports that the path does not exist. */
   readonly isAbsent?: true;
 }
 
@@ -82,18 +82,25 @@ export function decideAccess(rules: PathRules, path: string, traits: PathTraits)
     decideSingleFile(rules, path, traits) ??
     decideSystem(rules, path, traits) ??
     decideRest(path, traits);
-  if (access.zone === 'private' && rules.programs.has(path)) return { zone: 'software' };
-  return `${path}/`.includes('/__pycache__/') ? decideBytecode(access, path, traits) : access;
+  return correctAccess(rules, path, access);
+}
+
+/** Applies the rules that hold in several zones. */
+function correctAccess({ programs }: PathRules, path: string, access: Access): Access {
+  const isPrivate = access.zone === 'private';
+  if (isPrivate && programs.has(path)) return { zone: 'software' };
+  // Python writes bytecode wherever it imports, also in an environment.
+  if (`${path}/`.includes('/__pycache__/'))
+    return { ...access, zone: 'throwaway', ...(isPrivate && { isAbsent: true }) };
+  // No option permits a job to write into these folders (ADR 28).
+  return access.zone === 'work' && /\/\.(git|das)(\/|$)/i.test(path) ? { zone: 'software' } : access;
 }
 
 const findRoot = (roots: ReadonlySet<string>, path: string): string | undefined =>
   listAncestors(path).find((folder) => roots.has(folder));
 
-/** No option permits a job to write into `.git` or `.das` (ADR 28). */
-function decideIncluded({ included, includedPatterns }: PathRules, path: string): Access | undefined {
-  if (!findRoot(included, path) && !includedPatterns.some((pattern) => pattern.test(path))) return undefined;
-  return { zone: /\/\.(git|das)(\/|$)/i.test(path) ? 'software' : 'work' };
-}
+const decideIncluded = ({ included, includedPatterns }: PathRules, path: string): Access | undefined =>
+  findRoot(included, path) || includedPatterns.some((pattern) => pattern.test(path)) ? { zone: 'work' } : undefined;
 
 /** The project stays a work folder if a search path names it, or a folder above it. */
 function decideEnvironment({ environments, project }: PathRules, path: string): Access | undefined {
@@ -157,10 +164,3 @@ function isHiddenSetting(path: string, { kind, bytes, isPublic, readHead }: Path
 const decideRest = (path: string, { freeIn }: PathTraits): Access => ({
   zone: temporaryFolders.includes(freeIn ?? path) ? 'temporary' : 'private',
 });
-
-/** Python writes bytecode wherever it imports. The bytecode of installed packages does not change, so nodes may keep it for the job. */
-function decideBytecode(access: Access, path: string, { kind }: PathTraits): Access {
-  if (access.zone === 'private' || access.isAbsent) return { zone: 'throwaway', isAbsent: true };
-  const isInstalled = access.zone === 'software' && kind !== undefined && /\/lib(64)?\/(python|pypy)/.test(path);
-  return isInstalled ? access : { zone: 'throwaway' };
-}

@@ -63,7 +63,9 @@ function findFiles(word: string, { folder, variables }: Job): string[] {
   const isFile = (path: string): boolean => tryRead(() => statSync(path))?.isFile() === true;
   const searched = word.includes('/') ? [] : (variables['PATH'] ?? '').split(':');
   const program = searched.map((entry) => resolve(folder, entry, word)).find(isFile);
-  return [resolve(folder, word), program ?? ''].filter(isFile).map(resolveFolderLinks);
+  // An interpreter is run to find its packages. A file of the project that only has its name must not run.
+  const local = searched.length > 0 && isPython(word) ? '' : resolve(folder, word);
+  return [local, program ?? ''].filter(isFile).map(resolveFolderLinks);
 }
 
 /** Returns the program in the `#!` line of a file. */

@@ -1,4 +1,4 @@
-import { type BigIntStats, lstatSync, readdirSync } from 'node:fs';
+import { type BigIntStats, existsSync, lstatSync, readdirSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, parse, resolve } from 'node:path';
 import { getUserFolder, listPrivatePlaces } from '@das/platform/basics';
 import { contains } from '../core/path-names.js';
@@ -20,10 +20,10 @@ export interface MachineRules extends PathRules {
 /** Returns a text that is equal for all hard links of a file. */
 export const toInodeKey = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 
-/** Finds the places of a job. `ownHome` is the home of this process, which `--env` cannot change. @throws file system errors. */
+/** Finds the places of a job. `ownHome` belongs to this process, so `--env` cannot change it. @throws file system errors. */
 export async function readPathRules(proof: Proof, ownHome: string): Promise<MachineRules> {
   const homes = [...new Set([getUserFolder(proof.variables), ownHome].map(resolveLinks))];
-  // /etc has its own rule, which hides more than that of a work folder.
+  // /etc has its own rule, which hides more than the rule for work folders.
   const mayBeWork = (folder: string): boolean => folder !== '/etc' && !homes.some((home) => contains(folder, home));
   const project = [readProject(proof)].find((folder) => folder !== undefined && mayBeWork(folder));
   const { include, files } = proof.grants;
@@ -32,7 +32,9 @@ export async function readPathRules(proof: Proof, ownHome: string): Promise<Mach
     homes,
     ...(await findHidden(proof, homes)),
     included: new Set(include.map(resolveLinks)),
-    includedPatterns: include.flatMap((pattern) => toPathPattern(pattern, resolveLinks) ?? []),
+    includedPatterns: include
+      .filter((path) => !existsSync(path))
+      .flatMap((pattern) => toPathPattern(pattern, resolveLinks) ?? []),
     environments: new Set(await findEnvironments(proof, project, homes)),
     ...findCaches(proof),
     project,
@@ -55,7 +57,8 @@ async function findHidden(
   const entries = places
     .flatMap((place) => (tryRead(() => readdirSync(place)) ?? []).map((name) => resolveLinks(join(place, name))))
     .filter((target) => !isSystemPath(target) && !homes.some((home) => contains(target, home)));
-  const hidden = new Set([...places.map(resolveLinks), ...entries]);
+  // A node must not replace the link `~/.ssh` with a folder of its own.
+  const hidden = new Set([...places, ...places.map(resolveLinks), ...entries]);
   const linked = [...hidden]
     .flatMap((path) => tryRead(() => lstatSync(path, { bigint: true })) ?? [])
     .filter((stats) => stats.isFile() && stats.nlink > 1);
@@ -72,7 +75,7 @@ function findCaches({ variables }: Proof): Pick<PathRules, 'caches' | 'emptyFold
   };
 }
 
-/** An item derives the names of siblings from the typed path, so the stem is that of a link, and not of its target. */
+/** An item derives the names of siblings from the typed path, so a link has its own stem. */
 function describeSingleFiles(paths: readonly string[]): Pick<PathRules, 'files' | 'stems'> {
   const stems = new Map<string, Set<string>>();
   for (const path of paths) {

@@ -14,7 +14,7 @@ const questionsMax: Readonly<Record<Shelf, number>> = { open: 32, ended: 3 };
 /**
  * Erases the variables of jobs that have ended without their client. Deletes the notes of deleted jobs, and the files of killed file services.
  * Begins with the proofs that were checked least recently. `now` is in ms since 1970, and `except` is the workspace of the caller's own job.
- * @throws file system errors, and those of `findState`. A later call continues the work.
+ * @throws file system errors, and the errors of `findState`. A later call continues the work.
  */
 export async function tidyProofs(proofs: ProofFolder, source: JobSource, now: number, except?: string): Promise<void> {
   removeStagedLeftovers(proofs);

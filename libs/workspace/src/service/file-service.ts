@@ -17,7 +17,7 @@ import { Writer } from './writer.js';
 /** A node has received the settings of the job for the first time. */
 export interface FileServiceEvent {
   readonly node: string;
-  /** What the node can read and write: the project, the folders of `--files`, and the paths of `--include`. */
+  /** The places that the node can read and write: the project, the folders of `--files`, and the paths of `--include`. */
   readonly workFolders: readonly string[];
   /** The names of the withheld variables that look secret. */
   readonly secretVariables: readonly string[];
@@ -67,7 +67,7 @@ export class FileService {
   /** Never rejects: a failure becomes a refusal. Calls may overlap. */
   async answer(call: FileCall): Promise<FileReply> {
     try {
-      return await this.#dispatch(await (this.#handlers ??= this.#prepare()), call);
+      return await this.#dispatch(await this.#getHandlers(), call);
     } catch (error) {
       return { answer: 'refused', refusal: toRefusal(error) };
     }
@@ -82,6 +82,14 @@ export class FileService {
   async close(): Promise<void> {
     this.#isClosed = true;
     await (await this.#handlers?.catch(() => undefined))?.writer.close();
+  }
+
+  /** After a failure, such as a full disk, the next request tries again. */
+  #getHandlers(): Promise<Handlers> {
+    return (this.#handlers ??= this.#prepare().catch((error: unknown) => {
+      this.#handlers = undefined;
+      throw error;
+    }));
   }
 
   async #prepare(): Promise<Handlers> {

@@ -13,7 +13,7 @@ const headBytesMax = 128 * 1024;
 /** A walk keeps one descriptor open for each name of a path. */
 const namesMax = 128;
 
-/** A path, and what a node may do with it. A hidden path has only its zone. */
+/** The state and the zone of a path. A hidden path has only its zone. */
 export interface Inspection extends Omit<Finding, 'isPublic'> {
   readonly zone: Zone;
 }
@@ -61,7 +61,7 @@ export class Inspector {
     return isAbsent ? { zone, error: 'ENOENT' } : { zone, ...found };
   }
 
-  /** Returns what `stat` tells a node. */
+  /** Returns the answer to `stat`. */
   describe(walker: Walker, path: string): PathFacts {
     const { zone, stats, error } = this.inspect(walker, path);
     if (stats === undefined) return error === undefined ? { zone } : { zone, error };
@@ -77,7 +77,7 @@ export class Inspector {
     try {
       return { zone, entry: { ...entry, target: decodeExactly(readlinkSync(walker.locate(path), 'buffer')) } };
     } catch (thrown) {
-      // The link was deleted or replaced meanwhile.
+      // The link was deleted or replaced in the meantime.
       if (!['ENOENT', 'EINVAL'].includes(getCode(thrown))) throw thrown;
       return this.describe(walker, path);
     }

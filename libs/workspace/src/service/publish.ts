@@ -55,7 +55,7 @@ export const flushContents = (changes: readonly StagedChange[]): Promise<void> =
     }
   });
 
-/** Writes the new names to the disk. A folder that an item has deleted meanwhile needs no flush. */
+/** Writes the new names to the disk. A folder that an item has already deleted needs no flush. */
 export const flushNames = (changes: readonly StagedChange[]): Promise<void> =>
   flushEach([...new Set(changes.map(({ change }) => getParent(change.path)))], async (walker, folder) => {
     if (walker.find(folder).stats?.isDirectory()) await flushFolder(walker.enter(folder));

@@ -62,8 +62,9 @@ export class Reader {
       blocks.map((block): Reply<'read'>['blocks'][number] => {
         try {
           const content = this.#readBlock(walker, block, fileMessageBytes - bytes);
-          bytes += content?.length ?? 0;
-          return content === undefined ? { error: 'EMSGSIZE' } : { content: content.toString('base64') };
+          if (typeof content === 'string') return { error: content };
+          bytes += content.length;
+          return { content: content.toString('base64') };
         } catch (error) {
           return getCode(error) === 'EACCES' ? { error: 'EACCES' } : { refusal: toRefusal(error, block.path) };
         }
@@ -85,25 +86,28 @@ export class Reader {
     return { answer: 'list', names, next };
   }
 
-  /** Returns undefined if the block has more than `bytesMax`. */
+  /** Returns the content of a block, or the name of an error. */
   #readBlock(
     walker: Walker,
     { path, version, block }: Request<'read'>['blocks'][number],
     bytesMax: number,
-  ): Buffer | undefined {
+  ): Buffer | string {
     const { zone, stats } = this.inspector.inspect(walker, path, true);
     if (!readableZones.has(zone)) throw new RefusalError({ kind: 'read', path });
-    if (stats === undefined || this.inspector.toVersion(stats) !== version)
+    if (stats === undefined || this.inspector.toVersion(stats) !== version) {
+      // Items in place renew caches at any time, and a program computes a missing cache again.
+      if (zone === 'throwaway') return 'ENOENT';
       throw new RefusalError({ kind: 'changed', path });
+    }
     if (!stats.isFile())
       throw new RefusalError({ kind: 'unsupported', path, detail: 'reads a pipe, a socket or a device' });
     const start = Math.min(block * fileBlockBytes, Number(stats.size));
     const bytes = Math.min(fileBlockBytes, Number(stats.size) - start);
-    if (bytes > bytesMax) return undefined;
+    if (bytes > bytesMax) return 'EMSGSIZE';
     return walker.open(path, constants.O_RDONLY, (file) => {
       const content = Buffer.allocUnsafe(bytes);
       const isComplete = readSync(file, content, 0, bytes, start) === bytes;
-      // This also proves that the open file is the one that was inspected.
+      // This also proves that the inspected file was opened.
       if (isComplete && this.inspector.toVersion(fstatSync(file, { bigint: true })) === version) return content;
       throw new RefusalError({ kind: 'changed', path });
     });

@@ -1,6 +1,9 @@
 import type { CopyRefusal } from '@das/contracts';
 
-/** Ends the work on a request, which is then answered with the refusal. */
+/** These errors mean that a path has changed since it was inspected. */
+const changeCodes: ReadonlySet<string> = new Set(['EEXIST', 'ELOOP', 'ENOENT', 'ENOTDIR', 'ENOTEMPTY']);
+
+/** Stops the work on a request, which is then answered with the refusal. */
 export class RefusalError extends Error {
   constructor(readonly refusal: CopyRefusal) {
     super(`the file service refuses the request (${refusal.kind})`);
@@ -13,8 +16,7 @@ export const getCode = (error: unknown): string => (error as NodeJS.ErrnoExcepti
 /** Converts what the work on `path` has thrown. A node learns only the name of an error, because its message can contain other paths. */
 export function toRefusal(error: unknown, path?: string): CopyRefusal {
   if (error instanceof RefusalError) return error.refusal;
-  if (path !== undefined && ['EEXIST', 'ENOENT', 'ENOTEMPTY'].includes(getCode(error)))
-    return { kind: 'changed', path };
+  if (path !== undefined && changeCodes.has(getCode(error))) return { kind: 'changed', path };
   return { kind: 'submitterDisk', path, detail: getCode(error) || (error as Error).name };
 }
 

@@ -10,19 +10,17 @@ import { type Walker, withWalker } from './walker.js';
 
 /** Limits the memory for the changes of all attempts (bytes). It suffices for about 100,000 files. */
 const listBytesMax = 64 * 1024 * 1024;
-/** The memory that a change needs besides its path (bytes). */
-const changeBytes = 512;
 /** Staged files leave this much of a disk free (bytes), or a twentieth of a small disk. */
 const reserveBytes = 256 * 1024 * 1024;
 
-/** What all attempts of a service have staged (bytes). */
+/** The size of the staged changes of all attempts (bytes). */
 export interface StagingLoad {
   listBytes: number;
   /** Content that has been announced, but has not arrived yet. */
   awaitedBytes: number;
 }
 
-/** What the attempts of a service share. */
+/** The state that the attempts of a service share. */
 export interface StagingContext {
   readonly inspector: Inspector;
   readonly journal: StagingJournal;
@@ -34,6 +32,9 @@ export interface StagedChange {
   readonly change: FileChange;
   readonly content?: { readonly path: string; readonly hash: Hash; awaitedBytes: number };
 }
+
+/** Estimates the memory of a change (bytes). */
+const estimateBytes = (path: string): number => 512 + 2 * path.length;
 
 const refuse = (detail: string, path: string): RefusalError => new RefusalError({ kind: 'unsupported', path, detail });
 
@@ -50,7 +51,7 @@ export class StagedPart {
     if (this.changes.has(path)) throw refuse('returns a path twice', path);
     if (load.listBytes > listBytesMax) throw refuse('changes too many files at once', path);
     const { freeIn: folder = getParent(path) } = this.check(walker, change, history);
-    load.listBytes += changeBytes + path.length;
+    load.listBytes += estimateBytes(path);
     this.changes.set(path, { change });
     if (change.kind !== 'file') return;
     actOn(path, () => {
@@ -104,12 +105,12 @@ export class StagedPart {
     const { load } = this.context;
     withWalker((walker) => {
       for (const [path, { content }] of this.changes) {
-        load.listBytes -= changeBytes + path.length;
+        load.listBytes -= estimateBytes(path);
         load.awaitedBytes -= content?.awaitedBytes ?? 0;
         try {
           if (content !== undefined && !isPublished) unlinkSync(walker.locate(content.path));
         } catch {
-          // The file is gone, or the journal leads to it later.
+          // The file was already deleted, or the journal leads to it later.
         }
       }
     });

@@ -17,7 +17,7 @@ interface OpenFolder {
   readonly isPublic: boolean;
 }
 
-/** What a walk has found. It has either `stats` or `error`. */
+/** The result of a walk. It has either `stats` or `error`. */
 export interface Finding {
   readonly stats?: BigIntStats;
   readonly error?: string;
@@ -32,7 +32,7 @@ const isForAll = (stats: BigIntStats): boolean =>
 
 /**
  * Opens a path name by name, and follows no link. So a path always means the place for which the rules have decided, also if a folder becomes
- * a link meanwhile. Node.js lacks `openat`, but /proc/self/fd has the same effect. The folders of the last path stay open for the next one.
+ * a link later. Node.js lacks `openat`, but /proc/self/fd has the same effect. The folders of the last path stay open for the next one.
  */
 export class Walker {
   readonly #folders: OpenFolder[] = [];

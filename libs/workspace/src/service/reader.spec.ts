@@ -1,0 +1,135 @@
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import { fileBlockBytes } from '@das/contracts';
+import { ServedHome } from '../testing/served-home.js';
+
+let home: ServedHome;
+beforeEach(async () => {
+  home = new ServedHome();
+  home.write({ 'p/a.txt': 'hello', 'p/.env': 'secret', '.ssh/id': 'secret', 'diary/a.txt': 'secret' });
+  await home.open();
+});
+afterEach(() => (jest.restoreAllMocks(), home.service.close()));
+
+const list = async (path: string, from = 0) => home.ask({ ask: 'list', path: home.at(path), from });
+
+describe('a node', () => {
+  it('reads a work file in blocks, and never more of a huge one', async () => {
+    fs.truncateSync(home.at('p/a.txt'), 100 * 2 ** 30);
+    expect(await home.stat('p/a.txt')).toMatchObject({ zone: 'work', entry: { kind: 'file', bytes: 100 * 2 ** 30 } });
+    expect(await home.read('p/a.txt')).toBe('hello'.padEnd(fileBlockBytes, '\0'));
+    expect(await home.read('p/a.txt', { block: Number.MAX_SAFE_INTEGER })).toBe('');
+    const block = { path: home.at('p/a.txt'), version: await home.getVersion('p/a.txt'), block: 1 };
+    await home.ask({ ask: 'read', blocks: Array.from({ length: 256 }, () => block) });
+    expect(home.service.getServedBytes('lab-2')).toBe(5 * fileBlockBytes);
+  });
+
+  it('is refused a file that has changed, unless it is a cache', async () => {
+    home.write({ 'p/__pycache__/a.pyc': 'old' });
+    const versions = [await home.getVersion('p/a.txt'), await home.getVersion('p/__pycache__/a.pyc')];
+    home.write({ 'p/a.txt': 'changed', 'p/__pycache__/a.pyc': 'changed' });
+    expect(await home.read('p/a.txt', { version: versions[0] })).toBe('refused: changed');
+    expect(await home.read('p/__pycache__/a.pyc', { version: versions[1] })).toBe('ENOENT');
+  });
+
+  it('gets the same version from the next service, but not from that of another user', async () => {
+    const version = await home.getVersion('p/a.txt');
+    await home.open();
+    expect(await home.getVersion('p/a.txt')).toBe(version);
+    fs.rmSync(home.proofs.path, { recursive: true });
+    await home.open();
+    expect(await home.getVersion('p/a.txt')).not.toBe(version);
+  });
+
+  it('learns the truth about private paths, but not their content', async () => {
+    expect(await home.stat('diary/a.txt')).toMatchObject({ zone: 'private', entry: { bytes: 6 } });
+    expect(await home.stat('.reportrc')).toEqual({ zone: 'private', error: 'ENOENT' });
+    expect(await list('missing')).toEqual({ answer: 'list', names: [], error: 'ENOENT' });
+    expect(await list('diary')).toEqual({ answer: 'refused', refusal: { kind: 'read', path: home.at('diary') } });
+  });
+
+  it('reads the system, in which the accounts do not exist', async () =>
+    expect(
+      await home.ask({ ask: 'stat', paths: ['/', '/usr/bin/env', '/etc/passwd', '/tmp/das-free/a'] }),
+    ).toMatchObject({
+      facts: [
+        { zone: 'private', entry: { kind: 'folder' } },
+        { zone: 'software', entry: {} },
+        { zone: 'software', error: 'ENOENT' },
+        { zone: 'temporary', error: 'ENOENT' },
+      ],
+    }));
+
+  it('lists all names of a work folder, also those that are not UTF-8', async () => {
+    fs.writeFileSync(Buffer.concat([Buffer.from(home.at('p/')), Buffer.of(0xe9)]), 'latin');
+    expect(await list('p')).toMatchObject({
+      names: [{ name: '.env', facts: { zone: 'private' } }, { name: 'a.txt' }, { name: '\udce9' }],
+    });
+    expect(await home.read('p/\udce9')).toBe('latin');
+  });
+
+  it('misses no name if a file is deleted between two pages', async () => {
+    home.write(Object.fromEntries(Array.from({ length: 257 }, (_, at) => [`p/d/${1000 + at}`, ''])));
+    expect(await list('p/d')).toMatchObject({ next: 256 });
+    fs.rmSync(home.at('p/d/1000'));
+    expect(await list('p/d', 256)).toMatchObject({ names: [{ name: '1256' }] });
+  });
+});
+
+describe('a hostile node', () => {
+  it('learns nothing about keys and proofs, also if the home is included', async () => {
+    home.write({ 'p/dotfiles/config': 'secret', '.ssh/config': '-> p/dotfiles/config', '.config/das': '-> diary' });
+    fs.linkSync(home.at('.ssh/id'), home.at('p/hard'));
+    await home.open({ grants: { include: [home.path], files: [], variables: [] } });
+    const paths = ['.ssh', '.ssh/id', '.ssh/missing', 'p/hard', 'p/dotfiles/config', '.config/das', 'diary/a.txt'];
+    for (const path of [...paths, '.local/state/das/workspaces/salt', '\udc2essh/id'])
+      expect([path, await home.stat(path), await home.read(path)]).toEqual([path, { zone: 'hidden' }, 'refused: read']);
+    expect(await list('.ssh')).toMatchObject({ answer: 'refused' });
+  });
+
+  it('cannot spell a path in a second way', async () => {
+    const paths = ['/p/../.ssh/id', '/p//a.txt', '/p/\udcc3\udca9', '/p/a'.repeat(100)].map((path) => home.path + path);
+    expect(await home.ask({ ask: 'stat', paths })).toEqual({
+      answer: 'stat',
+      facts: paths.map(() => ({ zone: 'hidden' })),
+    });
+  });
+
+  it('reads no secret of the project, and nothing through a link', async () => {
+    home.write({
+      'p/id': '-----BEGIN RSA PRIVATE KEY-----'.padEnd(2 * fileBlockBytes),
+      'p/link': '-> p/.env',
+      'p/out': '-> diary',
+    });
+    expect(await home.read('p/.env')).toBe('refused: read');
+    expect(await home.read('p/id', { block: 1 })).toBe('refused: read');
+    expect(await home.stat('p/link')).toMatchObject({ entry: { kind: 'link', target: home.at('p/.env') } });
+    expect(await home.read('p/link', { version: await home.getVersion('p/.env') })).toBe('refused: changed');
+    expect(await home.read('p/link')).toBe('refused: unsupported');
+    expect(await home.read('p/out/a.txt', { version: await home.getVersion('diary/a.txt') })).toBe('refused: changed');
+    expect(await list('p/out')).toEqual({ answer: 'list', names: [], error: 'ENOTDIR' });
+  });
+
+  it.each([
+    ['p/d', 'diary', 'public'],
+    ['p/d/a.txt', 'diary/a.txt', 'refused: changed'],
+  ])('gains nothing if %s becomes a link after the decision', async (swapped, target, expected) => {
+    home.write({ 'p/d/a.txt': 'public' });
+    const version = await home.getVersion('p/d/a.txt');
+    const { lstatSync } = fs;
+    jest.spyOn(fs, 'lstatSync').mockImplementationOnce(((path: Buffer, options: object) => {
+      const stats = lstatSync(path, options);
+      fs.renameSync(home.at(swapped), home.at('p/old'));
+      fs.symlinkSync(home.at(target), home.at(swapped));
+      return stats;
+    }) as typeof lstatSync);
+    expect(await home.read('p/d/a.txt', { version })).toBe(expected);
+    expect(fs.readFileSync(home.at('p/d/a.txt'), 'utf8')).toBe('secret');
+  });
+
+  it('cannot make the service wait for a pipe', async () => {
+    execFileSync('mkfifo', [home.at('p/pipe')]);
+    expect(await home.read('p/pipe')).toBe('refused: unsupported');
+    expect(await list('p/pipe')).toMatchObject({ error: 'ENOTDIR' });
+  });
+});

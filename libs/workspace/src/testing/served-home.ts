@@ -1,0 +1,72 @@
+import { mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type FileReply, type FileRequest, type PathFacts, fileReplySchema } from '@das/contracts';
+import { FakeClock } from '@das/testing';
+import { createTestFolder } from '@das/testing/folder';
+import type { Proof } from '../core/proof.js';
+import { ProofFolder } from '../proofs/proof-folder.js';
+import { type FileCall, FileService, type FileServiceEvent } from '../service/file-service.js';
+import { createProof } from './proofs.js';
+
+/** A home with the project `p`, and its file services. Paths are relative to the home. */
+export class ServedHome {
+  readonly path = realpathSync(createTestFolder());
+  readonly proofs = new ProofFolder({ HOME: this.path });
+  readonly clock = new FakeClock();
+  readonly events: FileServiceEvent[] = [];
+  service!: FileService;
+
+  constructor() {
+    mkdirSync(this.at('p'));
+  }
+
+  at(path: string): string {
+    return join(this.path, path);
+  }
+
+  /** A text that begins with `-> ` makes a link. */
+  write(files: Readonly<Record<string, string | Buffer>>): void {
+    for (const [name, content] of Object.entries(files)) {
+      mkdirSync(dirname(this.at(name)), { recursive: true });
+      if (typeof content === 'string' && content.startsWith('-> '))
+        symlinkSync(this.at(content.slice(3)), this.at(name));
+      else writeFileSync(this.at(name), content);
+    }
+  }
+
+  /** Returns all paths below a folder, also those of staged files. */
+  listAll(folder = 'p'): string[] {
+    return readdirSync(this.at(folder), { recursive: true, encoding: 'utf8' }).sort();
+  }
+
+  /** Starts a new service. It does not close the previous one. */
+  async open({ variables, ...changes }: Partial<Proof> = {}): Promise<void> {
+    const proof = createProof({ folder: this.at('p'), variables: { HOME: this.path, ...variables }, ...changes });
+    const { proofs, clock } = this;
+    this.service = await FileService.open(proof, { proofs, clock, onEvent: (event) => this.events.push(event) });
+  }
+
+  /** Also checks that the reply fits its schema. */
+  async ask(request: FileRequest, call: Partial<FileCall> = {}): Promise<FileReply> {
+    return fileReplySchema.parse(await this.service.answer({ node: 'lab-2', attempt: '1', request, ...call }));
+  }
+
+  async stat(path: string): Promise<PathFacts> {
+    const reply = await this.ask({ ask: 'stat', paths: [this.at(path)] });
+    if (reply.answer !== 'stat') throw new Error(JSON.stringify(reply));
+    return reply.facts[0]!;
+  }
+
+  async getVersion(path: string): Promise<string> {
+    return (await this.stat(path)).entry?.version ?? '0'.repeat(64);
+  }
+
+  /** Returns the text of a block, the name of its error, or `refused: KIND`. */
+  async read(path: string, { version = '', block = 0 } = {}): Promise<string | undefined> {
+    const blocks = [{ path: this.at(path), version: version || (await this.getVersion(path)), block }];
+    const reply = await this.ask({ ask: 'read', blocks });
+    if (reply.answer !== 'read') throw new Error(JSON.stringify(reply));
+    const { content, error, refusal } = reply.blocks[0]!;
+    return refusal ? `refused: ${refusal.kind}` : (error ?? Buffer.from(content!, 'base64').toString());
+  }
+}
