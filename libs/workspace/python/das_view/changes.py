@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import stat
 
-from .outcomes import Refusal
+from .outcomes import Failure, Refusal
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -37,7 +37,10 @@ class PartEnd:
         """Fetches what the changed files have kept of old ones. Continues where it was if it is called again."""
         while self._incomplete:
             change, node = self._incomplete[-1]
-            change['content'] = node.content.complete()
+            try:
+                change['content'] = node.content.complete()
+            except Failure as failure:
+                raise Refusal('unsupported', node.path, 'moves or changes a file that cannot be read') from failure
             self._incomplete.pop()
         return self._changes
 

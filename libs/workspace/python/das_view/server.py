@@ -32,7 +32,9 @@ QUEUED_MAX = 4096
 class Server:
     """`device`: the descriptor of /dev/fuse. `shared_memory`: that of the worker's /dev/shm."""
 
-    def __init__(self, executor: Channel, overlay: Overlay, owner: tuple[int, int], device: int, shared_memory: int) -> None:
+    def __init__(
+        self, executor: Channel, overlay: Overlay, owner: tuple[int, int], device: int, shared_memory: int
+    ) -> None:
         self._executor, self._overlay, self._source = executor, overlay, overlay.tree.source
         self._device, self._shared_memory = device, shared_memory
         self._operations = Operations(overlay, owner)
@@ -99,8 +101,9 @@ class Server:
         def reply(changes: list[JsonObject]) -> None:
             self._executor.send({'reply': request, 'value': {'changes': changes}})
 
-        def fail(code: int) -> None:
-            self._executor.send({'reply': request, 'error': 'a changed file cannot be read: ' + os.strerror(code)})
+        def fail(_: int) -> None:
+            # Each failure here is a refusal, which the executor already knows.
+            reply([])
 
         def compare() -> None:
             for name in os.listdir(self._shared_memory):
@@ -108,7 +111,7 @@ class Server:
             end = PartEnd(self._overlay)
             self._run(lambda: reply(end.complete()), fail)
 
-        self._run(compare, lambda _: reply([]))
+        self._run(compare, fail)
 
     def _run(self, step: Step, fail: Fail) -> None:
         """Runs a step that sends its own reply, or calls `fail` with an error number."""

@@ -31,6 +31,7 @@ NOBODY = 65534
 
 
 def run_view() -> None:
+    close_inherited_files()
     executor = Channel(DAEMON_CHANNEL)
     with contextlib.suppress(EOFError), contextlib.ExitStack() as cleanup:
         messages = []
@@ -52,6 +53,15 @@ def run_view() -> None:
         if handles:
             owner = (plan['uid'], plan['gid'])
             Server(executor, create_overlay(plan, executor), owner, *handles).serve(init.fileno())
+
+
+def close_inherited_files() -> None:
+    """The node can have inherited descriptors. That of a folder would lead the worker out of its root folder."""
+    for handle in map(int, os.listdir('/proc/self/fd')):
+        # The descriptor of the listing itself is already closed.
+        with contextlib.suppress(OSError):
+            if handle > INIT_CHANNEL:
+                os.close(handle)
 
 
 def create_store(plan: JsonObject) -> None:

@@ -93,7 +93,10 @@ class Tree:
         if self.refresh(folder).is_private:
             raise Refusal('read', folder.path)
         listing = {} if folder.is_new else self.source.list(folder.path)
-        types = {name: 0 if find_kind(facts) == 'other' else TYPES.get(find_kind(facts), 0) for name, facts in listing.items()}
+        types = {
+            name: 0 if find_kind(facts) == 'other' else TYPES.get(find_kind(facts), 0)
+            for name, facts in listing.items()
+        }
         for parent, name in map(os.path.split, (*self._made_up, *self._above_made_up)):
             if parent == folder.path:
                 types[name] = 0

@@ -59,7 +59,7 @@ export class ViewBench {
     const account = this.kind === 'root' ? { uid: hostUid, gid: hostUid } : undefined;
     const interpreter = more.python ?? (this.kind === 'ordinary' ? this.#writeOrdinaryPython() : python);
     const launcher = new ViewLauncher({
-      settings: this.#createSettings(),
+      settings: this.settings,
       source: this.source,
       ...more,
       python: interpreter,
@@ -119,7 +119,7 @@ export class ViewBench {
     return Object.entries(zones).find(([name]) => isInsideFolder(path, join(this.home, name)))?.[1] ?? 'private';
   }
 
-  #createSettings(): CopySettings {
+  get settings(): CopySettings {
     const accounts = { passwd: `ada:x:1234:567::${this.home}:/bin/sh\n`, group: 'lab:x:567:\n' };
     return {
       folder: this.project,

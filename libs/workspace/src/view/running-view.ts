@@ -48,13 +48,12 @@ export class RunningView implements LaunchedProcess, View {
   /** Resolves when the worker runs its program. @throws NotStartedError. After an error, no process is left. */
   async begin(): Promise<void> {
     const started = new Promise<void>((resolve) => (this.#onStarted = resolve));
-    let errors = '';
     // Node.js discards the unread output of a process that has exited.
     const keepErrors = (): void => undefined;
     this.stderr.on('readable', keepErrors);
     this.#daemon.send({ plan: this.plan });
     await Promise.race([started, this.exited]);
-    if (this.pid === 0) errors = String(this.stderr.read() ?? '').trim();
+    const errors = this.pid === 0 ? String(this.stderr.read() ?? '').trim() : '';
     this.stderr.off('readable', keepErrors);
     if (this.pid !== 0) return;
     for (const stream of [this.channel, this.stdout, this.stderr]) stream.destroy();
@@ -88,7 +87,7 @@ export class RunningView implements LaunchedProcess, View {
     await this.#daemon.request({ ask: 'beginPart' });
   }
 
-  /** Returns no changes after a refusal. @throws ViewEndedError; Error if the rest of a changed file cannot be fetched. */
+  /** Returns no changes after a refusal. @throws ViewEndedError. */
   async endPart(): Promise<PartWrites> {
     const [reply, names] = await Promise.all([
       this.#daemon.request({ ask: 'endPart' }),

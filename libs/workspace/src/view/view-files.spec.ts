@@ -211,5 +211,8 @@ describe('the blocks of a file', () => {
     write('away', 'x');
     bench.source.beforeFetch = (path) => path.endsWith('/away') && Promise.reject(new Error('away'));
     expect(await run('cat away')).toContain('Input/output error');
+    await run('chmod +x away');
+    expect(await endPart()).toEqual([]);
+    expect(takeRefusals()).toEqual([['unsupported', 'away', 'moves or changes a file that cannot be read']]);
   });
 });

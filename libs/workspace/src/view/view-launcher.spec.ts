@@ -55,6 +55,12 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
     expect((await view.endPart()).changes).toMatchObject([{ change: { kind: 'file', bytes: 2 } }]);
   });
 
+  it('gives the worker of root no capabilities', async () => {
+    const { worker, run } = await bench.startShell({ settings: { ...bench.settings, uid: 0, gid: 0 } });
+    expect(await run('id -u; grep CapPrm /proc/self/status')).toMatch(/^0\nCapPrm:\s+0+$/);
+    expect(readStatus(worker.pid, 'Uid')).toBe(hostUid);
+  });
+
   it('shows folders of the node, also after later parts have begun', async () => {
     const [read, write, code] = [createFolder('home/project/data/set'), createFolder('out'), createFolder('code')];
     const { worker, view, run } = await bench.startShell({ shared: { read: [read], write: [write] } });
@@ -144,20 +150,20 @@ describe('a view', () => {
   });
 
   it('leaves nothing if the executor is killed', () => {
-    const script = `
-      import json, os, socket, subprocess, sys
-      pairs = [socket.socketpair() for _ in range(3)]
-      def take_streams():
-          for number, high in enumerate([os.dup2(pair[1].fileno(), 100 + at) for at, pair in enumerate(pairs)], 3): os.dup2(high, number)
-      daemon = subprocess.Popen([sys.executable, '-B', *sys.argv[2:]], preexec_fn=take_streams, close_fds=False)
-      pairs[1][0].sendall(sys.argv[1].encode() + b'\\n')
-      print(json.loads(pairs[1][0].makefile().readline())['ask'])
-      print(open('/proc/%d/task/%d/children' % (daemon.pid, daemon.pid)).read())`.replaceAll('\n      ', '\n');
+    const executor = `
+      const [plan, file, ...args] = process.argv.slice(1);
+      const { pid, stdio } = child_process.spawn(file, args, { stdio: ['ignore', 1, 2, 'pipe', 'pipe', 'pipe'] });
+      stdio[4].write('{"plan":' + plan + '}\\n');
+      stdio[4].once('data', (question) => {
+        fs.writeSync(1, JSON.parse(question).ask + '\\n' + fs.readFileSync('/proc/' + pid + '/task/' + pid + '/children'));
+        process.kill(process.pid, 'SIGKILL');
+      });`;
     const sizes = { blockBytes: 1, reserveBytes: 0, sharedMemoryBytes: 4_096 };
     const plan = { store: join(bench.scratch, 'w-view'), folder: '/', uid: 1, gid: 1, texts: {}, mounts: [], ...sizes };
     const programs = ['../../python/view.py', '../../../sandbox/python'].map((path) => join(__dirname, path));
+    const args = ['-e', executor, JSON.stringify(plan), python, '-B', ...programs];
     // The call returns when all processes have closed the output.
-    const { stdout } = spawnSync(python, ['-c', script, JSON.stringify(plan), ...programs], { encoding: 'utf8' });
+    const { stdout } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 });
     const [ask, init] = stdout.split('\n');
     expect([ask, Number(init) > 0, isRunning(Number(init)), listStores()]).toEqual(['stat', true, false, []]);
   });

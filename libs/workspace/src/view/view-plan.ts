@@ -8,7 +8,7 @@ import type { ViewMount, ViewPlan } from './messages.js';
 /** The folder below which a worker sees folders of the node. */
 export const nodeFolder = '/.das';
 /** The worker's private folder. */
-export const ownFolder = `${nodeFolder}/own`;
+const ownFolder = `${nodeFolder}/own`;
 /** The name of $TMPDIR in the worker's private folder. */
 export const tempName = 'tmp';
 const driverFolder = `${nodeFolder}/driver`;
