@@ -6,6 +6,7 @@ import { getStateFile } from '@das/supervisor';
 import { type CgroupLimit, type NodeView, shortenList } from '@das/contracts';
 import { resolveHome } from '../../client/endpoint.js';
 import type { Context } from '../../context.js';
+import { findCopyWarning } from '../../output/cluster/copy-warning.js';
 import type { Finding } from './finding.js';
 
 const run = promisify(execFile);
@@ -19,7 +20,13 @@ const uidBase = 64_000;
  */
 export async function checkScriptTools(context: Context): Promise<Finding[]> {
   const owner = await findNodeUser(context);
-  return [await checkPython(context, owner === 0), await checkBubblewrap(context)];
+  return [await checkPython(context, owner === 0), await checkBubblewrap(context), await checkCopies(context)];
+}
+
+async function checkCopies({ io, clock }: Context): Promise<Finding> {
+  const warning = await findCopyWarning(io.env, clock);
+  const says = warning ?? 'this machine can run the jobs of other machines on a copy of their files';
+  return { level: warning === undefined ? 'ok' : 'warning', what: 'copies', says };
 }
 
 /** Reports which Python interpreter runs scripts. @throws InterpreterMissingError, with the message of the executor. */

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { resolveHomes } from '../../client/endpoint.js';
 import { findLocalAddress } from '../../client/local-address.js';
 import type { Context } from '../../context.js';
+import { findCopyWarning } from '../../output/cluster/copy-warning.js';
 import { withNodeSettings } from '../up/node-settings.js';
 import { prepareMachine } from '../up/prepare-machine.js';
 import { parseRelayOptions } from '../up/relay-options.js';
@@ -42,6 +43,7 @@ async function joinInHome(given: Context<JoinOptions>, url: string, all: readonl
   if (options.supervised !== true) await prepareMachine(io, 'join');
   const joined = recalled ?? (await enrolOrRecall(context, home, invitation!, permit));
   warnOfUnusedSettings(context, joined);
+  if (options.supervised !== true) await warnOfMissingView(context);
   if (options.detach === true) return joinDetached(context, homes);
   // An allocation can end at any time, so its node must not lead.
   const mustWork = stay.isAllocated && joined.role !== 'worker';
@@ -57,6 +59,11 @@ function planPermit(env: Env): NodePermit {
   });
   const { DAS_LABELS: labels, DAS_SLOTS: slots } = loadConfig(settings, env);
   return { labels, slots: Math.min(Math.max(slots, availableParallelism()), limits.slotsMax) };
+}
+
+async function warnOfMissingView({ io, clock }: Context<JoinOptions>): Promise<void> {
+  const warning = await findCopyWarning(io.env, clock);
+  if (warning !== undefined) io.err(`warning: ${warning}`);
 }
 
 function warnOfUnusedSettings({ io, options }: Context<JoinOptions>, { role }: JoinedCluster): void {
