@@ -1,4 +1,4 @@
-/** What a node has got when it begins to run a job on a copy. */
+/** The access of a node that begins to run a job on a copy. */
 interface CopyStart {
   readonly node: string;
   readonly workFolders: readonly string[];
@@ -8,7 +8,7 @@ interface CopyStart {
 /** `--files` can grant many folders, which would hide the message. */
 const foldersShownMax = 3;
 
-/** Returns the notes that tell the submitter what a node can reach, and what it lacks. */
+/** Returns the notes about the folders that a node can reach, and the variables that it lacks. */
 export function listCopyNotes({ node, workFolders, secretVariables }: CopyStart, home: string): string[] {
   const folders = workFolders.slice(0, foldersShownMax).map((path) => shortenPath(path, home));
   const more = workFolders.length > foldersShownMax ? ` and ${workFolders.length - foldersShownMax} more` : '';

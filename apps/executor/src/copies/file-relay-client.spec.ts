@@ -46,7 +46,7 @@ describe('FileRelayClient', () => {
     expect(ids.size).toBe(1);
   });
 
-  it('returns the part 60 s after it has last heard of the service', async () => {
+  it('returns the part 60 s after the last announcement of the service', async () => {
     const { readAfter, announce } = ask(() => Promise.reject(new Fault('SERVICE_UNAVAILABLE', 'no relay')));
     await readAfter(2_000);
     announce('node-1');

@@ -12,12 +12,12 @@ import {
 import type { Cancel, Clock, JobId, NodeId } from '@das/kernel';
 import { type ServiceBus, listen } from '@das/messaging';
 import { sleep } from '@das/platform/basics';
-import { StoppedError, isTransient, waitUnlessStopped } from '@das/store-client';
+import { StoppedError, isTransient } from '@das/store-client';
 import { NodeIncompatibleError } from '@das/workers';
 
 /** Time without a file service after which the node returns its part (ms). */
 const serviceWaitMs = 60_000;
-/** Pause before a request is repeated, and interval at which a waiting request looks for a new relay (ms). */
+/** Pause before a request is repeated, and interval at which a waiting request checks its relay and its signal (ms). */
 const pauseMs = 100;
 /** Maximum number of jobs whose relay this node follows. An ended job causes no messages, so only the oldest entries are removed. */
 const routesMax = 256;
@@ -57,12 +57,12 @@ export class FileRelayClient {
       const result = await this.#send(route, body, signal);
       if (result?.outcome === 'answered') return result.reply;
       if (result?.outcome === 'staleAttempt') break;
-      if (result !== undefined) await sleep(this.clock, pauseMs, signal);
+      if (result !== undefined) await sleep(this.clock, pauseMs);
     }
     throw new StoppedError();
   }
 
-  /** Returns undefined if the request must be repeated at once. A relay that has lost its power never replies, but another one takes over. */
+  /** Returns undefined if the caller must not wait any longer. A relay that has lost its power never replies, but another one takes over. */
   async #send(route: Route, body: RequestOf<typeof relayFileRequest>, signal: AbortSignal) {
     const [{ node }, { repeatMs }] = [route, fileRelayLimits];
     const replied = this.bus.request(relayFileRequest, body, {
@@ -72,11 +72,12 @@ export class FileRelayClient {
       once: true,
     });
     let stopWatch: Cancel | undefined;
-    const moved = new Promise<undefined>((resolve) => {
-      stopWatch = this.clock.callEvery(pauseMs, () => route.node === node || resolve(undefined));
+    // Many requests share one signal, and Node.js warns of more than ten listeners.
+    const abandoned = new Promise<undefined>((resolve) => {
+      stopWatch = this.clock.callEvery(pauseMs, () => (route.node === node && !signal.aborted) || resolve(undefined));
     });
     try {
-      return (await waitUnlessStopped(signal, Promise.race([replied, moved])))?.body;
+      return (await Promise.race([replied, abandoned]))?.body;
     } catch (error) {
       if (!isTransient(error)) throw error;
       return error.code === 'REQUEST_TIMEOUT' ? undefined : ({ outcome: 'again' } satisfies Outcome);

@@ -56,7 +56,7 @@ describe('the relay of files', () => {
     expect(await tryAll()).toMatchObject(refusals);
   });
 
-  it('tells a service that its job has ended', async () => {
+  it('reports the end of a job to its service', async () => {
     const job = await submit(key);
     await poll(job, key);
     await api.rest.delete(`/v1/jobs/${job}`).expect(200);

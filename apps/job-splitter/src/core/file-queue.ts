@@ -2,7 +2,7 @@ import { type FilePoll, type FileReply, type RelayedRequest, fileRelayLimits } f
 
 const mebibyte = 1024 * 1024;
 
-/** The limits of a queue. Those of a node are lower, so that one node cannot keep the others out. */
+/** The limits of a queue. Each node has lower limits, so that it cannot keep the others out. */
 export const fileQueueLimits = {
   job: { requests: fileRelayLimits.requestsPerJobMax, bytes: 64 * mebibyte },
   node: { requests: 64, bytes: 16 * mebibyte },

@@ -55,7 +55,7 @@ describe('FileChannel', () => {
     expect(await Promise.all([live, dead])).toEqual([['lab-2 1'], []]);
   });
 
-  it('ends the oldest of too many polls, and all waits when it closes', async () => {
+  it('completes the oldest of too many polls, and all waits when it closes', async () => {
     const { channel, ask, wait } = setup();
     const [oldest, ...others] = Array.from({ length: 5 }, () => wait());
     expect(await oldest).toEqual([]);

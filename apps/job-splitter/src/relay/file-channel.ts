@@ -9,13 +9,13 @@ import {
 import { type Clock, type NodeId, deleteOldest } from '@das/kernel';
 import { FileQueue } from '../core/file-queue.js';
 
-/** What a node learns about its request. */
+/** The reply of the relay to a node. */
 export type Outcome = ReplyOf<typeof relayFileRequest>;
 
 /** The requests of an attempt share one check for this time (ms). */
 const trustMs = 1_000;
 const checksMax = 4_096;
-/** A service has one waiting poll. The others are those of broken connections. */
+/** A service has one waiting poll. Further polls belong to broken connections. */
 const waitingPollsMax = 4;
 
 /** Connects the nodes of one job with its file service. */
@@ -56,7 +56,7 @@ export class FileChannel {
     for (const resolve of this.#queue.expire(now)) resolve({ outcome: 'again' });
   }
 
-  /** Ends all waits. */
+  /** Completes all waiting requests and polls. */
   close(): void {
     this.#isClosed = true;
     this.expire(Infinity);

@@ -35,7 +35,7 @@ interface ServedJob {
   polledAt: number;
 }
 
-/** Passes the requests of copies to the file services that poll at this node (ADR 83). It stores and logs nothing of them. */
+/** Passes the requests of copies to the file services that poll at this node (ADR 83). It neither stores nor logs a request or a reply. */
 @Injectable()
 export class FileRelay implements OnModuleInit, OnModuleDestroy {
   readonly #served = new Map<JobId, ServedJob>();

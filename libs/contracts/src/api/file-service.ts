@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
-import { filePollSchema, relayedRequestSchema } from '../bus/file-relay.js';
 import { defineRoute } from './define.js';
 import { ofJob } from './fields.js';
+import { filePollSchema, relayedRequestSchema } from './file-relay.js';
 
 export const pollFileRequests = defineRoute({
   summary:

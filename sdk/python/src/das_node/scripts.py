@@ -32,7 +32,9 @@ _open_jobs: set[Job] = set()
 class Job:
     """A job of the cluster. It continues if this process exits, and `Cluster.job(id)` finds it again."""
 
-    def __init__(self, connection: Connection, view: JobView, *, is_own: bool, service: FileService | None = None) -> None:
+    def __init__(
+        self, connection: Connection, view: JobView, *, is_own: bool, service: FileService | None = None
+    ) -> None:
         self.id = view['id']
         self._connection = connection
         self._is_own = is_own

@@ -78,7 +78,7 @@ describe('the file service in the background', () => {
     expect((await serve()).err).toContain('refused with WORKSPACE_KEY_MISSING');
   });
 
-  it('ends when its proof is gone', async () => {
+  it('ends when its proof is deleted', async () => {
     await submit();
     stub.routes[pollRoute] = () => void new ProofFolder(getEnv()).remove(toWorkspaceId(key));
     expect(await serve()).toMatchObject({ code: 0 });

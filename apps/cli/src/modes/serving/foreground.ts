@@ -11,7 +11,7 @@ export class ForegroundService {
   #running: Promise<void> | undefined;
 
   constructor(readonly served: ServedJob) {
-    this.#cancelStart = served.client.clock.callAfter(startAfterMs, () => (this.#running = this.#run()));
+    this.#cancelStart = served.client.clock.callAfter(startAfterMs, () => void (this.#running = this.#run()));
   }
 
   /** Resolves when another process can serve the job. Never throws. */

@@ -20,7 +20,7 @@ export interface PollPorts {
   poll(body: FilePoll, signal: AbortSignal): Promise<readonly RelayedRequest[]>;
   /** Never rejects. */
   answer(request: RelayedRequest): Promise<FileReply>;
-  /** Returns whether an error of `poll` ends the loop. */
+  /** Returns whether an error of `poll` stops the loop. */
   isFinal(error: unknown): boolean;
 }
 
@@ -129,7 +129,15 @@ export class PollLoop {
     const reply = this.#isStopped ? undefined : await this.ports.answer(request);
     this.#answering.delete(request.id);
     if (reply === undefined || this.#isStopped) return release();
-    this.#ready.push({ id: request.id, reply, bytes: Buffer.byteLength(JSON.stringify(reply)), release });
+    this.#ready.push({ id: request.id, reply, bytes: estimateBytes(reply), release });
     this.#advance();
   }
 }
+
+const measureJson = (value: object): number => Buffer.byteLength(JSON.stringify(value));
+
+/** Serializing the content of files only to measure it would take 5 ms for each MiB. */
+const estimateBytes = (reply: FileReply): number =>
+  reply.answer === 'read'
+    ? reply.blocks.reduce((sum, { content = '', ...rest }) => sum + content.length + measureJson(rest), 0)
+    : measureJson(reply);

@@ -28,7 +28,7 @@ export const relayedRequestSchema = z.object({
 });
 export type RelayedRequest = z.infer<typeof relayedRequestSchema>;
 
-/** What the file service sends to the relay. */
+/** The body of a poll of the file service. */
 export const filePollSchema = z.strictObject({
   replies: z
     .array(z.object({ id: relayedRequestSchema.shape.id, reply: fileReplySchema }))
