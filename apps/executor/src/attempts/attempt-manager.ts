@@ -280,7 +280,9 @@ export class ExecutorShell {
       return this.#end(key, assignment, 'returned', { ...emptyReport, outcome: error.outcome });
     }
     const { job, part, attempt } = assignment;
-    this.context.log.warn(
+    // Every job with a workspace begins in this way on a node that can copy.
+    const level = toIncompatibility(error).incompatible?.code === 'COPY_NEEDED' ? 'debug' : 'warn';
+    this.context.log[level](
       { job, part, attempt, err: error },
       `the attempt was returned to the leader: ${getErrorMessage(error)}`,
     );

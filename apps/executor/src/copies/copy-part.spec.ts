@@ -69,6 +69,7 @@ async function startPart(machines: Machines, job = new CopyJob(), items = ['a.tx
     job,
     cache,
     send,
+    signal: new AbortController().signal,
     onLeftFiles: () => undefined,
   });
   await part.readSettings();
@@ -130,6 +131,20 @@ it('kills the worker and commits nothing after a refusal', async () => {
   expect(signal).toHaveBeenCalledWith('SIGKILL');
   await expect(complete()).rejects.toMatchObject({ hint: 'To send it, add --include ~/notes' });
   expect(readdirSync(machines.folder)).toEqual(['a.txt', 'b.txt']);
+});
+
+it('stops the other parts of the job after a refusal, except one that returns its files', async () => {
+  const [machines, job] = [await createMachines(), new CopyJob()];
+  const [refused, running, returning] = [
+    await startPart(machines, job),
+    await startPart(machines, job),
+    await startPart(machines, job),
+  ];
+  await returning.write('out', Buffer.from('x'));
+  machines.before = async ({ ask }) => void (ask === 'apply' && (await refused.read('notes').catch(() => undefined)));
+  await returning.complete();
+  expect([running, returning].map(({ signal }) => signal.mock.calls.length > 0)).toEqual([true, false]);
+  await expect(startPart(machines, job)).rejects.toThrow('an item reads ~/notes');
 });
 
 it('returns large files and many small ones, also if the service restarts meanwhile', async () => {

@@ -26,6 +26,8 @@ export interface CopyPartContext {
   readonly assignment: Assignment;
   readonly job: CopyJob;
   readonly cache: BlockCache;
+  /** Is aborted when the attempt ends without a commit. */
+  readonly signal: AbortSignal;
   readonly send: (request: FileRequest) => Promise<FileReply>;
   /** Is called if the part has left files in $TMPDIR. */
   readonly onLeftFiles: () => Promise<void> | undefined;
@@ -51,10 +53,15 @@ export class CopyPart implements PartCopy {
   readonly #items: Uint8Array[] = [];
   #itemBytes = 0;
 
+  readonly #stop = (refusal: Error): void => void this.#line.fail(refusal);
+
   constructor(private readonly context: CopyPartContext) {
-    const { spec, job, cache, send } = context;
+    const { spec, job, cache, send, signal } = context;
     this.#line = new ServiceLine(job, send, () => this.#process?.signal('SIGKILL'));
     this.source = new PartSource(job, this.#line, cache, spec.owner ?? '');
+    if (job.refusal !== undefined) this.#stop(job.refusal);
+    job.stoppers.add(this.#stop);
+    signal.addEventListener('abort', () => job.stoppers.delete(this.#stop));
   }
 
   get failure(): Error | undefined {
@@ -70,8 +77,9 @@ export class CopyPart implements PartCopy {
   }
 
   /** Returns the variables and the other settings of the submitter. @throws NodeIncompatibleError; StoppedError. */
-  readSettings(): Promise<CopySettings> {
+  async readSettings(): Promise<CopySettings> {
     const { job } = this.context;
+    this.#line.check();
     return job.takeTurn('describe', async () => (job.settings ??= await this.#askSettings()));
   }
 
@@ -121,6 +129,8 @@ export class CopyPart implements PartCopy {
     source.connect();
     this.#line.check();
     this.#checkNames(changes);
+    // A part whose files have arrived must commit, or `gzip {}` would not find its input again.
+    this.context.job.stoppers.delete(this.#stop);
     await returnChanges(this.#line, changes);
     if (hasLeftFiles) await this.context.onLeftFiles();
     // The next part may get this worker, and a late error of this one must not kill it.

@@ -45,15 +45,12 @@ export class ServiceLine {
   /** Ends the attempt because of a refusal. Returns {@link failure}. */
   refuse(refusal: CopyRefusal): Error {
     const { message, hint } = explainRefusal(refusal, this.job.settings);
-    return this.fail(new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint));
+    return this.#leaveJob(message, hint);
   }
 
   /** Ends the attempt because a reply does not fit its request. Returns {@link failure}. */
   rejectReply(): Error {
-    const message = 'the file service has sent an invalid reply';
-    return this.fail(
-      new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, 'Install one version of das on both machines'),
-    );
+    return this.#leaveJob('the file service has sent an invalid reply', 'Install one version of das on both machines');
   }
 
   /** Ends the attempt. Returns the first reason. */
@@ -65,5 +62,11 @@ export class ServiceLine {
 
   check(): void {
     if (this.failure !== undefined) throw this.failure;
+  }
+
+  #leaveJob(message: string, hint: string): Error {
+    const refusal = new NodeIncompatibleError('WORKSPACE_UNAVAILABLE', message, hint);
+    if (this.failure === undefined) this.job.leave(refusal);
+    return this.fail(refusal);
   }
 }

@@ -93,6 +93,7 @@ export class Copies implements Environments {
       spec,
       assignment,
       job,
+      signal,
       cache: await this.#openCache(),
       send: (request) => relay.ask(spec, { job: spec.job, generation, part, attempt }, request, signal),
       onLeftFiles: () => note(spec.job, 'left', `an item left files in $TMPDIR on ${node}. They are not returned`),

@@ -21,14 +21,14 @@ find "$1" -type f | sort
 tar -c -f "$1.tar" --sort=name "$1"
 `,
     'project/one/a.txt': 'a\n',
-    'project/one/deep/.hidden': 'b\n',
+    'project/one/deep/b.txt': 'b\n',
     'project/two words/run.sh': 'true\n',
   },
   setup: 'chmod +x ~/.local/bin/pack two*/run.sh; ln -s a.txt one/link; mkdir one/empty',
   profile: 'PATH=~/.local/bin:$PATH',
   serial: 'for d in *; do pack "$d"; done',
   das: 'ls | das run --command -- pack {}',
-  prints: /^one\/a.txt\none\/deep\/.hidden\ntwo words\/run.sh\n$/,
+  prints: /^one\/a.txt\none\/deep\/b.txt\ntwo words\/run.sh\n$/,
 };
 
 export const smallTasks = [sortInSwedish, packWithOwnTool];

@@ -9,6 +9,10 @@ import { tryRead } from './read-stamps.js';
 import { resolveLinks } from './resolve-links.js';
 
 const libraryNames = ['lib', 'lib32', 'lib64', 'libx32', 'libexec'];
+/** Compilers, interpreters and the C library search the folders of these variables, as a shell searches PATH. */
+const searchPaths =
+  `CPATH C_INCLUDE_PATH CPLUS_INCLUDE_PATH LIBRARY_PATH PKG_CONFIG_PATH CLASSPATH JAVA_HOME NODE_PATH PERL5LIB
+  RUBYLIB GEM_HOME GEM_PATH R_LIBS R_LIBS_USER R_LIBS_SITE LOCPATH TESSDATA_PREFIX`.split(/\s+/);
 const inHome = ['R', '.fonts', '.local/share/fonts'];
 /** These folders contain the data of all programs. Only their subfolders can be environments. */
 const sharedInHome = ['.local', '.local/share', '.local/state', '.config', '.cache'];
@@ -43,7 +47,9 @@ export async function findEnvironments(
     ...[...programFolders, ...programFolders.flatMap(listLinkedFolders)].map(dirname),
     ...(project === undefined ? [] : listProjectFolders(project)),
   ]);
-  const modules = [...split('PYTHONPATH'), ...(await listModuleFolders(proof, pythons))].map(resolveLinks);
+  const modules = [...['PYTHONPATH', ...searchPaths].flatMap(split), ...(await listModuleFolders(proof, pythons))].map(
+    resolveLinks,
+  );
   const found = [
     ...[...programFolders, ...split('LD_LIBRARY_PATH')].flatMap(withLibraries),
     ...programFolders.filter((folder) => basename(folder) === 'shims').map(dirname),

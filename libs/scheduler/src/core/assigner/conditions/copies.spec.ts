@@ -245,22 +245,20 @@ describe('a failure on trial', () => {
 });
 
 describe('a refusal on a copy', () => {
-  it('removes the node, takes its other parts back, and keeps the refused part from other copies', () => {
+  it('removes the node, and keeps the refused part from other copies', () => {
     start({ own: 1, lab: 2, 'lab-2': 1 });
     waitForCopies();
-    const [first, second] = listLive('lab');
-    const { notes, drops } = giveBack('lab', refused);
+    const [first] = listLive('lab');
+    const { notes } = giveBack('lab', refused);
     expect(notes).toMatchObject([{ message: 'lab left the job, because an item reads ~/.rc. Add --include ~/.rc' }]);
-    expect(drops).toMatchObject([{ node: 'lab', attempts: [{ part: second!.part }] }]);
     const later = Array.from({ length: 6 }, () => listSent(commit('lab-2'))).flat();
-    expect(later).toContain(`lab-2 ${second!.part} trial`);
+    expect(later).toContainEqual(expect.stringMatching(/^lab-2 .* trial$/));
     expect(later).not.toContain(`lab-2 ${first!.part} trial`);
   });
 
   it('lets a part commit whose files have returned', () => {
     start({ own: 1, lab: 2 });
     waitForCopies();
-    reportAs('lab', { phase: 'committing' });
     giveBack('lab', refused);
     expect(listLive('lab')).toHaveLength(1);
     giveBack('lab', away);

@@ -1,6 +1,5 @@
 import { type AttemptFinished, type Failure, type Waiting, namesNodes } from '@das/contracts';
 import type { NodeId } from '@das/kernel';
-import { endAttempt } from '../parts.js';
 import type { Suspicion } from '../queues/copying.js';
 import type { AssignerState, LiveAttempt, TrackedJob, TrackedPart } from '../state.js';
 import {
@@ -59,7 +58,7 @@ export function recordCopyReturn(
   if (isRefusal || code === 'COPY_FAILED') job.copying.pin(live.ref.part);
   if (lacksWorkspace(job.incompatible.get(live.node)?.reason)) return 'handled';
   if (!mayUseCopies(job)) recordRefusal(state, job, live.node, { reason: unnamedReason, askedAt: now });
-  else if (isRefusal) expelAtOnce(state, job, live, reason, now);
+  else if (isRefusal) expel(state, job, live.node, reason, now);
   else {
     if (!job.copying.nodes.has(live.node)) job.copying.nodes.set(live.node, 'unused');
     if (code === 'COPY_FAILED') suspect(job, live, message);
@@ -101,16 +100,7 @@ export function explainMissingFiles(
   return away && { code: 'files', text: away.reason.message };
 }
 
-/** Removes a node from the job after a refusal, and takes its other parts back. A part that waits for its commit has returned its files. */
-function expelAtOnce(state: AssignerState, job: TrackedJob, refused: LiveAttempt, reason: Failure, now: number): void {
-  const { node, ref } = refused;
-  expel(state, job, node, reason, now);
-  const isTaken = (live: LiveAttempt): boolean => live.ref.job === ref.job && live !== refused && !live.committing;
-  const taken = [...state.nodes.get(node)!.live.values()].filter(isTaken);
-  if (taken.length > 0) state.stops.push({ node, attempts: taken.map((live) => live.ref) });
-  for (const live of taken) endAttempt(state, live, 'its node left the job', now);
-}
-
+/** The node itself returns its other parts after a refusal. Only it knows which of them have returned their files, and must commit. */
 function expel(state: AssignerState, job: TrackedJob, node: NodeId, reason: Failure, now: number): void {
   if (job.incompatible.get(node)?.hasLeft === true) return;
   const noted = [...job.incompatible.values()].filter(({ hasLeft }) => hasLeft).length;
