@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 # The output and the channel of the worker.
 WORKER_STREAMS = (1, 3)
-# What execvp(3) searches if PATH is not set.
+# The folders that execvp(3) searches if PATH is not set.
 DEFAULT_PATH = '/bin:/usr/bin'
 
 

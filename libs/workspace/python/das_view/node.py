@@ -25,7 +25,7 @@ class Node:
         self.content = content
         self.target = ''
         self.modified_ns = time.time_ns()
-        # The time is not that of a write, so it must return with the file.
+        # No write has set the time, so it must return with the file.
         self.has_own_time = False
         # The `FileEntry` of the submitter. It is empty for a node that the view or an item has created.
         self.entry: JsonObject = {}

@@ -1,4 +1,4 @@
-"""What programs do to the files of the view. The kernel has already checked the modes, which show the rights of the
+"""The operations of programs on files. The kernel has already checked the modes, which show the rights of the
 submitter. So an operation that a zone does not permit here would have succeeded there, and is a refusal."""
 
 from __future__ import annotations

@@ -30,7 +30,7 @@ QUEUED_MAX = 4096
 
 
 class Server:
-    """`device`: the descriptor of /dev/fuse. `shared_memory`: that of the worker's /dev/shm."""
+    """`device` and `shared_memory`: the descriptors of /dev/fuse and of the worker's /dev/shm."""
 
     def __init__(
         self, executor: Channel, overlay: Overlay, owner: tuple[int, int], device: int, shared_memory: int

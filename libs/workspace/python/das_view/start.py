@@ -46,7 +46,7 @@ def run_view() -> None:
             init = start_init(plan, executor, cleanup)
         except OSError as fault:
             return executor.send_failure(step, fault)
-        # An init that fails has told the executor, and sends no descriptors.
+        # An init that fails has notified the executor, and sends no descriptors.
         handles = socket.recv_fds(init, 1, 2)[1]
         for handle in handles:
             cleanup.callback(os.close, handle)
@@ -56,7 +56,7 @@ def run_view() -> None:
 
 
 def close_inherited_files() -> None:
-    """The node can have inherited descriptors. That of a folder would lead the worker out of its root folder."""
+    """The node can have inherited descriptors. An open folder would lead the worker out of its root folder."""
     for handle in map(int, os.listdir('/proc/self/fd')):
         # The descriptor of the listing itself is already closed.
         with contextlib.suppress(OSError):

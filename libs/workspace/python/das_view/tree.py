@@ -27,7 +27,7 @@ def list_ancestors(path: str) -> list[str]:
 
 
 class Tree:
-    """`made_up`: the text of each file that the view adds, or None for an empty folder. `folder`: that of the job."""
+    """`made_up`: the text of each file that the view adds, or None for an empty folder. `folder`: the job's folder."""
 
     def __init__(self, source: Source, disk: Disk, made_up: dict[str, str | None], folder: str) -> None:
         self.source, self.disk = source, disk

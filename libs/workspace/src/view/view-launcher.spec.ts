@@ -19,6 +19,11 @@ const listChildren = (pid: number): number[] =>
   (readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number);
 const listStores = (): string[] => readdirSync(bench.scratch).filter((name) => name.endsWith('-view'));
 
+function showFolders(read: string, ...write: string[]) {
+  const shown = [read, ...write].map((path) => ({ path, isWritable: path !== read }));
+  return { folders: { job: 'j', home: '/', shown, requested: [], hidden: [] } };
+}
+
 /** Creates a folder of the node that has one file, and that every user can change. */
 function createFolder(name: string): string {
   const folder = join(bench.root, name);
@@ -63,7 +68,7 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
 
   it('shows folders of the node, also after later parts have begun', async () => {
     const [read, write, code] = [createFolder('home/project/data/set'), createFolder('out'), createFolder('code')];
-    const { worker, view, run } = await bench.startShell({ shared: { read: [read], write: [write] } });
+    const { worker, view, run } = await bench.startShell(showFolders(read, write));
     expect(await worker.bind(code, 'code')).toBe('/.das/code');
     await expect(worker.bind(`${code}/missing`, 'files')).rejects.toThrow(NotStartedError);
     await worker.resize(2 ** 20);
@@ -117,9 +122,9 @@ describe('a view', () => {
   it.each([
     [{ file: 'missing' }, {}, "No such file or directory: 'missing'"],
     [{ folder: '/missing' }, {}, "No such file or directory: '/missing'"],
-    [{}, { shared: { read: ['/missing'], write: [] } }, 'its view cannot be mounted (folders)'],
+    [{}, showFolders('/missing'), 'its view cannot be mounted (folders)'],
     [{}, { python: '/bin/cat' }, 'invalid option'],
-  ])('says why it cannot start: %j %j', async (command, more, reason) => {
+  ])('says why it cannot start (%#)', async (command, more, reason) => {
     await expect(bench.launch(command, more)).rejects.toThrow(reason);
     expect(listStores()).toEqual([]);
   });

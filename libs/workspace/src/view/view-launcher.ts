@@ -13,7 +13,7 @@ import {
 } from '@das/sandbox';
 import type { View, ViewSource } from './ports.js';
 import { RunningView } from './running-view.js';
-import { type SharedPaths, createViewPlan, tempName } from './view-plan.js';
+import { createViewPlan, tempName } from './view-plan.js';
 
 /** This module is two folders below its package, both in `src` and in `dist`. */
 const program = join(dirname(fileURLToPath(import.meta.url)), '..', '..', 'python', 'view.py');
@@ -23,8 +23,6 @@ export interface ViewLauncherOptions {
   readonly python: string;
   readonly settings: CopySettings;
   readonly source: ViewSource;
-  /** Folders of the node that the worker sees at the same path, besides those of `LaunchContext.folders`. */
-  readonly shared?: SharedPaths | undefined;
 }
 
 /** A worker whose root folder is a view. The view ends with the worker. */
@@ -39,8 +37,8 @@ export class ViewLauncher implements Launcher {
    * @throws NotStartedError; the errors of the file system. After an error, no process is left.
    */
   async launch(command: Command, context: LaunchContext): Promise<ViewProcess> {
-    const { python, source } = this.options;
-    const plan = await createViewPlan(this.options, command, context);
+    const { python, settings, source } = this.options;
+    const plan = await createViewPlan(settings, command, context);
     const tempFolder = join(context.folder, tempName);
     await mkdir(tempFolder, { mode: 0o700 });
     if (context.account !== undefined) await chown(tempFolder, context.account.uid, context.account.gid);

@@ -16,12 +16,6 @@ const driverFolder = `${nodeFolder}/driver`;
 /** The modules that the submitter's file names would ask services of the submitter's machine. */
 const nameServices = 'passwd: files\ngroup: files\nhosts: files dns\n';
 
-/** Folders of the node that the worker sees at the same path. */
-export interface SharedPaths {
-  readonly read: readonly string[];
-  readonly write: readonly string[];
-}
-
 /** Adds the variables that name folders of the node. The launcher does this itself, so only variables that replace its own need it. */
 export function addViewVariables(variables: Command['env'], hasGpus: boolean): Command['env'] {
   const prependDriver = (name: string): string => [driverFolder, variables[name]].filter(Boolean).join(':');
@@ -36,7 +30,7 @@ export function addViewVariables(variables: Command['env'], hasGpus: boolean): C
 
 /** Returns all that the processes of a view need for their start. */
 export async function createViewPlan(
-  { settings, shared }: { readonly settings: CopySettings; readonly shared?: SharedPaths | undefined },
+  settings: CopySettings,
   command: Command,
   context: LaunchContext,
 ): Promise<ViewPlan> {
@@ -44,8 +38,6 @@ export async function createViewPlan(
   const mounts = [
     ...(existsSync('/sys') ? [showInPlace('/sys', false)] : []),
     { source: context.folder, target: ownFolder, isWritable: true },
-    ...(shared?.read ?? []).map((path) => showInPlace(path, false)),
-    ...(shared?.write ?? []).map((path) => showInPlace(path, true)),
     ...(context.folders === undefined ? [] : listJobMounts(context.folders)),
     ...(hasGpus ? await listGpuMounts(context) : []),
   ];
