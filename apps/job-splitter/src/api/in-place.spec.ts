@@ -26,7 +26,7 @@ describe('a job in place', () => {
 
   it('is the default of clients, unless the policy says otherwise', async () => {
     const read = async (): Promise<unknown> => (await api.rest.get('/v1/job-defaults')).body;
-    expect(await read()).toEqual({ sandbox: false, cluster: expect.stringMatching(/^[\da-f]{64}$/) });
+    expect(await read()).toEqual({ sandbox: false, user: 'admin', cluster: expect.stringMatching(/^[\da-f]{64}$/) });
     api.store.policies = { sandbox: 'on' };
     expect(await read()).toMatchObject({ sandbox: true });
   });

@@ -49,7 +49,7 @@ class Job:
 
     def _update(self, view: JobView) -> None:
         self._view = view
-        if view['state'] in ENDED and self._proof_folder:
+        if view['state'] in ENDED and self._proof_folder and 'workspace' in view:
             _open_jobs.discard(self)
             if self._service:
                 self._service.stop()
