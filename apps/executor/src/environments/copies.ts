@@ -44,7 +44,8 @@ export class Copies implements Environments {
     } catch (error) {
       const { mayCopy, ownNodes = [] } = spec.workspace ?? {};
       // If a node of the submitter lacks the proof or the folder, no file service has them either.
-      if (!(error instanceof NotSharedError) || mayCopy !== true || ownNodes.includes(this.context.node)) throw error;
+      if (!(error instanceof NotSharedError) || ownNodes.includes(this.context.node)) throw error;
+      if (mayCopy !== true) throw createRefusal(`${error.message}, and your token lacks the scopes for a copy`);
       const obstacle = await (this.#obstacle ??= this.#findObstacle());
       if (obstacle !== undefined)
         throw createRefusal(`${error.message}, and ${obstacle}`, 'Run das doctor there, or use --sandbox');
