@@ -189,7 +189,7 @@ def is_same(node: Node, entry: JsonObject) -> bool:
 
 def check_lookup(path: str, facts: JsonObject) -> None:
     if facts['zone'] == 'hidden':
-        raise Refusal('read', path)
+        raise Refusal('read', path, 'hidden')
     if facts['zone'] == 'work' and find_kind(facts) == 'other':
         raise Refusal('unsupported', path, 'uses a pipe, a socket or a device')
     if facts.get('error', 'ENOENT') != 'ENOENT':

@@ -1,4 +1,5 @@
 import type { CopyRefusal, CopySettings } from '@das/contracts';
+import { isNeverWritable } from './zones.js';
 
 /** `message` completes "The node left the job, because". */
 export interface RefusalText {
@@ -16,13 +17,25 @@ function abbreviate(path: string, { folder, home }: Folders): string {
 
 const inPlace = 'Such items need a node that shares your files';
 
+/** Advises the narrowest `--include` that helps. `shown` and `parent` are abbreviated. */
+function explainWrite(path: string, shown: string, parent: string): readonly [message: string, hint: string] {
+  if (isNeverWritable(path)) return [`an item writes ${shown}, which no copy may change`, inPlace];
+  const isInProject = !/^[~/]/.test(shown);
+  const place = isInProject ? 'which a copy may not change' : 'outside the project';
+  const granted = isInProject || ['~', '/'].includes(parent) ? shown : parent;
+  return [`an item writes ${shown}, ${place}`, `To get it, add --include ${granted}`];
+}
+
 /** Says why a node cannot continue on a copy, and what the submitter can change. `folders` is unknown before the first reply of a job. */
 export function explainRefusal({ kind, path = '/', detail = '' }: CopyRefusal, folders?: Folders): RefusalText {
   const show = (one: string): string => (folders === undefined ? one : abbreviate(one, folders));
   const [shown, parent] = [show(path), show(path.slice(0, path.lastIndexOf('/')) || '/')];
   const texts: Record<CopyRefusal['kind'], readonly [message: string, hint: string]> = {
-    read: [`an item reads ${shown}, which stays on this machine`, `To send it, add --include ${shown}`],
-    write: [`an item writes ${shown}, outside the project`, `To get it, add --include ${parent}`],
+    read:
+      detail === 'hidden'
+        ? [`an item reads ${shown}, which never leaves this machine`, inPlace]
+        : [`an item reads ${shown}, which stays on this machine`, `To send it, add --include ${shown}`],
+    write: explainWrite(path, shown, parent),
     changed: [`${shown} has changed while an item used it`, 'Give each item its own file'],
     shared: [`several items change ${shown}`, 'Give each item its own file'],
     leftover: [`an item leaves ${shown} behind`, 'Write it into the project, or delete it'],

@@ -69,6 +69,9 @@ const privateKey = /-----BEGIN [A-Z\d ]{0,20}PRIVATE KEY|PuTTY-User-Key-File-|AG
 /** Returns whether a path lies in a folder of the operating system. */
 export const isSystemPath = (path: string): boolean => systemFolder.test(path);
 
+/** Returns whether a path lies in a folder into which no option lets a job write (ADR 28). */
+export const isNeverWritable = (path: string): boolean => /\/\.(git|das)(\/|$)/i.test(path);
+
 /** Returns what a node may do with a path. The first rule that fits decides. */
 export function decideAccess(rules: PathRules, path: string, traits: PathTraits): Access {
   if (traits.isHiddenFile || alwaysHidden.test(path) || findRoot(rules.hidden, path)) return { zone: 'hidden' };
@@ -92,8 +95,7 @@ function correctAccess({ programs }: PathRules, path: string, access: Access): A
   // Python writes bytecode wherever it imports, also in an environment.
   if (`${path}/`.includes('/__pycache__/'))
     return { ...access, zone: 'throwaway', ...(isPrivate && { isAbsent: true }) };
-  // No option permits a job to write into these folders (ADR 28).
-  return access.zone === 'work' && /\/\.(git|das)(\/|$)/i.test(path) ? { zone: 'software' } : access;
+  return access.zone === 'work' && isNeverWritable(path) ? { zone: 'software' } : access;
 }
 
 const findRoot = (roots: ReadonlySet<string>, path: string): string | undefined =>

@@ -68,6 +68,23 @@ describe('the changes of a part', () => {
     expect(await send([file('p/a')])).toBe('done');
   });
 
+  it.each([
+    ['count as done', 'new', true, 'done'],
+    ['are refused if the content differs', 'NEW', true, 'changed'],
+    ['are refused if they come from another item', 'new', false, 'changed'],
+  ])('that an earlier service has applied %s', async (_, text, isRepeated, outcome) => {
+    home.write({ 'p/gone/a': '' });
+    const removals = [await removal('p/gone/a'), await removal('p/gone')];
+    const changes = [folder('p/out'), file('p/out/a'), file('p/old', 'new', await asSeen('p/old')), ...removals];
+    await send(changes);
+    await home.service.close();
+    await home.open();
+    home.write({ 'p/old': text });
+    if (isRepeated) expect(await apply()).toBe('restart');
+    expect(await send(changes)).toBe(outcome);
+    expect([home.listAll(), readText('p/old')]).toEqual([['old', 'out', 'out/a'], text]);
+  });
+
   it('are all dropped if one file has appeared meanwhile', async () => {
     await stage([folder('p/out'), file('p/out/a'), file('p/b'), await removal('p/old')]);
     home.write({ 'p/b': 'mine' });

@@ -1,12 +1,13 @@
-import type { CopyRefusal, FileReply, FileRequest } from '@das/contracts';
+import type { CopyRefusal, FileChange, FileReply, FileRequest } from '@das/contracts';
 import { type Cancel, type Clock, deleteOldest } from '@das/kernel';
 import type { Target } from '../core/conflicts.js';
 import type { StagingJournal } from '../proofs/staging-journal.js';
+import { checkContent, findRemainder } from './earlier-apply.js';
 import type { Inspector } from './inspector.js';
 import { flushContents, flushNames, publish } from './publish.js';
 import { toRefusal } from './refusal.js';
 import { type StagedChange, StagedPart, type StagingContext } from './staged-part.js';
-import { withWalker } from './walker.js';
+import { type Walker, withWalker } from './walker.js';
 
 type Stage = Extract<FileRequest, { ask: 'stage' }>;
 type Apply = Extract<FileRequest, { ask: 'apply' }>;
@@ -22,6 +23,11 @@ interface Attempt {
   readonly part: string;
   readonly staged: StagedPart;
   steps: number;
+  /**
+   * Is set if an earlier service can have applied the changes. It collects the files whose content must prove this. In other attempts, equal
+   * content proves nothing: two items can append the same line.
+   */
+  maybeApplied?: Set<string>;
   refusal?: CopyRefusal;
   /** Resolves when the requests so far are answered. */
   turn: Promise<unknown>;
@@ -96,20 +102,30 @@ export class Writer {
     if (step > attempt.steps) return restart(attempt);
     if (step < attempt.steps) return { answer: 'done' };
     withWalker((walker) => {
-      // The content has not arrived yet, so it can still be the same as before.
-      for (const change of changes)
-        attempt.staged.add(walker, change, this.#returned.has(change.path) ? 'repeated' : 'new');
+      for (const change of changes) this.#add(attempt, walker, change);
       for (const { path, content } of pieces) attempt.staged.append(walker, path, Buffer.from(content, 'base64'));
     });
     attempt.steps += 1;
     return { answer: 'done' };
   }
 
+  #add({ staged, maybeApplied }: Attempt, walker: Walker, sent: FileChange): void {
+    const isReturned = this.#returned.has(sent.path);
+    const change = maybeApplied && !isReturned ? findRemainder(this.#context.inspector, walker, sent) : sent;
+    if (change === undefined) return;
+    if (change !== sent) maybeApplied?.add(change.path);
+    // The content has not arrived yet, so it can still be the same as before.
+    staged.add(walker, change, isReturned ? 'repeated' : 'new');
+  }
+
   async #apply(attempt: Attempt, { steps }: Apply): Promise<FileReply> {
     const { staged, part } = attempt;
+    if (attempt.steps === 0) attempt.maybeApplied = new Set();
     if (steps !== attempt.steps) return restart(attempt);
     staged.checkComplete();
     const changes = [...staged.changes.values()].map((one) => ({ ...one, digest: one.content?.hash.digest('hex') }));
+    for (const { change, digest } of changes)
+      if (attempt.maybeApplied?.has(change.path)) await checkContent(change.path, digest);
     await flushContents(changes);
     withWalker((walker) => {
       const checked = changes.map((one) => ({

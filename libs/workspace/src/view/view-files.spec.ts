@@ -53,7 +53,7 @@ afterEach(() => expect(takeRefusals()).toEqual([]));
 
 describe('the zones of a view', () => {
   it.each([
-    ['test -e ../.ssh/id', 'read', '../.ssh'],
+    ['test -e ../.ssh/id', 'read', '../.ssh', 'hidden'],
     ['cat ../notes/diary', 'read', '../notes/diary'],
     ['cat ../notes/empty', 'read', '../notes/empty'],
     ['ls ../notes', 'read', '../notes'],
