@@ -9,7 +9,7 @@ import select
 import signal
 import socket
 
-from das_sandbox import limits, native, seccomp
+from das_sandbox import native, seccomp
 from das_sandbox.worker_identity import skip_process_ids
 
 from .mounts import Mounts
@@ -31,7 +31,7 @@ DEFAULT_PATH = '/bin:/usr/bin'
 class Init:
     def __init__(self, plan: JsonObject, executor: Channel, daemon: socket.socket) -> None:
         self._plan, self._executor, self._daemon = plan, executor, daemon
-        self._mounts = Mounts(os.path.join(plan['store'], 'root'))
+        self._mounts = Mounts(plan['store'])
         self._step = 'namespaces'
 
     def run(self) -> NoReturn:
@@ -108,7 +108,6 @@ class Init:
         plan = self._plan
         os.setsid()
         native.prctl(native.PR_SET_DUMPABLE, 1)
-        limits.kill_first('self')
         os.chroot(self._mounts.root)
         os.chdir('/')
         if 'account' in plan:

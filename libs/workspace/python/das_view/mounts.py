@@ -11,11 +11,15 @@ from das_sandbox.worker_namespace import CLOSED, FILE_BYTES_MIN
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Generator
+
     from das_sandbox.json_types import JsonObject
 
-MS_SLAVE = 1 << 19
+MS_MOVE, MS_SLAVE = 1 << 13, 1 << 19
 # These folders are in memory, so the init can create mount points in them.
 OWN_FOLDERS = ('/dev', '/.das')
+# The values of `MountTarget`. They exist from the start, because the worker must never be able to change /.das.
+LATER_FOLDERS = ('code', 'packages', 'files', 'output')
 DEVICES = ('null', 'zero', 'full', 'random', 'urandom')
 DEVICE_LINKS = {'fd': '', 'stdin': '/0', 'stdout': '/1', 'stderr': '/2'}
 
@@ -34,12 +38,13 @@ def list_mount_points(plan: JsonObject) -> dict[str, str | None]:
 class Mounts:
     """All methods raise OSError."""
 
-    def __init__(self, root: str) -> None:
-        self.root = root
+    def __init__(self, store: str) -> None:
+        self.root, self._stage = os.path.join(store, 'root'), os.path.join(store, 'stage')
 
     def mount_view(self, device: int, owner: tuple[int, int]) -> None:
         native.mount('none', '/', None, native.MS_REC | MS_SLAVE)
         # `allow_other` admits only this user namespace. On a node of root, the init is not the user of the worker.
+        # Another worker that receives a descriptor of this root is therefore unable to walk up from it.
         options = 'fd=%d,rootmode=40000,user_id=%d,group_id=%d,default_permissions,allow_other' % (device, *owner)
         native.mount('das', self.root, 'fuse', CLOSED, options)
 
@@ -61,40 +66,50 @@ class Mounts:
             native.mount('proc', self.root + '/proc', 'proc', CLOSED | native.MS_NOEXEC | native.MS_RDONLY)
         for mount in mounts:
             self.show(mount)
-        self._protect_own_folders(True)
+        for name in LATER_FOLDERS:
+            os.mkdir('%s/.das/%s' % (self.root, name))
+        for folder in OWN_FOLDERS:
+            remount(self.root + folder, native.MS_RDONLY)
 
     def show_later(self, mount: JsonObject) -> None:
-        """Shows a folder to a worker that runs already."""
-        self._protect_own_folders(False)
-        try:
-            self.show(mount)
-        finally:
-            self._protect_own_folders(True)
+        """Shows a folder to a worker that runs already. Its program comes from the submitter, so nothing may be
+        writable even for a moment. A new mount is, until it has been made read-only outside the view."""
+        bind(mount, self._stage)
+        native.mount(self._stage, self.root + mount['target'], None, MS_MOVE)
 
     def show(self, mount: JsonObject) -> None:
         """Applies a `ViewMount`."""
-        source, target = mount['source'], self.root + mount['target']
-        if not source:
-            return native.mount('tmpfs', target, 'tmpfs', CLOSED | native.MS_RDONLY, 'size=4k,mode=555')
-        handle = os.open(source, os.O_PATH)
-        try:
-            opened = '/proc/self/fd/%d' % handle
-            if mount.get('isExact') and os.readlink(opened) != source:
-                raise OSError('%s was replaced by a link' % source)
-            if is_in_own_folder(mount['target']):
-                create_mount_point(target, os.path.isdir(opened))
-            native.mount(opened, target, None, native.MS_BIND | native.MS_REC)
-        finally:
-            os.close(handle)
-        if not mount['isWritable']:
-            make_read_only(target)
+        target = self.root + mount['target']
+        if is_in_own_folder(mount['target']):
+            create_mount_point(target, os.path.isdir(mount['source'] or '/'))
+        bind(mount, target)
 
     def resize_shared_memory(self, size: int) -> None:
         native.mount(None, self.root + '/dev/shm', None, native.MS_REMOUNT | CLOSED, format_size(size))
 
-    def _protect_own_folders(self, is_protected: bool) -> None:
-        for folder in OWN_FOLDERS:
-            remount(self.root + folder, native.MS_RDONLY if is_protected else 0)
+
+def bind(mount: JsonObject, target: str) -> None:
+    # A link in the target would lead into the root folder of the init, where a job could cover /proc or Python.
+    with open_path(target, is_exact=True) as point:
+        if not mount['source']:
+            return native.mount('tmpfs', point, 'tmpfs', CLOSED | native.MS_RDONLY, 'size=4k,mode=555')
+        with open_path(mount['source'], mount.get('isExact', False)) as source:
+            native.mount(source, point, None, native.MS_BIND | native.MS_REC)
+    if not mount['isWritable']:
+        make_read_only(target)
+
+
+@contextlib.contextmanager
+def open_path(path: str, is_exact: bool) -> Generator[str]:
+    """Yields an address that keeps its meaning if the path is replaced. `is_exact`: the path must contain no link."""
+    handle = os.open(path, os.O_PATH)
+    try:
+        address = '/proc/self/fd/%d' % handle
+        if is_exact and os.readlink(address) != path:
+            raise OSError('%s was replaced by a link' % path)
+        yield address
+    finally:
+        os.close(handle)
 
 
 def format_size(size: int) -> str:

@@ -7,7 +7,7 @@ import os
 import signal
 import socket
 
-from das_sandbox import native
+from das_sandbox import limits, native
 from das_sandbox.remove_folder import remove_folder
 from das_sandbox.worker_namespace import write
 
@@ -32,6 +32,8 @@ NOBODY = 65534
 
 def run_view() -> None:
     close_inherited_files()
+    # An item decides how many names the daemon keeps, and the limits of its job do not apply here.
+    limits.kill_first('self')
     executor = Channel(DAEMON_CHANNEL)
     with contextlib.suppress(EOFError), contextlib.ExitStack() as cleanup:
         messages = []
@@ -69,7 +71,7 @@ def create_store(plan: JsonObject) -> None:
     os.mkdir(plan['store'])
     # The table of mounts has real paths.
     plan['store'] = os.path.realpath(plan['store'])
-    for name in ('root', 'shm', 'files'):
+    for name in ('root', 'stage', 'shm', 'files'):
         os.mkdir(os.path.join(plan['store'], name))
 
 

@@ -1,6 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
-import { readdir } from 'node:fs/promises';
+import { readdir, realpath } from 'node:fs/promises';
 import { constants } from 'node:os';
+import { basename, dirname, join } from 'node:path';
 import process from 'node:process';
 import type { Duplex, Readable } from 'node:stream';
 import { getErrorMessage } from '@das/kernel';
@@ -74,7 +75,10 @@ export class RunningView implements LaunchedProcess, View {
 
   async bind(folder: string, as: Parameters<LaunchedProcess['bind']>[1]): Promise<string> {
     const target = `${nodeFolder}/${as}`;
-    await this.#changeMounts({ ask: 'show', mount: { source: folder, target, isWritable: as === 'output' } });
+    // The worker already runs a program of the submitter, which can replace a name in its own folder with a link.
+    const parent = await realpath(dirname(folder)).catch(() => dirname(folder));
+    const mount = { source: join(parent, basename(folder)), target, isWritable: as === 'output', isExact: true };
+    await this.#changeMounts({ ask: 'show', mount });
     return target;
   }
 

@@ -1,6 +1,6 @@
 // @tier always
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import process from 'node:process';
 import { NotStartedError } from '@das/sandbox';
@@ -42,9 +42,7 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
   it('runs a confined worker with the IDs of the submitter', async () => {
     const { worker, view, run } = await bench.startShell();
     expect(await run('id')).toBe('uid=1234(ada) gid=567(lab) groups=567(lab)');
-    expect(await run('echo $PPID $TMPDIR; ls $TMPDIR $DAS_WORKER_FOLDER/..')).toBe(
-      '1 /.das/own/tmp\n/.das/own/..:\nown\n\n/.das/own/tmp:',
-    );
+    expect(await run('echo $PPID $TMPDIR; ls $TMPDIR; ls $DAS_WORKER_FOLDER')).toBe('1 /.das/own/tmp\ntmp');
     expect(await run('cat /etc/hosts')).toBe(readFileSync('/etc/hosts', 'utf8').trim());
     expect(readFileSync(`/proc/${worker.pid}/comm`, 'utf8')).toBe('sh\n');
     expect(['Uid', 'Gid', 'CapPrm', 'Seccomp'].map((field) => readStatus(worker.pid, field))).toEqual([
@@ -79,6 +77,25 @@ describe.each<NodeKind>(['root', 'ordinary'])('a view on a node of the user %s',
     expect(readFileSync(join(write, 'b'), 'utf8')).toBe('home/project/data/setcode');
     for (const folder of [read, '/.das/code']) expect(await run(`touch ${folder}/b`)).toContain('Read-only');
     expect(bench.source.fetched.filter((path) => path.startsWith(bench.root))).toEqual([]);
+  });
+
+  it('lets no worker write while it shows a folder, and shows no link', async () => {
+    const code = createFolder('code');
+    const { worker, run } = await bench.startShell();
+    await run('while :; do true > /.das/code/b; true > /.das/b; done 2> /dev/null &');
+    for (let count = 0; count < 20; count += 1) await worker.bind(code, 'code');
+    expect(await run('kill $!; ls /.das/b /.das/code/* 2> /dev/null')).toBe('/.das/code/a\n\n@2');
+    symlinkSync('/', join(code, 'link'));
+    await expect(worker.bind(join(code, 'link'), 'output')).rejects.toThrow('was replaced by a link');
+  });
+
+  it('lets no worker walk up from the root folder of another one', async () => {
+    const [one, other] = [await bench.startShell(), await bench.startShell()];
+    const start = `${python} -I -S -c 'import os, socket as k; s = k.socket(k.AF_UNIX, k.SOCK_DGRAM); a = "\\0${bench.root}"`;
+    const walk = 'os.stat("../../..", dir_fd=k.recv_fds(s, 1, 1)[1][0])';
+    await one.run(`mkfifo bound; ${start}; s.bind(a); open("bound", "w").close(); ${walk}' 2> log & cat bound`);
+    await other.run(`${start}; s.connect(a); k.send_fds(s, [b"."], [os.open("/dev", os.O_PATH)])'`);
+    expect(await one.run('wait; cat log')).toContain('PermissionError');
   });
 
   it.each(['worker', 'group', 'init', 'daemon'] as const)(
@@ -137,6 +154,19 @@ describe('a view', () => {
       folders: { job: 'j', home: '/', shown: [shown], requested: [{ ...shown, as }], hidden },
     });
     expect(await run(`cat ${as}/a; find ${as}/secret ${secret} -type f`)).toBe('real');
+  });
+
+  it('mounts nothing at a link in a folder of the job', async () => {
+    const [outer, inner] = [createFolder('outer'), createFolder('inner')];
+    const as = join(outer, 'link');
+    symlinkSync(inner, as);
+    const { folders } = showFolders(outer, inner);
+    const { run } = await bench.startShell({
+      folders: { ...folders, requested: [{ path: inner, as, isWritable: true }] },
+    });
+    expect(await run(`cat ${as}/a`)).toBe('inner');
+    const hidden = [{ path: as, isFolder: true }];
+    await expect(bench.launch({}, { folders: { ...folders, hidden } })).rejects.toThrow('was replaced by a link');
   });
 
   describe('with a GPU', () => {

@@ -67,7 +67,11 @@ function listJobMounts({ shown, requested, hidden }: JobFolders): ViewMount[] {
     ...shown.map((folder) => ({ ...folder, as: folder.path })),
     ...requested.filter(({ as, path }) => as !== path),
   ];
-  return places.flatMap(({ path, as, isWritable }) => [
+  // A path that leads through a link in another place needs no mount, because the worker can follow that link.
+  const direct = places.filter(({ as, path }) =>
+    places.every((outer) => !as.startsWith(`${outer.as}/`) || path === `${outer.path}${as.slice(outer.as.length)}`),
+  );
+  return direct.flatMap(({ path, as, isWritable }) => [
     { source: path, target: as, isWritable, isExact: true },
     ...hidden
       .filter((place) => place.path.startsWith(`${path}/`))
