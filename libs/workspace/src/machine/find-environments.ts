@@ -4,7 +4,7 @@ import { getUserFolder } from '@das/platform/basics';
 import { contains, listAncestors } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
 import { temporaryFolders } from '../core/zones.js';
-import { findPrograms, isPython, listModulePath } from './find-software.js';
+import { findPythons, isEnvironment, isPython, listModulePath } from './find-software.js';
 import { tryRead } from './read-stamps.js';
 import { resolveLinks } from './resolve-links.js';
 
@@ -22,7 +22,6 @@ const search = { depthMax: 3, foldersMax: 2_000 };
 
 const listEntries = (folder: string): Dirent[] => tryRead(() => readdirSync(folder, { withFileTypes: true })) ?? [];
 const isConda = (folder: string): boolean => existsSync(join(folder, 'conda-meta'));
-const isEnvironment = (folder: string): boolean => isConda(folder) || existsSync(join(folder, 'pyvenv.cfg'));
 const withTarget = (path: string): string[] => [path, resolveLinks(path)];
 const withLibraries = (folder: string): string[] => [
   folder,
@@ -39,7 +38,7 @@ export async function findEnvironments(
   homes: readonly string[],
 ): Promise<string[]> {
   const split = (name: string): string[] => selectAbsolute((proof.variables[name] ?? '').split(':'));
-  const pythons = findPrograms(proof, ['python3']).filter(isPython);
+  const pythons = findPythons(proof, ['python3']);
   const interpreters = selectAbsolute([proof.interpreter ?? '', ...pythons]).flatMap(withTarget);
   const programFolders = [...new Set([...split('PATH').flatMap(withTarget), ...interpreters.map(dirname)])];
   const prefixes = new Set([

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
-import { closeSync, existsSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { closeSync, existsSync, lstatSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { getUserFolder } from '@das/platform/basics';
 import { findProject } from '../core/project.js';
@@ -26,7 +26,7 @@ export const isPython = (path: string): boolean => /^(python|pypy)[\d.]*$/.test(
 /** Finds the project, the programs and the packages of a job. @throws file system errors. */
 export async function findSoftware(job: Job): Promise<Omit<StampScope, 'exempt'>> {
   const programs = findPrograms(job);
-  const paths = await Promise.all(programs.filter(isPython).map((python) => listModulePath(python, job)));
+  const paths = await Promise.all(findPythons(job).map((python) => listModulePath(python, job)));
   const packages = paths
     .flat()
     .filter((path) => /\/(site|dist)-packages$/.test(path))
@@ -38,8 +38,35 @@ export async function findSoftware(job: Job): Promise<Omit<StampScope, 'exempt'>
 export const readProject = ({ folder, variables }: Pick<Job, 'folder' | 'variables'>): string | undefined =>
   findProject(resolveLinks(folder), resolveLinks(getUserFolder(variables)), (path) => existsSync(join(path, '.git')));
 
-/** Returns the files that a job names, and their interpreters. `more` are further names of programs. @throws file system errors. */
-export function findPrograms(job: Job, more: readonly string[] = []): string[] {
+/** Returns whether a folder is a venv or a conda environment. */
+export const isEnvironment = (folder: string): boolean =>
+  ['conda-meta', 'pyvenv.cfg'].some((name) => existsSync(join(folder, name)));
+
+/**
+ * Returns the Python interpreters of a job that may be run to find their packages. `more` are further names of programs.
+ * @throws file system errors.
+ */
+export function findPythons(job: Job, more: readonly string[] = []): string[] {
+  const named = findNamedFiles(job);
+  const others = more.flatMap((word) => findFiles(word, job));
+  const unnamed = [...others, ...[...named, ...others].flatMap((path) => findInterpreter(path, job))];
+  return [...new Set([...named, ...unnamed.filter((path) => isInstalled(path, job))])].filter(isPython);
+}
+
+/** A node on a copy can write a `#!` line into a data file, and a program for it. But it can create no link and no environment. */
+const isInstalled = (path: string, { variables: { PATH = '' } }: Job): boolean =>
+  path.startsWith('/usr/bin/') ||
+  PATH.split(':').some((entry) => isAbsolute(entry) && resolveLinks(entry) === dirname(path)) ||
+  isEnvironment(dirname(dirname(path))) ||
+  tryRead(() => lstatSync(path))?.isSymbolicLink() === true;
+
+/** Returns the files that a job names, and their interpreters. */
+function findPrograms(job: Job): string[] {
+  const named = findNamedFiles(job);
+  return [...new Set([...named, ...named.flatMap((path) => findInterpreter(path, job))])];
+}
+
+function findNamedFiles(job: Job): string[] {
   const { codeFolder, code, interpreter, variables, resumable: { shellText = '' } = {} } = job;
   const home = getUserFolder(variables);
   // Any word can be a program or its script, as in `nice python3 fit.py`. A word too many only makes the comparison stricter.
@@ -48,10 +75,9 @@ export function findPrograms(job: Job, more: readonly string[] = []): string[] {
     wordsMax,
   );
   const script = codeFolder && resolve(codeFolder, code.filename);
-  const named = [script, interpreter, ...words, ...more].flatMap((word) =>
+  return [script, interpreter, ...words].flatMap((word) =>
     word ? findFiles(word.replace(/^(~|\$HOME)(?=\/)/, home), job) : [],
   );
-  return [...new Set([...named, ...named.flatMap((path) => findInterpreter(path, job))])];
 }
 
 /** Returns a path whose folder is no link, so that it equals the path that a walk of the project finds. */

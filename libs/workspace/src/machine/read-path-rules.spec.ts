@@ -74,6 +74,14 @@ describe('the environments of a job', () => {
     await home.open({ variables: { PATH: join('bin') } });
     await expectZones({ software: ['site/a.py', 'flat/package/a.py', 'flat/single.py'], private: ['flat/notes.txt'] });
   });
+
+  it('do not depend on a program that a node has planted in the #! line of a data file', async () => {
+    create('diary/a');
+    home.write({ 'p/words.txt': '#!./python3\n', 'p/python3': `#!/bin/sh\necho ${home.at('diary')}` });
+    chmodSync(home.at('p/python3'), 0o755);
+    await home.open({ resumable: { variables: '', submittedAt: 0, shellText: 'grep -f words.txt {}' } });
+    await expectZones({ private: ['diary/a'] });
+  });
 });
 
 describe('the grants of a job', () => {
