@@ -16,3 +16,7 @@ it('lowers a limit to the hard limit of the node, and names those that a program
     lowered: ['STACK'],
   });
 });
+
+it('passes no limit that a client does not read', () => {
+  expect(fitProcessLimits({ RTPRIO: [99, 99], OFILE: [null, null] }, {}).limits).toEqual({});
+});

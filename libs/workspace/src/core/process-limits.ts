@@ -40,7 +40,8 @@ export function fitProcessLimits(
     const most = ofNode[name]?.[1] ?? null;
     return most === null ? value : Math.min(value ?? most, most);
   };
-  const entries = Object.entries(wanted);
+  // The submitter of a copy could name other limits, such as RTPRIO, which a node of root would raise.
+  const entries = Object.entries(wanted).filter(([name]) => Object.values(names).includes(name));
   return {
     limits: Object.fromEntries(entries.map(([name, [soft, hard]]) => [name, [fit(name, soft), fit(name, hard)]])),
     lowered: entries.flatMap(([name, [soft]]) => (name !== raisedByNode && fit(name, soft) !== soft ? name : [])),
