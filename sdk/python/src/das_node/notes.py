@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import threading
 import warnings
 from collections.abc import Callable, Iterable
@@ -19,6 +20,11 @@ NOTES_PAUSE = 2.0
 _shown: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
 
 
+def escape_controls(text: str) -> str:
+    """A node chooses the text of a note, and a terminal would interpret its control characters."""
+    return re.sub(r'[\x00-\x08\x0b-\x1f\x7f-\x9f]', lambda found: f'\\u{ord(found[0]):04x}', text)
+
+
 def show_notes(connection: Connection, notes: Iterable[str]) -> None:
     """Warns of each note that is new for the connection."""
     shown = _shown.setdefault(connection, set())
@@ -26,7 +32,7 @@ def show_notes(connection: Connection, notes: Iterable[str]) -> None:
         if note not in shown:
             shown.add(note)
             # No line of the caller has caused the note, so the warning has no position in the source.
-            warnings.warn_explicit(note, DasWarning, 'das_node', 0)
+            warnings.warn_explicit(escape_controls(note), DasWarning, 'das_node', 0)
 
 
 class Notes:

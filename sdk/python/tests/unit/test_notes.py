@@ -1,0 +1,15 @@
+# @tier fast
+"""The notes of jobs as warnings."""
+
+import unittest
+from unittest import mock
+
+from das_node.errors import DasWarning
+from das_node.notes import show_notes
+
+
+class NotesTest(unittest.TestCase):
+    def test_a_note_cannot_control_the_terminal(self):
+        with self.assertWarns(DasWarning) as caught:
+            show_notes(mock.Mock(), ['a\x1b[2J\rb'])
+        self.assertEqual(str(caught.warning), 'a\\u001b[2J\\u000db')
