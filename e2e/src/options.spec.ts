@@ -174,6 +174,8 @@ const cases: Record<string, Case> = {
 };
 /** These flags have their own tests, below or in other files. `--command` is a kind of job. */
 const others = [
+  '--sandbox',
+  '--no-sandbox',
   '--resume',
   '--command',
   '--language',
