@@ -1,6 +1,5 @@
 import { basename, dirname } from 'node:path';
 import type { PathFacts } from '@das/contracts';
-import { deleteOldest } from '@das/kernel';
 import type { KnownFile, Listing } from '@das/workspace';
 
 interface KnownFolder {
@@ -8,11 +7,17 @@ interface KnownFolder {
   listing?: Listing;
 }
 
-const foldersMax = 20_000;
+/** Beyond this size (bytes), all answers are forgotten. The views keep those that they have shown. */
+const bytesMax = 64 * 1024 * 1024;
+
+/** Estimates the memory of an answer (bytes). */
+export const measureFacts = (path: string, { entry }: PathFacts): number =>
+  400 + 2 * (path.length + (entry?.target?.length ?? 0));
 
 /** Answers of the file service, by folder. */
 export class KnownPaths {
   readonly #folders = new Map<string, KnownFolder>();
+  #bytes = 0;
 
   findFacts(path: string): PathFacts | undefined {
     return this.#folders.get(dirname(path))?.names.get(basename(path));
@@ -29,6 +34,10 @@ export class KnownPaths {
 
   /** Keeps the first answer about a path, because a view may have shown it to a program. */
   addFacts(path: string, facts: PathFacts): PathFacts {
+    if ((this.#bytes += measureFacts(path, facts)) > bytesMax) {
+      this.#folders.clear();
+      this.#bytes = 0;
+    }
     const { names } = this.#open(dirname(path));
     const first = names.get(basename(path)) ?? facts;
     names.set(basename(path), first);
@@ -49,7 +58,6 @@ export class KnownPaths {
   #open(path: string): KnownFolder {
     const folder = this.#folders.get(path) ?? { names: new Map() };
     this.#folders.set(path, folder);
-    deleteOldest(this.#folders, foldersMax);
     return folder;
   }
 }

@@ -3,11 +3,11 @@ import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
 import { type Block, type Listing, type ViewSource, type WantedBlock, measureBlock, planPack } from '@das/workspace';
 import { type BlockCache, toBlockKey } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
-import { KnownPaths, toChildPath } from './known-paths.js';
+import { KnownPaths, measureFacts, toChildPath } from './known-paths.js';
 import type { ServiceLine } from './service-line.js';
 
-/** A folder with more names is not listed on a copy. */
-const namesMax = 1_000_000;
+/** A listing may need this much memory (bytes), which suffices for about 250,000 names. */
+const listingBytesMax = 128 * 1024 * 1024;
 
 const holdsForJob = (zone: Zone | undefined): boolean => zone === 'software' || zone === 'throwaway';
 
@@ -93,15 +93,16 @@ export class PartSource implements ViewSource {
 
   async #askNames(path: string): Promise<Listing> {
     const names = new Map<string, PathFacts>();
-    for (let from = 0; from < namesMax;) {
+    for (let from = 0, bytes = 0; bytes < listingBytesMax;) {
       const { names: page, next, error } = await this.line.ask({ ask: 'list', path, from }, 'list');
       if (error !== undefined) return { error };
       for (const { name, facts } of page) names.set(name, this.#remember(toChildPath(path, name), facts));
       if (next === undefined) return { names };
+      bytes += page.reduce((sum, { name, facts }) => sum + measureFacts(path + name, facts), 1_000);
       if (next <= from || names.size > next) throw this.line.rejectReply();
       from = next;
     }
-    throw this.line.refuse({ kind: 'unsupported', path, detail: 'lists a folder with more than a million names' });
+    throw this.line.refuse({ kind: 'unsupported', path, detail: 'lists a folder with too many names' });
   }
 
   async #fetchMissing(wanted: WantedBlock): Promise<Block> {
