@@ -1,4 +1,4 @@
-// The programs with which the Python client is compared in place.
+// Tasks in Python. The Python client is compared in place with the same programs.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repository } from '../../harness.js';
@@ -26,3 +26,20 @@ export const pythonTasks = [
   createTask('the caller reads the array that a call has saved', 'SAVE_ARRAYS', /^out\/5.npy \[ 0 {2}3 /m),
   createTask('the caller rewrites a file between two calls', 'REWRITE_FILE', /^one\ntwo\nsix\na longer one\n$/),
 ];
+
+/** A copy may not list the home, although Python searches it first. */
+export const importInHome: Task = {
+  title: 'a script in the home imports modules, and leaves a sparse file of 100 GB alone',
+  files: {
+    'job.py': `import fractions, shapes.square
+
+def map(item):
+    return int(fractions.Fraction(shapes.square.area(item)))
+`,
+    'shapes/square.py': 'def area(side):\n    return side * side\n',
+  },
+  profile: 'cd',
+  serial: `python3 -c 'import job; [print(job.map(item)) for item in range(3)]'`,
+  das: `truncate -s 100G disk.img; das run job.py --range 0:3 --include shapes; code=$?; rm disk.img; exit $code`,
+  prints: /^0\n1\n4\n$/,
+};

@@ -12,6 +12,7 @@ import types
 from . import child_imports, failures, objects, retrying
 from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
+from .home_imports import avoid_listing_home
 from .in_place import enter_folder, find_code_folder
 from .output_folder import link_files
 
@@ -38,6 +39,8 @@ class Script:
         self.files = open_files(head)
         self.module = types.ModuleType(MODULE)
         self.module.__file__ = place(head, self.module)
+        if 'workspace' in head:
+            avoid_listing_home()
         self.das = make_das(head, state)
         self._loop = None
         sys.modules[MODULE] = self.module

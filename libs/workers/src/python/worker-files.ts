@@ -26,6 +26,7 @@ const modules = [
   'objects',
   'files',
   'child_imports',
+  'home_imports',
   'output_folder',
   'script',
   'pairs',
