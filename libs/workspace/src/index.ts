@@ -1,5 +1,5 @@
 export { toStamp, toTypedPath } from './core/paths.js';
-export { type KnownFile, type WantedBlock, measureBlock, planPack } from './core/packs.js';
+export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPack } from './core/packs.js';
 export { comparePlaces } from './core/places.js';
 export {
   type JobNote,

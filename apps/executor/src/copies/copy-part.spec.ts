@@ -105,6 +105,18 @@ it('fetches the inputs of a part, and the modules of a folder, with one request 
   expect(machines.asked.filter((ask) => ask === 'read')).toHaveLength(2);
 });
 
+it('does not ask for a library that a listing of software lacks', async () => {
+  const machines = await createMachines();
+  const { part, read } = await startPart(machines);
+  await read('bin/a.py');
+  const stat = (name: string) => part.source.stat(join(machines.home, name));
+  machines.asked.length = 0;
+  expect([await stat('bin/libm.so.6'), machines.asked]).toEqual([{ zone: 'software', error: 'ENOENT' }, []]);
+  await part.source.list(machines.folder);
+  expect(await stat('bin/__pycache__')).toMatchObject({ zone: 'throwaway' });
+  expect(await stat('project/new.so')).toMatchObject({ zone: 'work' });
+});
+
 it('keeps answers about software for the job, and about the project for one part', async () => {
   const [machines, job] = [await createMachines(), new CopyJob()];
   const readBoth = async (): Promise<string[]> => {

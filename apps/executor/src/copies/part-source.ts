@@ -1,6 +1,14 @@
 import { dirname } from 'node:path';
 import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
-import { type Block, type Listing, type ViewSource, type WantedBlock, measureBlock, planPack } from '@das/workspace';
+import {
+  type Block,
+  type Listing,
+  type ViewSource,
+  type WantedBlock,
+  isSharedLibrary,
+  measureBlock,
+  planPack,
+} from '@das/workspace';
 import { type BlockCache, toBlockKey } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
 import { KnownPaths, measureFacts, toChildPath } from './known-paths.js';
@@ -72,7 +80,20 @@ export class PartSource implements ViewSource {
     const parent = this.#find(folder);
     const isNew = parent?.entry?.kind === 'folder' && holdsForJob(parent.zone) && !this.job.software.hasVisited(folder);
     if (isNew) await this.#glanceAt(folder);
-    return this.#find(path) ?? (await this.#askFacts([path]))[0]!;
+    return this.#find(path) ?? this.#inferMissing(path) ?? (await this.#askFacts([path]))[0]!;
+  }
+
+  /**
+   * The loader and Python search many folders for each library, which causes a third of the requests of a job. For other names, only
+   * the service knows whether an item may create them.
+   */
+  #inferMissing(path: string): PathFacts | undefined {
+    const folder = dirname(path);
+    if (!isSharedLibrary(path) || this.#find(folder)?.zone !== 'software') return undefined;
+    const listing = this.job.software.findListing(folder);
+    const isSoftware =
+      listing && 'names' in listing && [...listing.names.values()].every(({ zone }) => holdsForJob(zone));
+    return isSoftware ? this.#remember(path, { zone: 'software', error: 'ENOENT' }) : undefined;
   }
 
   /** Learns the first page of a folder of software, because a program that needs one of its files usually needs more. */

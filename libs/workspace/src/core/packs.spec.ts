@@ -19,6 +19,10 @@ it('adds nothing to a program without an extension', () => {
   expect(plan(toFile('/bin/ls', 10), 0, [toFile('/bin/cp', 10)])).toEqual(['/bin/ls#0']);
 });
 
+it.each(['.so', '.so.0'])('adds nothing to a library that ends with %s', (end) => {
+  expect(plan(toFile(`a${end}`, 10), 0, [toFile(`b${end}`, 10)])).toEqual([`a${end}#0`]);
+});
+
 it('reads ahead only in a file that is read in sequence', () => {
   const video = toFile('a.mp4', 3.5 * fileBlockBytes);
   expect(plan(video, 1, [])).toEqual(['a.mp4#1']);

@@ -19,6 +19,9 @@ const neighbourBytesMax = 64 * 1024;
 export const measureBlock = ({ entry, block }: WantedBlock): number =>
   Math.max(0, Math.min(fileBlockBytes, entry.bytes - block * fileBlockBytes));
 
+/** Returns whether a path has the name of a shared library, such as `libm.so.6`. */
+export const isSharedLibrary = (path: string): boolean => /\.so(\.\d+)*$/.test(path);
+
 const getExtension = (path: string): string | undefined => /[^/](\.[^./]+)$/.exec(path)?.[1];
 
 /**
@@ -51,7 +54,8 @@ function* listCandidates(
     for (let ahead = 1; ahead < fileMessageBytes / fileBlockBytes; ahead += 1)
       yield { ...wanted, block: block + ahead };
   const extension = getExtension(path);
-  if (entry.bytes > fileBlockBytes || extension === undefined) return;
+  // The libraries of a folder belong to different programs.
+  if (entry.bytes > fileBlockBytes || extension === undefined || isSharedLibrary(path)) return;
   for (const other of neighbours) {
     const isSmall = other.entry.kind === 'file' && other.entry.bytes <= neighbourBytesMax;
     if (isSmall && other.path !== path && getExtension(other.path) === extension) yield { ...other, block: 0 };
