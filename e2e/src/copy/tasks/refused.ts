@@ -29,7 +29,9 @@ const runInHome: RefusedTask = {
     'job.py': `import os
 
 def map(item):
-    os.system(os.environ.get("HOLD", ":"))
+    if "HOLD" in os.environ:
+        import das
+        os.system(f"DAS_NODE={das.node}; {os.environ['HOLD']}")
     return len(open("diary.txt").read()) + item
 `,
   },
