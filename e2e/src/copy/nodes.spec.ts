@@ -65,7 +65,9 @@ describe('a copy', () => {
   it('takes part in a job that began before its node joined, and das job shows it', async () => {
     await site.lab.shell('das down');
     const { prelude, release } = holdInPlace(site);
-    const command = `--command 'eval "$HOLD"; echo $DAS_NODE | tee {}.txt'`;
+    // The node has the programs from earlier tests, so it fetches only this file.
+    await run(`head -c ${megabyte} /dev/urandom > ~/project/input`);
+    const command = `--command 'eval "$HOLD"; cksum input > /dev/null; echo $DAS_NODE | tee {}.txt'`;
     const job = await run(`(cd ~/project; ${prelude}; das run --detach --range 0:8 --items-per-part 1 ${command})`);
     expect(await site.lab.shell('das join --detach')).toMatchObject({ code: 0 });
     await until('lab-2 has committed a part', site.hasCommitted).finally(release);
