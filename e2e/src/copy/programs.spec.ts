@@ -14,10 +14,13 @@ describe('a command equals the serial loop', () => compareOnCopies(site, program
 
 describe('a single command equals the shell', () => compareWithShell(() => site.terminal, onceTasks, onCopy(site)));
 
-it('das exec fails with the reason of a refusal, and returns no file', async () => {
+it.each([
+  ['while it runs', 'cat ~/.reportrc', /an item reads ~\/\.reportrc[^]*--include/],
+  ['after its end', 'ln -s made link', /an item creates a link/],
+])('das exec fails and returns no file if its command is refused %s', async (_, command, reason) => {
   await saveHome(site.terminal, { files: { '.reportrc': 'landscape\n' } });
-  const line = `das exec --node lab-2 -- sh -c 'touch made; cat ~/.reportrc; true' 2>&1`;
+  const line = `das exec --node lab-2 -- sh -c 'touch made; ${command}; true' 2>&1`;
   const { code, stdout, tree } = await runOnFreshCopy(site.terminal, {}, line);
-  expect([code === 0, stdout]).toEqual([false, expect.stringMatching(/an item reads ~\/\.reportrc[^]*--include/)]);
+  expect([code, stdout]).toEqual([125, expect.stringMatching(reason)]);
   expect(Object.keys(tree)).not.toContain('project/made');
 });

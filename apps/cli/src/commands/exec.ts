@@ -202,7 +202,9 @@ const stopIfClosed =
 function reportEnd(context: Context, job: JobView): number {
   const { droppedBytes } = job.command ?? {};
   if (droppedBytes !== undefined) context.note(`${droppedBytes} bytes of output were dropped; raise --output-size`);
-  const code = job.failure?.code === 'COMMAND_LOST' ? exitCodes.notRun : getExitCode(job);
+  // A copy can be refused after its command has exited with 0. The files of the command have not arrived then.
+  const isLost = job.failure?.code === 'COMMAND_LOST' || job.failure?.code === 'WORKSPACE_UNAVAILABLE';
+  const code = isLost ? exitCodes.notRun : getExitCode(job);
   // If the failure has no hint, the command itself failed. Its output normally contains the reason, so nothing more is printed. If the
   // failure has a hint, the command reached a limit, and the failure is printed.
   const isExplained = job.failure?.code === 'COMMAND_FAILED' && job.failure.hint === undefined;

@@ -228,6 +228,8 @@ export class AttemptRun {
       return commit;
     } catch (error) {
       worker.kill();
+      // The commit that reports the error waits for the end of the command. `stop` ends it otherwise.
+      if (!this.isStopped) await this.#command?.end();
       throw error;
     } finally {
       this.#worker = undefined;
