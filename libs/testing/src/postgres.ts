@@ -28,7 +28,7 @@ export interface TestPostgres {
  */
 export async function startTestPostgres(migrate?: (url: string) => Promise<void>): Promise<TestPostgres> {
   const dir = await mkdtemp(join(tmpdir(), 'das-postgres-'));
-  let close = () => rm(dir, { recursive: true, force: true });
+  let close = () => rm(dir, { recursive: true, force: true, maxRetries: 5 });
   try {
     await copyEmptyPostgres(dir);
     const server = await startPostgres({ dir, bin: process.env['DAS_PG_BIN'] });
