@@ -26,7 +26,7 @@ function explainWrite(path: string, shown: string, parent: string): readonly [me
   return [`an item writes ${shown}, ${place}`, `To get it, add --include ${granted}`];
 }
 
-/** Says why a node cannot continue on a copy, and what the submitter can change. `folders` is unknown before the first reply of a job. */
+/** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
 export function explainRefusal({ kind, path = '/', detail = '' }: CopyRefusal, folders?: Folders): RefusalText {
   const show = (one: string): string => (folders === undefined ? one : abbreviate(one, folders));
   const [shown, parent] = [show(path), show(path.slice(0, path.lastIndexOf('/')) || '/')];
