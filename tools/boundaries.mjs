@@ -270,7 +270,7 @@ export const folders = {
       'copies',
     ],
     copies: [],
-    environments: ['folders', 'variables'],
+    environments: ['copies', 'folders', 'variables'],
     folders: [],
     rate: [],
     running: ['variables'],

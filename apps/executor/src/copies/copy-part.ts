@@ -12,7 +12,6 @@ import type { LaunchedProcess, Launcher } from '@das/sandbox';
 import { NodeIncompatibleError, type Pages, type PooledWorker } from '@das/workers';
 import { type View, type ViewChange, type ViewSource, createSettingsKey } from '@das/workspace';
 import { ViewEndedError } from '@das/workspace/view';
-import type { PartCopy } from '../environments/environment.js';
 import type { BlockCache } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
 import { listItemPaths } from './item-paths.js';
@@ -46,7 +45,7 @@ const views = new WeakMap<LaunchedProcess, { readonly view: View; readonly sourc
 const itemBytesMax = 16 * 1024 * 1024;
 
 /** Connects one attempt to the files of the submitter, and returns its changes before it commits (ADR 83). */
-export class CopyPart implements PartCopy {
+export class CopyPart {
   readonly #line: ServiceLine;
   readonly source: PartSource;
   #process: LaunchedProcess | undefined;
@@ -64,10 +63,12 @@ export class CopyPart implements PartCopy {
     signal.addEventListener('abort', () => job.stoppers.delete(this.#stop));
   }
 
+  /** Set after a refusal, or if the file service is away. The worker was killed then, so other errors are only consequences. */
   get failure(): Error | undefined {
     return this.#line.failure;
   }
 
+  /** Whether the worker waits for a file. Timeouts do not count this time. */
   get isWaiting(): boolean {
     return this.#line.isWaiting;
   }
@@ -100,6 +101,7 @@ export class CopyPart implements PartCopy {
     };
   }
 
+  /** Must be called before the worker gets the part. */
   async begin(worker: PooledWorker): Promise<void> {
     const { view, source } = views.get((this.#process = worker.process))!;
     source.connect(this.source);
@@ -107,6 +109,7 @@ export class CopyPart implements PartCopy {
     if (worker.loaded) await view.beginPart();
   }
 
+  /** Learns which files the items name. */
   watchItems(pages: Pages): Pages {
     return async () => {
       const page = await pages();
@@ -117,6 +120,7 @@ export class CopyPart implements PartCopy {
     };
   }
 
+  /** Returns the files of the part to the submitter. @throws if the commit must not be sent. */
   async complete(commit: Commit, worker: PooledWorker): Promise<void> {
     this.#line.check();
     this.#checkTrial(commit);

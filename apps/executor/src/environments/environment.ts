@@ -1,23 +1,8 @@
 import type { Assignment, JobSpec } from '@das/contracts';
-import type { Commit } from '@das/execution';
 import type { ProcessLimits } from '@das/sandbox';
-import type { LanguageBinding, Pages, PooledWorker, ScriptJob } from '@das/workers';
+import type { LanguageBinding, ScriptJob } from '@das/workers';
+import type { CopyPart } from '../copies/copy-part.js';
 import type { SecretMask } from '../variables/secret-mask.js';
-
-/** The steps that only a part on a copy has. */
-export interface PartCopy {
-  /** Set after a refusal, or if the file service is away. The worker was killed then, so other errors are only consequences. */
-  readonly failure: Error | undefined;
-  /** Whether the worker waits for a file. Timeouts do not count this time. */
-  readonly isWaiting: boolean;
-  readonly fetchedBytes: number;
-  /** Must be called before the worker gets the part. */
-  begin(worker: PooledWorker): Promise<void>;
-  /** Learns which files the items name. */
-  watchItems(pages: Pages): Pages;
-  /** Returns the files of the part to the submitter. @throws if the commit must not be sent. */
-  complete(commit: Commit, worker: PooledWorker): Promise<void>;
-}
 
 /** All that differs between a sandbox, a job in place and a copy on one node. */
 export interface JobEnvironment {
@@ -29,7 +14,8 @@ export interface JobEnvironment {
   readonly processLimits?: ProcessLimits | undefined;
   /** Hides the values of `--env` in logs and failures. */
   readonly mask: SecretMask;
-  readonly copy?: PartCopy;
+  /** The steps that only a part on a copy has. */
+  readonly copy?: CopyPart;
 }
 
 /** One way to run jobs. */

@@ -66,7 +66,7 @@ class Init:
         for handle in handles:
             os.close(handle)
         self._step = 'folders'
-        mounts.furnish(plan['mounts'], shared_memory)
+        mounts.add_node_folders(plan['mounts'], shared_memory)
 
     def _start_worker(self) -> int:
         """Returns when the worker runs its program."""

@@ -52,7 +52,7 @@ class Mounts:
         """Mounts the future /dev/shm outside the view, which the daemon does not serve yet."""
         native.mount('tmpfs', folder, 'tmpfs', CLOSED, format_size(size) + ',mode=1777')
 
-    def furnish(self, mounts: list[JsonObject], shared_memory: str) -> None:
+    def add_node_folders(self, mounts: list[JsonObject], shared_memory: str) -> None:
         for folder in OWN_FOLDERS:
             native.mount('tmpfs', self.root + folder, 'tmpfs', CLOSED, 'size=64k,nr_inodes=1024,mode=755')
         for name in DEVICES:
