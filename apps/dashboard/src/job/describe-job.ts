@@ -20,7 +20,7 @@ export function describeJob(
   ];
 }
 
-/** Returns the name of a node, its items, what it has fetched, and how it takes part in the job. */
+/** Returns the name of a node, its items, its fetched bytes, and its mode in the job. */
 export function toParticipantCells({ node, mode, items, fetchedBytes, leftBecause }: Participant): string[] {
   const how = mode === 'copy' ? 'on a copy' : 'in place';
   const fetched = fetchedBytes === undefined ? '' : formatBytes(fetchedBytes);

@@ -228,7 +228,7 @@ export class AttemptRun {
       return commit;
     } catch (error) {
       worker.kill();
-      // The commit that reports the error waits for the end of the command. `stop` ends it otherwise.
+      // The commit that reports the error waits for the end of the command. Otherwise, `stop` terminates it.
       if (!this.isStopped) await this.#command?.end();
       throw error;
     } finally {

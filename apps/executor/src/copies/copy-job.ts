@@ -1,7 +1,7 @@
 import type { CopySettings } from '@das/contracts';
 import { KnownPaths } from './known-paths.js';
 
-/** What the parts of one job on this node know together. */
+/** The state that the parts of one job share on this node. */
 export class CopyJob {
   settings: CopySettings | undefined;
   /** The answers that hold for the whole job. */
@@ -12,7 +12,7 @@ export class CopyJob {
   refusal: Error | undefined;
   readonly #pending = new Map<string, Promise<unknown>>();
 
-  /** Ends the work of this node on the job. The leader cannot do this, because it does not know which parts have returned their files. */
+  /** Stops the work of this node on the job. The leader cannot do this, because it does not know which parts have returned their files. */
   leave(refusal: Error): void {
     this.refusal ??= refusal;
     for (const stop of this.stoppers) stop(this.refusal);

@@ -63,7 +63,7 @@ export class CopyPart {
     signal.addEventListener('abort', () => job.stoppers.delete(this.#stop));
   }
 
-  /** Set after a refusal, or if the file service is away. The worker was killed then, so other errors are only consequences. */
+  /** Set after a refusal, or if the file service is unavailable. The worker was killed then, so other errors are only consequences. */
   get failure(): Error | undefined {
     return this.#line.failure;
   }

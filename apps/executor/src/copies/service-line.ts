@@ -42,18 +42,18 @@ export class ServiceLine {
     throw reply.answer === 'refused' ? this.refuse(reply.refusal) : this.rejectReply();
   }
 
-  /** Ends the attempt because of a refusal. Returns {@link failure}. */
+  /** Stops the attempt because of a refusal. Returns {@link failure}. */
   refuse(refusal: CopyRefusal): Error {
     const { message, hint } = explainRefusal(refusal, this.job.settings);
     return this.#leaveJob(message, hint);
   }
 
-  /** Ends the attempt because a reply does not fit its request. Returns {@link failure}. */
+  /** Stops the attempt because a reply does not fit its request. Returns {@link failure}. */
   rejectReply(): Error {
     return this.#leaveJob('the file service has sent an invalid reply', 'Install one version of das on both machines');
   }
 
-  /** Ends the attempt. Returns the first reason. */
+  /** Stops the attempt. Returns the first reason. */
   fail(error: Error): Error {
     this.failure ??= error;
     this.onFailure();

@@ -4,7 +4,7 @@ import type { Block, Listing, ViewSource } from '@das/workspace';
 /** Passes the requests of a view to the part that its worker runs. Between two parts they wait, because only a live attempt may ask. */
 export class WorkerSource implements ViewSource {
   #part: ViewSource | undefined;
-  /** The first refusal ends the worker. */
+  /** The first refusal stops the worker. */
   #isRefused = false;
   readonly #waiting: Array<(part: ViewSource) => void> = [];
 

@@ -20,6 +20,6 @@ export interface JobEnvironment {
 
 /** One way to run jobs. */
 export interface Environments {
-  /** @throws NodeIncompatibleError if this node cannot run the job. Nothing was started then. `signal` ends the attempt. */
+  /** @throws NodeIncompatibleError if this node cannot run the job. Nothing was started then. `signal` stops the attempt. */
   open(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<JobEnvironment>;
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { digestSchema } from '../values/ids.js';
 
 /*
- * What a node that runs a job on a copy can ask the file service of the submitter (ADR 83). Neither side trusts the other, so both parse
+ * The requests of a node that runs a job on a copy to the file service of the submitter (ADR 83). Neither side trusts the other, so both parse
  * every message with these schemas.
  */
 
@@ -30,13 +30,13 @@ const path = z
   .regex(/^(\/|(\/(?!\.\.?(\/|$))[^/\0]+)+)$/, 'expected an absolute path without . and ..');
 
 /**
- * What a node may do with a path.
+ * The rights of a node for a path.
  * - `hidden`: nothing.
  * - `private`: `stat` and `readlink`.
  * - `software`: also read. The answers hold for the whole job.
  * - `work`: read and write. The answers hold for one part, and the changes return.
  * - `throwaway`: read what exists, and write. Nothing returns.
- * - `temporary`: the path is a folder for temporary files, or a free name below one. What an item creates there must be gone when its part ends.
+ * - `temporary`: the path is a folder for temporary files, or a free name below one. Items must delete their files there.
  */
 export const zoneSchema = z.enum(['hidden', 'private', 'software', 'work', 'throwaway', 'temporary']);
 export type Zone = z.infer<typeof zoneSchema>;
@@ -90,7 +90,7 @@ export type CopyRefusal = z.infer<typeof copyRefusalSchema>;
 const changed = { path, seen: digestSchema.optional() };
 const mode = z.int().min(0).max(0o777);
 
-/** What a part has done to a path in a work folder. */
+/** The change of a part to a path in a work folder. */
 export const fileChangeSchema = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('file'),

@@ -52,7 +52,7 @@ export class InPlaceRuntimes {
     };
   }
 
-  /** On a copy, the worker of a command needs a Python of the submitter, because the view does not show that of the node. */
+  /** On a copy, the worker of a command needs a Python of the submitter, because the view does not show the node's Python. */
   createForCommandsWith(own: OwnInterpreter): Runtime {
     return this.createForPython(own, isolated);
   }

@@ -1,4 +1,4 @@
-"""The names of the view: those of the submitter, those that the view makes up, and those that items have changed."""
+"""The names of the view: the submitter's names, made-up names, and names that items have changed."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ class Tree:
         return node
 
     def list(self, folder: Node) -> dict[str, int]:
-        """Returns the names in a folder with their file types. The type is 0 if only a lookup can tell it."""
+        """Returns the names in a folder with their file types. The type is 0 if only a lookup can find it."""
         if self.refresh(folder).is_private:
             raise Refusal('read', folder.path)
         listing = {} if folder.is_new else self.source.list(folder.path)
@@ -122,7 +122,7 @@ class Tree:
             node.discard_if_unused()
 
     def begin_part(self) -> list[Node]:
-        """Ends the validity of all facts that hold for one part. Returns the folders whose attributes have expired."""
+        """Invalidates all facts that hold for one part. Returns the folders whose attributes have expired."""
         nodes, self._expiring = self._expiring, set()
         for node in nodes:
             if node.names == 0 and node.handles == 0:

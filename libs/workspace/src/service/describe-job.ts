@@ -13,7 +13,7 @@ import { withWalker } from './walker.js';
 /** Only this much of a script is searched for names (bytes). */
 const scriptBytesMax = 4 * 1024 * 1024;
 
-/** What a copy gets of a proof, and what it lacks. */
+/** The parts of a proof that a copy gets, and the parts that it lacks. */
 export interface JobDescription {
   readonly settings: CopySettings;
   /** The names of the withheld variables that look secret. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { findProgram, readEnvironment } from '@das/platform/basics';
 import { createLibraryEnvironment } from '@das/sandbox';
 
-/** The libraries that must have the version of the kernel module. Those of the CUDA toolkit are the submitter's. */
+/** The libraries that must have the version of the kernel module. The CUDA toolkit is the submitter's. */
 const driverLibrary = /^lib(cuda|cudadebugger|nvcuvid|nvoptix|nvidia-[\w-]+)\.so(\.|$)/;
 /** The folders in which distributions, containers and WSL have the driver. */
 const systemFolders = [

@@ -23,7 +23,7 @@ export interface ViewPlan {
   /** The IDs that the worker sees. */
   readonly uid: number;
   readonly gid: number;
-  /** The IDs that the worker has on the node. @default those of the executor */
+  /** The IDs that the worker has on the node. @default the IDs of the executor */
   readonly account: { readonly uid: number; readonly gid: number } | undefined;
   /** The files that the view makes up, by their paths. */
   readonly texts: Readonly<Record<string, string>>;
@@ -40,7 +40,7 @@ export type Request =
   | { readonly ask: 'show'; readonly mount: ViewMount }
   | { readonly ask: 'resize'; readonly bytes: number };
 
-/** What the daemon asks its source. */
+/** A request of the daemon to its source. */
 export type Question =
   | { readonly ask: 'stat' | 'list'; readonly path: string }
   | { readonly ask: 'fetch'; readonly path: string; readonly entry: FileEntry; readonly block: number }

@@ -7,13 +7,13 @@ export type Listing = { readonly names: ReadonlyMap<string, PathFacts> } | { rea
 export type Block = { readonly file: string } | { readonly error: string };
 
 /**
- * The files of the submitter, as one view gets them. A method rejects after a refusal, or when the file service is away. The view then
+ * The files of the submitter, as one view gets them. A method rejects after a refusal, or when the file service is unavailable. The view then
  * gives EIO to the program, and the source has already ended the part.
  */
 export interface ViewSource {
   stat(path: string): Promise<PathFacts>;
   list(path: string): Promise<Listing>;
-  /** Fetches the block with this index. The cache may delete its file later, so a view that finds no file asks again. */
+  /** Fetches the block with this index. The cache may delete its file later, so a view that finds no file retries. */
   fetch(path: string, entry: FileEntry, block: number): Promise<Block>;
   /** Is called before the program learns that its call has failed, so the part cannot commit even if the program ignores the error. */
   refuse(refusal: CopyRefusal): void;
@@ -28,9 +28,9 @@ export interface ViewChange {
   readonly wasRead: boolean;
 }
 
-/** What a part leaves in a view. */
+/** The writes of one part. */
 export interface PartWrites {
-  /** A folder precedes its content, and the removal of a folder follows that of its content. */
+  /** A folder precedes its content, and a folder is removed after its content. */
   readonly changes: readonly ViewChange[];
   /** The part has left new files in $TMPDIR. */
   readonly hasLeftFiles: boolean;

@@ -14,7 +14,7 @@ import { nodeFolder } from './view-plan.js';
 
 const errorChars = 500;
 
-/** A worker with its daemon and its init. `pid` is that of the worker, so the limits of a job do not apply to the daemon. */
+/** A worker with its daemon and its init. `pid` identifies the worker, so the limits of a job do not apply to the daemon. */
 export class RunningView implements LaunchedProcess, View {
   pid = 0;
   readonly view: View = this;
@@ -23,7 +23,7 @@ export class RunningView implements LaunchedProcess, View {
   readonly channel: Duplex;
   readonly stdout: Readable;
   readonly stderr: Readable;
-  /** Resolves when the mounts and the written files are gone too. */
+  /** Resolves when the mounts and the written files are removed too. */
   readonly exited: Promise<Exit>;
   readonly #daemon: Connection;
   readonly #init: Connection;
