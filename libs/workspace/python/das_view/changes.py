@@ -57,9 +57,9 @@ class PartEnd:
             if mode != old.get('mode'):
                 self._add(path, old, {'kind': 'folder', 'mode': mode})
         elif not is_untouched:
-            time = {'modifiedNs': str(node.modified_ns)} if node.has_own_time else {}
-            change = self._add(path, old, {'kind': 'file', 'mode': mode, 'bytes': node.content.size, **time})
-            self._incomplete.append((change, node))
+            # The time of the return would make a file newer than one that has copied its time, which misleads make.
+            fields = {'kind': 'file', 'mode': mode, 'bytes': node.content.size, 'modifiedNs': str(node.modified_ns)}
+            self._incomplete.append((self._add(path, old, fields), node))
 
     def _add(self, path: str, old: JsonObject, fields: JsonObject) -> JsonObject:
         seen = {'seen': old['version']} if old else {}

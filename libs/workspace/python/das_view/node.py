@@ -25,8 +25,6 @@ class Node:
         self.content = content
         self.target = ''
         self.modified_ns = time.time_ns()
-        # No write has set the time, so it must return with the file.
-        self.has_own_time = False
         # The `FileEntry` of the submitter. It is empty for a node that the view or an item has created.
         self.entry: JsonObject = {}
         # The known names of a folder. None means that an item has removed the name.
@@ -61,13 +59,13 @@ class Node:
         self.zone = facts['zone']
         self.mode = TYPES[entry['kind']] | entry['mode']
         self.target = entry.get('target', '')
-        self.modified_ns, self.has_own_time = int(entry['modifiedNs']), True
+        self.modified_ns = int(entry['modifiedNs'])
         # The folders above the project and /tmp are part of most paths, so asking again would slow down each item.
         is_passage = self.is_private and entry['kind'] == 'folder'
         self.is_lasting = is_passage or is_lasting_zone(self.zone)
 
     def touch(self) -> None:
-        self.modified_ns, self.has_own_time = time.time_ns(), False
+        self.modified_ns = time.time_ns()
 
     def discard_if_unused(self) -> None:
         if self.names == 0 and self.handles == 0:

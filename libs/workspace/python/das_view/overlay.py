@@ -97,7 +97,7 @@ class Overlay:
         self._check_change(node)
         node.touch()
         if modified_ns is not None:
-            node.modified_ns, node.has_own_time = modified_ns, True
+            node.modified_ns = modified_ns
         self._note_change(node)
 
     def create(self, folder: Node, name: str, mode: int) -> Node:

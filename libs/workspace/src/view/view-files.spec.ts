@@ -121,6 +121,13 @@ describe('the end of a part', () => {
     expect(readFileSync(join(bench.project, 'log'), 'utf8')).toBe('old\n');
   });
 
+  it('returns the time at which an item has written a file', async () => {
+    await run('echo x > first; cp -p first second');
+    const { changes } = await shell.view.endPart();
+    const [first, second] = changes.map(({ change }) => change.kind === 'file' && change.modifiedNs);
+    expect([first, second]).toEqual([expect.stringMatching(/^\d+$/), first]);
+  });
+
   it('returns a time that an item has set, and names that are not UTF-8', async () => {
     await run(`touch -d @5 "$(printf 'a\\377')"`);
     const { changes } = await shell.view.endPart();
