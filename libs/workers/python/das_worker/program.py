@@ -61,7 +61,8 @@ class Program:
         self.has_fields = bool(head.get('fields'))
         self.per_item = head['command']['perItem'] or self.has_placeholder
         self.path = locate(head) if self.run == 'file' else None
-        if self.path is not None and find_code_folder(head):
+        self._is_in_place = find_code_folder(head) is not None
+        if self.path is not None and self._is_in_place:
             self.text = read_first_line(self.path)
         self.shell = find_shell()
         self._plain = parse_plain(self.text, self.variables) if self.run == 'shell' and self.per_item else None
@@ -91,7 +92,8 @@ class Program:
 
     def _list_interpreter(self, path: str) -> list[str]:
         if self.text.startswith('#!'):
-            return [] if os.access(path, os.X_OK) else read_shebang(self.text)
+            # A sandbox gets an executable copy, so only the person's own file can lack the bit.
+            return read_shebang(self.text) if self._is_in_place and not os.access(path, os.X_OK) else []
         return INTERPRETERS.get(os.path.splitext(path)[1].lower(), [self.shell])
 
     def start(self, argv: list[str], files: Sequence[int], env: dict[str, str], cpu_s: float | None = None) -> int:
