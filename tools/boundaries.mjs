@@ -153,6 +153,7 @@ export const tests = ['*.spec.ts', '*.contract.ts', 'testing/**/*.ts'];
  * fixtures and files directly in `src`. boundaries.spec.mjs checks that the table contains every folder.
  */
 export const folders = {
+  'libs/kernel': { secrets: [] },
   'libs/contracts': {
     values: [],
     access: ['values'],

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { commandOptionsSchema, commandSchema } from './command.js';
-import { participantSchema } from './values/participation.js';
+import { participantSchema } from './values/copies/participation.js';
 import { runningItemSchema } from './running-item.js';
 import { bundlePathSchema, digestSchema, jobIdSchema, nodeIdSchema } from './values/ids.js';
 import {

@@ -21,7 +21,7 @@ export { formatBytes } from './size.js';
 export { formatDuration } from './duration.js';
 export { isNestedDeeper } from './json-depth.js';
 export { isSimilar } from './similar.js';
-export { containsSecret, isHiddenEntry, isSecretName, isSecretSetting } from './private-settings.js';
+export { containsSecret, isHiddenEntry, isSecretName, isSecretSetting } from './secrets/private-settings.js';
 export { redactUrls, trimTrailingSlashes } from './url.js';
 export { type TransitionTable, isTerminal, move } from './transitions.js';
 export { DasError, InvalidTransitionError, UsageError, assertNever, getErrorMessage } from './errors.js';

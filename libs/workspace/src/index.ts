@@ -1,5 +1,5 @@
 export { toStamp, toTypedPath } from './core/paths.js';
-export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPack } from './core/packs.js';
+export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPack } from './core/copies/packs.js';
 export { comparePlaces } from './core/places.js';
 export {
   type JobNote,
@@ -10,7 +10,7 @@ export {
   findForgery,
 } from './core/proof.js';
 export { fitProcessLimits } from './core/process-limits.js';
-export { explainRefusal } from './core/refusals.js';
+export { explainRefusal } from './core/copies/refusals.js';
 export { combineVariables } from './core/variables.js';
 export { readNodePlace, readPlace, readProcessSettings } from './machine/read-place.js';
 export { ProofFolder, createWorkspaceKey, toWorkspaceId } from './proofs/proof-folder.js';

@@ -3,7 +3,7 @@ import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { getUserFolder } from '@das/platform/basics';
 import { contains, listAncestors } from '../core/path-names.js';
 import type { Proof } from '../core/proof.js';
-import { temporaryFolders } from '../core/zones.js';
+import { temporaryFolders } from '../core/copies/zones.js';
 import { findPythons, isEnvironment, isPython, listModulePath } from './find-software.js';
 import { tryRead } from './read-stamps.js';
 import { resolveLinks } from './resolve-links.js';

@@ -1,6 +1,6 @@
 import { userInfo } from 'node:os';
 import process from 'node:process';
-import type { User } from '../core/accounts.js';
+import type { User } from '../core/copies/accounts.js';
 
 /** Describes the user of this process. In a container, the user can lack an account. */
 export function readUser(): User {

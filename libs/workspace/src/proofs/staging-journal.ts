@@ -6,7 +6,7 @@ import process from 'node:process';
 import { encodeExactly } from '@das/bundles';
 import { createFileSync } from '@das/durable';
 import { createId } from '@das/platform/basics';
-import { stagedPrefix } from '../core/zones.js';
+import { stagedPrefix } from '../core/copies/zones.js';
 import type { ProofFolder } from './proof-folder.js';
 
 const getFolder = (proofs: ProofFolder): string => join(proofs.path, 'staging');

@@ -2,7 +2,7 @@ import { constants, readFileSync, readSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { CopySettings } from '@das/contracts';
 import { getUserFolder } from '@das/platform/basics';
-import { selectAccounts } from '../core/accounts.js';
+import { selectAccounts } from '../core/copies/accounts.js';
 import type { Proof } from '../core/proof.js';
 import { divideVariables, findLocalName } from '../core/variables.js';
 import { tryRead } from '../machine/read-stamps.js';

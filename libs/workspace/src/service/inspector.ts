@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type BigIntStats, accessSync, constants, readSync, readlinkSync } from 'node:fs';
 import { decodeExactly, encodeExactly } from '@das/bundles';
 import type { FileEntry, PathFacts, Zone } from '@das/contracts';
-import { decideAccess } from '../core/zones.js';
+import { decideAccess } from '../core/copies/zones.js';
 import { type MachineRules, toInodeKey } from '../machine/read-path-rules.js';
 import { readUser } from '../machine/read-user.js';
 import { getCode } from './refusal.js';

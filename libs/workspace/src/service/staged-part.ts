@@ -1,7 +1,7 @@
 import { type Hash, createHash } from 'node:crypto';
 import { constants, statfsSync, unlinkSync, writeFileSync } from 'node:fs';
 import type { FileChange } from '@das/contracts';
-import { type Target, findConflict } from '../core/conflicts.js';
+import { type Target, findConflict } from '../core/copies/conflicts.js';
 import { getParent } from '../core/path-names.js';
 import type { StagingJournal } from '../proofs/staging-journal.js';
 import { type Inspection, type Inspector, getKind } from './inspector.js';

@@ -1,6 +1,6 @@
 import type { CopyRefusal, FileChange, FileReply, FileRequest } from '@das/contracts';
 import { type Cancel, type Clock, deleteOldest } from '@das/kernel';
-import type { Target } from '../core/conflicts.js';
+import type { Target } from '../core/copies/conflicts.js';
 import type { StagingJournal } from '../proofs/staging-journal.js';
 import { checkContent, findRemainder } from './earlier-apply.js';
 import type { Inspector } from './inspector.js';

@@ -1,6 +1,6 @@
 import type { FileReply, RelayedRequest } from '@das/contracts';
 import { FileService } from '@das/workspace';
-import { listCopyNotes } from '../../core/copy-notes.js';
+import { listCopyNotes } from './copy-notes.js';
 import type { ServedJob } from './served-job.js';
 
 /** Passes the requests of nodes to the file service, and prints its notes. The service opens at the first request, which most jobs never get. */

@@ -1,7 +1,7 @@
 /* Decides what a node that runs a copy may do with each path of the submitter (ADR 83). All paths are absolute, and their folders are no links. */
 import type { FileEntry, Zone } from '@das/contracts';
 import { isHiddenEntry, isSecretName, isSecretSetting } from '@das/kernel';
-import { contains, getName, getParent, listAncestors, listNamesBelow } from './path-names.js';
+import { contains, getName, getParent, listAncestors, listNamesBelow } from '../path-names.js';
 
 /** The places of one job. They follow from its proof and from this machine, and never from a request. */
 export interface PathRules {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { count, nodeIdSchema } from './ids.js';
+import { count, nodeIdSchema } from '../ids.js';
 
 /** Maximum number of nodes that the view of a job lists. */
 export const participantsMax = 100;

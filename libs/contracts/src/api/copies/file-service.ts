@@ -1,7 +1,7 @@
 import { z } from 'zod';
-import { workspaceKeyHeader, workspaceKeySchema } from '../access/workspace.js';
-import { defineRoute } from './define.js';
-import { ofJob } from './fields.js';
+import { workspaceKeyHeader, workspaceKeySchema } from '../../access/workspace.js';
+import { defineRoute } from '../define.js';
+import { ofJob } from '../fields.js';
 import { filePollSchema, relayedRequestSchema } from './file-relay.js';
 
 export const pollFileRequests = defineRoute({

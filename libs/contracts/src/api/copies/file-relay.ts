@@ -1,9 +1,9 @@
 import { z } from 'zod';
-import { fileReplySchema, fileRequestSchema } from '../access/file-requests.js';
-import { aboutSender } from '../access/senders.js';
-import { defineKeyedAnnouncement, defineNodeOperation } from '../operation.js';
-import { attemptRefSchema } from '../store/attempt.js';
-import { jobIdSchema, nodeIdSchema } from '../values/ids.js';
+import { fileReplySchema, fileRequestSchema } from '../../access/file-requests.js';
+import { aboutSender } from '../../access/senders.js';
+import { defineKeyedAnnouncement, defineNodeOperation } from '../../operation.js';
+import { attemptRefSchema } from '../../store/attempt.js';
+import { jobIdSchema, nodeIdSchema } from '../../values/ids.js';
 
 /* The relay is the API node at which the file service of a job polls. It passes requests and replies on, and stores nothing (ADR 83). */
 
