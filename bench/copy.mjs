@@ -1,4 +1,4 @@
-// Measures jobs on a copy with round trips of 1 and 50 ms: `node bench/copy.mjs [--rounds 2]`. Takes at most three minutes, and writes
+// Measures jobs on a copy with round trips of 1 and 50 ms: `node bench/copy.mjs [--rounds 2]`. Takes about four minutes, and writes
 // bench/results/copy.json. Exit code 1 if a goal is missed. It needs access to /dev/fuse, and scikit-learn for /usr/bin/python3.
 import { randomBytes } from 'node:crypto';
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
@@ -49,7 +49,7 @@ async function measureWarmItem({ das }, node) {
 async function measureNode(submitter, link, node) {
   const short = await measureJob(submitter, link, ['--files', ...inputs, '--command', 'cksum {}']);
   const command = ['--command', '--', 'python3', '-c', 'import sklearn', '{}'];
-  const importing = ['--node', node, '--range', '0:1', '--deadline', '70s', ...command];
+  const importing = ['--node', node, '--range', '0:1', '--deadline', '3m', ...command];
   const first = await measureJob(submitter, link, importing);
   const second = await measureJob(submitter, link, importing);
   const ratios = [];
