@@ -1,5 +1,6 @@
 export { toStamp, toTypedPath } from './core/paths.js';
 export { type KnownFile, type WantedBlock, isSharedLibrary, measureBlock, planPack } from './core/copies/packs.js';
+export { shortenPath } from './core/path-names.js';
 export { comparePlaces } from './core/places.js';
 export {
   type JobNote,

@@ -1,4 +1,4 @@
-import { basename, dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { PathFacts } from '@das/contracts';
 import type { KnownFile, Listing } from '@das/workspace';
 
@@ -52,7 +52,7 @@ export class KnownPaths {
   *listNeighbours(path: string): Generator<KnownFile> {
     const folder = dirname(path);
     for (const [name, { entry, zone }] of this.#folders.get(folder)?.names ?? [])
-      if (entry !== undefined && zone !== 'private') yield { path: toChildPath(folder, name), entry };
+      if (entry !== undefined && zone !== 'private') yield { path: join(folder, name), entry };
   }
 
   #open(path: string): KnownFolder {
@@ -61,5 +61,3 @@ export class KnownPaths {
     return folder;
   }
 }
-
-export const toChildPath = (folder: string, name: string): string => `${folder === '/' ? '' : folder}/${name}`;

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { CopyRefusal, FileEntry, PathFacts, Zone } from '@das/contracts';
 import {
   type Block,
@@ -11,7 +11,7 @@ import {
 } from '@das/workspace';
 import { type BlockCache, toBlockKey } from './block-cache.js';
 import type { CopyJob } from './copy-job.js';
-import { KnownPaths, measureFacts, toChildPath } from './known-paths.js';
+import { KnownPaths, measureFacts } from './known-paths.js';
 import type { ServiceLine } from './service-line.js';
 
 /** A listing may need this much memory (bytes), which suffices for about 250,000 names. */
@@ -100,9 +100,7 @@ export class PartSource implements ViewSource {
   async #glanceAt(folder: string): Promise<void> {
     const reply = await this.line.tryAsk({ ask: 'list', path: folder, from: 0 });
     if (reply.answer !== 'list' || reply.error !== undefined) return;
-    const names = new Map(
-      reply.names.map(({ name, facts }) => [name, this.#remember(toChildPath(folder, name), facts)]),
-    );
+    const names = new Map(reply.names.map(({ name, facts }) => [name, this.#remember(join(folder, name), facts)]));
     if (reply.next === undefined) this.job.software.addListing(folder, { names });
   }
 
@@ -117,7 +115,7 @@ export class PartSource implements ViewSource {
     for (let from = 0, bytes = 0; bytes < listingBytesMax;) {
       const { names: page, next, error } = await this.line.ask({ ask: 'list', path, from }, 'list');
       if (error !== undefined) return { error };
-      for (const { name, facts } of page) names.set(name, this.#remember(toChildPath(path, name), facts));
+      for (const { name, facts } of page) names.set(name, this.#remember(join(path, name), facts));
       if (next === undefined) return { names };
       bytes += page.reduce((sum, { name, facts }) => sum + measureFacts(path + name, facts), 1_000);
       if (next <= from || names.size > next) throw this.line.rejectReply();

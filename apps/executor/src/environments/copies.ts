@@ -86,7 +86,6 @@ export class Copies implements Environments {
 
   async #createPart(spec: JobSpec, assignment: Assignment, signal: AbortSignal): Promise<CopyPart> {
     const { node, note, relay } = this.context;
-    const { generation, part, attempt } = assignment;
     const job = this.#jobs.get(spec.job) ?? new CopyJob();
     this.#jobs.set(spec.job, job);
     deleteOldest(this.#jobs, jobsMax);
@@ -96,7 +95,7 @@ export class Copies implements Environments {
       job,
       signal,
       cache: await this.#openCache(),
-      send: (request) => relay.ask(spec, { job: spec.job, generation, part, attempt }, request, signal),
+      send: (request) => relay.ask(spec, assignment, request, signal),
       onLeftFiles: () => note(spec.job, 'left', `an item left files in $TMPDIR on ${node}. They are not returned`),
     });
   }

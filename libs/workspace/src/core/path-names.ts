@@ -10,6 +10,10 @@ export const getName = (path: string): string => path.slice(path.lastIndexOf('/'
 export const contains = (folder: string, path: string): boolean =>
   folder === '/' || `${path}/`.startsWith(`${folder}/`);
 
+/** Writes a path in the home with `~`. */
+export const shortenPath = (path: string, home: string): string =>
+  `${path}/`.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path;
+
 /** Returns the names that lead from a folder to a path that it contains. */
 export const listNamesBelow = (folder: string, path: string): string[] =>
   path

@@ -1,3 +1,5 @@
+import { shortenPath } from '@das/workspace';
+
 /** The access of a node that begins to run a job on a copy. */
 interface CopyStart {
   readonly node: string;
@@ -19,6 +21,3 @@ export function listCopyNotes({ node, workFolders, secretVariables }: CopyStart,
   const names = secretVariables.join(', ');
   return [start, `these variables look secret, and stay on this machine: ${names}. To send one, add --env ${secret}`];
 }
-
-const shortenPath = (path: string, home: string): string =>
-  `${path}/`.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path;

@@ -1,4 +1,5 @@
 import type { CopyRefusal, CopySettings } from '@das/contracts';
+import { getParent, shortenPath } from '../path-names.js';
 import { isNeverWritable } from './zones.js';
 
 /** `message` completes "The node left the job, because". */
@@ -12,7 +13,7 @@ type Folders = Pick<CopySettings, 'folder' | 'home'>;
 /** Writes a path as the submitter would type it. */
 function abbreviate(path: string, { folder, home }: Folders): string {
   if (folder !== home && path.startsWith(`${folder}/`)) return path.slice(folder.length + 1);
-  return `${path}/`.startsWith(`${home}/`) ? `~${path.slice(home.length)}` : path;
+  return shortenPath(path, home);
 }
 
 const inPlace = 'Such items need a node that shares your files';
@@ -29,7 +30,7 @@ function explainWrite(path: string, shown: string, parent: string): readonly [me
 /** Returns the reason for a refusal, and its remedy. `folders` is unknown before the first reply of a job. */
 export function explainRefusal({ kind, path = '/', detail = '' }: CopyRefusal, folders?: Folders): RefusalText {
   const show = (one: string): string => (folders === undefined ? one : abbreviate(one, folders));
-  const [shown, parent] = [show(path), show(path.slice(0, path.lastIndexOf('/')) || '/')];
+  const [shown, parent] = [show(path), show(getParent(path))];
   const texts: Record<CopyRefusal['kind'], readonly [message: string, hint: string]> = {
     read:
       detail === 'hidden'
