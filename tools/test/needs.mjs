@@ -85,7 +85,10 @@ export const table = {
   numpy: { paths: toModules('numpy'), apt: ['python3-numpy'] },
   tqdm: { paths: toModules('tqdm'), apt: ['python3-tqdm'] },
   dask: { paths: toModules('dask'), apt: ['python3-dask'] },
-  notebook: { paths: toModules('ipykernel', 'nbclient'), apt: ['python3-ipykernel', 'python3-nbclient'] },
+  notebook: {
+    paths: toModules('ipykernel', 'jupyter_client', 'nbclient'),
+    apt: ['python3-ipykernel', 'python3-jupyter-client', 'python3-nbclient'],
+  },
   'cpython-tests': { paths: ['/usr/lib/python3.11/test/test_asyncio'], apt: ['libpython3.11-testsuite'] },
   'python-build': {
     paths: toModules('build', 'pip', 'setuptools', 'wheel'),
