@@ -1,15 +1,17 @@
-// Checks that the imports of the repository have no cycle between files, folders or projects. Imports of types count too.
+// Checks that the imports of the repository have no cycle between files, folders or projects. Imports of types count too,
+// and in Python those inside functions.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { it } from 'node:test';
 import ts from 'typescript';
 
 const root = join(import.meta.dirname, '..');
-const files = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: root, encoding: 'utf8' })
+const allFiles = execFileSync('git', ['ls-files', '-co', '--exclude-standard'], { cwd: root, encoding: 'utf8' })
   .split('\n')
-  .filter((file) => /(?<!\.d)\.(?:tsx?|[cm]?js)$/.test(file) && existsSync(join(root, file)));
+  .filter((file) => existsSync(join(root, file)));
+const files = allFiles.filter((file) => /(?<!\.d)\.(?:tsx?|[cm]?js)$/.test(file));
 /** Returns the same name for a source file and its compiled file. */
 const toModule = (path) => path.replace('/dist/', '/src/').replace(/\.\w+$/, '');
 const modules = new Map(files.map((file) => [toModule(file), file]));
@@ -28,6 +30,14 @@ const imports = files.flatMap((file) =>
     .preProcessFile(readFileSync(join(root, file), 'utf8'), true, true)
     .importedFiles.map(({ fileName }) => [file, resolveImport(file, fileName)])
     .filter(([, target]) => target !== undefined),
+);
+
+/** All imports between Python files, as pairs of files. */
+const pythonImports = JSON.parse(
+  execFileSync('python3', ['tools/python-imports.py', ...allFiles.filter((file) => file.endsWith('.py'))], {
+    cwd: root,
+    encoding: 'utf8',
+  }),
 );
 
 /** Returns one cycle of the graph with these edges as a path, or an empty list. */
@@ -62,6 +72,14 @@ function toFolderEdges(pair) {
 }
 
 it('no files import each other in a cycle', () => assert.deepEqual(findCycle(imports), []));
+
+it('no Python modules import each other in a cycle', () => assert.deepEqual(findCycle(pythonImports), []));
+
+it('the check sees Python imports in functions, for types, of modules, and from other packages', () => {
+  const edges = pythonImports.map((pair) => pair.map((file) => basename(file, '.py')).join(' '));
+  for (const edge of ['worker locks', 'state started', 'command failures', 'command json_types'])
+    assert.ok(edges.includes(edge), edge);
+});
 
 it('no folders or projects import each other in a cycle', () =>
   assert.deepEqual(findCycle(imports.flatMap(toFolderEdges)), []));

@@ -4,13 +4,13 @@ import os
 import dask
 import dask.bag
 import pytest
-from das_node import Cluster
+from das_node import Cluster, Executor
 
 
 @pytest.fixture(scope='module')
 def executor():
     with Cluster() as cluster:
-        yield cluster.executor()
+        yield Executor(cluster=cluster)
 
 
 def test_a_graph_has_the_result_of_the_synchronous_scheduler(executor):

@@ -7,7 +7,7 @@ from concurrent.futures import BrokenExecutor, wait
 import pytest
 from helpers import TIMEOUT, create_name, hold, is_held, wait_until
 
-from das_node import Cluster, DasError, Refused, RemoteError, SessionLost, WorkerCrashed, worker
+from das_node import Cluster, DasError, Executor, Refused, RemoteError, SessionLost, WorkerCrashed, worker
 
 
 def throw(error):
@@ -106,7 +106,7 @@ def test_quick_calls_complete_among_a_crash_a_memory_hog_and_a_slow_call(cluster
 
 
 def test_a_job_that_somebody_cancels_loses_its_calls_but_not_later_ones(cluster):
-    with cluster.executor() as executor:
+    with Executor(cluster=cluster) as executor:
         job, name = executor.submit(lambda: worker.job).result(TIMEOUT), create_name()
         blocked = executor.submit(hold, name)
         wait_until(lambda: is_held(name))

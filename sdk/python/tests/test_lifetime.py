@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from helpers import TIMEOUT, create_name, is_held, wait_until
 
-from das_node import launcher, session, worker
+from das_node import Executor, launcher, session, worker
 
 HOLD = """
 import concurrent.futures, signal, time
@@ -74,7 +74,7 @@ def test_a_forked_child_has_its_own_session(run_python):
 
 def test_an_idle_session_is_replaced(cluster, monkeypatch):
     monkeypatch.setattr(launcher, 'IDLE_MS', 1_000)
-    with cluster.executor() as executor:
+    with Executor(cluster=cluster) as executor:
         first = executor.submit(lambda: worker.job).result(TIMEOUT)
         assert cluster.job(first).wait(TIMEOUT).state == 'succeeded'
         assert executor.submit(lambda: worker.job).result(TIMEOUT) != first
@@ -83,7 +83,7 @@ def test_an_idle_session_is_replaced(cluster, monkeypatch):
 def test_a_busy_session_is_replaced_so_that_the_cluster_can_delete_its_data(cluster, monkeypatch):
     monkeypatch.setattr(session, 'RETIRE_CALLS', 2)
     monkeypatch.setattr(session, 'RETIRE_AGE', 0)
-    with cluster.executor() as executor:
+    with Executor(cluster=cluster) as executor:
         first, second, third = (executor.submit(lambda: worker.job).result(TIMEOUT) for _ in range(3))
         assert first == second != third
         assert cluster.job(first).wait(TIMEOUT).state == 'succeeded'
@@ -91,7 +91,7 @@ def test_a_busy_session_is_replaced_so_that_the_cluster_can_delete_its_data(clus
 
 def test_a_sealed_session_finishes_its_calls_while_a_new_one_gets_the_next(cluster):
     gate = create_name()
-    with cluster.executor() as executor:
+    with Executor(cluster=cluster) as executor:
         with worker.lock(gate, ttl=TIMEOUT):
             first = executor.submit(lambda: worker.job).result(TIMEOUT)
             blocked = executor.submit(lambda: worker.lock(gate).__enter__().name)
@@ -103,7 +103,7 @@ def test_a_sealed_session_finishes_its_calls_while_a_new_one_gets_the_next(clust
 
 def test_max_workers_holds_for_an_old_and_a_new_session_together(cluster):
     gate, name = create_name(), create_name()
-    with cluster.executor(2) as executor:
+    with Executor(2, cluster=cluster) as executor:
         with worker.lock(gate, ttl=TIMEOUT), worker.lock(name, ttl=TIMEOUT):
             first = executor.submit(lambda: worker.job).result(TIMEOUT)
             executor.submit(lambda: worker.lock(gate).__enter__().name)

@@ -8,7 +8,7 @@ import os
 import pytest
 from helpers import TIMEOUT, create_name
 
-from das_node import Cluster, WorkerCrashed, objects, worker
+from das_node import Cluster, Executor, WorkerCrashed, objects, worker
 from das_node.objects import Objects
 
 
@@ -78,7 +78,7 @@ def test_values_are_stored_again_if_the_cluster_has_deleted_them(cluster, monkey
     monkeypatch.setattr(objects, 'TRUSTED_FOR', 0)
     with monkeypatch.context() as deleted:
         deleted.setattr(Objects, '_upload', lambda *args: None)
-        ref, executor = cluster.put(value), cluster.executor(initializer=len, initargs=(initial,))
+        ref, executor = cluster.put(value), Executor(initializer=len, initargs=(initial,), cluster=cluster)
 
         def read_later():
             deleted.undo()
@@ -106,13 +106,13 @@ def test_classes_and_changed_globals_of_a_script(run_python):
         cluster = das_node.Cluster()
         for step in (1, 2):
             print(cluster.submit(move, Point(0)).result() == Point(step))
-        with cluster.executor(initializer=load, initargs=(7,)) as executor:
+        with Executor(initializer=load, initargs=(7,), cluster=cluster) as executor:
             print(*executor.map(move, [Point(0)]))
     """) == ['True', 'True', 'Point(x=7)']
 
 
 def test_a_failed_initializer_fails_the_calls(cluster):
-    with cluster.executor(initializer=int, initargs=('x',)) as executor:
+    with Executor(initializer=int, initargs=('x',), cluster=cluster) as executor:
         with pytest.raises(WorkerCrashed, match=r'the initializer failed .*ValueError'):
             executor.submit(abs, 1).result(TIMEOUT)
 
@@ -122,7 +122,7 @@ def test_executor_with_asyncio_and_a_buffer(cluster):
         return await asyncio.get_running_loop().run_in_executor(executor, pow, 2, 8)
 
     numbers = itertools.count()
-    with cluster.executor() as executor:
+    with Executor(cluster=cluster) as executor:
         assert executor._max_workers == cluster.slots
         assert asyncio.run(compute()) == 256
         assert next(executor.map(abs, numbers, buffersize=3)) == 0

@@ -5,24 +5,25 @@ from __future__ import annotations
 
 from collections import deque
 
+from .command import Hopeless
+from .command_mapper import PIECE, TICK_MS, CommandMapper
 from .encode import check_result
-from .failures import Limit, scrub
+from .failures import Limit
 from .items import Refused
-from .mapping import FLUSH_S
+from .mapping import Full
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from das_sandbox.json_types import JsonObject
 
-    from .command import CommandMapper
+    from .channel import Channel
+    from .command import Command
 
 # Maximum input of one process (bytes). Some commands read all of their input before they write.
 BATCH_BYTES = 8 * 1024 * 1024
-PIECE = 64 * 1024
 # Maximum size of the lines that a process may write before it has read their items (bytes). If a process writes more,
 # the worker assumes that the command does not write one line per item, and stops the process.
 AHEAD_BYTES = 1024 * 1024
-TICK_MS = int(FLUSH_S * 1000)
 NO_LINE = {
     'code': 'COMMAND_INVALID',
     'message': 'the item contains a line break, but the command reads one item per line',
@@ -33,41 +34,21 @@ NO_LINE = {
 LINES_HINT = 'the command must write one line for each line that it reads; use --per-item to run it once per item, with any output'
 
 
-class Hopeless(Exception):
-    """The part cannot succeed on any node."""
-
-    def failure(self) -> JsonObject:
-        message, *hint = map(scrub, self.args)
-        return {'code': 'COMMAND_INVALID', 'message': message, **({'hint': hint[0]} if hint else {})}
-
-
 class Mismatch(Exception):
     """The number of lines that the command has written differs from the number of items that it received."""
 
 
-class Whole:
-    """Sends one item to the command. The complete output is the result of the item."""
-
-    def __init__(self, item: bytes) -> None:
-        self._left = [item + b'\n']
-        self._received, self._size = [], 0
-
-    def source(self) -> bytes:
-        return self._left.pop() if self._left else b''
-
-    def on_output(self, piece: bytes) -> None:
-        self._received.append(piece)
-        self._size += len(piece)
-        check_result(self._size)
-
-    @property
-    def is_empty(self) -> bool:
-        return self._size == 0
-
-    @property
-    def text(self) -> bytes:
-        text = b''.join(self._received)
-        return text[:-1] if text.endswith(b'\n') else text
+def map_command(command: Command, channel: Channel, head: JsonObject) -> JsonObject:
+    """Runs a `map` part, in batches if the command allows it. Returns the content of the `X` frame."""
+    mapper = CommandMapper(channel, command, head)
+    is_per_item = command.program.per_item or command.files is not None
+    try:
+        mapper.run(mapper.run_one_item if is_per_item else Batches(mapper).next)
+    except Full:
+        mapper.flush()
+    except Hopeless as fault:
+        return {'fatal': fault.failure()}
+    return {}
 
 
 class Batches:

@@ -3,29 +3,17 @@ job."""
 
 from __future__ import annotations
 
-import json
-import os
 import signal
-from contextlib import ExitStack
-from functools import partial
-from time import monotonic
 
 from . import failures
-from .batches import PIECE, TICK_MS, Batches, Hopeless, Whole
-from .channel import U32, Channel
-from .encode import check_result
 from .failures import Limit
 from .files import open_files
 from .in_place import enter_folder
-from .items import Items, NotAResult, Refused, result_of
-from .mapping import FAILURES_MAX, FLUSH_BYTES, FLUSH_S, Full
-from .once import NOT_EXECUTABLE
 from .output_folder import link_files
 from .piping import Run, how_it_ended
-from .program import FOLDER, BadItem, Program, environment, explain_noexec, part_environment
+from .program import FOLDER, Program, environment, explain_noexec, part_environment
 from .stderr import FAILURE_LINES, choose_headline, create_logger, split_lines
 from .temp_folders import TempFolders
-from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -35,13 +23,20 @@ if TYPE_CHECKING:
 
     from .state import State
 
-# Errors that fail only the item for which the command runs.
-ITEM_ERRORS = (BadItem, NotAResult, Limit, OSError)
+NOT_EXECUTABLE = 126
 SIGNALS = {-signal.SIGXCPU: 'cpu', -signal.SIGXFSZ: 'file', 128 + signal.SIGXFSZ: 'file'}
 
 
+class Hopeless(Exception):
+    """The part cannot succeed on any node."""
+
+    def failure(self) -> JsonObject:
+        message, *hint = map(failures.scrub, self.args)
+        return {'code': 'COMMAND_INVALID', 'message': message, **({'hint': hint[0]} if hint else {})}
+
+
 class Command:
-    """The code of a job that is a command. It has the same methods as `script.Script`."""
+    """The code of a job that is a command."""
 
     def __init__(self, head: JsonObject, state: State) -> None:
         self.spec = head['command']
@@ -127,153 +122,6 @@ class Command:
         if self.cpu_s is not None and (run.exit == 128 + signal.SIGXCPU or (was_killed and used >= self.cpu_s)):
             return 'cpu'
         return SIGNALS.get(run.exit)
-
-    def map(self, channel: Channel, head: JsonObject) -> JsonObject:
-        """Runs a `map` part. Returns the content of the `X` frame, which reports the end of the part to the
-        executor."""
-        mapper = CommandMapper(channel, self, head)
-        try:
-            mapper.run()
-        except Full:
-            mapper.flush()
-        except Hopeless as fault:
-            return {'fatal': fault.failure()}
-        return {}
-
-
-class CommandMapper:
-    """Runs a command for the items of one part. Like `mapping.Mapper`, it reports the items in order."""
-
-    def __init__(self, channel: Channel, command: Command, head: JsonObject) -> None:
-        self.channel, self.command, self.state = channel, command, command.state
-        self.items = Items(channel, head, command.spec['items'] == 'json')
-        self.to = head['to']
-        self.at = self.sent = head['from']
-        self.failed = 0
-        self.failures_max = FAILURES_MAX
-        self.lines: list[bytes] = []
-        self.size = 0
-        self.flushed_at = monotonic()
-        self._slice_end = begin_slice(head, self.state)
-        self._has_rate = bool(head.get('startsAhead'))
-
-    def run(self) -> None:
-        is_per_item = self.command.program.per_item or self.command.files is not None
-        step = self._one_item if is_per_item else Batches(self).next
-        while self.at < self.to:
-            given = self.items.get(self.at)
-            if isinstance(given, Refused):
-                self.fail(given.failure)
-            else:
-                step(given)
-        self.flush()
-
-    def result(self, text: bytes) -> None:
-        """Reports the text as the result of the next item. If the text is not a valid result, reports a failure."""
-        try:
-            line = result_of(text, self.command.as_json)
-            check_result(len(line))
-        except (NotAResult, Limit) as fault:
-            return self.fail(failed(fault))
-        self._add_line(line)
-
-    def report_output(self, out: Whole) -> None:
-        """Reports the output of a command that ran for one item. In place, a command that prints nothing has the result
-        null, because `das` would print an empty line for an empty text, and a shell prints none."""
-        if out.is_empty and self.command.is_in_place and not self.command.as_json:
-            return self._add_line(b'null')
-        self.result(out.text)
-
-    def _add_line(self, line: bytes) -> None:
-        self.lines.append(line)
-        self.size += len(line)
-        self._advance()
-        if self.size >= FLUSH_BYTES:
-            self.flush()
-
-    def fail(self, failure: JsonObject) -> None:
-        self.flush()
-        given = self.items.get(self.at)
-        if isinstance(given, Refused):
-            given = given.text
-        shown = failures.short(given[:1000].decode('utf-8', 'replace'), failures.ITEM_CHARS)
-        report = {**failure, 'item': self.at, 'itemText': shown}
-        if failure.get('code') == 'ITEM_LIMIT':
-            report['message'] = 'item %d: %s' % (self.at, failure['message'])
-        self.channel.send_json('F', report)
-        self._advance()
-        self.sent = self.at
-        self.failed += 1
-        if self.failed >= self.failures_max:
-            raise Full
-
-    def refuse(self, fault: Limit) -> None:
-        self.fail(failed(fault))
-
-    def flush(self) -> None:
-        self.flushed_at = monotonic()
-        if self.lines:
-            self.channel.send('O', U32.pack(self.at - self.sent), b'\n'.join(self.lines), b'\n')
-            self.lines, self.size, self.sent = [], 0, self.at
-
-    @property
-    def has_slice_ended(self) -> bool:
-        return monotonic() >= self._slice_end
-
-    def return_rest_without_time(self) -> None:
-        """If the CPU time or the time slice of this part is used up, returns the remaining items to the leader, which
-        creates new parts for them. Each new part has its own limits."""
-        if (self.has_slice_ended or not self.command.has_time_left) and self.at < self.to:
-            self.flush()
-            raise Full
-
-    def tick(self) -> None:
-        if self.lines and monotonic() - self.flushed_at >= FLUSH_S:
-            self.flush()
-
-    def _advance(self) -> None:
-        self.at += 1
-        self.items.done(self.at)
-        self.state.view[0] = self.at
-
-    def _one_item(self, item: bytes) -> None:
-        if self._has_rate:
-            self.channel.wait_for_start()
-        try:
-            with ExitStack() as cleanup:
-                run, out = self._start(self.at, item, cleanup)
-                if self.lines:
-                    run.tick, run.tick_ms = self.tick, TICK_MS
-                self.command.finish(run)
-        except ITEM_ERRORS as fault:
-            self.fail(failed(fault))
-        else:
-            if run.exit != 0:
-                self.fail(self.command.failure_of(run))
-            else:
-                self.report_output(out)
-                self.tick()
-        if self.command.files is not None and self.command.files.is_provided:
-            # The executor removes an input file only after it has received the result.
-            self.flush()
-        self.return_rest_without_time()
-
-    def _start(self, number: int, item: bytes, cleanup: ExitStack) -> tuple[Run, Whole]:
-        """Starts the command for one item. Without a placeholder such as {}, the command reads the item or its file
-        from standard input. Close `cleanup` when the command has ended."""
-        files, path, source = self.command.files, None, None
-        if files is not None:
-            file = files.open(number, json.loads(item))
-            files.keep_last(cleanup)
-            path = file['path']
-            item = os.fsencode(path if self.command.is_in_place else file['name'])
-            if not self.command.program.has_placeholder:
-                source = partial(cleanup.enter_context(open(path, 'rb', buffering=0)).read, PIECE)
-        out = Whole(item)
-        source = None if self.command.program.has_placeholder else source or out.source
-        if self.state.output:
-            self.state.output.enter(number, item if path is None else {'name': item.decode('utf-8', 'replace')})
-        return self.command.start(source, out.on_output, item, number, path), out
 
 
 def failed(reason: Exception | str) -> JsonObject:

@@ -14,17 +14,19 @@ from das_sandbox import limits
 from das_sandbox.confine import confine
 
 from . import failures
+from .batches import map_command
 from .channel import U32, Channel, Closed
 from .command import Command
 from .encode import limit_results, numbers, report_replaced
 from .in_place import adopt_variables
 from .inspecting import inspect
 from .left_files import LeftFiles
+from .loading import load
 from .locks import Locks
 from .mapping import Full, Mapper
 from .once import run_once
 from .output_folder import OutputFolder
-from .script import Script, load
+from .script import Script
 from .splitting import Differs, split
 from .stacks import Stacks
 from .state import State
@@ -126,7 +128,7 @@ class Worker:
                     'message': 'a command cannot run the %s step of a job' % head['kind'],
                 }
             }
-        done = command.map(self.channel, head) if head['kind'] == 'map' else run_once(command, self.channel)
+        done = map_command(command, self.channel, head) if head['kind'] == 'map' else run_once(command, self.channel)
         if self.state.cancelled:
             raise Closed
         return done

@@ -9,6 +9,7 @@ import signal
 import threading
 
 from .channel import Channel, dumps
+from .command import NOT_EXECUTABLE
 from .steps import receive
 
 TYPE_CHECKING = False
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from .command import Command
     from .state import State
 
-NOT_FOUND, NOT_EXECUTABLE = 127, 126
+NOT_FOUND = 127
 
 
 def run_once(command: Command, channel: Channel) -> JsonObject:

@@ -8,16 +8,15 @@ import json
 from collections import deque
 from contextvars import ContextVar
 from time import monotonic
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 from .channel import FD, U32, Channel, Closed, is_valid
 from .mapping import FAILURES_MAX, Full
+from .started import Outcome, Started
 from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
     from das_sandbox.json_types import JsonObject
 
     from .state import State
@@ -26,28 +25,12 @@ if TYPE_CHECKING:
 TICK_S = 0.25
 
 
-class Outcome(NamedTuple):
-    """The end of an item. `report` sends it, and must be called in the order of the items."""
-
-    report: Callable[[], None]
-    is_failure: bool
-
-
 class Runner(Protocol):
     def add_page(self, count: int, block: bytes) -> None: ...
     def start(self, number: int) -> asyncio.Future[Outcome]: ...
     def fail_next(self, failure: JsonObject) -> None: ...
     def flush(self) -> None: ...
     def can_start(self) -> bool: ...
-
-
-class Started:
-    """An item that has started. `idle_s`: the time since its last progress. `thread`: the thread that runs it."""
-
-    def __init__(self, number: int) -> None:
-        self.number, self.since, self.thread = number, monotonic(), 0
-        self.idle_s = 0.0
-        self.outcome: Outcome | None = None
 
 
 current: ContextVar[Started | None] = ContextVar('das_item', default=None)

@@ -13,13 +13,14 @@ from functools import cache, partial
 from threading import get_ident
 
 from . import failures
-from .batches import Hopeless, Whole
-from .command import ITEM_ERRORS, Command, CommandMapper, failed
+from .command import Command, Hopeless, failed
+from .command_mapper import ITEM_ERRORS, CommandMapper, Whole
 from .encode import decode_lines
 from .items import Refused
 from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
-from .overlap import Outcome, Overlap, current
+from .overlap import Overlap, current
 from .script import is_async, wants_params
+from .started import Outcome
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -14,7 +14,6 @@ from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
 from .home_imports import avoid_listing_home
 from .in_place import enter_folder, find_code_folder
-from .output_folder import link_files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -24,7 +23,6 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
-    from .command import Command
     from .state import State
 
 MODULE = 'das_job'
@@ -152,13 +150,6 @@ def place(head: JsonObject, module: types.ModuleType) -> str:
     return path
 
 
-class UnreachableError(Exception):
-    """The user account of the worker cannot access a folder of the job."""
-
-    def __str__(self) -> str:
-        return 'the script user (%d) cannot access %s' % (os.getuid(), self.args[0])
-
-
 def is_async(function: Callable[..., Any]) -> bool:
     return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(function.__call__)
 
@@ -199,23 +190,3 @@ def make_das(head: JsonObject, state: State) -> Any:
     retrying.teach(das)
     objects.teach(das, state)
     return das
-
-
-def load(head: JsonObject, state: State) -> tuple[Script | Command, None] | tuple[None, JsonObject]:
-    """Loads the code of a job. Returns the script and None, or None and the failure of the import."""
-    try:
-        for folder in (head.get('folder'), head.get('files'), head.get('output')):
-            if folder and not os.access(folder, os.R_OK | os.X_OK):
-                raise UnreachableError(folder)
-        link_files(head.get('folder'), '.')
-        if head.get('command'):
-            from .command import Command
-
-            return Command(head, state), None
-        return Script(head, state), None
-    except BaseException as thrown:
-        failure = failures.describe(thrown)
-        failure['message'] = 'the script cannot be imported: ' + failure['message']
-        if isinstance(thrown, UnreachableError):
-            failure['hint'] = 'set DAS_CODE_CACHE and DAS_SCRATCH to folders that every user of this node can access'
-        return None, failure

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
     from .locks import Locks
     from .output_folder import OutputFolder
-    from .overlap import Outcome, Started
+    from .started import Outcome, Started
 
 FILE = '.das-progress'
 NO_ITEM = 2**64 - 1

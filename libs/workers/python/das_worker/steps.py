@@ -9,6 +9,7 @@ from .encode import check_result, decode_lines, encode, to_bytes
 from .keys import canonical, order
 from .lease import Lease
 from .mapping import FLUSH_BYTES, describe
+from .script import is_async, wants_params
 from .spool import Results, Spool, merged
 
 TYPE_CHECKING = False
@@ -157,8 +158,6 @@ def main_step(channel: Channel, script: Script) -> int:
 
 def call_with_params(script: Script, name: str, function: object) -> object:
     """Calls `main` or `split`. The script can define these functions with or without the argument `params`."""
-    from .script import is_async, wants_params
-
     if not callable(function):
         raise TypeError('the script defines no callable %s' % name)
     value = function(script.params) if wants_params(function, 0) else function()

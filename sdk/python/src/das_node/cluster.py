@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
+from typing import Any, Literal, TypeVar, overload
 from urllib.parse import quote
 
 from . import worker
@@ -32,9 +32,6 @@ from .script_files import needs_sandbox
 from .scripts import Job, run_script
 from .shutdown import shut_down
 from .tally import Tally
-
-if TYPE_CHECKING:
-    from .executor import Executor
 
 T = TypeVar('T')
 
@@ -179,18 +176,6 @@ class Cluster:
         with self._lock:
             pool = self._submit_pool = self._submit_pool or self._create_own_pool()
         return pool.submit(fn, args, kwargs)
-
-    def executor(
-        self,
-        max_workers: int | None = None,
-        *,
-        initializer: Callable[..., object] | None = None,
-        initargs: tuple[Any, ...] = (),
-    ) -> Executor:
-        """Returns a `concurrent.futures.Executor` with its own workers, which have the options of this cluster."""
-        from .executor import Executor
-
-        return Executor(max_workers, cluster=self, initializer=initializer, initargs=initargs)
 
     def put(self, value: T) -> Ref[T]:
         """Stores a value once. A call that gets the `Ref` receives the value.

@@ -11,8 +11,8 @@ from urllib.parse import quote
 from .connection import Connection
 from .discovery import find_cluster
 from .errors import Refused
+from .lock_errors import LockLost, LockTimeout
 from .models import LockView
-from .worker import LockLost, LockTimeout
 
 # Time for which one request waits for a lock (s). It is shorter than the deadline of a request.
 WAIT_STEP = 10

@@ -4,15 +4,22 @@ from __future__ import annotations
 
 import atexit
 import sys
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+from typing import Protocol
 from weakref import WeakSet
 
 from .workspace import remove_session_proofs
 
-if TYPE_CHECKING:
-    from .pool import Pool
 
-all_pools: WeakSet[Pool] = WeakSet()
+class Stoppable(Protocol):
+    """What this module needs of a pool."""
+
+    def close(self) -> None: ...
+    def join(self) -> None: ...
+    def abort(self) -> None: ...
+
+
+all_pools: WeakSet[Stoppable] = WeakSet()
 is_exiting = False
 
 
@@ -28,7 +35,7 @@ def _finish_at_exit() -> None:
         remove_session_proofs()
 
 
-def shut_down(pools: list[Pool], *, abort: bool = False) -> None:
+def shut_down(pools: Sequence[Stoppable], *, abort: bool = False) -> None:
     """Closes pools and waits for their calls. With `abort`, or at Ctrl-C, stops the calls."""
     for pool in pools:
         pool.close()

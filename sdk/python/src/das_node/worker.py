@@ -10,6 +10,9 @@ from contextlib import AbstractContextManager
 from typing import Any, Protocol
 
 from .errors import DasError
+from .lock_errors import LockError as LockError
+from .lock_errors import LockLost as LockLost
+from .lock_errors import LockTimeout as LockTimeout
 
 # An unrelated package on PyPI is also called `das`, so the name alone proves nothing.
 _das: Any = sys.modules['das'] if hasattr(sys.modules.get('das'), 'decision_id') else None
@@ -23,18 +26,6 @@ class Lock(Protocol):
 
     def renew(self, ttl: float | None = None) -> None:
         """Restarts the TTL (s). Raises `LockLost` if the lock has expired."""
-
-
-class LockError(DasError):
-    """The lock cannot be acquired."""
-
-
-class LockTimeout(LockError):
-    """Another holder kept the lock for longer than `wait`."""
-
-
-class LockLost(LockError):
-    """The lock has expired."""
 
 
 if _das:
