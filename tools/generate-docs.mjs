@@ -1,5 +1,5 @@
-// Writes the generated pages of the reference, and the list of settings for the command line. The project must be built.
-// With `--check`, writes nothing and fails if the files are outdated.
+// Writes the generated pages of the reference, the settings of the command line, and the keywords of the Python client.
+// The project must be built. With `--check`, writes nothing and fails if the files are outdated.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatAs } from './format.mjs';
@@ -8,6 +8,7 @@ import { formatCli } from './reference/cli.mjs';
 import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
 import { formatOptions } from './reference/options.mjs';
+import { formatPythonKeywords } from './reference/python-keywords.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
 
 const root = join(import.meta.dirname, '..');
@@ -23,9 +24,10 @@ for (const [path, text] of [
   ['docs/adr/index.md', addNotice(formatDecisions())],
   ['docs/reference/nats.md', updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
   ['apps/cli/src/core/setting-names.ts', formatSettingNames()],
+  ['sdk/python/src/das_node/keywords.py', formatPythonKeywords()],
 ]) {
   const file = join(root, path);
-  const expected = await formatAs(file, text);
+  const expected = path.endsWith('.py') ? text : await formatAs(file, text);
   if (!process.argv.includes('--check')) writeFileSync(file, expected);
   else if (readFileSync(file, 'utf8') !== expected) {
     outdated += 1;

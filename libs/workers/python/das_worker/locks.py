@@ -70,8 +70,7 @@ class Locks:
         if not self.channel.ours:
             raise error('%s works only in the process of the script, not in one that it forked' % function)
         if threading.get_ident() != threading.main_thread().ident:
-            hint = '; with --items-per-slot, define map with async def' if self.is_shared else ''
-            raise error('%s works only in the main thread of the script%s' % (function, hint))
+            raise error('%s works only in the main thread of the script' % function)
         if not self.running:
             raise error(
                 '%s works only while a function of the script runs, not while the script is imported' % function

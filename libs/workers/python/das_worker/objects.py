@@ -4,10 +4,12 @@ that contains these bytes. The executor transfers the bytes, so the script needs
 from __future__ import annotations
 
 import re
+import threading
+from functools import wraps
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable
     from os import PathLike
     from typing import Any
 
@@ -37,6 +39,19 @@ def teach(das: Any, state: State) -> None:
             raise ObjectError(reply.get('reason', 'the object is unavailable'))
         return reply[key]
 
+    def move_to_main(function: Callable[..., str]) -> Callable[..., str]:
+        """Lets the threads of items that run at once use a function. Only the main thread may read the channel."""
+
+        @wraps(function)
+        def call(*args: Any, **kwargs: Any) -> str:
+            call_in_main = state.call_in_main
+            if call_in_main and channel.ours and threading.current_thread() is not threading.main_thread():
+                return call_in_main(lambda: function(*args, **kwargs))
+            return function(*args, **kwargs)
+
+        return call
+
+    @move_to_main
     def open_object(sha256: object) -> str:
         """Returns the path of a read-only file with the object. The file exists until the end of the part."""
         if not isinstance(sha256, str) or not NAME.match(sha256):
@@ -44,6 +59,7 @@ def teach(das: Any, state: State) -> None:
         check('das.object', ObjectError)
         return answer({'op': 'open', 'sha256': sha256}, 'path')
 
+    @move_to_main
     def put(data: bytes | bytearray | memoryview | str | PathLike[str]) -> str:
         """Stores bytes or the content of a file, and returns the SHA-256. The object is kept as long as the job."""
         check('das.put', ObjectError)

@@ -17,6 +17,8 @@ from .time_slice import begin_slice
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from das_sandbox.json_types import JsonObject
 
     from .state import State
@@ -62,13 +64,14 @@ class Overlap:
         self._state.view[4] = self._next
         self._state.on_progress = self._record_progress
         self._state.running = self._running
+        self._state.call_in_main = self._call_in_main
         try:
             while self._step():
                 self._wait()
         except Full:
             pass
         finally:
-            self._state.on_progress = None
+            self._state.on_progress = self._state.call_in_main = None
         return {'isSpent': self._has_given_up or bool(self._running)}
 
     def _step(self) -> bool:
@@ -156,6 +159,14 @@ class Overlap:
         item = current.get()
         for one in [item] if item else list(self._running):
             one.idle_s = 0
+
+    def _call_in_main(self, function: Callable[[], str]) -> str:
+        async def call() -> str:
+            # The function reads from the channel, and can put aside frames that `_step` must handle.
+            self._loop.call_soon(self._wake)
+            return function()
+
+        return asyncio.run_coroutine_threadsafe(call(), self._loop).result()
 
     def _wait(self) -> None:
         self._woken = self._loop.create_future()

@@ -36,6 +36,8 @@ class State:
         self.commands: set[int] = set()
         # Also receives the progress while several items run at once.
         self.on_progress: Callable[[], None] | None = None
+        # Runs a function in the main thread and returns its result, while several items run at once.
+        self.call_in_main: Callable[[Callable[[], str]], str] | None = None
         # The items that run at once, oldest first.
         self.running: dict[Started, Future[Outcome]] = {}
         # Sends the finished results. The thread of `stacks` calls it, so that they do not wait for a long item.

@@ -11,6 +11,7 @@ from __future__ import annotations
 from importlib import import_module
 
 __all__ = [
+    'CallTimeout',
     'Cluster',
     'DasError',
     'DasWarning',
@@ -18,6 +19,7 @@ __all__ = [
     'Job',
     'NoPython',
     'NotReachable',
+    'Options',
     'Ref',
     'Refused',
     'RemoteError',
@@ -32,6 +34,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from .cluster import Cluster
     from .errors import (
+        CallTimeout,
         DasError,
         DasWarning,
         NoPython,
@@ -44,12 +47,20 @@ if TYPE_CHECKING:
         WorkspaceUnavailable,
     )
     from .executor import Executor
+    from .keywords import Options
     from .pickling import Ref
     from .results import Results
     from .scripts import Job
 else:
     # Every worker imports this package. Its names are loaded on first use, so that workers do not load the client.
-    _MODULES = {'Cluster': 'cluster', 'Executor': 'executor', 'Job': 'scripts', 'Ref': 'pickling', 'Results': 'results'}
+    _MODULES = {
+        'Cluster': 'cluster',
+        'Executor': 'executor',
+        'Job': 'scripts',
+        'Options': 'keywords',
+        'Ref': 'pickling',
+        'Results': 'results',
+    }
 
     def __getattr__(name: str) -> object:
         if name not in __all__:

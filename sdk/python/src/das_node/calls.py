@@ -39,9 +39,9 @@ class Owner(Protocol):
 
 
 class Call:
-    """One call. `index` is its position in a `map`, and `retries` is how often it may still run again if it fails."""
+    """One call. `index` is its position in a `map`."""
 
-    __slots__ = ('index', 'item', 'owner', 'retries', 'surroundings')
+    __slots__ = ('index', 'item', 'owner', 'surroundings')
 
     def __init__(
         self,
@@ -49,14 +49,12 @@ class Call:
         surroundings: Surroundings | None,
         item: Encoded | None = None,
         index: int = 0,
-        retries: int = 0,
     ) -> None:
         self.owner = owner
         # The state of the process when the call was made. It can change before the call is sent.
         self.surroundings = surroundings
         self.item = item
         self.index = index
-        self.retries = retries
 
 
 def fail_all(calls: list[Call], error: BaseException) -> None:

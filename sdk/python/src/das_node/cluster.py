@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Literal, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Literal, TypeVar, overload
 from urllib.parse import quote
 
 from . import worker
@@ -19,11 +19,11 @@ from .discovery import find_cluster
 from .errors import DasError, publish
 from .feeder import Feeder, count_calls
 from .forks import reset_now_and_after_fork
+from .keywords import Options
 from .launcher import Launcher
 from .modes import select_mode
-from .modules import Modules
 from .objects import Objects
-from .options import count_slots
+from .options import check_keywords, count_slots
 from .pickling import Ref, encode
 from .pool import Pool
 from .progress import create_bar, format_table
@@ -32,6 +32,9 @@ from .script_files import needs_sandbox
 from .scripts import Job, run_script
 from .shutdown import shut_down
 from .tally import Tally
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 T = TypeVar('T')
 
@@ -47,19 +50,9 @@ class Cluster:
     Args:
         url: The address of a node, or of several.
         token: By default `DAS_TOKEN`, the file `DAS_TOKEN_FILE`, or the token of the local cluster.
-        sandbox: With True, calls have only what you send. The default is the policy `sandbox` of the cluster.
-        include: Files and folders that may leave this machine. A sandbox gets them in its working directory.
-        modules: For a sandbox. `'auto'` sends the modules of your project. A list adds modules, files and folders.
-            `()` sends none.
-        venv: For a sandbox: the environment of the workers. By default, they use the Python of their node.
-        network: For a sandbox: whether calls may use the network.
-        cpus, gpus, memory: What each worker gets. `memory` is a number of bytes, or a size such as `'4G'`.
-        env: Further variables for the workers, or the names of variables of this process that may leave this machine.
-        read, write: Folders of the nodes that calls may use.
-        labels: Labels that a node must have, each with a value or a list of values.
-        priority: The weight of the calls when jobs share the slots, from 1 to 1000.
-        limits: Further limits of a worker, such as `{'processes': 64}`.
+        max_workers: How many workers each `map` may have, and the calls of `submit` together.
         name: The name of the jobs in lists.
+        options: The keywords of `Options`, such as `sandbox`, `memory` or `rate`. They apply to all calls.
     """
 
     def __init__(
@@ -67,29 +60,15 @@ class Cluster:
         url: str | Sequence[str] | None = None,
         *,
         token: str | None = None,
-        sandbox: bool | None = None,
-        include: Sequence[str | Path] | None = None,
-        modules: Modules | None = None,
-        venv: str | Path | None = None,
-        network: bool | None = None,
-        cpus: int | None = None,
-        gpus: int | None = None,
-        memory: int | str | None = None,
-        env: Mapping[str, str] | Sequence[str] | None = None,
-        read: Sequence[str | Path] | None = None,
-        write: Sequence[str | Path] | None = None,
-        labels: Mapping[str, str | Sequence[str]] | None = None,
-        priority: int | None = None,
-        limits: Mapping[str, int] | None = None,
+        max_workers: int | None = None,
         name: str | None = None,
+        **options: Unpack[Options],
     ) -> None:
         if worker.is_worker():
             raise DasError(
                 'clusters cannot be nested: this code already runs in a worker', hint='return the work instead'
             )
-        self._given: dict[str, object] = {'venv': venv, 'network': network, 'env': env, 'name': name}
-        self._given.update(cpus=cpus, gpus=gpus, memory=memory, limits=limits, read=read, write=write)
-        self._given.update(labels=labels, priority=priority, sandbox=sandbox, include=include, modules=modules)
+        self._given = check_keywords({**options, 'max_workers': max_workers, 'name': name})
         self._connection = Connection(find_cluster(url, token))
         self._connection.list_nodes()
         self._mode = select_mode(self._connection, self._given)
@@ -117,8 +96,9 @@ class Cluster:
         ordered: bool = ...,
         errors: Literal['raise'] = ...,
         timeout: float | None = ...,
-        retries: int = ...,
         progress: bool | None = ...,
+        max_workers: int | None = ...,
+        **options: Unpack[Options],
     ) -> Results[T]: ...
 
     @overload
@@ -129,8 +109,9 @@ class Cluster:
         ordered: bool = ...,
         errors: Literal['return'],
         timeout: float | None = ...,
-        retries: int = ...,
         progress: bool | None = ...,
+        max_workers: int | None = ...,
+        **options: Unpack[Options],
     ) -> Results[T | BaseException]: ...
 
     def map(
@@ -140,8 +121,9 @@ class Cluster:
         ordered: bool = True,
         errors: Literal['raise', 'return'] = 'raise',
         timeout: float | None = None,
-        retries: int = 0,
         progress: bool | None = None,
+        max_workers: int | None = None,
+        **options: Unpack[Options],
     ) -> Results[Any]:
         """Like the built-in `map`. Reads at most 10,000 items or 8 MiB ahead of the results, so the input may be endless.
 
@@ -149,20 +131,18 @@ class Cluster:
             ordered: With False, results arrive as they complete.
             errors: With `'return'`, the exception of a call takes the place of its result.
             timeout: Seconds from now after which waiting for a result raises `TimeoutError`.
-            retries: How often a call that has raised runs again.
             progress: Whether to show a bar. By default, it appears in terminals and notebooks if tqdm is installed.
+            max_workers, options: Replace the keywords of the cluster for this map. See `Options`.
         """
         if not iterables:
             raise TypeError('map needs at least one iterable')
         if errors not in ('raise', 'return'):
             raise ValueError(f"errors must be 'raise' or 'return', not {errors!r}")
-        if retries < 0:
-            raise ValueError('retries must not be negative')
-        with self._lock:
-            pool = self._spare_pools.pop() if self._spare_pools else self._create_own_pool()
+        keywords = check_keywords({**options, 'max_workers': max_workers})
+        pool = self._take_spare_pool(keywords) or self._create_own_pool(keywords=keywords)
         total = count_calls(iterables)
         tally = Tally(total, create_bar(progress, getattr(fn, '__name__', 'map'), total))
-        feeder = Feeder(pool, tally, fn, iterables, retries)
+        feeder = Feeder(pool, tally, fn, iterables)
         raises = errors == 'raise'
         return Results(
             feeder, ordered=ordered, raises=raises, timeout=timeout, on_end=lambda: self._spare_pools.append(pool)
@@ -194,7 +174,7 @@ class Cluster:
     ) -> Job:
         """Submits a script or a folder, as `das run` does. Items and parameters must be JSON.
 
-        `options` are those of `Cluster`, and the fields of a submission in snake case, such as `timeout_ms`.
+        `options` are those of `Cluster`, and the fields of a submission in snake case, such as `deadline_ms`.
         Archives and WebAssembly always run in a sandbox.
         """
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
@@ -240,16 +220,31 @@ class Cluster:
         shut_down(pools, abort=abort)
         self._connection.close()
 
-    def _create_pool(self, max_workers: int | None = None, initializer: object = None) -> Pool:
-        """Returns a pool that ends with this cluster at the latest. `initializer` is a function and its arguments."""
-        pool = Pool(Launcher(self._connection, self._objects, self._mode, max_workers, initializer))
+    def _take_spare_pool(self, keywords: Mapping[str, Any]) -> Pool | None:
+        """Returns the pool of an earlier `map` with the same keywords."""
+        with self._lock:
+            for pool in reversed(self._spare_pools):
+                if pool.launcher.keywords == {**self._given, **keywords}:
+                    self._spare_pools.remove(pool)
+                    return pool
+        return None
+
+    def _create_launcher(self, initializer: object, keywords: Mapping[str, Any]) -> Launcher:
+        """`initializer` is a function and its arguments. `keywords` replace those of the cluster."""
+        whole = {**self._given, **keywords}
+        mode = select_mode(self._connection, whole) if keywords else self._mode
+        return Launcher(self._connection, self._objects, mode, whole, initializer)
+
+    def _create_pool(self, initializer: object = None, keywords: Mapping[str, Any] = {}) -> Pool:
+        """Returns a pool that ends with this cluster at the latest."""
+        pool = Pool(self._create_launcher(initializer, keywords))
         with self._lock:
             if self._is_closed:
                 raise RuntimeError('cannot schedule new futures after shutdown')
             self._pools.add(pool)
         return pool
 
-    def _create_own_pool(self, initializer: object = None) -> Pool:
-        pool = self._create_pool(initializer=initializer)
+    def _create_own_pool(self, initializer: object = None, keywords: Mapping[str, Any] = {}) -> Pool:
+        pool = self._create_pool(initializer, keywords)
         weakref.finalize(self, pool.close)
         return pool

@@ -75,6 +75,11 @@ class WorkerCrashed(DasError, BrokenExecutor):
 
 
 @publish
+class CallTimeout(DasError, TimeoutError):
+    """A call was stopped, because it neither ended nor reported progress within `call_timeout`."""
+
+
+@publish
 class RemoteError(DasError):
     """Replaces an exception of a call that cannot be pickled or unpickled. `type_name` is the name of its class."""
 

@@ -7,13 +7,18 @@ import weakref
 from collections.abc import Callable, Iterable, Iterator
 from concurrent import futures
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from .cluster import Cluster
 from .errors import publish
 from .feeder import Feeder, count_calls
+from .keywords import Options
+from .options import check_keywords
 from .results import Results
 from .tally import Tally
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
 
 T = TypeVar('T')
 
@@ -22,7 +27,8 @@ T = TypeVar('T')
 class Executor(futures.Executor):
     """Replaces `ProcessPoolExecutor`. By default, it uses all slots of the cluster that `Cluster()` finds.
 
-    At most `max_workers` calls run at the same time. Each worker process first calls `initializer(*initargs)`.
+    It has at most `max_workers` worker processes. Each of them first calls `initializer(*initargs)`.
+    `name` is the name of its jobs in lists. `options` replace the keywords of the cluster; see `Options`.
     """
 
     def __init__(
@@ -32,15 +38,16 @@ class Executor(futures.Executor):
         cluster: Cluster | None = None,
         initializer: Callable[..., object] | None = None,
         initargs: tuple[Any, ...] = (),
+        name: str | None = None,
+        **options: Unpack[Options],
     ) -> None:
-        if max_workers is not None and max_workers <= 0:
-            raise ValueError('max_workers must be greater than 0')
+        keywords = check_keywords({**options, 'max_workers': max_workers, 'name': name})
         if initializer is not None and not callable(initializer):
             raise TypeError('initializer must be a callable')
         self._cluster = cluster or Cluster()
-        self._pool = self._cluster._create_pool(max_workers, initializer and (initializer, initargs))
+        self._pool = self._cluster._create_pool(initializer and (initializer, initargs), keywords)
         # Dask reads this attribute of the standard executors.
-        self._max_workers = max_workers or max(self._cluster.slots, 1)
+        self._max_workers = self._pool.launcher.max_workers or max(self._cluster.slots, 1)
         weakref.finalize(self, self._pool.close)
 
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> futures.Future[T]:

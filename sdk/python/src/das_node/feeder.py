@@ -41,7 +41,6 @@ class Feeder:
         tally: Tally,
         fn: Callable[..., Any],
         iterables: Sequence[Iterable[Any]],
-        retries: int = 0,
         ahead: tuple[float, float] = (AHEAD_CALLS, AHEAD_BYTES),
     ) -> None:
         self.pool = pool
@@ -51,7 +50,6 @@ class Feeder:
         # What the iterables or the pool raised. The reader gets it after the results of the earlier calls.
         self.error: Exception | None = None
         self._rows: Iterator[tuple[Any, ...]] = zip(*iterables)
-        self._retries = retries
         self._surroundings = pool.launcher.mode.capture()
         self._calls_max, self._bytes_max = ahead
         # Large arguments are in the cluster, not in memory. So their size must not leave slots without work.
@@ -103,7 +101,7 @@ class Feeder:
         return group
 
     def _create_call(self, args: tuple[Any, ...], since: float) -> Call:
-        call, size = Call(self.tally, self._surroundings, None, self.count, self._retries), 0
+        call, size = Call(self.tally, self._surroundings, None, self.count), 0
         self.count += 1
         try:
             item = call.item = encode_call(self._function, args, {}, self.pool.launcher.objects, since)

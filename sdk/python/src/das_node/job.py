@@ -5,6 +5,7 @@ from __future__ import annotations
 import mmap
 import pickle
 import sys
+import threading
 import traceback
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cache, lru_cache
@@ -18,9 +19,12 @@ PLAIN_TYPES = frozenset({type(None), bool, int, float})
 PYTHON = '%d.%d' % sys.version_info[:2]
 NO_GUARD = nullcontext()
 
+# With `items_per_slot`, calls run in threads. All of them must wait for the one run of the initializer.
+_preparing = threading.Lock()
+
 
 def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
-    """Returns the outcome of a call. Never raises, because exceptions are outcomes too."""
+    """Returns the outcome of a call. An exception is an outcome too, unless the call has a retry left."""
     try:
         function_text, arguments_text = item.split(' ')
         with guard:
@@ -30,7 +34,15 @@ def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
             result = function(*args, **kwargs)
         return encode_result(result)
     except BaseException as error:
+        if has_retry(error):
+            raise
         return wire.ERROR_MARK + encode_result(describe(error))
+
+
+def has_retry(error: BaseException) -> bool:
+    """Returns whether the cluster shall run a call again. It then applies the pause and the rate of the job."""
+    retries = worker.params.get('retries', 0)
+    return retries > 0 and worker.attempt <= retries and not isinstance(error, worker.Fail)
 
 
 def map_object(digest: str) -> mmap.mmap:
@@ -48,7 +60,8 @@ def load_ref(text: str) -> Any:
 @lru_cache(maxsize=8)
 def load_function(text: str) -> Any:
     """Returns a function that sees the global variables of the initializer."""
-    initialized = prepare_process()
+    with _preparing:
+        initialized = prepare_process()
     if isinstance(initialized, Exception):
         raise initialized.with_traceback(None)
     function = wire.decode(text, map_object)

@@ -29,13 +29,15 @@ class Launcher:
         connection: Connection,
         objects: Objects,
         mode: Mode,
-        max_workers: int | None = None,
+        keywords: Mapping[str, Any],
         initializer: object = None,
     ) -> None:
         self.connection = connection
         self.objects = objects
         self.mode = mode
-        self.max_workers = max_workers
+        # The keywords that the caller has given. `mode` adds them to each job.
+        self.keywords = keywords
+        self.max_workers: int | None = keywords.get('max_workers')
         self._trace: Mapping[str, str] = {}
         self._inspect_nodes()
         now = time.monotonic()
@@ -49,21 +51,25 @@ class Launcher:
 
     def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""
+        spec = {**self.describe_job(), 'input': {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS}}, 'keep': False}
+        return self.mode.submit_session(spec, bundle, surroundings, self._trace)
+
+    def describe_job(self) -> dict[str, Any]:
+        """Returns the fields of a submission that all jobs with calls have. The keywords replace them."""
         self._inspect_nodes()
         spec: dict[str, Any] = {
             'name': _get_program_name(),
             # Without `itemsPerSlot`, a limit above the number of slots causes a note with advice for `das run`.
-            **({'concurrency': self.max_workers, 'itemsPerSlot': 1} if self.max_workers else {}),
-            'input': {'open': {'idleMs': IDLE_MS, 'leaseMs': LEASE_MS}},
-            'keep': False,
-            # Exceptions are results. So only a call whose process has died is retried.
+            **({'itemsPerSlot': 1} if self.max_workers else {}),
+            # By default, only a call whose process has died is retried. The parameter permits retries of exceptions.
             'retries': 1,
+            'params': {'retries': self.keywords.get('retries', 0)},
         }
         if self._initializer:
             self.objects.restore(self._initializer.objects)
-            spec['params'] = {'initializer': self._initializer.text}
+            spec['params']['initializer'] = self._initializer.text
             spec['objects'] = list(self._initializer.objects)
-        return self.mode.submit_session(spec, bundle, surroundings, self._trace)
+        return spec
 
     def _inspect_nodes(self) -> None:
         """Adapts to the size of the cluster."""

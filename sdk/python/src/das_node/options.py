@@ -5,35 +5,63 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Mapping, Sequence
+from difflib import get_close_matches
 from typing import Any
 
 from .errors import NoPython
+from .keywords import FIELDS, Options
 from .models import Node
 
 
+def check_keywords(keywords: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns the keywords that are not None. Raises `TypeError` for an unknown one, and `ValueError` for a wrong value."""
+    known = [*Options.__annotations__, *FIELDS]
+    for name in keywords:
+        if name not in known:
+            advice = ''.join(f'did you mean {similar!r}? ' for similar in get_close_matches(name, known, 1))
+            raise TypeError(f'unexpected keyword argument {name!r}; {advice}help(das_node.Options) lists all')
+    given = {name: value for name, value in keywords.items() if value is not None}
+    if given.get('max_workers', 1) <= 0:
+        raise ValueError('max_workers must be greater than 0')
+    if given.get('retries', 0) < 0:
+        raise ValueError('retries must not be negative')
+    return given
+
+
 def to_job_options(given: Mapping[str, Any]) -> dict[str, Any]:
-    """Returns the fields of a submission. Names in snake case become camel case, and None selects the default."""
-    options = {_to_camel_case(name): value for name, value in given.items() if value is not None}
-    if 'limits' in options:
-        options['limits'] = {_to_camel_case(name): value for name, value in options['limits'].items()}
-    if 'memory' in options:
-        options.setdefault('limits', {})['memoryBytes'] = parse_size(options.pop('memory'))
-    if 'venv' in options:
-        options['venv'] = _to_absolute(options['venv'])
-    for name in options.keys() & {'read', 'write', 'include'}:
-        options[name] = [_to_absolute(path) for path in _to_list(options[name])]
-    if 'env' in options and not isinstance(options['env'], Mapping):
-        options['env'] = {name: os.environ[name] for name in _to_list(options['env'])}
-    if 'labels' in options:
-        options['placement'] = {name: _to_list(values) for name, values in options.pop('labels').items()}
+    """Returns the fields of a submission. A name that is no keyword becomes camel case, and the cluster checks it."""
+    options: dict[str, Any] = {}
+    for name, value in given.items():
+        path, unit = FIELDS.get(name) or (_to_camel_case(name), 'paths' if name == 'include' else '')
+        group, _, field = path.rpartition('.')
+        if value is not None:
+            (options.setdefault(group, {}) if group else options)[field] = _convert(name, unit, value)
     return options
 
 
-def parse_size(size: int | str) -> int:
+def _convert(name: str, unit: str, value: Any) -> Any:
+    if unit == 'duration':
+        if not isinstance(value, (int, float)):
+            raise TypeError(f'{name} must be a number of seconds, not {value!r}')
+        return round(value * 1000)
+    if unit == 'size':
+        return parse_size(value, name)
+    if unit == 'path':
+        return _to_absolute(value)
+    if unit == 'paths':
+        return [_to_absolute(path) for path in _to_list(value)]
+    if unit == 'labels':
+        return {label: _to_list(values) for label, values in value.items()}
+    if unit == 'variables' and not isinstance(value, Mapping):
+        return {variable: os.environ[variable] for variable in _to_list(value)}
+    return value
+
+
+def parse_size(size: int | str, name: str = 'the size') -> int:
     """Returns the bytes of a size such as `512M` or `2GB`. The units are powers of 1024."""
     match = re.fullmatch(r'(\d+(?:\.\d+)?) ?([KMGT]?)(?:I?B)?', str(size).upper())
     if match is None:
-        raise ValueError(f"memory must be a number of bytes or a size such as '2G', not {size!r}")
+        raise ValueError(f"{name} must be a number of bytes or a size such as '2G', not {size!r}")
     return int(float(match[1]) * 1024 ** ' KMGT'.index(match[2] or ' '))
 
 

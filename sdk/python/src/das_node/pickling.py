@@ -13,7 +13,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 import cloudpickle
 
 from . import job, wire
-from .errors import DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable, publish
+from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable, publish
 from .models import Failure
 from .objects import Objects
 
@@ -132,6 +132,8 @@ def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: st
         return WorkspaceUnavailable(failure['message'], hint=hint, problem=failure)
     # The job of a session numbers its items across all calls, so the number would mislead.
     message = re.sub(r'^item \d+: ', '', failure['message']) if kind is WorkerCrashed else failure['message']
+    if kind is WorkerCrashed and failure['code'] == 'ITEM_TIMEOUT':
+        kind = CallTimeout
     error = kind(subject + message, problem=failure)
     if failure.get('traceback'):
         error.__cause__ = RemoteTraceback(failure['traceback'])

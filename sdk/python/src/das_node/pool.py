@@ -36,7 +36,7 @@ class Pool:
     def _reset(self) -> None:
         self._lock = threading.RLock()
         self._queue: deque[Call] = deque()
-        self._sessions = Sessions(self.launcher, self._finish, self._notice_change)
+        self._sessions = Sessions(self.launcher, self._notice_change)
         self._thread: threading.Thread | None = None
         self._wakeups: SimpleQueue[None] = SimpleQueue()
         # The calls that have left the queue, but are not in a session yet.
@@ -171,12 +171,6 @@ class Pool:
         room = calls_max - sum(len(session.calls) for session in sessions)
         items = (call.item for session in sessions for call in session.calls.copy().values())
         return room, room > 0 and IN_FLIGHT_CHARS - sum(len(item.text) for item in items if item)
-
-    def _finish(self, call: Call, value: Any, error: BaseException | None) -> None:
-        if error is not None and call.retries:
-            self._queue.append(Call(call.owner, call.surroundings, call.item, call.index, call.retries - 1))
-        else:
-            call.owner.finish(call, value, error)
 
     def _notice_change(self) -> None:
         """Wakes the thread after outcomes have arrived, unless it has nothing to do."""

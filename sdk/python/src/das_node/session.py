@@ -37,7 +37,6 @@ class Session:
         connection: Connection,
         objects: Objects,
         job: Accepted,
-        on_outcome: Callable[[Call, Any, BaseException | None], None],
         on_change: Callable[[], None],
     ) -> None:
         self.job = job.view['id']
@@ -48,7 +47,6 @@ class Session:
         self.has_orphans = False
         self._connection = connection
         self._objects = objects
-        self._on_outcome = on_outcome
         self._on_change = on_change
         self._proof = job.proof
         self._service = job.service
@@ -183,9 +181,5 @@ class Session:
         value, error = (
             decode_outcome(line['value'], self._objects) if 'value' in line else (None, to_error(line['error']))
         )
-        if error is not None and call.retries:
-            # The pool gets the call back before it leaves the session, so that the pool never looks idle.
-            self._on_outcome(call, value, error)
-            self.calls.pop(line['item'], None)
-        elif self.calls.pop(line['item'], None):
-            self._on_outcome(call, value, error)
+        if self.calls.pop(line['item'], None):
+            call.owner.finish(call, value, error)

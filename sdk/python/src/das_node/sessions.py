@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
-from typing import Any
 
 from .calls import Call, fail_all
 from .errors import Refused
@@ -16,17 +15,11 @@ from .surroundings import Surroundings
 class Sessions:
     """Opens and ends sessions. Only the thread of the pool may call `send` and `end_unneeded`."""
 
-    def __init__(
-        self,
-        launcher: Launcher,
-        on_outcome: Callable[[Call, Any, BaseException | None], None],
-        on_change: Callable[[], None],
-    ) -> None:
+    def __init__(self, launcher: Launcher, on_change: Callable[[], None]) -> None:
         self.all: list[Session] = []
         # True if an owner has given up, and its calls may still be in a session.
         self.has_abandoned = False
         self._launcher = launcher
-        self._on_outcome = on_outcome
         self._on_change = on_change
         # The session that gets new calls, with the digest of its bundle and the surroundings of its calls.
         self._current: Session | None = None
@@ -59,7 +52,7 @@ class Sessions:
         session, is_new = self._current, self._current is None
         if session is None:
             launcher, job = self._launcher, self._launcher.open_job(bundle, identity[1])
-            session = Session(launcher.connection, launcher.objects, job, self._on_outcome, self._on_change)
+            session = Session(launcher.connection, launcher.objects, job, self._on_change)
             self.all.append(session)
             self._current, self._identity = session, identity
             self._on_change()

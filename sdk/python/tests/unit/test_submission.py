@@ -7,6 +7,7 @@ from unittest import mock
 
 from support import ClientTest
 
+from das_node import Cluster, Executor
 from das_node.options import parse_size, to_job_options
 from das_node.sandbox import Sandbox
 from das_node.submission import get_trace_headers
@@ -14,11 +15,16 @@ from das_node.submission import get_trace_headers
 
 class Submission(ClientTest):
     def test_options(self):
-        given = {'memory': '1.5G', 'limits': {'cpu_ms': 1}, 'read': '/a/../b', 'labels': {'gpu': 'yes'}, 'name': None}
+        given = {'memory': '1.5G', 'cpu_time': 0.001, 'read': '/a/../b', 'labels': {'gpu': 'yes'}, 'name': None}
         limits = {'cpuMs': 1, 'memoryBytes': 3 * 2**29}
         self.assertEqual(to_job_options(given), {'limits': limits, 'read': ['/b'], 'placement': {'gpu': ['yes']}})
         with self.assertRaisesRegex(ValueError, '2G'):
             parse_size('much')
+
+    def test_an_unknown_keyword_is_refused_before_any_request(self):
+        for create in (Cluster, Executor):
+            with self.assertRaisesRegex(TypeError, "'retry_dely'; did you mean 'retry_delay'"):
+                create(retry_dely=1)
 
     def test_the_active_span_becomes_a_header(self):
         self.assertEqual(get_trace_headers(), {})

@@ -1,0 +1,50 @@
+"""The options of a job as keywords."""
+
+import threading
+import time
+from functools import partial
+
+import pytest
+from helpers import TIMEOUT
+
+from das_node import CallTimeout, Executor, Refused, worker
+
+
+def test_calls_of_one_worker_overlap_with_large_values_and_one_initializer(cluster):
+    def prepare():
+        time.sleep(0.05)
+        threading.barriers = [*getattr(threading, 'barriers', []), threading.Barrier(4)]
+
+    def meet(data, count):
+        [barrier] = threading.barriers
+        barrier.wait(TIMEOUT)
+        return data * count
+
+    data, counts = bytes(100_000), range(20, 24)
+    with Executor(1, cluster=cluster, initializer=prepare, items_per_slot=4) as executor:
+        assert list(executor.map(partial(meet, data), counts, timeout=TIMEOUT)) == [data * count for count in counts]
+
+
+def test_the_cluster_retries_an_exception_unless_it_is_final(cluster):
+    def fail(attempts):
+        if attempts == 0:
+            raise worker.Fail(worker.attempt)
+        return worker.attempt if worker.attempt > attempts else {}[worker.attempt]
+
+    results = cluster.map(fail, [2, 3, 0], retries=2, retry_delay=0.01, rate='100/s', errors='return', timeout=TIMEOUT)
+    success, failure, final = results
+    assert (success, repr(failure)) == (3, 'KeyError(3)') and str(final).endswith('1')
+    # The next map does not inherit the keywords with the workers.
+    assert repr(next(cluster.map(fail, [1], errors='return', timeout=TIMEOUT))) == 'KeyError(1)'
+
+
+def test_only_the_slow_call_exceeds_its_time_limit(cluster):
+    slow, quick = cluster.map(time.sleep, [3600, 0], call_timeout=1, retries=0, errors='return', timeout=TIMEOUT)
+    assert (type(slow), quick) == (CallTimeout, None)
+
+
+def test_wrong_keywords_are_refused(cluster):
+    with pytest.raises(TypeError, match='chunksize'):
+        cluster.map(abs, [1], chunksize=1)
+    with pytest.raises(Refused, match='rate'):
+        list(cluster.map(abs, [1], rate='fast'))
