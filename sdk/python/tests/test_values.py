@@ -106,7 +106,7 @@ def test_classes_and_changed_globals_of_a_script(run_python):
         cluster = das_node.Cluster()
         for step in (1, 2):
             print(cluster.submit(move, Point(0)).result() == Point(step))
-        with Executor(initializer=load, initargs=(7,), cluster=cluster) as executor:
+        with das_node.Executor(initializer=load, initargs=(7,), cluster=cluster) as executor:
             print(*executor.map(move, [Point(0)]))
     """) == ['True', 'True', 'Point(x=7)']
 
