@@ -9,6 +9,7 @@ import { formatDecisions } from './reference/decisions.mjs';
 import { formatErrors } from './reference/errors.mjs';
 import { formatOptions } from './reference/options.mjs';
 import { formatPythonKeywords } from './reference/python-keywords.mjs';
+import { formatPython } from './reference/python.mjs';
 import { formatSettingNames, formatSettings } from './reference/settings.mjs';
 
 const root = join(import.meta.dirname, '..');
@@ -17,6 +18,7 @@ const addNotice = (page) => `<!-- Do not edit: \`node tools/generate-docs.mjs\` 
 let outdated = 0;
 for (const [path, text] of [
   ['docs/reference/cli.md', addNotice(formatCli())],
+  ['docs/reference/python.md', addNotice(formatPython())],
   ['docs/reference/rest.md', addNotice(formatRest())],
   ['docs/reference/settings.md', addNotice(formatSettings())],
   ['docs/reference/options.md', addNotice(formatOptions())],

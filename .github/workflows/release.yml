@@ -30,10 +30,6 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/setup-python@v6
-        with:
-          python-version: '3.14'
-      - run: python3 -m pip install build setuptools wheel
       - name: Check that the tag matches the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"
       - name: Name the repository, which npm compares with the provenance

@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { prepareBuild } from '../prepare.mjs';
+import { buildWheel } from './wheel.mjs';
 
 // A new clone has these libraries only after the preparation.
 await prepareBuild();
@@ -90,6 +91,7 @@ try {
   await bundle('apps/dashboard', folder);
   addFontLicences(folder);
   copyFiles(folder);
+  await buildWheel(join(folder, 'sdk/python'));
   mkdirSync(destination, { recursive: true });
   const args = ['pack', '--silent', '--pack-destination', destination];
   console.log(join(destination, execFileSync('npm', args, { cwd: folder, encoding: 'utf8' }).trim()));

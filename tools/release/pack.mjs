@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { buildWheel } from '../package/wheel.mjs';
 import { prepareBuild } from '../prepare.mjs';
 import { readSection } from './changelog.mjs';
 
@@ -24,8 +25,7 @@ for (const { file, npm } of packages) {
   execFileSync('npm', [...npm, '--loglevel=warn'], { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
   renameSync(join(root, file), join(output, file));
 }
-const wheel = execFileSync(process.execPath, [join(import.meta.dirname, 'wheel.mjs'), output], { encoding: 'utf8' });
-const files = [...packages.map(({ file }) => file), wheel.trim()];
+const files = [...packages.map(({ file }) => file), await buildWheel(output)];
 const hash = (file) =>
   createHash('sha256')
     .update(readFileSync(join(output, file)))

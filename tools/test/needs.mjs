@@ -11,7 +11,9 @@ const isRoot = process.getuid?.() === 0;
 /** The workers and servers of root run as other users, who may have no access to the clone. */
 const chooseFolder = (name) => (isRoot ? `/opt/das-test-${name}` : join(root, '.ci', name));
 const condaFolder = join(root, '.ci/programs');
-const [oldest, newest] = ['oldest', 'newest'].map((name) => join(chooseFolder('pythons'), name));
+/** The oldest and the newest Python that sdk/python/pyproject.toml declares. A folder has the version as its name, so none gets outdated. */
+const [oldestVersion, newestVersion] = ['3.9', '3.15'];
+const [oldest, newest] = [oldestVersion, newestVersion].map((version) => join(chooseFolder('pythons'), version));
 
 /**
  * The variables through which the tests find the installed programs. Other versions of Python and NATS are not on PATH, so that the other
@@ -96,12 +98,13 @@ export const table = {
   },
   'python-oldest': {
     paths: [programEnv.DAS_TEST_PYTHON_OLDEST],
-    conda: fromConda(['python=3.9', 'cloudpickle', 'pytest'], oldest),
+    conda: fromConda([`python=${oldestVersion}`, 'cloudpickle', 'pytest'], oldest),
   },
   'python-newest': {
     paths: [programEnv.DAS_TEST_PYTHON_NEWEST],
-    conda: fromConda(['python=3.14', 'cloudpickle', 'joblib', 'mypy', 'numpy', 'pytest', 'tqdm'], newest),
+    conda: fromConda([`python=${newestVersion}`, 'cloudpickle', 'joblib', 'numpy', 'pytest', 'tqdm'], newest),
   },
+  mypy: { programs: ['mypy'], conda: fromConda(['mypy']) },
   minio: { programs: ['minio'], conda: fromConda(['minio-server']) },
   jaeger: { programs: ['jaeger-all-in-one'], conda: fromConda(['jaeger-all-in-one']) },
   grpcurl: { programs: ['grpcurl'], conda: fromConda(['grpcurl']) },

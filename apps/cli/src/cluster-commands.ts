@@ -151,6 +151,7 @@ function addStatusCommands(program: Command, bound: Bind): void {
   program
     .command('open')
     .description('open the web page of the cluster in the browser, and print its address')
+    .option('--credentials', 'open no page, but print the addresses and the token of the cluster as JSON, for programs')
     .action(bound(async () => (await import('./commands/open.js')).open));
   program
     .command('top')

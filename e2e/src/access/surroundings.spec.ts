@@ -4,7 +4,7 @@ import { findServerPrograms } from '@das/supervisor';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startProcess } from '../command-line.js';
-import { dasProgram, needsCluster, patientDetectors, repository } from '../harness.js';
+import { dasProgram, needsCluster, patientDetectors } from '../harness.js';
 
 needsCluster();
 needs('root');
@@ -27,12 +27,12 @@ describe('a cluster', () => {
     const script = `das up --detach --nodes 1
       hostname after
       das status
-      python3 -Bc 'from das_node import discovery as d; assert d.list_home_urls(d._find_home())'
+      das open --credentials | grep -q /das/before
       das backup copy.tar
       das down
       test ! -e das/before/cluster.json`;
     const others = { PGPORT: '5433', PGSSLMODE: 'require', PGOPTIONS: '-c search_path=other' };
-    const { code, stderr } = await runAlone(script, { ...others, PYTHONPATH: join(repository, 'sdk/python/src') });
+    const { code, stderr } = await runAlone(script, others);
     expect(code === 0 ? '' : `${code}: ${stderr}`).toBe('');
   });
 });

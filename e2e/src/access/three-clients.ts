@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { type Ended, startProcess } from '../command-line.js';
+import { addDasToPath } from '../das-on-path.js';
 import { dasProgram, repository } from '../harness.js';
 
 const typescript = `
@@ -36,9 +37,10 @@ export function runAsUser(
 
 /** Connects with each client. All must succeed or, with `error`, fail with this text. */
 export async function expectClients(folder: string, env: NodeJS.ProcessEnv, error?: RegExp): Promise<void> {
+  const PATH = addDasToPath(folder);
   const ends = await Promise.all(
     Object.entries(commands).map(async ([client, words]) => {
-      const { code, stderr } = await runAsUser(words, folder, env);
+      const { code, stderr } = await runAsUser(words, folder, { PATH, ...env });
       return { client, failed: code !== 0, stderr };
     }),
   );

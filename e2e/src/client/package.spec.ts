@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { browserForTests, openPage } from '../browser.js';
+import { addDasToPath } from '../das-on-path.js';
 import { clusterForTests, repository, until, writeFiles } from '../harness.js';
 import { endless, interrupted, required, types } from './programs.js';
 import { Project, readProgram } from './project.js';
@@ -41,7 +42,10 @@ describe('the package @das-node/client, installed in an empty folder', () => {
   });
 
   it('runs the guide on the local cluster, which it finds by itself', async () => {
-    const printed = await project.run(['node', 'guide.js'], { DAS_HOME: running.home });
+    const printed = await project.run(['node', 'guide.js'], {
+      DAS_HOME: running.home,
+      PATH: addDasToPath(project.folder),
+    });
     expect(printed).toBe('10\n20\n30\n1 1\n{ ITEM_RAISED\n3\n6\n');
   });
 

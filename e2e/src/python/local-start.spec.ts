@@ -1,11 +1,11 @@
 // @tier slice
 // The first program of the README: no cluster runs, so `Cluster()` starts one with the `das` on the PATH.
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTestFolder } from '@das/testing/folder';
 import { needs } from '@das/testing/run';
 import { startProcess } from '../command-line.js';
-import { dasProgram, needsCluster } from '../harness.js';
+import { addDasToPath } from '../das-on-path.js';
+import { needsCluster } from '../harness.js';
 import { pythons, runChecked, sdk } from './pytest.js';
 
 needsCluster();
@@ -19,10 +19,8 @@ with Cluster() as cluster:
 describe('das_node without a running cluster', () => {
   it('starts one, which outlives the program without holding its pipes', async () => {
     const folder = createTestFolder();
-    const das = `#!/bin/sh\nexec "${process.execPath}" "${dasProgram}" "$@"\n`;
-    writeFileSync(join(folder, 'das'), das, { mode: 0o700 });
     const env = {
-      PATH: `${folder}:${process.env['PATH']}`,
+      PATH: addDasToPath(folder),
       HOME: folder,
       DAS_HOME: join(folder, 'home'),
       DAS_PYTHON: pythons.debian,

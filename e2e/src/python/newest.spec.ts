@@ -1,17 +1,29 @@
 // @tier slice
 import { needs } from '@das/testing/run';
-import { pythonClusterForTests, pythons, runChecked, runUnitTests, sdk, withoutInPlace } from './pytest.js';
+import {
+  pyproject,
+  pythonClusterForTests,
+  pythons,
+  readVersion,
+  runChecked,
+  runUnitTests,
+  sdk,
+  withoutInPlace,
+} from './pytest.js';
 
 needs('python-newest');
 
 describe('das_node on the newest Python', () => {
   const { runPytest } = pythonClusterForTests(pythons.newest, { slots: 3 });
+  it('is the newest version that the package declares', async () =>
+    expect(await readVersion(pythons.newest)).toBe(pyproject.match(/(?<=Python :: )3\.\d+/g)?.at(-1)));
   it('passes its tests', () => runPytest(['tests', ...withoutInPlace]));
   it('passes the tests that need no cluster', () => runUnitTests(pythons.newest));
 });
 
 describe('the types of das_node', () => {
+  needs('mypy');
   it('pass mypy --strict', async () => {
-    await runChecked([pythons.newest, '-m', 'mypy', '--strict', '--cache-dir=/dev/null', 'src'], sdk);
+    await runChecked(['mypy', '--strict', '--cache-dir=/dev/null', 'src'], sdk);
   });
 });

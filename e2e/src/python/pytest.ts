@@ -1,10 +1,13 @@
 // Runs Python programs that use the package das_node against a cluster. A pickle contains bytecode, so the nodes get the same interpreter.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startProcess } from '../command-line.js';
 import { type TestCluster, type TestClusterOptions, clusterForTests, repository } from '../harness.js';
 
 /** The folder of the package. */
 export const sdk = join(repository, 'sdk/python');
+
+export const pyproject = readFileSync(join(sdk, 'pyproject.toml'), 'utf8');
 
 /** The interpreters of the tests. The runner installs them, and sets the variables. */
 export const pythons = {
@@ -32,6 +35,10 @@ export async function runChecked(words: readonly string[], folder: string, env =
   if (code !== 0) throw new Error(`${words.join(' ')} exited with ${code}\n${stdout}${stderr}`);
   return stdout;
 }
+
+/** Resolves with the version of an interpreter, such as `3.9`. */
+export const readVersion = (python: string): Promise<string> =>
+  runChecked([python, '-c', 'import sys; print(*sys.version_info[:2], sep=".", end="")'], sdk);
 
 /** Runs the tests in `tests/unit`, which pytest does not collect. */
 export async function runUnitTests(python: string): Promise<void> {

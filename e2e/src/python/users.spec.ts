@@ -38,9 +38,10 @@ describe('das_node', () => {
     const folder = createTestFolder();
     const env = { ...getEnv(), PYTHONPATH: '' };
     const run = (...words: string[]): Promise<string> => runChecked(words, folder, env);
-    await run(process.execPath, join(repository, 'tools/release/wheel.mjs'), folder);
+    const build = `await (await import('${repository}/tools/package/wheel.mjs')).buildWheel('.')`;
+    await run(process.execPath, '--input-type=module', '-e', build);
     const [wheel = ''] = readdirSync(folder);
-    expect(statSync(join(folder, wheel)).size).toBeLessThan(100_000);
+    expect(statSync(join(folder, wheel)).size).toBeLessThan(200_000);
     expect(await run(python, '-m', 'zipfile', '--list', wheel)).toContain('das_node/py.typed');
 
     await run(python, '-m', 'venv', '--without-pip', '--system-site-packages', 'venv');

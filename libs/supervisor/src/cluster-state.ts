@@ -121,6 +121,15 @@ export async function listRunningUrls(home: string): Promise<string[]> {
   return (await Promise.all(ready.map(async (node) => ((await isRunning(node)) && node.rest) || []))).flat();
 }
 
+/** Returns the process ID of each running node by its address. Omits the nodes of another container, whose IDs mean nothing here. */
+export async function listRunningProcesses(home: string): Promise<Record<string, number>> {
+  const [state, urls] = [await readVisibleState(home), await listRunningUrls(home)];
+  const entries = (state?.nodes ?? []).flatMap(({ rest = '', process }) =>
+    process && urls.includes(rest) ? [[rest, process.pid] as const] : [],
+  );
+  return Object.fromEntries(entries);
+}
+
 /** Returns the state only if its process IDs are valid in this process. */
 async function readVisibleState(home: string): Promise<ClusterState | undefined> {
   const state = await readStoredState(home);

@@ -47,6 +47,20 @@ export interface Endpoint extends Trust {
   readonly home?: Home | undefined;
 }
 
+/** The output of `das open --credentials`. Clients of other versions read it, so fields may only be added. */
+export interface Credentials {
+  readonly urls: readonly string[];
+  readonly token?: string | undefined;
+  /** The only CA to trust (PEM). */
+  readonly ca?: string | undefined;
+  /** The names of the user's nodes on this machine. */
+  readonly ownNodes: readonly string[];
+  /** The home, if the cluster runs on this machine. */
+  readonly home?: string;
+  /** With `home`: the process ID of each running node, by its address. */
+  readonly processes?: Readonly<Record<string, number>>;
+}
+
 /** The homes in which `das up` and `das join` keep the token and the state of their nodes on this machine. */
 export type Homes = Readonly<Record<'up' | 'join', string>>;
 
@@ -131,7 +145,15 @@ export function parseUrls(text: string): string[] {
 export async function resolveEndpoint(options: EndpointOptions, io: Surroundings): Promise<Endpoint> {
   const given = options.url ?? io.env['DAS_URL'];
   const found = given ? await locateGiven(parseUrls(given), options, io) : await locateDefault(options, io);
-  const ca = (await readCaFile(io.env)) ?? found.ca;
+  return addTrust(found, io.env);
+}
+
+/**
+ * Separates the token from its pin, and selects the CA. Reads no home.
+ * @throws UsageError, PinMismatchError.
+ */
+export async function addTrust(found: Endpoint, env: Surroundings['env']): Promise<Endpoint> {
+  const ca = (await readCaFile(env)) ?? found.ca;
   const { token, pin } = splitPin(found.token ?? '');
   if (pin === undefined || found.urls.length === 0) return { ...found, ca };
   const pinned = await findPinnedCa(found.urls, pin, ca).catch((thrown: unknown) => {

@@ -19,6 +19,7 @@ export {
   removeState,
   getStateFile,
   getTokenFile,
+  listRunningProcesses,
 } from './cluster-state.js';
 export { HomeAccessError, checkHome, createHome, isOwnHome } from './home/home-access.js';
 export { getJoinHome, identifyMachine } from './home/machine.js';
@@ -37,10 +38,12 @@ export { checkToken } from './token.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './disk-space.js';
 export { type SavedStart, readHomeRecord, updateHomeRecord } from './home/home-record.js';
 export {
+  type Credentials,
   type Endpoint,
   type EndpointOptions,
   type Home,
   type Homes,
+  addTrust,
   findUsedLogin,
   parseUrls,
   readHomeCa,

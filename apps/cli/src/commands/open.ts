@@ -1,13 +1,16 @@
 import { spawn } from 'node:child_process';
 import { api } from '@das/contracts';
 import { writePrivateFile } from '@das/supervisor';
+import { describeCredentials } from '../client/credentials.js';
+import type { GlobalOptions } from '../client/endpoint.js';
 import type { Context } from '../context.js';
 
 /**
  * `das open`: opens the web page of the cluster in the browser, already signed in. Always prints the address, because the browser may run
  * on another machine.
  */
-export async function open(context: Context): Promise<void> {
+export async function open(context: Context<GlobalOptions & { readonly credentials?: boolean }>): Promise<void> {
+  if (context.options.credentials) return context.io.out(`${JSON.stringify(await describeCredentials(context))}\n`);
   const client = await context.createClient();
   const { ticket } = await client.call(api.createTicket, {});
   const url = `${client.current}/#${new URLSearchParams({ ticket, to: '/' }).toString()}`;

@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 from urllib.parse import urlsplit
 from weakref import WeakSet, finalize
 
-from .discovery import Endpoint, list_home_urls, select_addresses, start_cluster
+from .discovery import Endpoint, select_addresses, start_cluster
 from .errors import NotReachable, Refused
 from .forks import reset_now_and_after_fork
 from .models import Node
@@ -92,7 +92,7 @@ class Connection:
 
         With `may_start`, starts the cluster of this machine if it does not run, for example because it was idle.
         """
-        deadline = None
+        deadline, has_asked = None, False
         refused: NotReachable | None = None
         while True:
             urls, first, reason = self.endpoint.urls, self._current, None
@@ -106,13 +106,15 @@ class Connection:
                         refused = explain_certificate(urls[index % len(urls)], error)
                     reason, self._current = str(error) or repr(error), (index + 1) % len(urls)
                     deadline = deadline or time.monotonic() + patience
-            if may_start and self.endpoint.home is not None and refused is None:
-                self.endpoint, may_start = start_cluster(self.endpoint), False
+            if may_start and not has_asked and self.endpoint.home is not None and refused is None:
+                self.endpoint, has_asked = start_cluster(self.endpoint), True
             elif not self._has_responded or time.monotonic() >= (deadline or 0):
                 hint = 'check the cluster with `das status`, or start it with `das up`'
                 raise refused or NotReachable(f'no node responds at {", ".join(urls)} ({reason})', hint=hint)
             else:
                 time.sleep(ROUND_PAUSE)
+                # Only `das` knows the new process of a node that restarts.
+                has_asked = any(map(self.endpoint.is_running, urls))
 
     @contextmanager
     def open(
@@ -142,7 +144,7 @@ class Connection:
     def _check_owner(self, url: str) -> None:
         """After the cluster of a home has stopped, another user can take its ports, get the token, and send pickles."""
         home = self.endpoint.home
-        if home is not None and url not in list_home_urls(home):
+        if home is not None and not self.endpoint.is_running(url):
             raise ConnectionRefusedError(f'the cluster in {home} has stopped')
 
     def _begin(

@@ -1,71 +1,94 @@
-"""Finds the addresses and the token of a cluster, in the same places as the command `das`."""
+"""Finds the addresses and the token of a cluster. The command `das` does all that needs a home or a login."""
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import shutil
-import socket
-import subprocess
-import sys
-import threading
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any, NamedTuple
-from urllib.parse import quote, urlsplit
+from typing import NamedTuple
+from urllib.parse import urlsplit
 
+from .das_command import Credentials, ask_das
 from .errors import DasError, NotReachable
+from .processes import Process
 from .trust import find_pinned_ca, read_ca_file
 
-# The first start in a clone installs packages and builds the project.
-START_TIMEOUT = 900
-NOTES_TIMEOUT = 2
+PINNED_TOKEN = re.compile(r'(das_[\w-]+)\.([\w-]+)')
 
 
 class Endpoint(NamedTuple):
-    """Where a cluster is. `home` is set if the addresses come from a home on this machine. `ca` is PEM."""
+    """Where a cluster is. `ca` is PEM. `own_nodes` are the names of the user's nodes on this machine.
+
+    If the cluster runs on this machine, `home` is its folder, and `processes` has its nodes by their addresses.
+    """
 
     urls: list[str]
     token: str | None
     home: Path | None = None
     ca: str | None = None
+    own_nodes: Sequence[str] = ()
+    processes: Mapping[str, Process] = {}
 
     def __repr__(self) -> str:
         return f'Endpoint({self.urls})'
 
+    def is_running(self, url: str) -> bool:
+        """Returns whether the process that had this address on this machine still runs."""
+        return url in self.processes and self.processes[url].is_running()
+
+
+# The latest local cluster, by the folder and the variables with which it was found. `das` needs 0.2 s for each answer.
+_latest: dict[object, Endpoint] = {}
+
 
 def find_cluster(url: str | Sequence[str] | None = None, token: str | None = None) -> Endpoint:
-    """Returns the given cluster, or the one of `DAS_URL`, the home or `das login`. It has no addresses if none runs."""
-    given = url or os.environ.get('DAS_URL')
-    login = _read_login(token)
-    if given:
-        return _add_trust(_find_given(parse_urls(given), token, login))
-    home = _find_home()
-    if login and not _is_private(home):
-        return _add_trust(login)
-    local = _read_home(home, token)
-    return _add_trust(login if login and not (local.urls and local.token) else local)
+    """Returns the given cluster, the one of `DAS_URL`, or the one that `das` uses. Raises `NotReachable`."""
+    given, token = url or os.environ.get('DAS_URL'), _check_token(token or _read_token())
+    if not given:
+        return _find_default(token)
+    urls = parse_urls(given)
+    has_ca = os.environ.get('DAS_CA_FILE') or PINNED_TOKEN.fullmatch(token or '')
+    lacks_ca = not has_ca and any(url.startswith('https:') for url in urls)
+    known = ask_das([f'--url={",".join(urls)}'], token) if lacks_ca or not token else None
+    return _to_endpoint(known) if known else _add_trust(Endpoint(urls, token))
 
 
-def _find_given(urls: list[str], token: str | None, login: Endpoint | None) -> Endpoint:
-    if login and set(urls) <= set(login.urls):
-        return login._replace(urls=urls)
-    found, home = Endpoint(urls, _check_token(token or _read_token(None))), _find_home()
-    if not any(url.startswith('https:') for url in urls) or not _is_private(home):
-        return found
-    # Other addresses may lead to another cluster, or to a proxy with a public certificate.
-    ports = {urlsplit(url).port for url in list_home_urls(home) if url.startswith('https:')}
-    is_local = any(urlsplit(url).port in ports for url in urls)
-    return found._replace(ca=_read_home_ca(_select_folder(home))) if is_local else found
+def start_cluster(endpoint: Endpoint) -> Endpoint:
+    """Returns the current nodes of a local cluster, and starts it unless it runs. Raises `NotReachable`."""
+    return _ask([f'--home={endpoint.home}'], endpoint.token)
+
+
+def _find_default(token: str | None) -> Endpoint:
+    key = (os.getcwd(), token, frozenset(os.environ.items()))
+    found = _latest.get(key)
+    if found is None or not all(map(found.is_running, found.urls)):
+        found = _ask([], token)
+        _latest.clear()
+        _latest[key] = found
+    # A connection adds the addresses that it learns.
+    return found._replace(urls=list(found.urls))
+
+
+def _ask(flags: list[str], token: str | None) -> Endpoint:
+    known = ask_das(flags, token)
+    if known is None:
+        hint = 'put `das` on the PATH, or pass url= and token='
+        raise NotReachable('no cluster found: DAS_URL is not set, and the command `das` is missing', hint=hint)
+    return _to_endpoint(known)
+
+
+def _to_endpoint(known: Credentials) -> Endpoint:
+    home = Path(known['home']) if 'home' in known else None
+    processes = {url: Process(pid) for url, pid in known.get('processes', {}).items()}
+    token = _check_token(known.get('token'))
+    return Endpoint(known['urls'], token, home, known.get('ca'), known.get('ownNodes', ()), processes)
 
 
 def _add_trust(endpoint: Endpoint) -> Endpoint:
-    """The pin of a token takes precedence over `DAS_CA_FILE`, and this over the CA that was found with the addresses."""
-    ca = read_ca_file() or endpoint.ca
-    pinned = re.fullmatch(r'(das_[\w-]+)\.([\w-]+)', endpoint.token or '')
-    if pinned is None or not endpoint.urls:
+    """The pin of a token takes precedence over `DAS_CA_FILE`."""
+    ca, pinned = read_ca_file(), PINNED_TOKEN.fullmatch(endpoint.token or '')
+    if pinned is None:
         return endpoint._replace(ca=ca)
     return endpoint._replace(token=pinned[1], ca=find_pinned_ca(endpoint.urls, pinned[2], ca))
 
@@ -106,154 +129,6 @@ def _get_loopback_port(url: str) -> str | None:
     return (found[1] or '') if found else None
 
 
-def list_home_urls(home: Path) -> list[str]:
-    """Returns the addresses of the cluster that runs in a home now. Raises `DasError` if the home is not private."""
-    try:
-        state = json.loads((_select_folder(home) / 'cluster.json').read_bytes())
-        # The ports of an earlier boot or of another machine can belong to any program.
-        is_current = state['state'] == 'ready' and state['machine'].get('boot') == _read_boot_id()
-        return [node['rest'] for node in state['nodes'] if 'rest' in node and _is_running(node)] if is_current else []
-    except (FileNotFoundError, ValueError, LookupError, TypeError, AttributeError):
-        return []
-
-
-def list_home_nodes(home: Path) -> list[str]:
-    """Returns the names of the nodes of a home, also of those that are down."""
-    try:
-        return [node['name'] for node in json.loads((_select_folder(home) / 'cluster.json').read_bytes())['nodes']][:64]
-    except (FileNotFoundError, ValueError, LookupError, TypeError):
-        return []
-
-
-def _is_running(node: dict[str, Any]) -> bool:
-    """The file of a killed cluster still lists its nodes. The start time tells a process from a later one with its ID."""
-    if node.get('state') != 'ready' or 'process' not in node:
-        return False
-    if not node['process']['started']:
-        return True
-    try:
-        fields = Path(f'/proc/{node["process"]["pid"]}/stat').read_text().rpartition(')')[2].split()
-    except OSError:
-        return False
-    return fields[0] != 'Z' and fields[19] == node['process']['started']
-
-
-def start_cluster(endpoint: Endpoint) -> Endpoint:
-    """Starts the cluster of a home unless it runs, as `das run` does. Raises `NotReachable`."""
-    assert endpoint.home is not None
-    places = f'DAS_URL is not set, and no cluster runs in {endpoint.home} (DAS_HOME, the nearest .das, or the default)'
-    program = shutil.which('das')
-    if program is None:
-        raise NotReachable(
-            f'no cluster found: {places}', hint='start one with `das up`, run `das login`, or pass url= and token='
-        )
-    # Without a display, `das open` only makes sure that the cluster runs.
-    env = {name: value for name, value in os.environ.items() if name not in ('DISPLAY', 'WAYLAND_DISPLAY')}
-    command = [program, 'open', '--home', str(endpoint.home)]
-    try:
-        failure = _run_with_notes(command, env)
-    except (OSError, subprocess.TimeoutExpired) as error:
-        failure = f'{error}; start one with `das up`'
-    if failure:
-        raise NotReachable(f'no cluster found: {places}; {failure}')
-    return _add_trust(_read_home(endpoint.home, endpoint.token))
-
-
-def _run_with_notes(command: list[str], env: dict[str, str]) -> str | None:
-    """Runs `das`, and returns its error if it fails. Shows its notes at once, because a silent build looks like a hang."""
-    failure: list[str] = []
-
-    def relay() -> None:
-        assert process.stderr is not None
-        with process.stderr as lines:
-            for line in lines:
-                if failure or line.startswith('error:'):
-                    failure.append(line)
-                elif 'signs in' not in line:
-                    print(line, end='', file=sys.stderr, flush=True)
-
-    null = subprocess.DEVNULL
-    process = subprocess.Popen(command, env=env, stdin=null, stdout=null, stderr=subprocess.PIPE, errors='replace')
-    reader = threading.Thread(target=relay, daemon=True)
-    reader.start()
-    try:
-        code = process.wait(START_TIMEOUT)
-    finally:
-        process.kill()
-        process.wait()
-    # The pipe never ends if a background process has inherited it.
-    reader.join(NOTES_TIMEOUT)
-    return (''.join(failure).strip() or f'`das` exited with {code}') if code else None
-
-
-def _find_home() -> Path:
-    if os.environ.get('DAS_HOME'):
-        return Path(os.environ['DAS_HOME']).absolute()
-    here = Path.cwd()
-    if (here / '.das').exists():
-        return here / '.das'
-    for folder in here.parents:
-        if _is_private(folder / '.das'):
-            return folder / '.das'
-    state = Path(os.environ.get('XDG_STATE_HOME', ''))
-    return _find_host_folder((state if state.is_absolute() else Path.home() / '.local' / 'state') / 'das')
-
-
-def _find_host_folder(parent: Path) -> Path:
-    """Returns the folder of this host. A cluster links it to the boot, so that a renamed host still finds it."""
-    with suppress(OSError):
-        # Containers share the boot of their host. Only the first PID namespace has this name.
-        if os.readlink('/proc/self/ns/pid') == 'pid:[4026531836]':
-            return parent / Path(os.readlink(parent / f'.boot-{_read_boot_id()}')).name
-    return parent / quote(socket.gethostname(), safe='')
-
-
-def _is_private(folder: Path) -> bool:
-    try:
-        status = folder.stat()
-    except OSError:
-        return False
-    return not hasattr(os, 'getuid') or (status.st_uid == os.getuid() and not status.st_mode & 0o022)
-
-
-def _select_folder(home: Path) -> Path:
-    """Returns the folder of `das join` if its node runs here, otherwise the home itself."""
-    joined = _find_host_folder(home / 'hosts')
-    for folder in (home, joined):
-        # A user who can write to the home can name a false cluster, whose results would run code in this process.
-        if folder.exists() and not _is_private(folder):
-            hint = 'make it writable only by you (chmod go-w), or choose your own folder with DAS_HOME'
-            raise DasError(f'{folder} belongs to another user, or other users can write to it', hint=hint)
-    return joined if (joined / 'cluster.json').exists() else home
-
-
-def _read_home(home: Path, token: str | None) -> Endpoint:
-    folder = _select_folder(home)
-    return Endpoint(list_home_urls(home), _check_token(token or _read_token(folder)), home, _read_home_ca(folder))
-
-
-def _read_home_ca(folder: Path) -> str | None:
-    try:
-        return (folder / 'ca.crt').read_text()
-    except OSError:
-        return None
-
-
-def _read_login(token: str | None) -> Endpoint | None:
-    file = Path.home() / '.config' / 'das' / 'login.json'
-    try:
-        login = json.loads(file.read_bytes())
-        found = Endpoint(parse_urls(login['urls']), login['token'], ca=login.get('ca'))
-    except (FileNotFoundError, NotADirectoryError, PermissionError):
-        return None
-    except (OSError, ValueError, LookupError, TypeError, AttributeError):
-        raise DasError(f'{file} is damaged', hint='run `das login` again, or `das logout`') from None
-    if not _is_private(file.parent):
-        raise DasError(f'other users can write to {file.parent}', hint=f'run `chmod go-w {file.parent}`')
-    is_named = os.environ.get('DAS_TOKEN') or os.environ.get('DAS_TOKEN_FILE')
-    return found._replace(token=_check_token(token or (_read_token(None) if is_named else found.token)))
-
-
 def _check_token(token: str | None) -> str | None:
     # The error of `http.client` for such a header would contain the token.
     if token and not re.fullmatch(r'[ -~]+', token := token.strip()):
@@ -261,20 +136,9 @@ def _check_token(token: str | None) -> str | None:
     return token
 
 
-def _read_boot_id() -> str | None:
+def _read_token() -> str | None:
+    token, file = os.environ.get('DAS_TOKEN'), os.environ.get('DAS_TOKEN_FILE')
     try:
-        return Path('/proc/sys/kernel/random/boot_id').read_text().strip()
-    except OSError:
-        return None
-
-
-def _read_token(folder: Path | None) -> str | None:
-    if os.environ.get('DAS_TOKEN'):
-        return os.environ['DAS_TOKEN']
-    named = os.environ.get('DAS_TOKEN_FILE')
-    try:
-        return Path(named or (folder or _select_folder(_find_home())) / 'token').read_text().strip() or None
+        return token or (Path(file).read_text().strip() if file else None) or None
     except OSError as error:
-        if named:
-            raise DasError(f'the file of DAS_TOKEN_FILE cannot be read: {error}') from None
-        return None
+        raise DasError(f'the file of DAS_TOKEN_FILE cannot be read: {error}') from None

@@ -12,7 +12,6 @@ from contextlib import ExitStack, suppress
 from typing import Any
 
 from .connection import NETWORK_ERRORS, Connection
-from .discovery import list_home_nodes
 from .errors import DasError, NotReachable, Refused
 from .notes import show_notes
 from .workspace import Proof
@@ -77,7 +76,7 @@ class FileService:
         reply = connection.repeat(
             lambda url: connection.request_once(url, 'GET', '/v1/nodes'), patience=0, may_start=False
         )
-        return {node['name'] for node in json.loads(reply)['nodes']} <= set(list_home_nodes(home))
+        return {node['name'] for node in json.loads(reply)['nodes']} <= set(connection.endpoint.own_nodes)
 
     def _watch(self) -> None:
         try:

@@ -15,7 +15,6 @@ from typing import Any
 
 from .bundle import Bundle
 from .connection import Connection
-from .discovery import list_home_nodes
 from .errors import DasError, Refused
 from .file_service import FileService
 from .frozen import ORIGINS, to_frozen_name
@@ -103,7 +102,7 @@ class InPlace:
         defaults = connection.call('GET', '/v1/job-defaults')
         owner = {name: defaults[name] for name in ('cluster', 'user')}
         _end_missed_proofs(connection, folder, owner)
-        if own_nodes := connection.endpoint.home and list_home_nodes(connection.endpoint.home):
+        if own_nodes := list(connection.endpoint.own_nodes[:64]):
             spec = {**spec, 'ownNodes': own_nodes}
         content = {**fields, **owner, 'params': spec.get('params', {}), 'grants': self._grants}
         proof = Proof(folder, content, is_session=is_session)

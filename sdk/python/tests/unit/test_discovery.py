@@ -3,85 +3,114 @@
 
 import json
 import os
-import re
 import socket
+import subprocess
 import sys
 from types import SimpleNamespace
 from unittest import mock
 
-from support import ClientTest
+from support import ClientTest, Handler
 
-from das_node import Cluster, DasError, NotReachable
+from das_node import Cluster, NotReachable
 from das_node.connection import Connection
-from das_node.discovery import _read_boot_id, find_cluster, select_addresses, start_cluster
+from das_node.discovery import find_cluster, select_addresses
 
 NOWHERE = 'http://127.0.0.1:1'
 
 
-class Discovery(ClientTest):
-    def write_state(self, boot, url=NOWHERE, started=''):
-        node = {'rest': url, 'state': 'ready', 'process': {'pid': os.getpid(), 'started': started}}
-        state = {'state': 'ready', 'machine': {'boot': boot}, 'nodes': [node, {}]}
-        (self.home / 'cluster.json').write_text(json.dumps(state))
-        (self.home / 'token').write_text('secret\n')
+class Node(Handler):
+    def do_GET(self):
+        self.reply('{"nodes": []}')
 
-    def install_das(self, script):
-        (self.home / 'das').write_text(f'#!/bin/sh\nPATH=/usr/bin:/bin\ncd "{self.home}"\n{script}')
+
+class Discovery(ClientTest):
+    def install_das(self, script='cat answer'):
+        text = f'#!/bin/sh\nPATH=/usr/bin:/bin\ncd "{self.home}"\necho "$* $DAS_TOKEN" >>calls\n{script}'
+        (self.home / 'das').write_text(text)
         (self.home / 'das').chmod(0o700)
         os.environ['PATH'] = str(self.home)
 
-    def test_the_nearest_home_counts_unless_variables_are_set(self):
-        self.write_state(_read_boot_id())
-        self.assertEqual(find_cluster(), ([NOWHERE], 'secret', self.home, None))
-        os.environ['DAS_URL'] = 'http://a:1/, http://b:2'
-        self.assertEqual(find_cluster(), (['http://a:1', 'http://b:2'], 'secret', None, None))
-        self.assertEqual(find_cluster('http://c:3', 'given'), (['http://c:3'], 'given', None, None))
+    def start_node(self, url=NOWHERE):
+        """Returns a process that `das` names as the node with this address."""
+        node = subprocess.Popen(['/bin/cat'], stdin=subprocess.PIPE)
+        self.addCleanup(node.communicate)
+        answer = {'urls': [url], 'token': 'secret', 'home': str(self.home), 'processes': {url: node.pid}}
+        (self.home / 'answer').write_text(json.dumps(answer))
+        return node
 
-    def test_without_a_cluster_the_error_lists_the_places(self):
-        self.write_state('an earlier boot')
-        with self.assertRaisesRegex(NotReachable, f'DAS_URL.*{re.escape(str(self.home))}.*das up'):
+    def list_calls(self):
+        return (self.home / 'calls').read_text().splitlines()
+
+    def test_das_is_asked_once_while_its_nodes_run(self):
+        self.install_das()
+        node = self.start_node()
+        for _ in range(2):
+            self.assertEqual(find_cluster()[:3], ([NOWHERE], 'secret', self.home))
+        self.assertEqual(self.list_calls(), ['open --credentials '])
+        node.kill()
+        node.wait()
+        find_cluster()
+        self.assertEqual(len(self.list_calls()), 2)
+
+    def test_das_is_asked_only_for_what_is_not_given(self):
+        self.install_das()
+        self.start_node()
+        os.environ['DAS_URL'] = 'http://a:1/, http://b:2'
+        self.assertEqual(find_cluster(token='given')[:3], (['http://a:1', 'http://b:2'], 'given', None))
+        find_cluster()
+        find_cluster('https://c', 'given')
+        expected = ['open --credentials --url=http://a:1,http://b:2 ', 'open --credentials --url=https://c given']
+        self.assertEqual(self.list_calls(), expected)
+
+    def test_without_das_the_error_names_both_remedies(self):
+        with self.assertRaisesRegex(NotReachable, '(?s)DAS_URL.*`das` on the PATH'):
             Cluster()
 
     def test_a_start_shows_its_notes_while_it_runs(self):
-        self.install_das('echo building >&2; timeout 60 sh -c "until [ -e building ]; do sleep 0.05; done"')
+        self.start_node()
+        self.install_das(
+            'echo building >&2; timeout 60 sh -c "until [ -e building ]; do sleep 0.05; done" && cat answer'
+        )
         stderr = SimpleNamespace(write=lambda text: (self.home / text.strip()).touch(), flush=lambda: None)
         with mock.patch.object(sys, 'stderr', stderr):
-            self.assertEqual(start_cluster(find_cluster()).home, self.home)
+            self.assertEqual(find_cluster().home, self.home)
 
     def test_a_failed_start_reports_the_error_and_the_hint_of_das(self):
         self.install_das('echo error: no Postgres >&2; echo hint: install it >&2; exit 1')
-        with self.assertRaisesRegex(NotReachable, r'; error: no Postgres\nhint: install it$'):
+        with self.assertRaisesRegex(NotReachable, r'found: no Postgres\nhint: install it$'):
             Cluster()
 
-    def test_a_home_that_others_can_write_to_is_refused(self):
-        self.home.chmod(0o777)
-        os.environ['DAS_HOME'] = str(self.home)
-        with self.assertRaisesRegex(DasError, 'other users can write'):
-            find_cluster()
-
-    def test_a_damaged_state_counts_as_no_cluster(self):
-        for text in ('', '[]', '{"state": "ready"}'):
-            with self.subTest(text):
-                (self.home / 'cluster.json').write_text(text)
-                self.assertEqual(find_cluster().urls, [])
-
-    def test_the_nodes_of_a_killed_cluster_do_not_count(self):
-        self.write_state(_read_boot_id(), started='1')
-        self.assertEqual(find_cluster().urls, [])
+    def test_the_output_of_another_program_is_refused(self):
+        for text in ('', '[]', '{"urls": []}'):
+            self.install_das(f"echo '{text}'")
+            with self.subTest(text), self.assertRaisesRegex(NotReachable, 'has printed no addresses'):
+                find_cluster()
 
     def test_no_error_shows_the_token(self):
         self.assertEqual(find_cluster(NOWHERE, 'secret\n').token, 'secret')
         with self.assertRaisesRegex(ValueError, r'^the token must be one line of ASCII characters$'):
             Cluster(NOWHERE, token='secret\nsecret')
 
-    def test_the_ports_of_a_stopped_cluster_get_no_request(self):
+    def test_the_port_of_a_stopped_node_gets_no_request(self):
+        self.install_das()
         with socket.create_server(('127.0.0.1', 0)) as stranger:
-            self.write_state(_read_boot_id(), f'http://127.0.0.1:{stranger.getsockname()[1]}')
+            node = self.start_node(f'http://127.0.0.1:{stranger.getsockname()[1]}')
             connection = Connection(find_cluster())
-            (self.home / 'cluster.json').unlink()
+            node.kill()
+            node.wait()
             self.assertRaises(NotReachable, connection.list_nodes)
             stranger.setblocking(False)
             self.assertRaises(BlockingIOError, stranger.accept)
+
+    def test_a_node_that_has_restarted_is_found_again(self):
+        self.install_das()
+        url = self.serve(Node)
+        node = self.start_node(url)
+        connection = Connection(find_cluster())
+        node.kill()
+        node.wait()
+        self.start_node(url)
+        self.assertEqual(connection.list_nodes(), [])
 
     def test_the_token_goes_neither_out_of_tls_nor_to_the_loopback_ports_of_another_machine(self):
         announced = ['http://127.0.0.1:1', 'http://[::1]:2', 'http://b:3', 'https://c']

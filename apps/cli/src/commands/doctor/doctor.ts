@@ -24,6 +24,7 @@ import { describeSurvival, listLeaderProblems, readSurvival } from '../cluster.j
 import { checkAddressSpace, describeUnsupportedSystem, listMissingPrograms } from '../up/prepare-machine.js';
 import { withSavedSettings } from '../up/saved-start.js';
 import { checkLimits, checkSandboxes, checkScriptTools } from './doctor-scripts.js';
+import { describePythonClient } from './doctor-client.js';
 import { checkDisk } from './doctor-disk.js';
 import { checkOpenFiles, checkProxy, findLeftovers } from './doctor-local.js';
 import { checkMqtt } from './doctor-mqtt.js';
@@ -44,6 +45,7 @@ export async function runDoctor(given: Context): Promise<void> {
     checkNodeVersion(process.versions.node, context.clock.now()),
     ...checkOpenFiles(await readFile('/proc/self/limits', 'utf8').catch(() => '')),
     ...checkProxy(context.io.env),
+    ...(await describePythonClient()),
     ...(await checkMachine(context, !mqttUrl)),
     ...(mqttUrl ? [await checkMqtt(context, mqttUrl)] : []),
     ...(await checkNatsServers(usedUrl, context.clock)),

@@ -1,0 +1,18 @@
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Finding } from './finding.js';
+
+const clientFolder = fileURLToPath(new URL('../../../../../sdk/python', import.meta.url));
+
+/** Returns the line that installs the Python client of this version. The npm package has its wheel, and a clone has its sources. */
+export async function describePythonClient(folder = clientFolder): Promise<Finding[]> {
+  const names = await readdir(folder).catch((): string[] => []);
+  const wheel = names.find((name) => name.endsWith('.whl'));
+  // The container image has neither.
+  if (wheel === undefined && !names.includes('pyproject.toml')) return [];
+  const path = join(folder, wheel ?? '');
+  const word = /^[\w./@+-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
+  const says = `to use the cluster from Python, run in your environment: python3 -m pip install ${word}`;
+  return [{ level: 'ok', what: 'client', says }];
+}
