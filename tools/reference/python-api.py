@@ -21,7 +21,7 @@ def format_signature(name: str, function: ast.FunctionDef) -> str:
     arguments = function.args
     for group in (arguments.posonlyargs, arguments.args):
         group[:] = [argument for argument in group if argument.arg != 'self']
-    parameters = ast.unparse(arguments)
+    parameters = re.sub(r'(: [^=]+)=', r'\1 = ', ast.unparse(arguments))
     result = f' -> {ast.unparse(function.returns)}' if function.returns and function.name != '__init__' else ''
     if len(name + parameters + result) <= LINE_CHARS:
         return f'{name}({parameters}){result}'

@@ -111,7 +111,7 @@ it('the port of a killed cluster gets no token', async () => {
     return writeFiles(folder, { 'home/token': token, 'home/cluster.json': JSON.stringify(state) });
   };
   await writeHome({ ...self, started: '1' });
-  await expectClients(folder, { DAS_HOME: 'home' }, /no cluster|does not respond/);
+  await expectClients(folder, { DAS_HOME: 'home' }, /no cluster|does not respond|has stopped/);
   expect([...tokens]).toEqual([]);
   await writeHome(self);
   await expectClients(folder, { DAS_HOME: 'home' });
