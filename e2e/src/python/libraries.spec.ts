@@ -11,5 +11,5 @@ describe("the libraries of Debian's Python", () => {
   it("CPython's tests of executors", () => runPytest([`${__dirname}/test_cpython.py`]));
 
   it('joblib 1.2, a grid search and Dask', () =>
-    runPytest(['joblib', 'grid_search', 'dask'].map((name) => `${__dirname}/test_${name}.py`)));
+    runPytest(['joblib', 'grid_search', 'dask', 'same_warnings'].map((name) => `${__dirname}/test_${name}.py`)));
 });

@@ -7,7 +7,7 @@ import { needs } from '@das/testing/run';
 import { repository } from '../harness.js';
 import { pythonClusterForTests, pythons, runChecked } from './pytest.js';
 
-needs('cloudpickle', 'notebook', 'pandas', 'python-build', 'scikit-learn', 'tqdm');
+needs('cloudpickle', 'notebook', 'pandas', 'pytest', 'python-build', 'scikit-learn', 'tqdm');
 
 const python = pythons.debian;
 
@@ -25,7 +25,7 @@ print(das_node.__file__)
 print(importlib.metadata.version('das-node'), importlib.util.find_spec('das'))`;
 
 describe('das_node', () => {
-  const { getEnv } = pythonClusterForTests(python, { inPlace: true, env: { HOME: createTestFolder() } });
+  const { getEnv, runPytest } = pythonClusterForTests(python, { inPlace: true, env: { HOME: createTestFolder() } });
 
   it('runs the example notebook in a kernel', async () => {
     const folder = createTestFolder();
@@ -33,6 +33,8 @@ describe('das_node', () => {
     const outputs = await runChecked([python, '-c', executeNotebook, notebook], folder, getEnv());
     for (const shown of ['100%', 'ValueError', '<table', "'gamma': 0.001"]) expect(outputs).toContain(shown);
   });
+
+  it('shows output and tracebacks under their cells', () => runPytest([`${__dirname}/test_notebook.py`]));
 
   it('works after its wheel is installed, which is small and has no module `das`', async () => {
     const folder = createTestFolder();

@@ -59,6 +59,7 @@ export const jobEventSchema = z.discriminatedUnion('event', [
     attempt: z.int(),
     stream: z.enum(['stdout', 'stderr']),
     lines: z.array(z.string().max(10_000)).max(1000),
+    unfinished: z.array(z.int()).max(1000).optional().describe('positions of the lines that no line break follows'),
   }),
   alertEventSchema,
 ]);

@@ -225,6 +225,7 @@ export const jobRecordSchema = z.object({
   items: count('number of stored items; final if sealed'),
   cut: count('number of items, counted from 0, that already belong to parts'),
   kept: count('number of items whose results come from earlier jobs').optional(),
+  rejected: count('number of committed items that the client counts as failed; only views use it').optional(),
   failure: failureSchema.optional(),
   decision: decisionSchema.optional().describe('outcome, if the job has a hook for it'),
   hookFailure: failureSchema.optional().describe('reason why the hook failed; the outcome of the job does not change'),

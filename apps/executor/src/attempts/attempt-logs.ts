@@ -30,9 +30,15 @@ export class AttemptLogs {
   readonly hear = (stream: LogStream, text: string): void => this.#addText(stream, this.#masked[stream].add(text));
 
   #addText(stream: LogStream, text: string): void {
-    const { lines, rest } = cutLines(this.#unfinishedLines[stream], text);
+    const { lines, unfinished, rest } = cutLines(this.#unfinishedLines[stream], text);
     this.#unfinishedLines[stream] = rest;
-    this.#add(stream, lines);
+    let from = 0;
+    for (const at of unfinished) {
+      this.#add(stream, lines.slice(from, at));
+      from = at + 1;
+      this.#add(stream, lines.slice(at, from), true);
+    }
+    this.#add(stream, lines.slice(from));
   }
 
   /**
@@ -42,7 +48,7 @@ export class AttemptLogs {
   finish(): Promise<void> {
     for (const stream of ['stdout', 'stderr'] as const) {
       this.#addText(stream, this.#masked[stream].end());
-      if (this.#unfinishedLines[stream] !== '') this.#add(stream, [this.#unfinishedLines[stream]]);
+      if (this.#unfinishedLines[stream] !== '') this.#add(stream, [this.#unfinishedLines[stream]], true);
       this.#unfinishedLines[stream] = '';
     }
     const notice = formatDroppedNotice(this.#budget, this.bounds);
@@ -51,15 +57,15 @@ export class AttemptLogs {
     return this.#printed ? this.context.logs.end(this.attempt) : Promise.resolve();
   }
 
-  #add(stream: LogStream, lines: readonly string[]): void {
+  #add(stream: LogStream, lines: readonly string[], isUnfinished = false): void {
     const { budget, kept } = admitLines(this.#budget, lines, this.context.clock.monotonic(), this.bounds);
     this.#budget = budget;
-    if (kept.length > 0) this.#log(stream, kept);
+    if (kept.length > 0) this.#log(stream, kept, isUnfinished);
   }
 
-  #log(stream: LogStream, lines: readonly string[]): void {
+  #log(stream: LogStream, lines: readonly string[], isUnfinished = false): void {
     const { job, part, attempt } = this.attempt;
     this.#printed = true;
-    this.context.logs.add({ job, part, attempt, node: this.context.node, stream }, lines);
+    this.context.logs.add({ job, part, attempt, node: this.context.node, stream }, lines, isUnfinished);
   }
 }

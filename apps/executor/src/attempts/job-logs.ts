@@ -6,7 +6,7 @@ import { CLOCK, EVENT_LOG, LOGGER, type Logger } from '@das/platform';
 import { Inject, Injectable } from '@nestjs/common';
 
 type LogEvent = Extract<JobEvent, { event: 'log' }>;
-type LogKey = Omit<LogEvent, 'event' | 'at' | 'lines'>;
+type LogKey = Omit<LogEvent, 'event' | 'at' | 'lines' | 'unfinished'>;
 
 const linesPerBatch = 100;
 /** Maximum size of a batch (characters). JSON needs at most six bytes for a character, so a batch stays below the payload limit of NATS. */
@@ -25,7 +25,7 @@ const notesMax = 1_000;
  */
 @Injectable()
 export class JobLogs {
-  readonly #open = new Map<string, { key: LogKey; lines: string[]; chars: number }>();
+  readonly #open = new Map<string, { key: LogKey; lines: string[]; unfinished: number[]; chars: number }>();
   /** The batches that are neither stored nor lost yet. */
   readonly #appending = new Set<Promise<void>>();
   readonly #noted = new Set<string>();
@@ -38,11 +38,13 @@ export class JobLogs {
     @Inject(LOGGER) private readonly log: Logger,
   ) {}
 
-  add(key: LogKey, lines: readonly string[]): void {
+  /** With `isUnfinished`, no line break follows the lines. */
+  add(key: LogKey, lines: readonly string[], isUnfinished = false): void {
     const name = `${key.job}/${key.part}/${key.attempt}/${key.stream}`;
     for (const line of lines) {
-      const open = this.#open.get(name) ?? { key, lines: [], chars: 0 };
+      const open = this.#open.get(name) ?? { key, lines: [], unfinished: [], chars: 0 };
       this.#open.set(name, open);
+      if (isUnfinished) open.unfinished.push(open.lines.length);
       open.lines.push(line);
       open.chars += line.length;
       if (open.lines.length >= linesPerBatch || open.chars >= charsPerBatch) this.#close(name);
@@ -86,15 +88,17 @@ export class JobLogs {
     const open = this.#open.get(name);
     this.#open.delete(name);
     if (open === undefined) return;
+    const { key, lines, unfinished } = open;
     if (this.#appending.size >= batchesMax) {
-      this.#lost += open.lines.length;
+      this.#lost += lines.length;
+      void this.note(key.job, 'lost-lines', 'Printed lines are missing, because the log is too slow. Print less.');
       return;
     }
     const appending = this.events
-      .append({ event: 'log', at: this.clock.now(), ...open.key, lines: open.lines })
+      .append({ event: 'log', at: this.clock.now(), ...key, lines, ...(unfinished.length > 0 && { unfinished }) })
       .catch((error: unknown) => {
-        this.#lost += open.lines.length;
-        this.log.debug({ job: open.key.job, err: error }, `log lines could not be stored: ${getErrorMessage(error)}`);
+        this.#lost += lines.length;
+        this.log.debug({ job: key.job, err: error }, `log lines could not be stored: ${getErrorMessage(error)}`);
       })
       .then(() => {
         this.#appending.delete(appending);

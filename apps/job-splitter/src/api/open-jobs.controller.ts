@@ -42,7 +42,7 @@ export class OpenJobsController {
   }
 
   @Serves(api.renewLease)
-  renew({ job }: RequestOf<typeof api.renewLease>) {
-    return this.leases.renew(job);
+  renew({ job, rejected }: RequestOf<typeof api.renewLease>) {
+    return this.leases.renew(job, rejected);
   }
 }

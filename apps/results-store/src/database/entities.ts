@@ -46,7 +46,9 @@ export class JobEntity {
   /** For an open job: its time limits, and the time of its last new items. `touched_at` is the last renewal of its lease. */
   @Column('json', { nullable: true }) open_input!: object | null;
   @Column('bigint') added_at!: number;
-  /** The option `keep`. */
+  /** Number of committed items that the client counts as failed. */
+  @Column('bigint') rejected!: number;
+  /** The option `keep`. Retention sets it for a job that stays because of its log or its rejected results. */
   @Column('boolean') is_kept!: boolean;
   /** For a retry: the job that has the input, the earlier jobs whose results are kept, and the number of items with such results. */
   @Column('int', { nullable: true }) input_of!: number | null;

@@ -63,6 +63,19 @@ describe('the retention of the store', () => {
     expect(await store.deleteOld(hourMs)).toEqual([gone]);
   });
 
+  it('keeps a job with keep: false as long as other jobs if it has a log or rejected results', async () => {
+    const create = () => s.create(createJobSpec({ options: { keep: false } }));
+    const [silent, printed, rejected] = [await create(), await create(), await create()];
+    await sql(`insert into events (job, kind, event) values ('${printed}', 'log', '{}')`);
+    for (const count of [2, 1]) await store.renewJob({ job: rejected, rejected: count });
+    for (const job of [silent, printed]) await store.cancelJob({ job, reason: 'enough' });
+    expect((await store.cancelJob({ job: rejected, reason: 'enough' })).job?.rejected).toBe(2);
+    const ms = 2 * limits.unkeptJobMs;
+    await sql(`update jobs set finished_at = finished_at - ${ms}, touched_at = touched_at - ${ms}`);
+    expect(await store.deleteOld(hourMs)).toEqual([silent]);
+    expect(await store.deleteOld(limits.unkeptJobMs)).toHaveLength(2);
+  });
+
   it('keeps an expired job while a retry refers to it directly or indirectly', async () => {
     const first = await s.create();
     await store.cancelJob({ job: first, reason: 'enough' });

@@ -138,6 +138,16 @@ async function hideJobs(entities: EntityManager, jobs: readonly JobKey[]): Promi
   await entities.delete(SubmissionKeyEntity, { job: Any(jobs.map(({ id }) => id)) });
 }
 
+/** Matches a `job` that its owner may want to inspect after its end. */
+const hasReport = `(job.rejected > 0 or exists (select from events where events.job = job.id and kind in ('log', 'stderr')))`;
+
+/** Gives a job with `keep: false` the retention of other jobs. Its objects still expire, because they can be large. */
+async function keepWithoutObjects(entities: EntityManager, job: JobEntity): Promise<void> {
+  await expireObjects(entities, job);
+  await entities.delete(JobObjectEntity, { job_no: job.no });
+  await entities.update(JobEntity, { no: job.no }, { is_kept: true });
+}
+
 /** Hides old jobs that no other job refers to. Old jobs, trials and jobs with `keep: false` have separate searches, each with an index. */
 function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
   return db.changeEntities(async (entities, query) => {
@@ -152,11 +162,14 @@ function hideOld(db: Database, keptMs: number): Promise<JobKey[]> {
     await hideJobs(entities, jobs);
     const trials = await selectOlder(sampleKeptMs).andWhere('job.is_sample').getMany();
     await hideJobs(entities, trials);
-    const unkept = await selectOlder(limits.unkeptJobMs)
-      .addSelect('job.code')
-      .andWhere({ touched_at: isOlderThan(limits.unkeptJobMs) })
-      .andWhere('not job.is_kept')
-      .getMany();
+    const selectUnkept = (condition: string) =>
+      selectOlder(limits.unkeptJobMs)
+        .addSelect('job.code')
+        .andWhere({ touched_at: isOlderThan(limits.unkeptJobMs) })
+        .andWhere(`not job.is_kept and ${condition}`)
+        .getMany();
+    for (const job of await selectUnkept(hasReport)) await keepWithoutObjects(entities, job);
+    const unkept = await selectUnkept(`not ${hasReport}`);
     for (const job of unkept) await expireObjects(entities, job);
     await hideJobs(entities, unkept);
     return [...jobs, ...trials, ...unkept];

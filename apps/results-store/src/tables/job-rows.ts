@@ -46,8 +46,8 @@ const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, 
   open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt"`;
 
 export type RecordRow = FactsRow &
-  Pick<JobEntity, 'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code'>;
-export const recordColumns = sql`${factColumns}, spec, failure, hook_failure, command, created_at, name, owner, code`;
+  Pick<JobEntity, 'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'>;
+export const recordColumns = sql`${factColumns}, spec, failure, hook_failure, command, created_at, name, owner, code, rejected`;
 
 /**
  * The locks on the row of a job.
@@ -123,6 +123,7 @@ function decodeJob(row: RecordRow): JobRecord {
     ...getAge(spec, createdAt, row.now),
     ...getOverdue(row, row.now),
     ...(row.kept > 0 && { kept: row.kept }),
+    ...(row.rejected > 0 && { rejected: row.rejected }),
     ...(row.failure !== null && { failure: JSON.parse(row.failure) as Failure }),
     ...(row.decision !== null && { decision: row.decision }),
     ...(row.hook_failure !== null && { hookFailure: JSON.parse(row.hook_failure) as Failure }),

@@ -16,8 +16,8 @@ export class JobLeases {
   ) {}
 
   /** Renews the lease once. @throws Fault JOB_NOT_FOUND; the faults of the store. */
-  async renew(id: string): Promise<ReplyOf<typeof renewJob>> {
-    return (await this.store.ask(renewJob, { job: await this.store.resolve(id) })).body;
+  async renew(id: string, rejected?: number): Promise<ReplyOf<typeof renewJob>> {
+    return (await this.store.ask(renewJob, { job: await this.store.resolve(id), rejected })).body;
   }
 
   /**

@@ -38,12 +38,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     functions: spec.functions,
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     ...(open && { open }),
-    items: {
-      total: record.items,
-      final: record.sealed,
-      committed: counts?.committed ?? (record.state === 'succeeded' ? record.items : 0),
-      failed: counts?.failed ?? 0,
-    },
+    items: { total: record.items, final: record.sealed, ...countItems(record, counts) },
     traceId: findTraceId(spec.traceparent),
     openParts: counts?.open ?? 0,
     ...(record.decision === undefined && !isJobEnded(record.state) && { options: pickChangeable(spec.options) }),
@@ -56,6 +51,13 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(record.decision === undefined ? {} : { decision: toDecisionView(record.decision) }),
     hookFailure: record.hookFailure,
   };
+}
+
+/** Counts the results that the client has rejected as failed items. */
+function countItems(record: JobRecord, counts: JobCounts | undefined): { committed: number; failed: number } {
+  const committed = counts?.committed ?? (record.state === 'succeeded' ? record.items : 0);
+  const rejected = Math.min(record.rejected ?? 0, committed);
+  return { committed: committed - rejected, failed: (counts?.failed ?? 0) + rejected };
 }
 
 const pickChangeable = (options: object): NonNullable<JobView['options']> =>

@@ -53,6 +53,11 @@ export const renewLease = defineApiOperation('jobs.lease', {
   summary: 'Renew the lease of an open job. A job whose lease runs out is cancelled.',
   http: 'PUT /v1/jobs/{id}/lease',
   scope: 'submit',
-  request: ofJob,
+  request: ofJob.extend({
+    rejected: wholeNumber
+      .optional()
+      .describe('number of results so far that stand for errors; the views of the job count them as failed items'),
+  }),
+  inQuery: true,
   reply: adding.reply.extend({ state: jobStateSchema, sealed: z.boolean() }),
 });

@@ -131,6 +131,7 @@ export const followEvents = defineRoute({
   request: ofJob.extend({
     follow: z.boolean().default(true).describe('continue until the job ends; with 0, return only the events so far'),
     stderr: z.boolean().default(false).describe('also send the `log` events of standard error'),
+    logs: z.boolean().default(false).describe('also send all `log` events'),
   }),
   headers: z.object({ 'Last-Event-ID': text.optional().describe('`id` of the last event received') }),
   download: { 'text/event-stream': jobEventSchema },

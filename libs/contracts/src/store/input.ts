@@ -150,7 +150,7 @@ export const sealJob = defineOperation(
 /** Records that a client still needs the job. This renews the lease of an open job, and delays the deletion of a job with `keep: false`. */
 export const renewJob = defineOperation(
   'store.renew-job',
-  z.object({ job: jobIdSchema }),
+  z.object({ job: jobIdSchema, rejected: count('see the record of the job; the highest number counts').optional() }),
   z.object({ state: jobStateSchema, sealed: z.boolean(), items: count('number of stored items') }),
 );
 

@@ -23,7 +23,7 @@ const up = [
     next_start_at double precision not null default 0, rate_revision integer not null default 0,
     is_sample boolean not null default false, is_paused boolean not null default false,
     open_input json, added_at bigint not null default ${now}, is_kept boolean not null default true,
-    owner text not null default 'admin'
+    owner text not null default 'admin', rejected bigint not null default 0
   ) with (fillfactor = 50)`,
   // Jobs that are deleted from `jobs`, but still have rows in other tables.
   `create table deleted_jobs (no integer primary key)`,

@@ -43,6 +43,8 @@ export interface MemoryJob {
   resultsOf: readonly MemoryJob[];
   /** Number of items whose results come from earlier jobs. */
   kept: number;
+  /** Number of committed items that the client counts as failed. */
+  rejected?: number;
   spec: JobSpec;
   state: JobState;
   generation: number;
@@ -172,6 +174,7 @@ export function toJobRecord(job: MemoryJob, { clock }: Pick<MemoryContext, 'cloc
   const sandboxes = job.sandboxes && [...job.sandboxes];
   return {
     ...(job.kept > 0 && { kept: job.kept }),
+    ...(job.rejected !== undefined && { rejected: job.rejected }),
     spec,
     state,
     generation,

@@ -144,6 +144,7 @@ function seal(context: MemoryContext, job: MemoryJob): void {
 export const renewJob: MemoryOperation<'renewJob'> = (context, request) => {
   const job = requireJob(context, request.job);
   job.touchedAt = context.clock.now();
+  if (request.rejected) job.rejected = Math.max(job.rejected ?? 0, request.rejected);
   return { state: job.state, sealed: job.sealed, items: job.items };
 };
 

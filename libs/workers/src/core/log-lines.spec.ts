@@ -4,14 +4,14 @@ import { logLimits } from './log-limits.js';
 describe('cutLines', () => {
   it('splits text at line ends, independently of its chunks', () => {
     const first = cutLines('', 'one\ntw');
-    expect(first).toEqual({ lines: ['one'], rest: 'tw' });
-    expect(cutLines(first.rest, 'o\n\nx')).toEqual({ lines: ['two', ''], rest: 'x' });
+    expect(first).toEqual({ lines: ['one'], unfinished: [], rest: 'tw' });
+    expect(cutLines(first.rest, 'o\n\nx')).toEqual({ lines: ['two', ''], unfinished: [], rest: 'x' });
   });
 
   it('splits a line that is too long, also before it ends', () => {
     const long = 'x'.repeat(logLimits.lineCharsMax);
-    expect(cutLines('', `${long}y\n`)).toEqual({ lines: [long, 'y'], rest: '' });
-    expect(cutLines('', `${long}y`)).toEqual({ lines: [long], rest: 'y' });
+    expect(cutLines('', `${long}y\n`)).toEqual({ lines: [long, 'y'], unfinished: [0], rest: '' });
+    expect(cutLines('', `${long}y`)).toEqual({ lines: [long], unfinished: [0], rest: 'y' });
   });
 });
 

@@ -65,14 +65,18 @@ export const formatDroppedNotice = (budget: LogBudget, bounds: LogBounds = bound
 
 /**
  * Splits text into lines. The parameter `rest` is the text after the last line break of the previous call. A line that is too long is
- * divided into several lines.
+ * divided into several lines. `unfinished` has the positions of the lines that no line break follows.
  */
-export function cutLines(rest: string, text: string): { lines: string[]; rest: string } {
-  const pieces = (rest + text).split('\n');
-  const tail = pieces.pop() ?? '';
-  const lines = pieces.flatMap(cutLong);
-  const cut = cutLong(tail);
-  return { lines: [...lines, ...cut.slice(0, -1)], rest: cut.at(-1) ?? '' };
+export function cutLines(rest: string, text: string): { lines: string[]; unfinished: number[]; rest: string } {
+  const lines: string[] = [];
+  const unfinished: number[] = [];
+  for (const line of (rest + text).split('\n'))
+    for (const [at, piece] of cutLong(line).entries()) {
+      if (at > 0) unfinished.push(lines.length - 1);
+      lines.push(piece);
+    }
+  const tail = lines.pop() ?? '';
+  return { lines, unfinished, rest: tail };
 }
 
 function cutLong(line: string): string[] {

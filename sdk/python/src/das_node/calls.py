@@ -8,7 +8,9 @@ from concurrent import futures
 from contextlib import suppress
 from typing import Any, Protocol, TypeVar
 
+from .inherited import attach_filters
 from .objects import Objects
+from .output import Cell, find_cell
 from .pickling import Encoded, encode, encode_call
 from .surroundings import Surroundings
 
@@ -24,6 +26,8 @@ class Owner(Protocol):
     is_abandoned: bool
     # True if the owner itself limits how many of its calls are in flight.
     is_paced: bool
+    # The cell of a notebook that has made the calls.
+    cell: Cell
 
     def start(self) -> Encoded | None:
         """Pickles a call that has no item yet. Returns None if it is cancelled. Raises the errors of pickling."""
@@ -97,7 +101,8 @@ class Submitted:
         since: float | None = None,
     ) -> None:
         self._future = future
-        self._unsent = [call]
+        self.cell = find_cell()
+        self._unsent = [(attach_filters(call[0]), *call[1:])]
         self._objects = objects
         self._since = time.monotonic() if since is None else since
 

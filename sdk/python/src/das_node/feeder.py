@@ -10,6 +10,7 @@ from typing import Any
 
 from .calls import Call
 from .errors import NotReachable
+from .inherited import attach_filters
 from .pickling import encode, encode_call
 from .pool import Pool
 from .tally import Tally
@@ -61,6 +62,7 @@ class Feeder:
         self._is_static = all(isinstance(iterable, (Sized, repeat)) for iterable in iterables)
         # Other iterables, such as data loaders, can yield the same array again with other contents.
         self._is_plain = all(type(iterable) in (list, tuple, range, repeat) for iterable in iterables)
+        fn = attach_filters(fn)
         self._function = encode(fn, pool.launcher.objects, self._began, FUNCTION_INLINE_MAX, is_lasting=True)
 
     def release(self, index: int) -> None:

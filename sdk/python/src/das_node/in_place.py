@@ -20,6 +20,7 @@ from .file_service import FileService
 from .frozen import ORIGINS, to_frozen_name
 from .models import ENDED, Node
 from .modules import ENTRY, Project
+from .options import merge_options
 from .pickling import to_error
 from .script_files import read_script
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, submit_job
@@ -72,7 +73,7 @@ class InPlace:
         fields = describe_surroundings(surroundings or self.capture(), self._variables)
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         code, parts = attach_bundle(self._connection, bundle)
-        return self._submit({**spec, **self._options, 'code': code}, parts, fields, trace, is_session=True)
+        return self._submit({**merge_options(spec, self._options), 'code': code}, parts, fields, trace, is_session=True)
 
     def submit_script(
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part]

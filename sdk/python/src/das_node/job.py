@@ -13,6 +13,9 @@ from typing import Any
 
 from . import wire, worker
 from .errors import WorkerCrashed
+from .inherited import adopt_logging
+from .reports import pending, start_reporting, take_report
+from .tracebacks import format_call
 
 RESULT_INLINE_MAX = 1024 * 1024
 PLAIN_TYPES = frozenset({type(None), bool, int, float})
@@ -25,6 +28,7 @@ _preparing = threading.Lock()
 
 def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
     """Returns the outcome of a call. An exception is an outcome too, unless the call has a retry left."""
+    function = args = kwargs = None
     try:
         function_text, arguments_text = item.split(' ')
         with guard:
@@ -32,11 +36,12 @@ def run_call(item: str, guard: AbstractContextManager[None] = NO_GUARD) -> str:
             args, kwargs = wire.decode(arguments_text, map_object)
         with guard:
             result = function(*args, **kwargs)
-        return encode_result(result)
+        outcome = encode_result(result)
     except BaseException as error:
         if has_retry(error):
             raise
-        return wire.ERROR_MARK + encode_result(describe(error))
+        outcome = wire.ERROR_MARK + encode_result(describe(error, function, args, kwargs))
+    return take_report(encode_error, encode_result) + outcome if pending else outcome
 
 
 def has_retry(error: BaseException) -> bool:
@@ -75,6 +80,10 @@ def load_function(text: str) -> Any:
 @cache
 def prepare_process() -> dict[str, Any] | Exception:
     """Runs the initializer once. Returns its global variables, or the error for all calls of this process."""
+    if worker.is_worker():
+        start_reporting()
+    if 'logging' in worker.params:
+        adopt_logging(worker.params['logging'])
     if 'initializer' not in worker.params:
         return {}
     try:
@@ -107,10 +116,11 @@ def store_object(data: bytes | pickle.PickleBuffer) -> str:
     return worker.put(data if isinstance(data, bytes) else data.raw())
 
 
-def describe(error: BaseException) -> tuple[str | None, str, str, str]:
-    """Returns an exception as a value, if it survives pickling, and as text."""
+def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> tuple[str | None, str, str, str]:
+    """Returns an exception as a value, if it survives pickling, and as text. `args` is None if the call was not loaded."""
     frames = error.__traceback__ and error.__traceback__.tb_next
-    trace = ''.join(traceback.format_exception(type(error), error, frames))
+    call = 'The call' if args is None else format_call(function, args, kwargs)
+    trace = f'{call} failed on {worker.node}.\n' + ''.join(traceback.format_exception(type(error), error, frames))
     try:
         message = str(error)
     except Exception:

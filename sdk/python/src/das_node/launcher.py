@@ -10,6 +10,7 @@ from typing import Any
 
 from .bundle import Bundle
 from .connection import Connection
+from .inherited import describe_logging
 from .modes import Mode
 from .objects import Objects
 from .options import count_slots
@@ -61,6 +62,8 @@ class Launcher:
             'name': _get_program_name(),
             # Without `itemsPerSlot`, a limit above the number of slots causes a note with advice for `das run`.
             **({'itemsPerSlot': 1} if self.max_workers else {}),
+            # Short calls can print all the lines that an attempt may have within one second.
+            'limits': {'logLinesPerSecond': 20_000},
             # By default, only a call whose process has died is retried. The parameter permits retries of exceptions.
             'retries': 1,
             'params': {'retries': self.keywords.get('retries', 0)},
@@ -69,6 +72,8 @@ class Launcher:
             self.objects.restore(self._initializer.objects)
             spec['params']['initializer'] = self._initializer.text
             spec['objects'] = list(self._initializer.objects)
+        if logging := describe_logging():
+            spec['params']['logging'] = logging
         return spec
 
     def _inspect_nodes(self) -> None:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import json
 import re
-import threading
+import time
 import warnings
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
+from typing import Any
 from weakref import WeakKeyDictionary
 
 from .connection import NETWORK_ERRORS, Connection
@@ -16,6 +17,10 @@ from .models import JobView
 
 # Pause between two requests for the notes of a job that runs (s).
 NOTES_PAUSE = 2.0
+# Time for which a job may wait without a warning (s).
+WAIT_SILENT_MAX = 3.0
+# The reasons to wait that follow from the job itself.
+OWN_WAITS = ('concurrency', 'rate', 'retry', 'input', 'steps')
 
 _shown: WeakKeyDictionary[Connection, set[str]] = WeakKeyDictionary()
 
@@ -43,43 +48,38 @@ class Notes:
         self._job = view['id']
         self._of_submission = view.get('notes', [])
         self._last_event = '0'
+        # Why the job waits, and since when.
+        self._wait: tuple[str, float] | None = None
 
     def show_submitted(self) -> None:
         """Warns of the notes about the submission."""
         show_notes(self._connection, self._of_submission)
 
     def show_new(self) -> None:
-        """Warns of the notes that have arrived. After a failed request, the next call gets them."""
-        path, headers = f'/v1/jobs/{self._job}/events?follow=0', {'Last-Event-ID': self._last_event}
-        stream = b''
+        """Warns of the notes that have arrived."""
+        self.show(self.fetch())
+
+    def fetch(self, *, with_logs: bool = False) -> list[dict[str, Any]]:
+        """Returns the events that have arrived. After a failed request, the next call gets them."""
+        path = f'/v1/jobs/{self._job}/events?follow=0{"&logs=1" * with_logs}'
+        headers, stream = {'Last-Event-ID': self._last_event}, b''
         with suppress(DasError, *NETWORK_ERRORS):
             stream = self._connection.repeat(
                 lambda url: self._connection.request_once(url, 'GET', path, (), headers), patience=0, may_start=False
             )
         fields = [line.partition(b': ') for line in stream.split(b'\n')]
         self._last_event = next((value.decode() for name, _, value in fields[::-1] if name == b'id'), self._last_event)
-        events = [json.loads(value) for name, _, value in fields if name == b'data']
-        show_notes(self._connection, (event['message'] for event in events if event.get('event') == 'note'))
+        return [json.loads(value) for name, _, value in fields if name == b'data']
 
-
-class NoteWatcher:
-    """Shows the notes of a session. It has its own thread, because a filter can turn a warning into an exception."""
-
-    def __init__(self, notes: Notes, is_active: Callable[[], bool]) -> None:
-        self._notes = notes
-        self._is_active = is_active
-        self._stopped = threading.Event()
-        self._thread = threading.Thread(target=self._watch, name='das-notes', daemon=True)
-        self._thread.start()
-
-    def stop(self, patience: float) -> None:
-        """Waits up to `patience` seconds for the last notes. The cluster deletes them with the session."""
-        self._stopped.set()
-        self._thread.join(patience)
-
-    def _watch(self) -> None:
-        self._notes.show_submitted()
-        while not self._stopped.wait(NOTES_PAUSE):
-            if self._is_active():
-                self._notes.show_new()
-        self._notes.show_new()
+    def show(self, events: Sequence[Mapping[str, Any]]) -> None:
+        """Warns of the notes among the events, and of a job that has waited for some time while none of its items ran."""
+        now = time.monotonic()
+        for event in events:
+            if event['event'] == 'progress':
+                waiting = None if event['running'] else event.get('waiting')
+                text = waiting['text'] if waiting and waiting['code'] not in OWN_WAITS else None
+                self._wait = (text, self._wait[1] if self._wait else now) if text else None
+        notes = [event['message'] for event in events if event['event'] == 'note']
+        if self._wait and now - self._wait[1] >= WAIT_SILENT_MAX:
+            notes.append(f'The job waits. {self._wait[0]}')
+        show_notes(self._connection, notes)

@@ -39,6 +39,11 @@ def to_job_options(given: Mapping[str, Any]) -> dict[str, Any]:
     return options
 
 
+def merge_options(defaults: Mapping[str, Any], given: Mapping[str, Any]) -> dict[str, Any]:
+    """Returns the fields of a submission. A given limit replaces only the default of the same limit."""
+    return {**defaults, **given, 'limits': {**defaults.get('limits', {}), **given.get('limits', {})}}
+
+
 def _convert(name: str, unit: str, value: Any) -> Any:
     if unit == 'duration':
         if not isinstance(value, (int, float)):

@@ -16,6 +16,8 @@ from . import job, wire
 from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable, publish
 from .models import Failure
 from .objects import Objects
+from .output import Cell, warn_again
+from .tracebacks import add_source_lines
 
 T = TypeVar('T')
 
@@ -107,8 +109,13 @@ def encode_call(
     return Encoded(f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes)
 
 
-def decode_outcome(text: str, store: Objects) -> tuple[Any, BaseException | None]:
-    """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception."""
+def decode_outcome(text: str, store: Objects, cell: Cell = None) -> tuple[Any, BaseException | None]:
+    """Returns the result and the exception of a call. A result that cannot be unpickled becomes an exception.
+
+    Raises the warnings of the call again. In a notebook, they appear under `cell`.
+    """
+    if text[0] == wire.REPORT_MARK:
+        return _decode_reported(text, store, cell)
     try:
         if text[0] != wire.ERROR_MARK:
             return wire.decode(text, store.load), None
@@ -119,10 +126,27 @@ def decode_outcome(text: str, store: Objects) -> tuple[Any, BaseException | None
         raised = pickled and wire.decode(pickled, store.load)
     except BaseException:
         raised = None
+    trace = add_source_lines(trace)
     if not isinstance(raised, BaseException):
         raised = RemoteError(f'{type_name}: {message}', type_name=type_name, traceback=trace)
     BaseException.__setattr__(raised, '__cause__', RemoteTraceback(trace))
     return None, raised
+
+
+def _decode_reported(text: str, store: Objects, cell: Cell) -> tuple[Any, BaseException | None]:
+    _, report, outcome = text.split(wire.REPORT_MARK)
+    value, error = decode_outcome(outcome, store)
+    try:
+        warned = wire.decode(report, store.load) if report else ()
+        for pickled, base, message, file, line, times, module, imported in warned:
+            # A module that this process has imported has warned here already.
+            if imported not in sys.modules:
+                warning = decode_outcome(pickled, store)[0] if pickled else None
+                warn_again(warning if isinstance(warning, Warning) else base(message), file, line, module, times, cell)
+    except Exception as raised:
+        # The caller has added a filter with the action `error` after it made the call.
+        return None, error or raised
+    return value, error
 
 
 def to_error(failure: Failure, kind: type[DasError] = WorkerCrashed, subject: str = '') -> DasError:

@@ -134,7 +134,7 @@ class Results(Iterator[T]):
             warnings.warn(message, RuntimeWarning, stacklevel=2)
 
     def logs(self) -> str:
-        """Returns what the calls have printed, as lines `[node part] text`. It is deleted when the session ends."""
+        """Returns what the calls have printed, as lines `[node part] text`."""
         lines = []
         for job, items in list(self._tally.items.items()):
             try:
@@ -144,7 +144,8 @@ class Results(Iterator[T]):
             except Refused as error:
                 if error.code != 'JOB_NOT_FOUND':
                     raise
-                text = f'[{job}] the session has ended, and its log is deleted\n'
+                # The cluster soon deletes a session that has printed nothing.
+                text = ''
             # The job can also have run the calls of an earlier or a later `map`.
             for line in text.splitlines(True):
                 part = LOG_LINE.match(line)

@@ -15,7 +15,7 @@ from .errors import NoPython, Refused
 from .job import PYTHON
 from .models import Node
 from .modules import Modules, Project, list_files, list_included
-from .options import explain_no_python, list_fitting
+from .options import explain_no_python, list_fitting, merge_options
 from .script_files import is_archive
 from .submission import Accepted, Part, attach_bundle, get_trace_headers, submit_job
 from .surroundings import Surroundings
@@ -64,7 +64,7 @@ class Sandbox:
         self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
     ) -> Accepted:
         code, parts = attach_bundle(self._connection, bundle)
-        whole = {'python': PYTHON, **spec, **self._options, 'code': code}
+        whole = {'python': PYTHON, **merge_options(spec, self._options), 'code': code}
         try:
             return Accepted(submit_job(self._connection, whole, parts, trace))
         except Refused as error:

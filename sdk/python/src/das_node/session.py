@@ -14,10 +14,11 @@ from .calls import Call
 from .connection import NETWORK_ERRORS, Connection, read_lines
 from .errors import DasError, Refused, SessionLost
 from .models import Failure
-from .notes import Notes, NoteWatcher
 from .objects import Objects
 from .pickling import decode_outcome, to_error
 from .submission import Accepted
+from .watcher import Watcher
+from .wire import REPORT_MARK
 
 # With these codes, the job has accepted none of the items, and will accept no others.
 CLOSED_CODES = ('JOB_CLOSED', 'JOB_NOT_FOUND')
@@ -59,7 +60,7 @@ class Session:
         self._socket: socket.socket | None = None
         self._is_closed = False
         self._closing = threading.Lock()
-        self._notes = NoteWatcher(Notes(connection, job.view), self._was_active)
+        self._watcher = Watcher(connection, job.view, self._was_active)
         self._thread = threading.Thread(target=self._follow, name='das-results', daemon=True)
         self._thread.start()
 
@@ -77,7 +78,10 @@ class Session:
         body = ('"' + '"\n"'.join([item.text for item in items]) + '"\n').encode()
         # An outcome can arrive before the response.
         self.calls.update(enumerate(calls, self._count))
-        for owner in {call.owner for call in calls}:
+        owners = {call.owner for call in calls}
+        if any(owner.cell for owner in owners):
+            self._watcher.printer.place(self._count, (call.owner.cell for call in calls))
+        for owner in owners:
             owner.record(self.job, range(self._count, self._count + len(calls)))
         self._objects.restore(objects)
         path = f'/v1/jobs/{self.job}/items?{query}'
@@ -100,7 +104,7 @@ class Session:
         with self._closing:
             if not self._is_closed:
                 self._is_closed = True
-                self._notes.stop(0 if self.has_orphans else CLOSE_PATIENCE)
+                self._watcher.stop(0 if self.has_orphans else CLOSE_PATIENCE)
                 self._end_job()
                 if self._service:
                     self._service.stop()
@@ -165,6 +169,8 @@ class Session:
             raise ConnectionError('the stream of results ended early')
 
     def _handle(self, lines: list[dict[str, Any]]) -> None:
+        if any('item' in line for line in lines):
+            self._watcher.begin_outcomes(is_last=len(self.calls) <= len(lines))
         for line in lines:
             if 'item' in line:
                 # After a failover, the outcomes since the last cursor arrive again.
@@ -178,8 +184,11 @@ class Session:
         self._on_change()
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
-        value, error = (
-            decode_outcome(line['value'], self._objects) if 'value' in line else (None, to_error(line['error']))
-        )
+        text = line.get('value')
+        if text is None or REPORT_MARK in text:
+            self._watcher.catch_up()
+        value, error = decode_outcome(text, self._objects, call.owner.cell) if text else (None, to_error(line['error']))
+        if error is not None and text:
+            self._watcher.raised += 1
         if self.calls.pop(line['item'], None):
             call.owner.finish(call, value, error)

@@ -9,6 +9,8 @@ from queue import SimpleQueue
 from typing import Any, Optional
 
 from .calls import Call
+from .output import find_cell
+from .tracebacks import name_item
 
 # The position of a call, its result, and its exception.
 Outcome = tuple[int, Any, Optional[BaseException]]
@@ -21,6 +23,7 @@ class Tally:
 
     def __init__(self, total: int | None, bar: Any) -> None:
         self.is_abandoned = False
+        self.cell = find_cell()
         self.total = total
         self.done = 0
         self.failed = 0
@@ -48,6 +51,8 @@ class Tally:
         self.is_placed.set()
 
     def finish(self, call: Call, value: Any, error: BaseException | None) -> None:
+        if error is not None:
+            name_item(error, call.index)
         with self._lock:
             self.done += 1
             self.failed += error is not None

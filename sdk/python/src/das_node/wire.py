@@ -2,7 +2,9 @@
 
     value   = (base64 of a pickle | "@" digest of a pickle) {"," digest of a buffer}
     item    = value of the function " " value of (args, kwargs)
-    outcome = value of the result | "!" value of (value of the exception or None, type name, message, traceback)
+    outcome = [report] (value of the result | "!" value of (value of the exception or None, type name, message, traceback))
+    report  = "~" [value of a list of warnings] "~"; only if the call has printed or warned
+    warning = (value of the object or None, nearest built-in class, message, file, line, count, module, imported module)
 
 A digest is the SHA-256 of an object in the cluster. Large buffers, such as the bytes of arrays, are separate objects.
 So each is stored once, whatever value contains it, and the pickle never holds a copy.
@@ -17,6 +19,7 @@ from typing import Any
 
 PROTOCOL = 5
 ERROR_MARK = '!'
+REPORT_MARK = '~'
 # Each object costs a request and an open file. So smaller buffers, and any further ones, stay in the pickle.
 BUFFER_BYTES_MIN = 64 * 1024
 BUFFERS_MAX = 32

@@ -5,9 +5,10 @@ import { seal } from '../input.js';
 import { moveJob } from '../move-job.js';
 import type { StoreOperation } from '../operation.js';
 
-export const renewJob: StoreOperation<'renewJob'> = async (db, { job }) => {
+export const renewJob: StoreOperation<'renewJob'> = async (db, { job, rejected = 0 }) => {
   const [row] = await db.query<Pick<FactsRow, 'state' | 'sealed' | 'items'>>(
-    sql`update jobs set touched_at = ${nowMs} where id = ${job} returning state, sealed, items`,
+    sql`update jobs set touched_at = ${nowMs}, rejected = greatest(rejected, ${rejected}) where id = ${job}
+      returning state, sealed, items`,
   );
   return requireRow(job, row);
 };

@@ -39,12 +39,12 @@ export class EventsController {
    */
   @Serves(api.followEvents)
   async followEvents(
-    { job: id, follow, stderr }: RequestOf<typeof api.followEvents>,
+    { job: id, follow, stderr, logs }: RequestOf<typeof api.followEvents>,
     @Req() request: Request,
     @Res() response: Response,
   ): Promise<void> {
     const after = parseLastEventId(request);
-    const kinds = stderr ? ([...eventKinds, 'stderr'] as const) : eventKinds;
+    const kinds = [...eventKinds, ...(logs ? logKinds : []), ...(stderr ? (['stderr'] as const) : [])];
     const { job } = (await this.store.readJob(id)).record.spec;
     response.set({ 'Cache-Control': 'no-store', 'X-Accel-Buffering': 'no' }).type('text/event-stream');
     if (!follow) {

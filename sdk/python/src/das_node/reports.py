@@ -1,0 +1,86 @@
+"""Runs in a worker. Collects what the caller must see before the outcome of a call: its warnings, and whether it printed.
+
+The printed text itself travels in the log of the job. A call that neither prints nor warns runs no code of this module.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+import traceback
+import warnings
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from typing import Any, TextIO
+
+from . import wire
+
+# Number of different warnings of one call. Further ones are printed.
+WARNINGS_MAX = 100
+# `_IONBF` of the C library.
+UNBUFFERED = 2
+
+# The warnings since the last report, each with its count and modules. The key None means that something was printed.
+pending: dict[tuple[type[Warning], str, str, int] | None, list[Any]] = {}
+
+
+def start_reporting() -> None:
+    """Records all warnings of this process, because the filters of the caller decide which of them appear."""
+    warnings.resetwarnings()
+    warnings.simplefilter('always')
+    warnings.showwarning = partial(_record_warning, os.getpid(), warnings.showwarning)
+    _watch_streams()
+    # C would keep its output for a pipe in a buffer, which is lost when the worker is stopped.
+    with suppress(ImportError, OSError, ValueError):
+        import ctypes
+
+        libc = ctypes.CDLL(None)
+        libc.setvbuf(ctypes.c_void_p.in_dll(libc, 'stdout'), None, UNBUFFERED, ctypes.c_size_t(0))
+
+
+def take_report(encode_warning: Callable[[Warning, str], str | None], encode: Callable[[object], str]) -> str:
+    """Returns the text that precedes the outcome, and starts the next report."""
+    taken = [(key, pending.pop(key, None)) for key in list(pending)]
+    _watch_streams()
+    warned = []
+    for key, entry in taken:
+        if key and entry:
+            (category, message, file, line), (warning, times, *modules) = key, entry
+            base = next(kind for kind in category.__mro__ if kind.__module__ == 'builtins')
+            warned.append((encode_warning(warning, message), base, message, file, line, times, *modules))
+    return wire.REPORT_MARK + (encode(warned) if warned else '') + wire.REPORT_MARK
+
+
+def _record_warning(
+    pid: int, show: Callable[..., None], warning: Any, category: type[Warning], file: str, line: int, *more: Any
+) -> None:
+    key = (category, str(warning), file, line)
+    # A process that the call has forked sends no report.
+    if os.getpid() != pid or (key not in pending and len(pending) >= WARNINGS_MAX):
+        return show(warning, category, file, line, *more)
+    if key not in pending:
+        pending[key] = [warning, 0, *_find_modules(file)]
+    pending[key][1] += 1
+
+
+def _find_modules(file: str) -> tuple[str, str | None]:
+    """Returns the module of a warning, which filters match, and the module that is being imported, if there is one."""
+    frames = [frame for frame, _ in traceback.walk_stack(sys._getframe())]
+    named = (frame.f_globals.get('__name__', '<string>') for frame in frames if frame.f_code.co_filename == file)
+    specs = (frame.f_globals.get('__spec__') for frame in frames if frame.f_code.co_name == '<module>')
+    importing = (spec.name for spec in specs if spec and getattr(spec, '_initializing', False))
+    return str(next(named, file.removesuffix('.py'))), next(importing, None)
+
+
+def _watch_streams() -> None:
+    for stream in (sys.__stdout__, sys.__stderr__):
+        if stream is not None:
+            vars(stream).setdefault('write', partial(_write_first, stream))
+
+
+def _write_first(stream: TextIO, text: str) -> int:
+    """Replaces `write` only until its first use, so that further output costs nothing."""
+    pending[None] = []
+    vars(stream).pop('write', None)
+    return type(stream).write(stream, text)
