@@ -46,7 +46,10 @@ const factColumns = sql`no, id, state, generation, sealed, items, cut, retries, 
   open_input as "openInput", touched_at as "touchedAt", added_at as "addedAt"`;
 
 export type RecordRow = FactsRow &
-  Pick<JobEntity, 'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'>;
+  Pick<
+    JobEntity,
+    'spec' | 'failure' | 'hook_failure' | 'command' | 'created_at' | 'name' | 'owner' | 'code' | 'rejected'
+  >;
 export const recordColumns = sql`${factColumns}, spec, failure, hook_failure, command, created_at, name, owner, code, rejected`;
 
 /**
