@@ -38,6 +38,7 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 | \`PART_RETURNED\` | Nodes returned a part repeatedly without running it. The message contains the last reason. |
 | \`SCRIPT_IMPORT\` | The script cannot be imported. The job fails at once. |
 | \`JOB_CANCELLED\` | The job was cancelled. |
+| \`JOB_LEASE_EXPIRED\` | An open job was cancelled, because its client did not renew the lease. The client can send the missing items to a new job. |
 | \`JOB_TIME_LIMIT\` | The job did not end before its deadline (\`--deadline\`). Finished items are kept; \`das retry\` runs the others. |
 | \`JOB_RESTARTED\` | A later attempt of \`split\` returned different items, so the job restarted from zero. Clients that follow the results receive this code. |
 `;

@@ -10,7 +10,7 @@ const parameters = new Set(['name', 'max_workers']);
 
 /** The names that differ from the flags. In Python, `timeout` is the time for which the caller waits. */
 const names = { placement: 'labels', concurrency: 'max_workers', timeoutMs: 'call_timeout' };
-/** The defaults that differ from those of a job. */
+/** The defaults that differ from the defaults of a job. */
 const fallbacks = { retries: 'one retry after a crash or a timeout, and none after an exception', venv: 'none' };
 
 /** The type of each unit, and how a value is written. */

@@ -35,7 +35,7 @@ export const getOverdue = (job: OpenTimes, now: number): Pick<JobRecord, 'isOver
 
 /** Returns the reason for the cancellation of a job whose lease has run out. */
 export const createLeaseFailure = ({ leaseMs }: OpenInput): Failure => ({
-  code: 'JOB_CANCELLED',
+  code: 'JOB_LEASE_EXPIRED',
   message: `the client of this open job has not renewed its lease for ${formatDuration(leaseMs)}`,
   hint: 'follow the results while the job runs, or submit it with a larger input.open.leaseMs',
 });

@@ -24,6 +24,7 @@ from .launcher import Launcher
 from .modes import select_mode
 from .objects import Objects
 from .options import check_keywords, count_slots
+from .patience import retry_until
 from .pickling import Ref, encode
 from .pool import Pool
 from .progress import create_bar, format_table
@@ -139,10 +140,11 @@ class Cluster:
         if errors not in ('raise', 'return'):
             raise ValueError(f"errors must be 'raise' or 'return', not {errors!r}")
         keywords = check_keywords({**options, 'max_workers': max_workers})
-        pool = self._take_spare_pool(keywords) or self._create_own_pool(keywords=keywords)
         total = count_calls(iterables)
         tally = Tally(total, create_bar(progress, getattr(fn, '__name__', 'map'), total))
-        feeder = Feeder(pool, tally, fn, iterables)
+        with retry_until(None if timeout is None else time.monotonic() + timeout):
+            pool = self._take_spare_pool(keywords) or self._create_own_pool(keywords=keywords)
+            feeder = Feeder(pool, tally, fn, iterables)
         raises = errors == 'raise'
         return Results(
             feeder, ordered=ordered, raises=raises, timeout=timeout, on_end=lambda: self._spare_pools.append(pool)
@@ -174,7 +176,7 @@ class Cluster:
     ) -> Job:
         """Submits a script or a folder, as `das run` does. Items and parameters must be JSON.
 
-        `options` are those of `Cluster`, and the fields of a submission in snake case, such as `deadline_ms`.
+        `options` are the keywords of `Cluster`, and the fields of a submission in snake case, such as `deadline_ms`.
         Archives and WebAssembly always run in a sandbox.
         """
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)

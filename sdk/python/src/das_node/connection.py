@@ -6,7 +6,9 @@ import json
 import os
 import socket
 import ssl
+import threading
 import time
+import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
@@ -15,18 +17,21 @@ from urllib.parse import urlsplit
 from weakref import WeakSet, finalize
 
 from .discovery import Endpoint, select_addresses, start_cluster
-from .errors import NotReachable, Refused
+from .errors import DasWarning, NotReachable, Refused
 from .forks import reset_now_and_after_fork
 from .models import Node
+from .patience import should_retry
 from .trust import create_context, explain_certificate
 
 T = TypeVar('T')
 
 # A node that is silent for this time counts as lost (s). It is well below the lease of a session.
 SILENCE_MAX = 15.0
-# Time for which a request is repeated (s). A failover of the database takes up to 35 s.
-PATIENCE = 60.0
+# Time after which the user learns that no node responds (s).
+WARN_AFTER = 10.0
+# The shortest and the longest pause after all nodes have failed (s).
 ROUND_PAUSE = 0.25
+ROUND_PAUSE_MAX = 3.0
 NODES_MAX_AGE = 5.0
 RETRYABLE_STATUSES = (408, 502, 503, 504)
 NETWORK_ERRORS = (OSError, HTTPException)
@@ -37,6 +42,10 @@ class Connection:
 
     def __init__(self, endpoint: Endpoint) -> None:
         self.endpoint = endpoint
+        # How often all nodes have failed a request.
+        self.breaks = 0
+        # The first thread that notices a break takes this lock. So each break causes one warning.
+        self._unwarned = threading.Lock()
         self._current = 0
         self._learned: set[str] = set()
         self._has_responded = False
@@ -87,12 +96,13 @@ class Connection:
         with self.open(url, method, path, body, headers) as (response, _):
             return response.read()
 
-    def repeat(self, attempt: Callable[[str], T], *, patience: float = PATIENCE, may_start: bool = True) -> T:
+    def repeat(self, attempt: Callable[[str], T], *, patience: float | None = None, may_start: bool = True) -> T:
         """Calls `attempt` with one node after the other, until it succeeds or has failed for `patience` seconds.
 
+        Without `patience`, the module `patience` decides, and a long break causes a warning.
         With `may_start`, starts the cluster of this machine if it does not run, for example because it was idle.
         """
-        deadline, has_asked = None, False
+        failed_at, has_asked = None, False
         refused: NotReachable | None = None
         while True:
             urls, first, reason = self.endpoint.urls, self._current, None
@@ -104,17 +114,29 @@ class Connection:
                         raise
                     if isinstance(error, ssl.SSLCertVerificationError):
                         refused = explain_certificate(urls[index % len(urls)], error)
-                    reason, self._current = str(error) or repr(error), (index + 1) % len(urls)
-                    deadline = deadline or time.monotonic() + patience
+                    reason, self._current = error, (index + 1) % len(urls)
+                    failed_at = failed_at or time.monotonic()
+            self.breaks += 1
             if may_start and not has_asked and self.endpoint.home is not None and refused is None:
                 self.endpoint, has_asked = start_cluster(self.endpoint), True
-            elif not self._has_responded or time.monotonic() >= (deadline or 0):
+            elif not self._pause(reason, time.monotonic() - (failed_at or 0), patience):
                 hint = 'check the cluster with `das status`, or start it with `das up`'
-                raise refused or NotReachable(f'no node responds at {", ".join(urls)} ({reason})', hint=hint)
-            else:
-                time.sleep(ROUND_PAUSE)
-                # Only `das` knows the new process of a node that restarts.
-                has_asked = any(map(self.endpoint.is_running, urls))
+                raise refused or NotReachable(self._describe_break(reason), hint=hint)
+
+    def _pause(self, reason: Exception | None, failed_for: float, patience: float | None) -> bool:
+        """Waits before the next round of a request. Returns false instead if there shall be none."""
+        is_stopped = self.endpoint.home is not None and isinstance(reason, ConnectionRefusedError)
+        retries = should_retry(failed_for, is_stopped=is_stopped) if patience is None else failed_for < patience
+        if not (retries and self._has_responded):
+            return False
+        if patience is None and failed_for >= WARN_AFTER and self._unwarned.acquire(blocking=False):
+            message = f'{self._describe_break(reason)}. The client keeps trying; Ctrl-C stops it'
+            warnings.warn_explicit(message, DasWarning, 'das_node', 0)
+        time.sleep(min(max(ROUND_PAUSE, failed_for / 50), ROUND_PAUSE_MAX))
+        return True
+
+    def _describe_break(self, reason: Exception | None) -> str:
+        return f'no node responds at {", ".join(self.endpoint.urls)} ({str(reason) or repr(reason)})'
 
     @contextmanager
     def open(
@@ -126,6 +148,8 @@ class Connection:
             self._has_responded = True
             if response.status >= 300:
                 raise _parse_problem(response.status, response.read())
+            if self._unwarned.locked():
+                self._unwarned = threading.Lock()
             yield response, sock
         finally:
             if response.isclosed() and http.sock is not None:

@@ -52,13 +52,12 @@ class Objects:
         is_array = hasattr(array, '__array_interface__')
         digest = self._identify(array, view, since) if is_array else sha256(view).hexdigest()
         self._ensure_stored(digest, view)
-        if is_lasting:
-            digest = Restorable(digest)
-            digest.view = view
+        digest = Restorable(digest)
+        digest.view = view
         return digest
 
     def restore(self, digests: Iterable[str]) -> None:
-        """Stores the objects of lasting values again, if the cluster has deleted them."""
+        """Stores objects again, if the cluster has deleted them."""
         for digest in digests:
             if isinstance(digest, Restorable):
                 self._ensure_stored(str(digest), digest.view)
@@ -78,7 +77,8 @@ class Objects:
         return digest
 
     def _ensure_stored(self, digest: str, view: memoryview) -> None:
-        now = time.monotonic()
+        # The monotonic clock stands still while the machine sleeps.
+        now = time.time()
         if now - self._stored.get(digest, -TRUSTED_FOR) >= TRUSTED_FOR:
             if self._connection.call('POST', '/v1/objects/missing', {'sha256': [digest]})['sha256']:
                 self._upload(digest, view)

@@ -14,6 +14,7 @@ from .calls import Call, Future, Submitted, fail_all
 from .errors import NotReachable
 from .forks import reset_now_and_after_fork
 from .launcher import Launcher
+from .patience import retry_while
 from .pickling import OBJECTS_MAX
 from .sessions import Sessions
 
@@ -119,8 +120,9 @@ class Pool:
     def _run(self) -> None:
         while True:
             if self._sessions.count_room():
-                self._send_batch()
-            if self._sessions.end_unneeded(lambda: bool(self._queue) or not self._is_closed):
+                with retry_while(self._is_batch_wanted):
+                    self._send_batch()
+            if self._sessions.end_unneeded(lambda: bool(self._queue) or not self._is_closed, self._put_back):
                 self._wake()
             with self._lock:
                 if not self._queue and not self._sessions.all:
@@ -128,13 +130,21 @@ class Pool:
                     return
             self._wakeups.get()
 
+    def _is_batch_wanted(self) -> bool:
+        return any(not call.owner.is_abandoned for call in self._batch)
+
+    def _put_back(self, calls: list[Call]) -> None:
+        with self._lock:
+            self._queue.extendleft(reversed(calls))
+
     def _send_batch(self) -> None:
         try:
             self._fill_batch()
             if self._batch:
-                self._sessions.send(self._batch, lambda calls: self._queue.extendleft(reversed(calls)))
+                self._sessions.send(self._batch, self._put_back)
         except BaseException as error:
-            fail_all(self._batch + (self._take_queued() if isinstance(error, NotReachable) else []), error)
+            is_final = isinstance(error, NotReachable) and self._is_batch_wanted()
+            fail_all(self._batch + (self._take_queued() if is_final else []), error)
             self._wake()
         self._batch = []
 

@@ -13,6 +13,7 @@ from typing import TypeVar, cast
 
 from .errors import Refused, publish
 from .feeder import Feeder
+from .patience import retry_until
 from .progress import format_table
 from .tally import Outcome
 
@@ -45,7 +46,7 @@ class Results(Iterator[T]):
         self._read = 0
         self._is_over = False
         try:
-            feeder.feed()
+            self._feed()
         except BaseException:
             self.cancel()
             raise
@@ -92,7 +93,7 @@ class Results(Iterator[T]):
         feeder = self._feeder
         while not self._tally.is_abandoned:
             if (self._read % 500 == 0 or self._tally.outcomes.empty()) and feeder.is_hungry():
-                feeder.feed()
+                self._feed()
             if feeder.is_exhausted and self._read == feeder.count:
                 raise feeder.error or StopIteration
             outcome = self._early.pop(self._read, None) or self._receive()
@@ -103,6 +104,10 @@ class Results(Iterator[T]):
                 feeder.release(outcome[0])
                 return outcome
         raise CancelledError
+
+    def _feed(self) -> None:
+        with retry_until(self._deadline):
+            self._feeder.feed()
 
     def _receive(self) -> Outcome | None:
         try:

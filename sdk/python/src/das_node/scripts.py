@@ -18,6 +18,7 @@ from .file_service import FileService
 from .models import ENDED, JobView
 from .modes import Mode
 from .notes import NOTES_PAUSE, Notes
+from .patience import retry_until
 from .pickling import to_error
 from .submission import Part
 from .workspace import end_proof, find_proof_folder
@@ -66,7 +67,7 @@ class Job:
         """Waits until the job has ended, or raises `TimeoutError`. Ctrl-C cancels a job that `run` has returned."""
         began = noted_at = time.monotonic()
         try:
-            while self.state not in ENDED:
+            while self._read_state(None if timeout is None else began + timeout) not in ENDED:
                 waited = time.monotonic() - began
                 if timeout is not None and waited >= timeout:
                     raise TimeoutError(f'the job {self.id} is still {self._view["state"]}')
@@ -81,6 +82,10 @@ class Job:
         if self.state != 'cancelled':
             self._notes.show_new()
         return self
+
+    def _read_state(self, deadline: float | None) -> str:
+        with retry_until(deadline):
+            return self.state
 
     def results(self) -> Iterator[Any]:
         """Waits for the job, and yields its result in input order. Raises `DasError` unless the job has succeeded."""

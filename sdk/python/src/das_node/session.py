@@ -15,6 +15,7 @@ from .connection import NETWORK_ERRORS, Connection, read_lines
 from .errors import DasError, Refused, SessionLost
 from .models import Failure
 from .objects import Objects
+from .patience import retry_while
 from .pickling import decode_outcome, to_error
 from .submission import Accepted
 from .watcher import Watcher
@@ -46,6 +47,8 @@ class Session:
         self.end: DasError | None = None
         # True if the job runs calls whose owners have given up.
         self.has_orphans = False
+        # True if the cluster has ended the job, because it has not heard from this client. The calls must be sent again.
+        self.is_expired = False
         self._connection = connection
         self._objects = objects
         self._on_change = on_change
@@ -138,9 +141,11 @@ class Session:
 
     def _follow(self) -> None:
         try:
-            while self.end is None and not self._is_closed:
-                self._connection.repeat(self._read_outcomes, may_start=False)
+            with retry_while(lambda: not self._is_closed):
+                while self.end is None and not self._is_closed:
+                    self._connection.repeat(self._read_outcomes, may_start=False)
         except BaseException as error:
+            self.is_expired = isinstance(error, Refused) and error.code == 'JOB_NOT_FOUND'
             self.end = SessionLost(f'the results of the job {self.job} are unavailable: {error}')
             self.end.__cause__ = error
             self.has_orphans = not isinstance(error, Refused)
@@ -180,6 +185,7 @@ class Session:
                 self._cursor = line['cursor']
             elif 'end' in line:
                 failure = line['end'].get('error') or Failure(code='JOB_ENDED', message=line['end']['state'])
+                self.is_expired = failure['code'] == 'JOB_LEASE_EXPIRED'
                 self.end = to_error(failure, SessionLost, f'the job {self.job} ended before the call: ')
         self._on_change()
 
@@ -190,5 +196,8 @@ class Session:
         value, error = decode_outcome(text, self._objects, call.owner.cell) if text else (None, to_error(line['error']))
         if error is not None and text:
             self._watcher.raised += 1
+        if isinstance(error, Refused) and error.code == 'OBJECT_NOT_FOUND':
+            # This raises if the job was deleted with its results during a break. The call is then sent again.
+            self._connection.request('GET', f'/v1/jobs/{self.job}')
         if self.calls.pop(line['item'], None):
             call.owner.finish(call, value, error)

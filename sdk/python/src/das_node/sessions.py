@@ -49,7 +49,7 @@ class Sessions:
         del calls[room:]
         if not calls:
             return
-        session, is_new = self._current, self._current is None
+        session, is_new, breaks = self._current, self._current is None, self._launcher.connection.breaks
         if session is None:
             launcher, job = self._launcher, self._launcher.open_job(bundle, identity[1])
             session = Session(launcher.connection, launcher.objects, job, self._on_change)
@@ -64,17 +64,21 @@ class Sessions:
             self._current = None
             calls[:] = session.take_unconfirmed()
             session.has_orphans |= not isinstance(error, Refused)
-            if is_new or not isinstance(error, Refused) or error.code not in CLOSED_CODES:
+            # Only a break explains why a new session is closed already. Otherwise, the next one would be closed too.
+            is_futile = is_new and breaks == self._launcher.connection.breaks
+            if is_futile or not isinstance(error, Refused) or error.code not in CLOSED_CODES:
                 raise
             if calls:
                 self.send(calls, put_back)
 
-    def end_unneeded(self, expects_calls: Callable[[], bool]) -> bool:
+    def end_unneeded(self, expects_calls: Callable[[], bool], put_back: Callable[[list[Call]], None]) -> bool:
         """Ends the sessions that are lost, and those that have no wanted calls and will get no more. Returns if it did."""
         self._remove_abandoned()
         before = list(self.all)
         for session in before:
-            if session.end:
+            if session.end and session.is_expired:
+                put_back(session.take())
+            elif session.end:
                 fail_all(session.take(), session.end)
             if not session.calls and not (session is self._current and session.is_usable and expects_calls()):
                 session.close()

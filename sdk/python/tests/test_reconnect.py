@@ -1,0 +1,93 @@
+"""A break of the network between the client and the cluster. The limits are short, so a few seconds exceed all of them."""
+
+import os
+import socket
+import threading
+from concurrent import futures
+from contextlib import suppress
+from socketserver import BaseRequestHandler, ThreadingTCPServer
+from urllib.parse import urlsplit
+
+import pytest
+from helpers import TIMEOUT, create_name, hold, is_held, wait_until
+
+from das_node import Cluster, DasWarning, connection, launcher, patience, worker
+
+
+class Link(ThreadingTCPServer):
+    """Forwards connections to a node, unless it is broken."""
+
+    daemon_threads = True
+
+    def __init__(self, node):
+        super().__init__(('127.0.0.1', 0), Forward)
+        self.node, self.is_broken, self.sockets = (node.hostname, node.port), False, []
+
+    def cut(self):
+        self.is_broken = True
+        for one in self.sockets:
+            with suppress(OSError):
+                one.shutdown(socket.SHUT_RDWR)
+
+
+class Forward(BaseRequestHandler):
+    def handle(self):
+        with socket.create_connection(self.server.node) as node:
+            self.server.sockets += [self.request, node]
+            if not self.server.is_broken:
+                threading.Thread(target=copy, args=(self.request, node), daemon=True).start()
+                copy(node, self.request)
+
+
+def copy(source, target):
+    with suppress(OSError):
+        while data := source.recv(65536):
+            target.sendall(data)
+        target.shutdown(socket.SHUT_RDWR)
+
+
+@pytest.fixture
+def link(cluster, monkeypatch):
+    monkeypatch.setattr(launcher, 'LEASE_MS', 3_000)
+    monkeypatch.setattr(patience, 'PATIENCE', 0)
+    monkeypatch.setattr(connection, 'WARN_AFTER', 0)
+    monkeypatch.setattr(connection, 'select_addresses', lambda *args, **kwargs: [])
+    with Link(urlsplit(os.environ['DAS_URL'].split(',')[0])) as link:
+        threading.Thread(target=link.serve_forever, args=[0.01], daemon=True).start()
+        link.cluster = Cluster(f'http://127.0.0.1:{link.server_address[1]}')
+        yield link
+        link.cluster._close(abort=True)
+        link.shutdown()
+
+
+def test_a_break_that_outlasts_the_lease_loses_no_call_and_doubles_no_result(cluster, link):
+    gate = create_name()
+
+    def run(number):
+        if number >= 3:
+            with worker.lock(gate, ttl=2, wait=TIMEOUT):
+                pass
+        return number
+
+    with pytest.warns(DasWarning, match='keeps trying') as warned, worker.lock(gate, ttl=TIMEOUT):
+        kept, deleted = (link.cluster.map(run, range(6), ordered=False, max_workers=1) for _ in range(2))
+        jobs = [cluster.job(results.job) for results in (kept, deleted)]
+        wait_until(lambda: kept.done and deleted.done)
+        link.cut()
+        late = link.cluster.submit(abs, -1)
+        assert [job.wait(TIMEOUT).state for job in jobs] == ['cancelled'] * 2
+        cluster._connection.request('POST', f'/v1/jobs/{jobs[1].id}/delete')
+        link.is_broken = False
+    assert (sorted(kept), sorted(deleted), late.result(TIMEOUT)) == ([*range(6)], [*range(6)], 1)
+    assert len([one for one in warned if 'keeps trying' in str(one.message)]) == 1
+
+
+@pytest.mark.filterwarnings('ignore:no node responds')
+def test_a_timeout_ends_the_wait_during_a_break(link):
+    name = create_name()
+    results = link.cluster.map(hold, [name], timeout=3)
+    wait_until(lambda: is_held(name))
+    link.cut()
+    with pytest.raises(futures.TimeoutError):
+        next(results)
+    link.cluster.close()
