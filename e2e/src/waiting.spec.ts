@@ -44,3 +44,42 @@ async def map(n):
   const failed = (code: string) => ({ $error: { code } });
   expect(results).toMatchObject([0, 1, failed('ITEM_CRASHED'), 3, 4, 5, 6, failed('ITEM_TIMEOUT'), 8, 9]);
 });
+
+/** In each script, item 0 writes its file after item 1, so they must run at once. Item 2 fails after it has written. */
+const crawlers = {
+  threads: (folder: string) => `import das, threading
+written = threading.Event()
+def map(n):
+    if n == 0: written.wait()
+    with open(${folder} + '/page-%d' % n, 'w'): written.set()
+    assert n != 2`,
+  coroutines: (folder: string) => `import asyncio, das
+written = []
+async def map(n):
+    while n == 0 and not written: await asyncio.sleep(0.005)
+    with open(${folder} + '/page-%d' % n, 'w'): written.append(n)
+    assert n != 2`,
+  promises: (folder: string) => `import das from 'das';
+import { writeFile } from 'node:fs/promises';
+let resolve;
+const written = new Promise((given) => (resolve = given));
+export async function map(n) {
+  if (n === 0) await written;
+  await writeFile(${folder} + '/page-' + n, '').then(resolve);
+  if (n === 2) throw new Error('no');
+}`,
+};
+
+it.each([
+  ['threads', 'job.py', 'das.output_dir()'],
+  ['coroutines', 'job.py', 'das.output_dir()'],
+  ['promises', 'job.mjs', 'das.outputDir()'],
+] as const)('keeps the files of each item that runs with others as %s', async (kind, filename, ownFolder) => {
+  const options = { itemsPerSlot: 4, itemsPerPart: 4, outputFiles: true, retries: 0, tolerate: 1 };
+  const crawl = (folder: string) =>
+    running.runJob({ code: { filename, text: crawlers[kind](folder) }, input: { range: [0, 4] }, ...options });
+  const [own, common] = await Promise.all([crawl(ownFolder), crawl("'.'")]);
+  const { files } = await running.node(1).call(api.listFiles, { job: own.id });
+  expect(files).toMatchObject([0, 1, 3].map((item) => ({ item, path: `page-${item}` })));
+  expect(common.failure).toMatchObject({ code: 'OUTPUT_SHARED', hint: expect.stringContaining(ownFolder) });
+});

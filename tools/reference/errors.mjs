@@ -35,6 +35,7 @@ These codes appear in \`failure.code\` of a job, and in \`{"$error": …}\` at t
 | \`ITEM_TIMEOUT\` | The item made no progress for \`timeoutMs\`. The worker is stopped, and the item is retried. |
 | \`ITEM_FAILED\` | Items failed, but the reason of the first failure is no longer available. |
 | \`SCRIPT_RAISED\` | A step (\`split\`, \`reduce\`, \`gather\` or \`main\`) raised an exception. The step is retried up to \`retries\` times. |
+| \`OUTPUT_SHARED\` | With \`--items-per-slot\` and \`--output-dir\`, a script wrote a file into the working directory instead of \`das.output_dir()\`. The job fails at once. |
 | \`PART_RETURNED\` | Nodes returned a part repeatedly without running it. The message contains the last reason. |
 | \`SCRIPT_IMPORT\` | The script cannot be imported. The job fails at once. |
 | \`JOB_CANCELLED\` | The job was cancelled. |

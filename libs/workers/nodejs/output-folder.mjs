@@ -18,6 +18,14 @@ export function linkFiles(entries) {
   }
 }
 
+/** Returns the folder whose files belong to the current item. @throws Error if several items run, and the caller belongs to none. */
+export function findOutputDir({ output, overlap }) {
+  const folder = output === undefined || overlap === undefined ? process.cwd() : overlap.findActive()?.folder;
+  if (folder === undefined)
+    throw new Error('das.outputDir: this code belongs to no item; call it in map, and pass the path');
+  return folder;
+}
+
 export class OutputFolder {
   #home = process.cwd();
   #bundle;
@@ -41,17 +49,22 @@ export class OutputFolder {
     this.enter(from);
   }
 
-  /**
-   * Makes the folder of an item the working directory. If the item is a file such as `a/b.txt`, also creates the subfolder `a`, so that the
-   * script can write its result to the same relative path.
-   */
+  /** Makes the folder of an item the working directory. */
   enter(number, item) {
-    const folder = join(this.path, String(number));
-    mkdirSync(folder, { recursive: true });
-    process.chdir(folder);
+    process.chdir(this.create(number));
     linkFiles(this.#bundle);
+    this.create(number, item);
+  }
+
+  /**
+   * Creates the folder of an item, and returns its path. If the item is a file such as `a/b.txt`, also creates the subfolder `a`, so that
+   * the script can write its result to the same relative path.
+   */
+  create(number, item) {
+    const folder = join(this.path, String(number));
     const parent = typeof item?.name === 'string' ? normalize(dirname(item.name)) : '.';
-    if (!/^(\/|\.\.)/.test(parent)) mkdirSync(parent, { recursive: true });
+    mkdirSync(/^(\/|\.\.)/.test(parent) ? folder : join(folder, parent), { recursive: true });
+    return folder;
   }
 
   end() {

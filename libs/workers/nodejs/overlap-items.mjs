@@ -1,22 +1,35 @@
 /** Runs the items of a part that overlap. The mapper for one item at a time reports the outcomes. */
 import { decodeLines, linesOf } from './encode.mjs';
+import { LeftFiles } from './left-files.mjs';
 import { Mapper, textOf } from './mapping.mjs';
 import { Overlap } from './overlap.mjs';
 import { collected, isGenerator } from './script.mjs';
 
 /** Runs a `map` part with several items at once. Returns the content of the `X` frame. @throws Missing; Closed. */
-export function mapAtOnce(channel, script, state, head) {
+export async function mapAtOnce(channel, script, state, head) {
   // `Overlap` observes the time slice and the rate, so the mapper must not.
   const mapper = new Mapper(channel, script, state, { ...head, runMs: undefined, startsAhead: undefined });
   mapper.outcomes.failuresMax = head.overlap.failuresMax;
-  return new Overlap(channel, state, head, new ScriptItems(mapper, script, head.base)).run();
+  // The items have one working directory, so it must not be the folder of the first item.
+  state.output?.end();
+  const shared = state.output && new LeftFiles();
+  const end = await new Overlap(channel, state, head, new ScriptItems(mapper, script, head.base, state.output)).run();
+  const left = shared?.find();
+  return left === undefined ? end : { fatal: explainSharedFile(left) };
 }
+
+const explainSharedFile = (name) => ({
+  code: 'OUTPUT_SHARED',
+  message: `the file '${name}' belongs to no item, because items that run at once share the working directory`,
+  hint: 'write it into the folder das.outputDir()',
+});
 
 class ScriptItems {
   #lines = new Map();
   #arrived;
 
-  constructor(mapper, script, base) {
+  constructor(mapper, script, base, output) {
+    this.output = output;
     this.mapper = mapper;
     this.files = script.files;
     this.call = script.caller('map');
@@ -46,6 +59,7 @@ class ScriptItems {
     if (this.files !== undefined) item = this.files.open(number, item);
     const removeFile = this.files?.keepLast();
     return {
+      folder: this.output?.create(number, item),
       run: async () => {
         const value = await this.call(item);
         return isGenerator(value) ? collected(value) : value;

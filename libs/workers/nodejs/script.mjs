@@ -4,6 +4,7 @@ import { loadModules } from './modules.mjs';
 import { ExitRequest, describe } from './failures.mjs';
 import { Files } from './files.mjs';
 import { makeObjects } from './objects.mjs';
+import { findOutputDir } from './output-folder.mjs';
 import { LockError, LockLost, LockTimeout } from './locks.mjs';
 import { Fail, Retry } from './retrying.mjs';
 
@@ -31,6 +32,7 @@ function makeDas({ params, node, job }, state) {
     signal: state.signal,
     ...makeObjects(state),
     cancelled: () => state.cancelled,
+    outputDir: () => findOutputDir(state),
     /** Reports progress, so that the attempt is not stopped because of the job's timeout. */
     progress: (share) => {
       if (share !== undefined && !Number.isFinite(share))

@@ -17,8 +17,7 @@ describe.each([{ cpuMs: 1_000 }, { fileBytes: 1_024 }])('the limit %j', (limits)
 it.each<[Partial<Submission>, JobSpec['language'], string | undefined]>([
   [{ itemsPerSlot: 5, itemsPerPart: 4 }, 'python', 'cannot provide 5 items'],
   [{ itemsPerSlot: 5, itemsPerPart: 5 }, 'python', undefined],
-  [{ itemsPerSlot: 5, outputFiles: true }, 'javascript', 'one working directory'],
-  [{ itemsPerSlot: 5, outputFiles: true }, 'command', undefined],
+  [{ itemsPerSlot: 5, outputFiles: true }, 'javascript', undefined],
   [{ itemsPerSlot: 5 }, 'wasm', 'except WebAssembly'],
   [{ rate: '1/s' }, 'wasm', 'except WebAssembly'],
 ])('checks %j for %s: %s', (options, language, reason) => {

@@ -50,7 +50,7 @@ export function checkOptions(submission: Submission, { language, functions, inpu
       hint: `submit the job without this option${isRetry ? retryHint : ''}`,
     });
   }
-  checkItemsPerSlot(submission, isCommand);
+  checkItemsPerSlot(submission);
   if (getOpenInput({ input }) !== undefined) checkOpenJob(submission);
 }
 
@@ -69,19 +69,13 @@ function checkOpenJob(submission: Submission): void {
 }
 
 /** @throws Fault REQUEST_INVALID if the other options do not let a worker run several items at once. */
-function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart, outputFiles }: Submission, isCommand: boolean): void {
-  const createFault = (reason: string, hint: string): Fault =>
-    new Fault('REQUEST_INVALID', `itemsPerSlot: ${reason}`, { field: 'itemsPerSlot', hint });
-  if (itemsPerPart !== undefined && itemsPerPart < itemsPerSlot)
-    throw createFault(
-      `a slot runs one part at a time, so parts of ${itemsPerPart} cannot provide ${itemsPerSlot} items at once`,
-      `use --items-per-part ${itemsPerSlot} or more`,
-    );
-  if (itemsPerSlot > 1 && outputFiles === true && !isCommand)
-    throw createFault(
-      'the items of a script share one working directory if they run at once, so their files cannot be kept',
-      'use --items-per-slot 1, or return the content as the result and omit --output-dir',
-    );
+function checkItemsPerSlot({ itemsPerSlot = 1, itemsPerPart }: Submission): void {
+  if (itemsPerPart === undefined || itemsPerPart >= itemsPerSlot) return;
+  const reason = `a slot runs one part at a time, so parts of ${itemsPerPart} cannot provide ${itemsPerSlot} items at once`;
+  throw new Fault('REQUEST_INVALID', `itemsPerSlot: ${reason}`, {
+    field: 'itemsPerSlot',
+    hint: `use --items-per-part ${itemsPerSlot} or more`,
+  });
 }
 
 /** Returns a note if the user probably expects `--concurrency` to run more items at once than there are slots. */

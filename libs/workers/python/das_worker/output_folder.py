@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import os
+from contextvars import ContextVar
 
 from das_sandbox.remove_folder import remove_folder
 
 from .files import File
+from .left_files import LeftFiles
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -16,6 +18,9 @@ if TYPE_CHECKING:
 
     from das_sandbox.json_types import JsonObject
 
+# The folder of the current item, while several items run at once.
+item_folder: ContextVar[str | None] = ContextVar('das_folder', default=None)
+
 
 class OutputFolder:
     """`path`: the folder on disk, which the executor reads. `bundle`: the folder with the files of the job's code."""
@@ -23,6 +28,7 @@ class OutputFolder:
     def __init__(self, path: str, bundle: str | None, view: memoryview) -> None:
         self._path = path
         self._view = view
+        self.is_shared = False
         self._home = os.getcwd()
         self._bundle = [(name, os.path.join(bundle, name)) for name in os.listdir(bundle)] if bundle else []
 
@@ -37,22 +43,34 @@ class OutputFolder:
         self.enter(head['from'])
 
     def enter(self, number: int, item: object = None) -> None:
-        """Makes the folder of an item the working directory. If the item is a file in a subfolder, creates that subfolder,
-        so that the script can write a result of the same name."""
-        folder = os.path.join(self._path, str(number))
-        os.makedirs(folder, exist_ok=True)
-        os.chdir(folder)
+        """Makes the folder of an item the working directory."""
+        os.chdir(self.create(number, None))
         for name, target in self._bundle:
             if not os.path.lexists(name):
                 os.symlink(target, name)
+        self.create(number, item)
+
+    def create(self, number: int, item: object) -> str:
+        """Creates the folder of an item, and returns its path. If the item is a file in a subfolder, creates that
+        subfolder, so that the script can write a result of the same name."""
+        folder = os.path.join(self._path, str(number))
+        os.makedirs(folder, exist_ok=True)
         files = [value for value in item.values() if isinstance(value, File)] if isinstance(item, dict) else []
         for file in files or [item]:
             parent = os.path.normpath(os.path.dirname(name_of(file)))
             if parent != '.' and not parent.startswith(('/', '..')):
-                os.makedirs(parent, exist_ok=True)
+                os.makedirs(os.path.join(folder, parent), exist_ok=True)
+        return folder
+
+    def share(self) -> LeftFiles:
+        """Leaves the folder of the first item, because the items that run at once have one working directory."""
+        os.chdir(self._home)
+        self.is_shared = True
+        return LeftFiles()
 
     def end(self) -> None:
         os.chdir(self._home)
+        self.is_shared = False
 
     def entering(self, call: Callable[[object], Any]) -> Callable[[object], Any]:
         """Returns a function that enters the folder of the current item and then calls `call`."""
@@ -62,6 +80,14 @@ class OutputFolder:
             return call(item)
 
         return enter_and_call
+
+
+def find_output_dir(output: OutputFolder | None) -> str:
+    """Returns the folder whose files belong to the current item. Raises RuntimeError in a thread of no item."""
+    folder = item_folder.get() if output and output.is_shared else os.getcwd()
+    if folder is None:
+        raise RuntimeError('das.output_dir: this thread belongs to no item; call it in map, and pass the path')
+    return folder
 
 
 def link_files(folder: str | None, into: str) -> None:

@@ -18,6 +18,7 @@ from .command_mapper import ITEM_ERRORS, CommandMapper, Whole
 from .encode import decode_lines
 from .items import Refused
 from .mapping import ASYNC_GENERATOR, GENERATOR, Mapper, text_of
+from .output_folder import item_folder
 from .overlap import Overlap, current
 from .script import is_async, wants_params
 from .started import Outcome
@@ -56,14 +57,25 @@ def map_at_once(channel: Channel, code: Script | Command, state: State, head: Js
     except TypeError as fault:
         return {'fatal': failures.describe(fault, str(fault), with_traceback=False)}
     runner.failures_max = head['overlap']['failuresMax']
+    shared = state.output.share() if state.output and isinstance(runner, ScriptItems) else None
     try:
-        return Overlap(channel, state, head, runner.loop, runner).run()
+        end = Overlap(channel, state, head, runner.loop, runner).run()
     except Hopeless as fault:
         return {'fatal': fault.failure()}
     except NoThread as fault:
         # A retry would succeed, because it runs each item alone. The job would then be slow without a visible reason.
         hint = 'lower --items-per-slot, or raise --processes'
         return {'fatal': {'code': 'ITEM_LIMIT', 'message': str(fault), 'hint': hint}}
+    left = shared.find() if shared else None
+    return end if left is None else {'fatal': explain_shared_file(left)}
+
+
+def explain_shared_file(name: str) -> JsonObject:
+    return {
+        'code': 'OUTPUT_SHARED',
+        'message': 'the file %r belongs to no item, because items that run at once share the working directory' % name,
+        'hint': 'write it into the folder das.output_dir()',
+    }
 
 
 def run_in_thread(loop: asyncio.AbstractEventLoop, count: int, run: Callable[[], Outcome]) -> asyncio.Future[Outcome]:
@@ -90,6 +102,7 @@ class ScriptItems(Mapper):
         self._function = script.functions['map']
         self._extra = (script.params,) if wants_params(self._function, 1) else ()
         self._is_async = is_async(self._function) or inspect.isasyncgenfunction(self._function)
+        self._output = state.output
         self._base, self._threads = head.get('base'), head['overlap']['runningMax']
         self._waiting: deque[bytes] = deque()
         # The items that are not reported, with the function that deletes their files.
@@ -112,6 +125,8 @@ class ScriptItems(Mapper):
             item = self.files.open(number, item)
             self.files.keep_last(cleanup)
         self._started.append((item, cleanup))
+        # The task or thread of the item gets a copy of this context.
+        item_folder.set(self._output.create(number, item) if self._output else None)
         if self._is_async:
             return self.loop.create_task(self._await(item))
         return run_in_thread(self.loop, self._threads, partial(self._call, item))

@@ -14,6 +14,7 @@ from .definitions import FUNCTIONS, MAP_ALIAS, find_names, read_source
 from .files import open_files
 from .home_imports import avoid_listing_home
 from .in_place import enter_folder, find_code_folder
+from .output_folder import find_output_dir
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -178,6 +179,7 @@ def make_das(head: JsonObject, state: State) -> Any:
     das.decision_id = None
     das.traceparent = None
     das.cancelled = lambda: state.cancelled
+    das.output_dir = lambda: find_output_dir(state.output)
 
     def progress(share: float | None = None) -> None:
         """Reports progress, so that the attempt is not stopped because of the job's timeout."""

@@ -15,7 +15,13 @@ const faultChars = 200;
 const isProtocolViolation = (signal: string | null): boolean => signal?.startsWith(faultPrefix) ?? false;
 
 /** The error codes that a worker may send, for failures other than exceptions of the script. */
-export const scriptFailureCodes = ['COMMAND_FAILED', 'COMMAND_INVALID', 'ITEM_LIMIT', 'ITEM_TIMEOUT'] as const;
+export const scriptFailureCodes = [
+  'COMMAND_FAILED',
+  'COMMAND_INVALID',
+  'ITEM_LIMIT',
+  'ITEM_TIMEOUT',
+  'OUTPUT_SHARED',
+] as const;
 type ScriptFailureCode = (typeof scriptFailureCodes)[number];
 
 /** A failure of one of the script's functions, in the form in which the runtime reports it. */

@@ -27,6 +27,7 @@ const modules = [
   'files',
   'child_imports',
   'home_imports',
+  'left_files',
   'output_folder',
   'script',
   'pairs',
@@ -51,7 +52,6 @@ const modules = [
   'overlap_items',
   'state',
   'stacks',
-  'left_files',
   'main',
 ];
 
