@@ -18,6 +18,8 @@ from sklearn.model_selection import GridSearchCV
 def observe(run, where, action):
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter(action)
+        # The garbage collector can find the leftovers of other tests at any time.
+        warnings.simplefilter('ignore', ResourceWarning)
         result = run(where)
     return result, sorted((str(one.message), one.category.__name__, one.filename, one.lineno) for one in caught)
 

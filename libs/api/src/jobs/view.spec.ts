@@ -66,6 +66,8 @@ describe('the view of a job', () => {
 
   it('reports all items as committed if a succeeded job has no counts', () => {
     expect(toJobView({ ...record, state: 'succeeded' }, undefined).items.committed).toBe(7);
+    const { items } = toJobView({ ...record, state: 'succeeded', rejected: 2 }, undefined);
+    expect(items).toMatchObject({ committed: 5, failed: 2 });
   });
 
   it('has a reason for a cancelled job as well', () => {

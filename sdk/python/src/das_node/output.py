@@ -124,7 +124,9 @@ def _redirect(show: Callable[..., None], cell: Cell) -> Callable[..., None]:
     """Returns a `showwarning` that writes the warnings of this thread to a cell."""
     thread, stream = threading.current_thread(), CellStream('stderr', cell)
 
-    def show_in_cell(message: Any, category: Any, filename: str, lineno: int, file: Any = None, line: Any = None) -> None:
+    def show_in_cell(
+        message: Any, category: Any, filename: str, lineno: int, file: Any = None, line: Any = None
+    ) -> None:
         show(message, category, filename, lineno, stream if threading.current_thread() is thread else file, line)
 
     return show_in_cell

@@ -59,9 +59,8 @@ def _record_warning(
     # A process that the call has forked sends no report.
     if os.getpid() != pid or (key not in pending and len(pending) >= WARNINGS_MAX):
         return show(warning, category, file, line, *more)
-    if key not in pending:
-        pending[key] = [warning, 0, *_find_modules(file)]
-    pending[key][1] += 1
+    entry = pending.get(key) or pending.setdefault(key, [warning, 0, *_find_modules(file)])
+    entry[1] += 1
 
 
 def _find_modules(file: str) -> tuple[str, str | None]:
