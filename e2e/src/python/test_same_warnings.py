@@ -15,6 +15,12 @@ from sklearn.linear_model import LogisticRegression
 from sklearn.model_selection import GridSearchCV
 
 
+@pytest.fixture(scope='module')
+def executor():
+    with Executor(2) as executor:
+        yield executor
+
+
 def observe(run, where, action):
     with warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter(action)
@@ -54,8 +60,8 @@ def test_a_grid_search_does_not_converge():
 
 @pytest.mark.parametrize(('action', 'count'), [('default', 1), ('always', 2)])
 @pytest.mark.parametrize('run', [run_in_loop, run_graph])
-def test_asyncio_and_dask(run, action, count):
-    with ThreadPoolExecutor(1) as thread, Executor() as executor:
+def test_asyncio_and_dask(executor, run, action, count):
+    with ThreadPoolExecutor(1) as thread:
         local = observe(run, thread, action)
         assert [kind for _, kind, *_ in local[1]].count('RuntimeWarning') == count
         assert observe(run, executor, action) == local
