@@ -35,7 +35,7 @@ export {
 export { decideAdvance, decideCancel, completesJob, hasEndedJob, isWholeResult } from './core/advance.js';
 export { type AdvanceDecision, type PartTally } from './core/advance-decision.js';
 export { type Announcement, listAnnouncements, listSplitAnnouncements } from './core/announcements.js';
-export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock } from './core/open-jobs.js';
+export { createLeaseFailure, decideExpiry, getOverdue, mayStartBlock, toShownCounts } from './core/open-jobs.js';
 export {
   checkKeptResults,
   findLiveNode,

@@ -11,11 +11,13 @@ import {
 } from '@das/contracts';
 import { toIsoString } from '@das/kernel';
 import { findTraceId } from '@das/platform';
+import { toShownCounts } from '@das/store';
 
 /** Converts a job to its representation in the API. If `counts` is missing and the job succeeded, reports all its items as committed. */
 export function toJobView(record: JobRecord, counts: JobCounts | undefined): JobView {
   const { spec } = record;
   const open = getOpenInput(spec);
+  const counted = counts ?? { committed: record.state === 'succeeded' ? record.items : 0, failed: 0 };
   const finished = record.finishedAt === undefined ? {} : toFinishTimes(record.createdAt, record.finishedAt);
   return {
     id: spec.job,
@@ -38,7 +40,7 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     functions: spec.functions,
     ...(spec.input.kind === 'blocks' && spec.input.files === true && { inputFiles: true }),
     ...(open && { open }),
-    items: { total: record.items, final: record.sealed, ...countItems(record, counts) },
+    items: { total: record.items, final: record.sealed, ...toShownCounts(counted, record.rejected) },
     traceId: findTraceId(spec.traceparent),
     openParts: counts?.open ?? 0,
     ...(record.decision === undefined && !isJobEnded(record.state) && { options: pickChangeable(spec.options) }),
@@ -51,13 +53,6 @@ export function toJobView(record: JobRecord, counts: JobCounts | undefined): Job
     ...(record.decision === undefined ? {} : { decision: toDecisionView(record.decision) }),
     hookFailure: record.hookFailure,
   };
-}
-
-/** Counts the results that the client has rejected as failed items. */
-function countItems(record: JobRecord, counts: JobCounts | undefined): { committed: number; failed: number } {
-  const committed = counts?.committed ?? (record.state === 'succeeded' ? record.items : 0);
-  const rejected = Math.min(record.rejected ?? 0, committed);
-  return { committed: committed - rejected, failed: (counts?.failed ?? 0) + rejected };
 }
 
 const pickChangeable = (options: object): NonNullable<JobView['options']> =>

@@ -51,3 +51,12 @@ export function mayStartBlock(
   const { paused, options } = job.spec;
   return to === from + 1 && job.cut === from && !job.hasOpenPart && paused !== true && fitsAnySlot(options);
 }
+
+/** Returns the counts that people see. The results that the client has rejected count as failed items. */
+export function toShownCounts(
+  { committed, failed }: { committed: number; failed: number },
+  rejected = 0,
+): { committed: number; failed: number } {
+  const moved = Math.min(rejected, committed);
+  return { committed: committed - moved, failed: failed + moved };
+}

@@ -8,6 +8,7 @@ import {
   rowLimits,
 } from '@das/contracts';
 import type * as contracts from '@das/contracts';
+import { toShownCounts } from '../core/open-jobs.js';
 import { toJobGroup } from '../core/job-groups.js';
 import { type MemoryOperation, type MemoryJob, type MemoryContext, toJobCounts } from './data.js';
 
@@ -53,7 +54,7 @@ function hasText({ spec, failure, parts }: MemoryJob, search = ''): boolean {
 
 function toRow(job: MemoryJob): StoredRow {
   const { spec, state, sealed, items, createdAt, finishedAt, failure } = job;
-  const { committed, failed } = toJobCounts(job);
+  const { committed, failed } = toShownCounts(toJobCounts(job), job.rejected);
   const kind = getResultKind(spec.functions);
   const output = [...job.outputs.values()].filter((row) => row.kind === kind && row.bucket === 0);
   const bytes = output.reduce((sum, row) => sum + row.bytes, 0);

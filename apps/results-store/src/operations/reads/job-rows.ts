@@ -1,5 +1,6 @@
 import { type StoredRow, formatJobCursor, parseJobCursor, rowLimits } from '@das/contracts';
 import type { JobId } from '@das/kernel';
+import { toShownCounts } from '@das/store';
 import type { ObjectLiteral, SelectQueryBuilder } from 'typeorm';
 import type { Database } from '../../database/database.js';
 import { JobEntity } from '../../database/entities.js';
@@ -28,6 +29,7 @@ interface Row extends SumsRow {
   readonly sealed: boolean;
   readonly is_paused: boolean;
   readonly items: number;
+  readonly rejected: number;
   readonly failure: string | null;
   readonly created_at: number;
   readonly finished_at: number | null;
@@ -78,7 +80,7 @@ const gather = inline(encodeOutputKind('gather'));
 const [map, main] = [inline(encodeOutputKind('map')), inline(encodeOutputKind('main'))];
 /** Adds the counts of the items and the size of the result to the first `count` jobs. */
 const selectRows = (jobs: Builder, count: number, order: Sql): Sql => sql`
-  select j.id, j.name, j.state, j.sealed, j.is_paused, j.items, j.cut, j.failure, j.created_at, j.finished_at, ${sumsColumns}, r.*
+  select j.id, j.name, j.state, j.sealed, j.is_paused, j.items, j.cut, j.rejected, j.failure, j.created_at, j.finished_at, ${sumsColumns}, r.*
   from (${toSubquery(jobs)} limit ${count}) as j ${sumsJoin}
   cross join lateral (select coalesce(sum(bytes), 0)::bigint as result_bytes, count(*)::int as result_rows from (
     select bytes from outputs o where j.state = 'succeeded' and o.job_no = j.no and o.generation = j.generation and o.bucket = 0
@@ -154,7 +156,7 @@ async function findChunkEnd(db: Database, start: Position, filter: Filter): Prom
 }
 
 function toRow(row: Row): StoredRow {
-  const { committed, failed } = toJobSums(row);
+  const { committed, failed } = toShownCounts(toJobSums(row), row.rejected);
   const { id: job, name, state, sealed, items } = row;
   return {
     job,

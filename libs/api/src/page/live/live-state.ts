@@ -22,6 +22,7 @@ import {
 import type { Clock, JobId } from '@das/kernel';
 import type { EventLog, ServiceBus } from '@das/messaging';
 import { BUS, CLOCK, EVENT_LOG } from '@das/platform';
+import { toShownCounts } from '@das/store';
 import { Cluster, type LeaderView } from '../../cluster/cluster.js';
 import { JobEndWatch } from '../job-end-watch.js';
 import { Heartbeats, type KnownHeartbeat } from '../../shared/heartbeats.js';
@@ -186,7 +187,7 @@ export class LiveState implements OnApplicationShutdown {
     ]);
     if (body.job === undefined) throw new Fault('JOB_NOT_FOUND', `job ${id} does not exist`);
     const { spec, state, sealed, items, createdAt, finishedAt, failure } = body.job;
-    const { committed = 0, failed = 0 } = body.counts ?? {};
+    const { committed, failed } = toShownCounts(body.counts ?? { committed: 0, failed: 0 }, body.job.rejected);
     const row = { job: id, name: spec.name, state, sealed, items, committed, failed, createdAt };
     const end = { ...(finishedAt === undefined ? {} : { finishedAt }), ...(failure === undefined ? {} : { failure }) };
     return { ...this.#toRow({ ...row, ...end }, slots, event.now), newestLog };
