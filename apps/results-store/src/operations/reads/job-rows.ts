@@ -37,7 +37,7 @@ interface Row extends SumsRow {
   readonly result_rows: number;
 }
 const foundColumns =
-  'no, id, name, state, generation, sealed, is_paused, items, cut, reduces, gathers, failure, created_at, finished_at';
+  'no, id, name, state, generation, sealed, is_paused, items, cut, rejected, reduces, gathers, failure, created_at, finished_at';
 interface Position {
   readonly createdAt: number;
   readonly job: string;

@@ -80,6 +80,18 @@ export function openJobRules(setup: () => Promise<Scenario>): void {
     });
   });
 
+  describe('the rejected results of an open job', () => {
+    it('count as failed items in its row', async () => {
+      const s = await setup();
+      const job = await createOpenJob(s);
+      await add(s, job, 0, 3);
+      await s.commit(job, (await s.assign(job, [0, 3]))[0]!);
+      for (const rejected of [2, 1]) await s.store.renewJob({ job, rejected });
+      const { rows } = await s.store.listJobRows({ limit: 1, groups: [], running: [] });
+      expect(rows).toMatchObject([{ committed: 1, failed: 2 }]);
+    });
+  });
+
   describe('the time limits of an open job', () => {
     it('cancel it if its lease is not renewed, also after the seal', async () => {
       const s = await setup();
