@@ -52,7 +52,7 @@ def _find_category(module: str, name: str) -> Any:
 
 
 def describe_logging() -> dict[str, Any] | None:
-    """Returns the levels of the loggers as JSON, with the handlers of the root logger that print. None if there are none."""
+    """Returns the levels of the loggers as JSON, with the handlers of the root logger that print. None without them."""
     logging: Any = sys.modules.get('logging')
     handlers = [
         {'stream': name, 'level': handler.level, 'format': _describe_format(handler.formatter)}

@@ -117,7 +117,7 @@ def store_object(data: bytes | pickle.PickleBuffer) -> str:
 
 
 def describe(error: BaseException, function: object, args: Any, kwargs: Any) -> tuple[str | None, str, str, str]:
-    """Returns an exception as a value, if it survives pickling, and as text. `args` is None if the call was not loaded."""
+    """Returns an exception as a value, if it survives pickling, and as text. A call that was not loaded has no `args`."""
     frames = error.__traceback__ and error.__traceback__.tb_next
     call = 'The call' if args is None else format_call(function, args, kwargs)
     trace = f'{call} failed on {worker.node}.\n' + ''.join(traceback.format_exception(type(error), error, frames))

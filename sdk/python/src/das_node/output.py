@@ -42,7 +42,7 @@ class CellStream:
         stream = getattr(sys, self._name)
         with suppress(AttributeError, OSError, ValueError):
             if self._cell and hasattr(stream, 'pub_thread'):
-                # `write` would choose the cell that runs now, or the one that has started this thread.
+                # `write` would choose the cell that runs now, or the cell that has started this thread.
                 stream.flush()
                 content = {'name': self._name, 'text': text.encode(errors='backslashreplace').decode()}
                 stream.session.send(stream.pub_thread, 'stream', content, parent=self._cell, ident=stream.topic)
@@ -103,7 +103,7 @@ class Printer:
 
 
 def warn_again(warning: Warning, file: str, line: int, module: str, times: int, cell: Cell) -> None:
-    """Passes a warning of a call through the filters of this process. Raises it if a filter says so."""
+    """Passes a warning of a call through the filters of this process. A filter `error` raises it."""
     variables = getattr(sys.modules.get(module), '__dict__', None)
     registry = variables.setdefault('__warningregistry__', {}) if variables else _registries.setdefault(module, {})
     # A sandbox has the modules of the project in another folder.

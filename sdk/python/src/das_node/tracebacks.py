@@ -31,7 +31,7 @@ def format_call(function: object, args: Sequence[object], kwargs: Mapping[str, o
 
 
 def add_source_lines(trace: str) -> str:
-    """Adds the lines that the worker could not read, such as those of a notebook's cell."""
+    """Adds the lines that the worker could not read, such as the lines of a notebook's cell."""
 
     def complete(frame: re.Match[str]) -> str:
         line = linecache.getline(frame[2], int(frame[3])).strip()
