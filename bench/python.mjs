@@ -1,6 +1,6 @@
 // Measures the Python client next to ProcessPoolExecutor, loky and Dask, one after the other, and prints one table.
 // `node bench/python.mjs [--rounds 3] [--only 'latency|array'] [--scale 1] [--python /usr/bin/python3]`
-// The interpreter needs cloudpickle, scikit-learn and distributed. A complete run writes bench/results/python.json. Exits with code 1 if a
+// The interpreter needs scikit-learn and distributed. A complete run writes bench/results/python.json. Exits with code 1 if a
 // goal is missed at scale 1.
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

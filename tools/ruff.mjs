@@ -11,7 +11,7 @@ const { PositionEncoding, Workspace } = await import('@astral-sh/ruff-wasm-nodej
 
 const settings = parse(readFileSync('ruff.toml', 'utf8'));
 const ruff = new Workspace(settings, PositionEncoding.Utf16);
-const findFiles = (patterns) => globSync(patterns, { ignore: ['**/{node_modules,dist}/**'] });
+const findFiles = (patterns) => globSync(patterns, { ignore: ['**/{node_modules,dist}/**', ...settings.exclude] });
 const unformatted = findFiles(settings.format.exclude);
 const exemptions = Object.entries(settings.lint['per-file-ignores']).flatMap(([pattern, prefixes]) =>
   findFiles(pattern).flatMap((file) => prefixes.map((prefix) => ({ file, prefix }))),

@@ -16,7 +16,7 @@ import { Rest } from './rest.js';
 import { TwoMachines } from './two-machines.js';
 
 needsCluster();
-needs('mount', 'iproute', 'cloudpickle', 'venv');
+needs('mount', 'iproute', 'venv');
 
 /** Loads all chunks but the entries, among them those for MQTT and S3. We use none of the optional libraries of Nest. */
 const importChunks = `for (const name of require('node:fs').readdirSync(process.argv[2]))
@@ -71,9 +71,8 @@ describe('the installed package', () => {
     const { stdout } = await installed.start('das doctor').ended;
     const [line] = /python3 -m pip install .*\.whl$/m.exec(stdout) ?? [];
     const program = 'import das_node; print(das_node.Cluster().submit(pow, 2, 5).result())';
-    // The environment takes cloudpickle from the system, so that pip needs no registry.
     const lines = [
-      '/usr/bin/python3 -m venv --system-site-packages client && . client/bin/activate',
+      '/usr/bin/python3 -m venv client && . client/bin/activate',
       `${line} --quiet --no-index`,
       `export DAS_HOME=~/client/home && python3 -c '${program}'`,
     ];

@@ -1,4 +1,4 @@
-"""Prints the public classes and functions of `das_node` as JSON. It imports nothing, so it needs no cloudpickle."""
+"""Prints the public classes and functions of `das_node` as JSON. It reads only their source."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ import { needs } from '@das/testing/run';
 import { dasProgram, writeFiles } from '../harness.js';
 import { createCertificate, expectClients, runAsUser } from './three-clients.js';
 
-needs('python', 'cloudpickle');
+needs('python');
 
 const token = 'das_aaaaaaaaaa_secret';
 const revoked = {

@@ -10,7 +10,7 @@ import { findFreePorts } from '../grpc/clients.js';
 import { clusterForTests, until, writeFiles } from '../harness.js';
 import { createCertificate, expectClients, runAsUser } from './three-clients.js';
 
-needs('cloudpickle');
+needs('python');
 
 const folder = createTestFolder();
 const [admin, ada] = [join(folder, 'admin'), join(folder, 'ada')];

@@ -5,7 +5,7 @@ import { CopySite } from './site.js';
 import { compareOnCopies } from './places.js';
 import { importInHome, pythonTasks } from './tasks/python.js';
 
-needs('cloudpickle', 'numpy', 'python-build', 'python-newest', 'venv');
+needs('numpy', 'python-build', 'python-newest', 'venv');
 
 const site = new CopySite('y');
 

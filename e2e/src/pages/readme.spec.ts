@@ -3,7 +3,7 @@ import { needs } from '@das/testing/run';
 import { machineForTests } from './machine.js';
 import { followSteps, listSteps, readPage } from './page.js';
 
-needs('cloudpickle');
+needs('python');
 
 describe('each page works alone in an empty folder (needs bubblewrap)', () => {
   const text = readPage('README.md');

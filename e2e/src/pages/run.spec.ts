@@ -2,6 +2,6 @@
 import { needs } from '@das/testing/run';
 import { asksForPackages, describeGuides } from './guides.js';
 
-needs('cloudpickle');
+needs('python');
 
 describeGuides((text) => !asksForPackages(text));

@@ -6,7 +6,7 @@ import { Gate } from '../gate.js';
 import { until } from '../harness.js';
 import { pythonClusterForTests, pythons, runChecked, sdk } from './pytest.js';
 
-needs('cloudpickle');
+needs('python');
 
 for (const victim of ['contact node', 'leader'] as const) {
   describe(`a Python client whose ${victim} is killed`, () => {

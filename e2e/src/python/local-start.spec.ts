@@ -9,7 +9,7 @@ import { needsCluster } from '../harness.js';
 import { pythons, runChecked, sdk } from './pytest.js';
 
 needsCluster();
-needs('cloudpickle');
+needs('python');
 
 const squares = `
 from das_node import Cluster

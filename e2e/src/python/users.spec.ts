@@ -7,7 +7,7 @@ import { needs } from '@das/testing/run';
 import { repository } from '../harness.js';
 import { pythonClusterForTests, pythons, runChecked } from './pytest.js';
 
-needs('cloudpickle', 'notebook', 'pandas', 'pytest', 'python-build', 'scikit-learn', 'tqdm');
+needs('notebook', 'pandas', 'pytest', 'python-build', 'scikit-learn', 'tqdm');
 
 const python = pythons.debian;
 

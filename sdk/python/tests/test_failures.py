@@ -74,6 +74,21 @@ def test_only_one_future_fails(cluster, case):
     assert (before.result(TIMEOUT), after.result(TIMEOUT)) == (1, 2)
 
 
+def test_an_error_of_pickling_names_its_item_and_leaves_the_others(cluster):
+    def copy(item):
+        return threading.Lock() if item == 'bad result' else item
+
+    first, unsent, unreturned, last = cluster.map(
+        copy, [1, ['bad', threading.Lock()], 'bad result', 4], errors='return'
+    )
+    assert (first, type(unsent), type(unreturned), last) == (1, TypeError, TypeError, 4)
+    assert "item 1 cannot be sent: ['bad', <" in str(unsent.__cause__)
+    assert "'bad result'" in str(unreturned.__cause__)
+    assert "the call of len cannot be sent: ['bad', <" in str(
+        cluster.submit(len, ['bad', NoPickle()]).exception().__cause__
+    )
+
+
 def test_a_function_cannot_use_its_cluster(cluster):
     with pytest.raises(DasError, match='cannot be nested'):
         cluster.submit(lambda: cluster.slots).result(TIMEOUT)

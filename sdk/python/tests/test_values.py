@@ -73,6 +73,20 @@ def test_a_ref_becomes_its_value(cluster):
     )
 
 
+def test_the_methods_of_a_ref_see_the_globals_of_the_call(run_python):
+    assert run_python("""
+        import das_node
+
+        class Model:
+            def get(self):
+                return step
+
+        cluster, step = das_node.Cluster(), 1
+        ref, step = cluster.put(Model()), 2
+        print(cluster.submit(lambda model: (model.get(), step), ref).result())
+    """) == ['(2, 2)']
+
+
 def test_values_are_stored_again_if_the_cluster_has_deleted_them(cluster, monkeypatch):
     value, initial, captured = (os.urandom(100_000) for _ in range(3))
     monkeypatch.setattr(objects, 'TRUSTED_FOR', 0)

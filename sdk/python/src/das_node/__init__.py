@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     )
     from .executor import Executor
     from .keywords import Options
-    from .pickling import Ref
+    from .picklers import Ref
     from .results import Results
     from .scripts import Job
 else:
@@ -58,7 +58,7 @@ else:
         'Executor': 'executor',
         'Job': 'scripts',
         'Options': 'keywords',
-        'Ref': 'pickling',
+        'Ref': 'picklers',
         'Results': 'results',
     }
 

@@ -16,6 +16,13 @@ class Bundle:
         lines = (f'- {sha256(data).hexdigest()} {len(data)} {path}\n' for path, data in self.files.items())
         self.digest = sha3_256(f'das-bundle-1\n{"".join(lines)}'.encode()).hexdigest()
 
+    def extend(self, newer: Bundle) -> Bundle:
+        """Returns this bundle with the further files of a newer one. The files `das_*` describe all others."""
+        if newer is self or newer.files.keys() <= self.files.keys():
+            return self
+        own = {path: data for path, data in self.files.items() if not path.startswith('das_')}
+        return Bundle({**newer.files, **own}, self.entry)
+
     def pack(self) -> bytes:
         """Returns a zip archive of the files."""
         import zipfile

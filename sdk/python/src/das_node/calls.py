@@ -3,20 +3,25 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Mapping
+from collections import deque
+from collections.abc import Callable
 from concurrent import futures
 from contextlib import suppress
-from typing import Any, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol, TypeVar
 
-from .inherited import attach_filters
-from .objects import Objects
+from .bundle import Bundle
+from .definitions import Encoded
 from .output import Cell, find_cell
-from .pickling import Encoded, encode, encode_call
 from .surroundings import Surroundings
 
 T = TypeVar('T')
 
-FUNCTION_INLINE_MAX = 1024
+
+class Moment(NamedTuple):
+    """The text of the project's modules and the state of the process, when `submit` or `map` was called."""
+
+    bundle: Bundle
+    surroundings: Surroundings | None
 
 
 class Owner(Protocol):
@@ -30,7 +35,7 @@ class Owner(Protocol):
     cell: Cell
 
     def start(self) -> Encoded | None:
-        """Pickles a call that has no item yet. Returns None if it is cancelled. Raises the errors of pickling."""
+        """Returns the item of a call that has none yet, or None if it is cancelled. Raises the errors of pickling."""
 
     def record(self, job: str, items: range) -> None:
         """Learns that some of these items of a job are its calls."""
@@ -45,18 +50,17 @@ class Owner(Protocol):
 class Call:
     """One call. `index` is its position in a `map`."""
 
-    __slots__ = ('index', 'item', 'owner', 'surroundings')
+    __slots__ = ('index', 'item', 'moment', 'owner')
 
     def __init__(
         self,
         owner: Owner,
-        surroundings: Surroundings | None,
+        moment: Moment,
         item: Encoded | None = None,
         index: int = 0,
     ) -> None:
         self.owner = owner
-        # The state of the process when the call was made. It can change before the call is sent.
-        self.surroundings = surroundings
+        self.moment = moment
         self.item = item
         self.index = index
 
@@ -88,35 +92,30 @@ class Future(futures.Future[T]):
 
 
 class Submitted:
-    """The owner of a call of `submit`. The call is pickled when it is sent, as in `ProcessPoolExecutor`."""
+    """The owner of a call of `submit`. It has the item, or the error of pickling, until the call is sent."""
 
     is_abandoned = False
     is_paced = False
 
-    def __init__(
-        self,
-        future: futures.Future[Any],
-        call: tuple[Callable[..., Any], tuple[Any, ...], Mapping[str, Any]],
-        objects: Objects,
-        since: float | None = None,
-    ) -> None:
+    def __init__(self, future: futures.Future[Any], item: Encoded | BaseException, ends: deque[float]) -> None:
         self._future = future
         self.cell = find_cell()
-        self._unsent = [(attach_filters(call[0]), *call[1:])]
-        self._objects = objects
-        self._since = time.monotonic() if since is None else since
+        self._ends = ends
+        self._unsent = [item]
 
     def start(self) -> Encoded | None:
-        function, args, kwargs = self._unsent.pop()
+        item = self._unsent.pop()
         if not self._future.set_running_or_notify_cancel():
             return None
-        encoded = encode(function, self._objects, self._since, FUNCTION_INLINE_MAX)
-        return encode_call(encoded, args, kwargs, self._objects, self._since)
+        if isinstance(item, BaseException):
+            raise item
+        return item
 
     def record(self, job: str, items: range) -> None:
         pass
 
     def finish(self, call: Call, value: Any, error: BaseException | None) -> None:
+        self._ends.append(time.monotonic())
         if self._unsent and not self._future.set_running_or_notify_cancel():
             return
         # After Ctrl-C, the future can be finished already.

@@ -25,7 +25,8 @@ from .modes import select_mode
 from .objects import Objects
 from .options import check_keywords, count_slots
 from .patience import retry_until
-from .pickling import Ref, encode
+from .picklers import Ref
+from .pickling import encode
 from .pool import Pool
 from .progress import create_bar, format_table
 from .results import Results
@@ -153,7 +154,7 @@ class Cluster:
     def submit(self, fn: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
         """Schedules `fn(*args, **kwargs)`. The call may run more than once, for example if its node is lost.
 
-        Do not change the arguments until the call has ended. Ctrl-C during `result()` stops all submitted calls.
+        The call has the values and the code of this moment. Ctrl-C during `result()` stops all submitted calls.
         """
         with self._lock:
             pool = self._submit_pool = self._submit_pool or self._create_own_pool()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+import warnings
 from collections.abc import Mapping
 from concurrent.futures import BrokenExecutor
 from typing import Any, TypeVar
@@ -92,6 +94,14 @@ class RemoteError(DasError):
 @publish
 class DasWarning(UserWarning):
     """A note of the cluster about a job, for example that a node cannot take part."""
+
+
+def warn(message: str) -> None:
+    """Warns of a difference from a local pool. The position is the nearest line outside this package."""
+    frame, level = sys._getframe(), 1
+    while frame.f_back and frame.f_globals.get('__package__', '') in (__package__, f'{__package__}.vendor'):
+        frame, level = frame.f_back, level + 1
+    warnings.warn(message, DasWarning, stacklevel=level)
 
 
 class RemoteTraceback(Exception):

@@ -10,15 +10,12 @@ from typing import Any
 
 from .calls import Call
 from .errors import NotReachable
-from .inherited import attach_filters
-from .pickling import encode, encode_call
+from .pickling import encode_call, encode_map_function, name_unsent
 from .pool import Pool
 from .tally import Tally
 
 AHEAD_CALLS = 10_000
 AHEAD_BYTES = 8 * 1024 * 1024
-# Every item contains the function or its digest. So a function becomes an object unless it is as short as a digest.
-FUNCTION_INLINE_MAX = 64
 # Requests are expensive. So calls are queued in groups, and only when less than this share of the limit is in use.
 GROUP_CALLS = 2_500
 REFILL_SHARE = 0.75
@@ -51,7 +48,7 @@ class Feeder:
         # What the iterables or the pool raised. The reader gets it after the results of the earlier calls.
         self.error: Exception | None = None
         self._rows: Iterator[tuple[Any, ...]] = zip(*iterables)
-        self._surroundings = pool.launcher.mode.capture()
+        self._moment = pool.launcher.capture()
         self._calls_max, self._bytes_max = ahead
         # Large arguments are in the cluster, not in memory. So their size must not leave slots without work.
         self._calls_min = 2 * pool.launcher.slots
@@ -62,8 +59,7 @@ class Feeder:
         self._is_static = all(isinstance(iterable, (Sized, repeat)) for iterable in iterables)
         # Other iterables, such as data loaders, can yield the same array again with other contents.
         self._is_plain = all(type(iterable) in (list, tuple, range, repeat) for iterable in iterables)
-        fn = attach_filters(fn)
-        self._function = encode(fn, pool.launcher.objects, self._began, FUNCTION_INLINE_MAX, is_lasting=True)
+        self._function = encode_map_function(fn, pool.launcher.objects, self._began)
 
     def release(self, index: int) -> None:
         """Makes room for further calls, because the reader has taken this result."""
@@ -103,13 +99,13 @@ class Feeder:
         return group
 
     def _create_call(self, args: tuple[Any, ...], since: float) -> Call:
-        call, size = Call(self.tally, self._surroundings, None, self.count), 0
+        call, size = Call(self.tally, self._moment, None, self.count), 0
         self.count += 1
         try:
             item = call.item = encode_call(self._function, args, {}, self.pool.launcher.objects, since)
             size = len(item.text) + item.stored_bytes
         except Exception as error:
-            self.tally.finish(call, None, error)
+            self.tally.finish(call, None, name_unsent(error, f'item {call.index}', args))
             if isinstance(error, NotReachable):
                 self._exhaust(error)
         self._sizes[call.index] = size

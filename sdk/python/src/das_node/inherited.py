@@ -7,23 +7,20 @@ import sys
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from functools import cache, partial
+from functools import cache
 from typing import Any, cast
 
 
-def attach_filters(function: Callable[..., Any]) -> Callable[..., Any]:
-    """Returns a function that raises the warnings that this process would raise now. Usually, it is the same function."""
+def describe_filters() -> list[Any]:
+    """Returns the filters with which a call raises the warnings that this process would raise now. Usually, none."""
     filters: list[Any] = list(warnings.filters)
     while filters and filters[-1][0] != 'error':
         filters.pop()
-    if not filters:
-        return function
     # The caller applies the other actions itself. A worker may be unable to import a category, so it gets the name.
-    named = [
+    return [
         (action if action in ('error', 'ignore') else 'always', message, (kind.__module__, kind.__qualname__), *place)
         for action, message, kind, *place in filters
     ]
-    return partial(run_filtered, named, function)
 
 
 def run_filtered(named: Sequence[Any], function: Callable[..., Any], /, *args: Any, **kwargs: Any) -> Any:

@@ -2,19 +2,20 @@
 
 from __future__ import annotations
 
-import mmap
 import pickle
 import sys
 import threading
 import traceback
 from contextlib import AbstractContextManager, nullcontext, suppress
-from functools import cache, lru_cache
+from functools import cache, lru_cache, partial
 from typing import Any
 
 from . import wire, worker
 from .errors import WorkerCrashed
-from .inherited import adopt_logging
+from .inherited import adopt_logging, run_filtered
+from .namespace import create_main, install, keep, kept, map_object
 from .reports import pending, start_reporting, take_report
+from .settings import apply_settings
 from .tracebacks import format_call
 
 RESULT_INLINE_MAX = 1024 * 1024
@@ -50,55 +51,55 @@ def has_retry(error: BaseException) -> bool:
     return retries > 0 and worker.attempt <= retries and not isinstance(error, worker.Fail)
 
 
-def map_object(digest: str) -> mmap.mmap:
-    """Maps an object copy-on-write: the workers of a node share its pages, and each sees only its own changes."""
-    with open(worker.object(digest), 'rb') as file:
-        return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY)
-
-
 @lru_cache(maxsize=8)
 def load_ref(text: str) -> Any:
     """Returns the value of a `Ref`."""
     return wire.decode(text, map_object)
 
 
-@lru_cache(maxsize=8)
+def load_current_ref(text: str, manifest: str) -> Any:
+    """Returns the value of a `Ref`, whose methods see the global variables of this call."""
+    value = load_ref(text)
+    if manifest:
+        install(manifest)
+    return value
+
+
 def load_function(text: str) -> Any:
-    """Returns a function that sees the global variables of the initializer."""
-    with _preparing:
-        initialized = prepare_process()
-    if isinstance(initialized, Exception):
-        raise initialized.with_traceback(None)
-    function = wire.decode(text, map_object)
-    # Each function that is pickled by value gets its own copy of the global variables of its module.
-    variables = get_globals(function)
-    if initialized and variables.get('__name__') == initialized.get('__name__'):
-        variables.update(initialized)
+    """Returns the function of a call. It is loaded again if an earlier call could have changed it."""
+    function = kept.get(text)
+    if function is None:
+        with _preparing:
+            error = prepare_process()
+        if error:
+            raise error.with_traceback(None)
+        function, is_shared, settings, filters = wire.decode(text, map_object)
+        if filters:
+            function = partial(run_filtered, filters, function)
+        if apply_settings(settings):
+            kept.clear()
+        if is_shared:
+            keep(text, function)
     return function
 
 
 @cache
-def prepare_process() -> dict[str, Any] | Exception:
-    """Runs the initializer once. Returns its global variables, or the error for all calls of this process."""
+def prepare_process() -> Exception | None:
+    """Runs the initializer once. Returns the error for all calls of this process, if there is one."""
+    create_main()
     if worker.is_worker():
         start_reporting()
     if 'logging' in worker.params:
         adopt_logging(worker.params['logging'])
-    if 'initializer' not in worker.params:
-        return {}
     try:
-        initializer, args = wire.decode(worker.params['initializer'], map_object)
-        initializer(*args)
+        if 'initializer' in worker.params:
+            initializer, args = wire.decode(worker.params['initializer'], map_object)
+            initializer(*args)
     except BaseException as error:
         crash = WorkerCrashed(f'the initializer failed on {worker.node}: {error!r}')
         crash.__cause__ = error
         return crash
-    return get_globals(initializer)
-
-
-def get_globals(function: object) -> dict[str, Any]:
-    """Returns the global variables of a function, a method or a `functools.partial`."""
-    return getattr(getattr(function, 'func', function), '__globals__', {})
+    return None
 
 
 def encode_result(value: object) -> str:
@@ -107,9 +108,9 @@ def encode_result(value: object) -> str:
     try:
         return wire.encode(value, pickle.dumps, store_object, RESULT_INLINE_MAX)
     except (pickle.PicklingError, AttributeError, TypeError):
-        import cloudpickle
+        from .reducers import dump_result
 
-    return wire.encode(value, cloudpickle.dumps, store_object, RESULT_INLINE_MAX)
+    return wire.encode(value, dump_result, store_object, RESULT_INLINE_MAX)
 
 
 def store_object(data: bytes | pickle.PickleBuffer) -> str:

@@ -92,7 +92,6 @@ class DasBackend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
     def submit(self, func: Callable[[], Any], callback: Callable[[Any], object] | None = None) -> Batch:
         pool = self._pool = self._pool or self._take_pool()
         pool.in_flight_max = self._batches_max
-        # The batch is an argument, because workers keep functions, together with the changes to their arrays.
         future = pool.submit(_run_batch, (func,), {}, self._started_at)
         self._unfinished.add(future)
         future.add_done_callback(self._unfinished.discard)

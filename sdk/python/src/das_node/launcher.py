@@ -9,14 +9,18 @@ from collections.abc import Mapping
 from typing import Any
 
 from .bundle import Bundle
+from .calls import Moment
 from .connection import Connection
+from .errors import warn
 from .inherited import describe_logging
 from .modes import Mode
 from .objects import Objects
 from .options import count_slots
-from .pickling import ARGUMENTS_INLINE_MAX, encode
+from .picklers import ARGUMENTS_INLINE_MAX
+from .pickling import encode, forget_functions
 from .submission import Accepted, get_trace_headers
 from .surroundings import Surroundings
+from .variables import list_newly_edited
 
 IDLE_MS = 300_000
 LEASE_MS = 30_000
@@ -40,6 +44,7 @@ class Launcher:
         self.keywords = keywords
         self.max_workers: int | None = keywords.get('max_workers')
         self._trace: Mapping[str, str] = {}
+        self._moment: Moment | None = None
         self._inspect_nodes()
         now = time.monotonic()
         self._initializer = (
@@ -49,6 +54,19 @@ class Launcher:
     def note_trace(self) -> None:
         """Remembers the active span of the calling thread. The trace of the next job continues it."""
         self._trace = get_trace_headers()
+
+    def capture(self) -> Moment:
+        """Returns what a call keeps if it is made now. It is the same object while nothing changes."""
+        known = self._moment
+        bundle = self.mode.get_bundle(self._initializer.code if self._initializer and not known else ())
+        surroundings = self.mode.capture()
+        if known and known.bundle is bundle and known.surroundings is surroundings:
+            return known
+        for module in list_newly_edited():
+            forget_functions()
+            warn(f'calls use the edited file of the module {module}, but this process has the old text. Reload it')
+        moment = self._moment = Moment(bundle, surroundings)
+        return moment
 
     def open_job(self, bundle: Bundle, surroundings: Surroundings | None) -> Accepted:
         """Creates an open job. Raises `NoPython`, `WorkspaceUnavailable`, `Refused` or `NotReachable`."""

@@ -6,6 +6,7 @@ import dis
 import os
 import sys
 import sysconfig
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from importlib.machinery import PathFinder
@@ -21,7 +22,9 @@ Modules = Union[Sequence[Union[ModuleType, str, Path]], Literal['auto']]
 Arrange = Callable[[Mapping[str, Path]], tuple[bytes, Mapping[str, bytes]]]
 
 ENTRY = 'das_session.py'
-OWN_PACKAGES = ('das_node', 'cloudpickle')
+OWN_PACKAGE = 'das_node'
+# Each `submit` asks for the bundle. After a check of its files, the next one waits this time per file (s).
+CHECK_PAUSE = 20e-6
 
 
 class Cached(NamedTuple):
@@ -47,6 +50,7 @@ class Project:
         self._list_more = list_more
         self._imported: set[str] = set()
         self._cached: Cached | None = None
+        self._trusted_until = 0.0
 
     def get_bundle(
         self, code: Iterable[CodeType], describe_imports: Callable[[], Mapping[str, bytes]] = dict
@@ -57,7 +61,7 @@ class Project:
         """
         self._imported.update(*map(list_imports, code))
         key, cached = (len(sys.modules), len(self._imported)), self._cached
-        if cached is None or cached.stamps != _stamp(cached.watched):
+        if cached is None or self._has_changed(cached):
             cached = self._read(key, describe_imports())
         elif cached.key != key:
             described = describe_imports()
@@ -65,6 +69,12 @@ class Project:
             cached = cached._replace(key=key) if is_same else self._read(key, described)
         self._cached = cached
         return cached.bundle
+
+    def _has_changed(self, cached: Cached) -> bool:
+        if time.monotonic() < self._trusted_until:
+            return False
+        self._trusted_until = time.monotonic() + CHECK_PAUSE * len(cached.watched)
+        return cached.stamps != _stamp(cached.watched)
 
     def _read(self, key: object, described: Mapping[str, bytes]) -> Cached:
         units, more = self._find_units(), self._list_more()
@@ -88,7 +98,7 @@ class Project:
         if root is None:
             return units
         search = [os.path.abspath(folder) for folder in sys.path if _is_in_project(os.path.abspath(folder), root)]
-        seen = {'__main__', *OWN_PACKAGES}
+        seen = {'__main__', OWN_PACKAGE}
         names = {name for name in list(sys.modules) if '.' not in name} | self._imported
         while names := names - seen:
             seen |= names
@@ -148,21 +158,21 @@ def _parse_imports(source: bytes) -> frozenset[str]:
 
 @lru_cache(maxsize=1)
 def _read_own_files() -> dict[str, bytes]:
-    units = [path for name in OWN_PACKAGES for path in _locate_named(name)]
-    return {name: path.read_bytes() for unit in units for name, path in list_files(unit)}
+    return {name: path.read_bytes() for unit in _locate_named(OWN_PACKAGE) for name, path in list_files(unit)}
 
 
 def _find_root() -> str:
     """Returns the folder of the main script or its package. For a notebook or a tool, it is the working directory."""
     main = sys.modules.get('__main__')
     file = getattr(main, '__file__', None)
-    if not file or not file.endswith('.py') or not os.path.isfile(file) or _is_installed(os.path.abspath(file)):
+    if not file or not file.endswith('.py') or not os.path.isfile(file) or is_installed(os.path.abspath(file)):
         return os.getcwd()
     package = getattr(main, '__package__', None)
     return str(Path(file).resolve().parents[package.count('.') + 1 if package else 0])
 
 
-def _is_installed(path: str) -> bool:
+def is_installed(path: str) -> bool:
+    """Returns whether a file belongs to Python or to an installed package."""
     return 'site-packages' in path or 'dist-packages' in path or path.startswith(_get_standard_library())
 
 
@@ -172,7 +182,7 @@ def _get_standard_library() -> str:
 
 
 def _is_in_project(path: str, root: str) -> bool:
-    return not _is_installed(path) and Path(path).resolve().is_relative_to(root)
+    return not is_installed(path) and Path(path).resolve().is_relative_to(root)
 
 
 def _locate(name: str, search: list[str]) -> list[str]:

@@ -5,86 +5,71 @@ from __future__ import annotations
 import io
 import pickle
 import re
+import reprlib
 import sys
 from collections.abc import Callable, Mapping
-from types import CodeType, FunctionType
-from typing import Any, Generic, NamedTuple, TypeVar
+from types import FunctionType
+from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
 
-import cloudpickle
-
-from . import job, wire
-from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable, publish
+from . import wire
+from .definitions import Encoded, Snapshot, Watched
+from .errors import CallTimeout, DasError, RemoteError, RemoteTraceback, WorkerCrashed, WorkspaceUnavailable
+from .inherited import describe_filters
 from .models import Failure
+from .namespace import Key
 from .objects import Objects
 from .output import Cell, warn_again
+from .picklers import ARGUMENTS_INLINE_MAX, CallPickler, VariablePickler
+from .reducers import adopt_registered_modules
+from .settings import read_settings
+from .stamps import is_same, is_stateless
 from .tracebacks import add_source_lines
 
-T = TypeVar('T')
-
-ARGUMENTS_INLINE_MAX = 64 * 1024
 # The URL of a request names the objects of its calls.
 OBJECTS_MAX = 100
 PLAIN_TYPES = frozenset({type(None), bool, int, float, str, bytes})
+# Every item contains its function and its manifests, or their digests.
+FUNCTION_INLINE_MAX = 1024
+MAP_FUNCTION_INLINE_MAX = 64
+REMEMBERED_MAX = 32
 
 
-class Encoded(NamedTuple):
-    """A value as text, with what a worker needs to load it."""
+class Remembered(NamedTuple):
+    """The text of a function, with the state from which it was made."""
 
-    text: str
-    objects: tuple[str, ...] = ()
-    # The code of the functions that are pickled by value. It can import modules of the project.
-    code: tuple[CodeType, ...] = ()
-    stored_bytes: int = 0
-
-
-@publish
-class Ref(Generic[T]):
-    """A value that `Cluster.put` has stored. A call receives the value, wherever the `Ref` is in its arguments."""
-
-    def __init__(self, encoded: Encoded) -> None:
-        self._encoded = encoded
-
-    def __repr__(self) -> str:
-        return f'<Ref {self._encoded.text[1:13]}, {self._encoded.stored_bytes:,} bytes>'
+    encoded: Encoded
+    watched: Watched
+    stamp: list[Any]
+    settings: object
 
 
-class _Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
-    """Pickles like cloudpickle, and records the objects and the code that the value needs."""
-
-    objects: list[str]
-    code: list[CodeType]
-
-    def reducer_override(self, value: Any) -> Any:
-        kind = type(value)
-        if kind is Ref:
-            self.objects += value._encoded.objects
-            self.code += value._encoded.code
-            return job.load_ref, (value._encoded.text,)
-        numpy = sys.modules.get('numpy')
-        if numpy and kind in (numpy.ndarray, numpy.memmap) and value.nbytes > ARGUMENTS_INLINE_MAX:
-            # numpy offers its memory as a buffer only for plain, contiguous arrays.
-            plain = numpy.asarray(value) if value.flags.forc else numpy.ascontiguousarray(value)
-            return plain.__reduce_ex__(wire.PROTOCOL)
-        reduced = super().reducer_override(value)
-        if kind is FunctionType and reduced is not NotImplemented:
-            self.code.append(value.__code__)
-        return reduced
+_remembered: WeakKeyDictionary[Objects, dict[int, Remembered]] = WeakKeyDictionary()
 
 
-def encode(value: object, store: Objects, since: float, inline_max: int, *, is_lasting: bool = False) -> Encoded:
+def encode(
+    value: object,
+    store: Objects,
+    since: float,
+    inline_max: int,
+    *,
+    is_lasting: bool = False,
+    snapshot: Snapshot | None = None,
+    kind: type[CallPickler] = CallPickler,
+) -> Encoded:
     """Pickles a value, and stores its large parts. Arrays are taken as they were at any time after `since`.
 
     A value that `is_lasting` can serve later sessions too, because its parts stay in memory.
     """
+    variables = snapshot or _take_snapshot(store, since, FUNCTION_INLINE_MAX)
+    picklers: list[CallPickler] = []
     objects: list[str] = []
-    code: list[CodeType] = []
     sizes: list[int] = []
 
     def dumps(value: object, protocol: int, buffer_callback: Callable[[pickle.PickleBuffer], bool]) -> bytes:
         file = io.BytesIO()
-        pickler = _Pickler(file, protocol, buffer_callback=buffer_callback)
-        pickler.objects, pickler.code = objects, code
-        pickler.dump(value)
+        picklers.append(kind(file, buffer_callback, variables))
+        picklers[0].dump(value)
         return file.getvalue()
 
     def store_part(data: bytes | pickle.PickleBuffer) -> str:
@@ -92,7 +77,48 @@ def encode(value: object, store: Objects, since: float, inline_max: int, *, is_l
         sizes.append(memoryview(data).nbytes)
         return objects[-1]
 
-    return Encoded(wire.encode(value, dumps, store_part, inline_max), tuple(objects), tuple(code), sum(sizes))
+    text, pickler = wire.encode(value, dumps, store_part, inline_max), picklers.pop()
+    return Encoded(text, (*objects, *pickler.objects), tuple(pickler.code), sum(sizes), tuple(pickler.needs))
+
+
+def _take_snapshot(store: Objects, since: float, manifest_inline_max: int) -> Snapshot:
+    def encode_part(value: object, snapshot: Snapshot, key: Key | None) -> Encoded:
+        inline_max = ARGUMENTS_INLINE_MAX if key else manifest_inline_max
+        return encode(value, store, since, inline_max, is_lasting=True, snapshot=snapshot, kind=VariablePickler)
+
+    adopt_registered_modules()
+    return Snapshot(encode_part)
+
+
+def encode_function(function: object, store: Objects, since: float) -> Encoded:
+    """Returns the function of one call. It is pickled again only if it, or a variable that it uses, may have changed."""
+    remembered, settings = _remembered.setdefault(store, {}), (read_settings(), describe_filters())
+    known = remembered.get(id(function))
+    if known and known.settings == settings and is_same(known.stamp, known.watched.take_stamp(function)):
+        return known.encoded
+    snapshot = _take_snapshot(store, since, FUNCTION_INLINE_MAX)
+    value = (function, is_stateless(function), *settings)
+    encoded = encode(value, store, since, 2 * FUNCTION_INLINE_MAX, is_lasting=True, snapshot=snapshot)
+    if stamp := snapshot.watched.take_stamp(function):
+        if len(remembered) >= REMEMBERED_MAX:
+            remembered.clear()
+        remembered[id(function)] = Remembered(encoded, snapshot.watched, stamp, settings)
+    return encoded
+
+
+def encode_map_function(function: object, store: Objects, since: float) -> Encoded:
+    """Returns the function of a `map`. Its items get the global variables from the same moment."""
+    snapshot = _take_snapshot(store, since, MAP_FUNCTION_INLINE_MAX)
+    # As in a loop, the calls of one map share a closure. `since` shows a worker that the next map has a new one.
+    sharing = is_stateless(function) or (type(function) is FunctionType and since)
+    value = (function, sharing, read_settings(), describe_filters())
+    encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, is_lasting=True, snapshot=snapshot)
+    return encoded._replace(snapshot=snapshot)
+
+
+def forget_functions() -> None:
+    """Makes `encode_function` pickle every function again."""
+    _remembered.clear()
 
 
 def encode_call(
@@ -103,10 +129,23 @@ def encode_call(
         body = pickle.dumps((args, kwargs), wire.PROTOCOL)
         if len(body) <= ARGUMENTS_INLINE_MAX:
             return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code)
-    text, objects, code, stored_bytes = encode((args, kwargs), store, since, ARGUMENTS_INLINE_MAX)
+    # A submitted call can wait in its pool for longer than the cluster keeps an unused object.
+    snapshot = function.snapshot
+    text, objects, code, stored_bytes, *_ = encode(
+        (args, kwargs), store, since, ARGUMENTS_INLINE_MAX, is_lasting=snapshot is None, snapshot=snapshot
+    )
     if len({*function.objects, *objects}) > OBJECTS_MAX:
         raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')
     return Encoded(f'{function.text} {text}', function.objects + objects, function.code + code, stored_bytes)
+
+
+def name_unsent(error: BaseException, subject: str, args: tuple[Any, ...]) -> BaseException:
+    """Returns an error of pickling with its type and its text. Its cause names the call."""
+    if not isinstance(error, DasError):
+        cause = pickle.PicklingError(f'{subject} cannot be sent: {", ".join(map(reprlib.repr, args))}')
+        cause.__cause__ = error.__cause__
+        BaseException.__setattr__(error, '__cause__', cause)
+    return error
 
 
 def decode_outcome(text: str, store: Objects, cell: Cell = None) -> tuple[Any, BaseException | None]:

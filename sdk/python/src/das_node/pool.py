@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import threading
+import time
+from bisect import bisect
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import CancelledError
@@ -11,16 +13,19 @@ from typing import Any
 
 from . import shutdown
 from .calls import Call, Future, Submitted, fail_all
-from .errors import NotReachable
+from .definitions import Encoded
+from .errors import NotReachable, warn
 from .forks import reset_now_and_after_fork
 from .launcher import Launcher
 from .patience import retry_while
-from .pickling import OBJECTS_MAX
+from .pickling import OBJECTS_MAX, encode_call, encode_function, name_unsent
 from .sessions import Sessions
 
 # A request has at most 1 MiB, and its URL names the objects. These limits leave room for the call that exceeds them.
 BATCH_CHARS = 768 * 1024
 IN_FLIGHT_CHARS = 4 * 1024 * 1024
+# A call that was sent cannot be cancelled. So beyond those for its workers, a pool sends only the work of this time (s).
+IN_FLIGHT_TIME = 0.05
 
 
 class Pool:
@@ -42,14 +47,22 @@ class Pool:
         self._wakeups: SimpleQueue[None] = SimpleQueue()
         # The calls that have left the queue, but are not in a session yet.
         self._batch: list[Call] = []
+        # When the latest calls of `submit` have ended.
+        self._ends: deque[float] = deque(maxlen=1024)
 
     def submit(
         self, fn: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any], since: float | None = None
     ) -> Future[Any]:
         """Adds a call. With `since` (`time.monotonic`), the caller promises that no array has changed since then."""
+        objects, since = self.launcher.objects, time.monotonic() if since is None else since
+        moment = self.launcher.capture()
+        item: Encoded | BaseException
+        try:
+            item = encode_call(encode_function(fn, objects, since), args, kwargs, objects, since)
+        except (Exception, SystemExit) as error:
+            item = name_unsent(error, f'the call of {getattr(fn, "__name__", "a function")}', (*args, *kwargs.values()))
         future: Future[Any] = Future(self.abort)
-        owner = Submitted(future, (fn, args, kwargs), self.launcher.objects, since)
-        self.add([Call(owner, self.launcher.mode.capture())])
+        self.add([Call(Submitted(future, item, self._ends), moment)])
         return future
 
     def add(self, calls: list[Call]) -> None:
@@ -80,6 +93,11 @@ class Pool:
         started = 0 if self._sessions.all or self._batch else 1
         self._queue += calls[:started] + [call for call in calls[started:] if not call.owner.cancel_unsent(call)]
         self._wake()
+        sent = self._batch + [call for session in list(self._sessions.all) for call in session.calls.copy().values()]
+        if sum(call.owner.is_paced and not call.owner.is_abandoned for call in sent) > self._count_in_flight_max():
+            warn(
+                'cancel_futures does not stop the calls of a map, because they are sent at once. Use map(buffersize=…)'
+            )
 
     def abort(self) -> None:
         """Cancels all calls and stops those that run. The pool accepts new calls afterwards."""
@@ -155,7 +173,7 @@ class Pool:
             with self._lock:
                 if not self._queue:
                     return
-                if self._batch and self._queue[0].surroundings is not self._batch[0].surroundings:
+                if self._batch and self._queue[0].moment is not self._batch[0].moment:
                     break
                 if not self._queue[0].owner.is_paced:
                     room = room or self._measure_room()
@@ -177,10 +195,18 @@ class Pool:
         """Returns how many further calls, and characters of items, may be in flight."""
         # While the first call opens a session, the others can still be cancelled.
         sessions = self._sessions.all
-        calls_max = (self.in_flight_max or self.launcher.calls_in_flight_max) if sessions else 1
+        calls_max = (self.in_flight_max or self._count_in_flight_max()) if sessions else 1
         room = calls_max - sum(len(session.calls) for session in sessions)
         items = (call.item for session in sessions for call in session.calls.copy().values())
         return room, room > 0 and IN_FLIGHT_CHARS - sum(len(item.text) for item in items if item)
+
+    def _count_in_flight_max(self) -> int:
+        ends = list(self._ends)
+        recent = len(ends) - bisect(ends, time.monotonic() - IN_FLIGHT_TIME)
+        launcher = self.launcher
+        at_once = launcher.max_workers or launcher.slots * (launcher.keywords.get('items_per_slot') or 1)
+        # As in `ProcessPoolExecutor`, each worker has one call and finds the next one waiting.
+        return 2 * at_once + 1 + min(recent, launcher.calls_in_flight_max)
 
     def _notice_change(self) -> None:
         """Wakes the thread after outcomes have arrived, unless it has nothing to do."""

@@ -39,8 +39,11 @@ class Sessions:
 
     def send(self, calls: list[Call], put_back: Callable[[list[Call]], None]) -> None:
         """Sends the calls that have room, if necessary to a new session. If this raises, `calls` has those that must fail."""
-        bundle = self._launcher.mode.get_bundle({code for call in calls if call.item for code in call.item.code})
-        identity = (bundle.digest, calls[0].surroundings)
+        bundle, surroundings = calls[0].moment
+        # The code of the calls can import modules that the caller has not loaded.
+        needed = self._launcher.mode.get_bundle({code for call in calls if call.item for code in call.item.code})
+        bundle = bundle.extend(needed)
+        identity = (bundle.digest, surroundings)
         self._remove_abandoned()
         if self._current and (self._identity != identity or not self._current.is_usable):
             self._current = None

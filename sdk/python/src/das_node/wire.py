@@ -44,10 +44,10 @@ def encode_inline(body: bytes) -> str:
     return b2a_base64(body, newline=False).decode()
 
 
-def decode(text: str, load: Callable[[str], Any]) -> Any:
+def decode(text: str, load: Callable[[str], Any], loads: Callable[..., Any] = pickle.loads) -> Any:
     """Returns the value of a text. `load` returns the bytes of an object in a writable buffer."""
     if text[0] != '@' and ',' not in text:
-        return pickle.loads(a2b_base64(text))
+        return loads(a2b_base64(text))
     body, *digests = text.split(',')
     pickled = load(body[1:]) if body[0] == '@' else a2b_base64(body)
-    return pickle.loads(pickled, buffers=map(load, digests))
+    return loads(pickled, buffers=map(load, digests))

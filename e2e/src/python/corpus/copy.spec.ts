@@ -1,0 +1,18 @@
+// @tier slice
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { needs } from '@das/testing/run';
+import { CopySite } from '../../copy/site.js';
+import { saveHome } from '../../workspace/differential.js';
+import { allAgree } from './compare.js';
+
+needs('numpy');
+
+const site = new CopySite('a');
+
+it('on a copy, das_node gives the answers of a local pool', async () => {
+  const names = readdirSync(__dirname).filter((name) => /\.(py|txt)$/.test(name));
+  const files = names.map((name) => [`project/${name}`, readFileSync(join(__dirname, name), 'utf8')] as const);
+  await saveHome(site.terminal, { files: Object.fromEntries(files) });
+  expect(await site.run(`cd ~/project; python3 compare.py . '{"labels": {"site": "lab"}}'`)).toMatch(allAgree);
+});

@@ -1,0 +1,7 @@
+// @tier always
+import { needs } from '@das/testing/run';
+import { compareCorpus } from './compare.js';
+
+needs('numpy');
+
+describe('the corpus', () => compareCorpus('in place', false));

@@ -1,0 +1,7 @@
+// @tier slice
+import { needs } from '@das/testing/run';
+import { compareCorpus } from './compare.js';
+
+needs('numpy');
+
+describe('the corpus', () => compareCorpus('in a sandbox', true));

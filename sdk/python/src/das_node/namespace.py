@@ -1,0 +1,150 @@
+"""The global variables of the caller's program in a worker. `definitions` is the caller's side.
+
+A worker has one `__main__`. A variable gets a new value only if the caller has changed it. So the changes of an
+initializer and of earlier calls remain, as in a local pool.
+"""
+
+from __future__ import annotations
+
+import io
+import mmap
+import os
+import pickle
+import sys
+import threading
+from contextlib import suppress
+from functools import reduce
+from importlib import import_module
+from types import ModuleType
+from typing import Any
+
+from . import wire, worker
+
+MAIN = '__main__'
+# The name of a module, and the name of a variable in it. The attribute of a class is `Class.attribute`.
+Key = tuple[str, str]
+BUNDLE_FOLDER = os.path.dirname(os.path.dirname(__file__))
+KEPT_MAX = 64
+MISSING = object()
+
+# The functions and manifests that are loaded, by their text. They are valid until a variable gets a new value.
+kept: dict[str, Any] = {}
+_texts: dict[Key, str] = {}
+_pending: dict[Key, str] = {}
+_lock = threading.RLock()
+
+
+def create_main() -> None:
+    """Replaces the `__main__` of the worker by an empty one."""
+    sys.modules[MAIN] = ModuleType(MAIN)
+
+
+def get_main_globals() -> dict[str, Any]:
+    return vars(sys.modules[MAIN])
+
+
+def read(key: Key) -> Any:
+    """Returns the value of a variable of this process, or `MISSING`. Runs no code of the program."""
+    value: Any = sys.modules.get(key[0])
+    for name in key[1].split('.'):
+        value = getattr(value, '__dict__', {}).get(name, MISSING)
+    return value
+
+
+def map_object(digest: str) -> mmap.mmap:
+    """Maps an object copy-on-write: the workers of a node share its pages, and each sees only its own changes."""
+    with open(worker.object(digest), 'rb') as file:
+        return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_COPY)
+
+
+def keep(text: str, value: object) -> None:
+    if len(kept) >= KEPT_MAX:
+        kept.clear()
+    kept[text] = value
+
+
+def install(manifest: str) -> None:
+    """Gives the variables of a manifest their values. A manifest is the text of a list of keys and texts."""
+    if manifest in kept:
+        return
+    with _lock:
+        entries = wire.decode(manifest, map_object)
+        try:
+            _pending.update(entry for entry in entries if _texts.get(entry[0]) != entry[1])
+            for key, _ in entries:
+                _define(key)
+        finally:
+            _pending.clear()
+        keep(manifest, None)
+
+
+def load(manifest: str, module: str, name: str) -> Any:
+    """Returns a function or a class, together with the variables that it uses."""
+    install(manifest)
+    return find(module, name)
+
+
+def find(module: str, name: str, checksum: int = 0) -> Any:
+    """Returns a variable for the value of another one. `checksum` makes the text of that value change with this one."""
+    names = name.split('.')
+    _define((module, names[0]))
+    return reduce(getattr, names, sys.modules.get(module) or import_module(module))
+
+
+def _define(key: Key) -> None:
+    text = _pending.pop(key, None)
+    if text is None:
+        return
+    module, name = key
+    # Variables that contain each other have the same text.
+    group = [key, *(other for other in _pending if other[0] == MAIN == module and _pending[other] == text)]
+    for member in group[1:]:
+        del _pending[member]
+    if module != MAIN:
+        # The code may import the module only on a path that this call does not take.
+        with suppress(ImportError):
+            *path, last = name.split('.')
+            _update(reduce(getattr, path, import_module(module)), last, _decode(text)[name])
+    # A variable that the caller has never sent can only come from the initializer or from a call.
+    elif key in _texts or name.startswith('__') or name not in get_main_globals():
+        get_main_globals().update(_decode(text))
+    if key in _texts:
+        kept.clear()
+    _texts.update(dict.fromkeys(group, text))
+
+
+class _Unpickler(pickle.Unpickler):
+    def persistent_load(self, variable: tuple[str, str, int]) -> Any:
+        return find(*variable)
+
+
+def _decode(text: str) -> Any:
+    return wire.decode(text, map_object, lambda body, **options: _Unpickler(io.BytesIO(body), **options).load())
+
+
+def _update(owner: object, name: str, new: Any) -> None:
+    """Changes an object in place if possible, because other modules may have imported it."""
+    old = getattr(owner, name, MISSING)
+    # In a sandbox, a path that the module has derived from `__file__` is right only here.
+    if isinstance(old, (str, os.PathLike, dict, list, tuple)) and BUNDLE_FOLDER in repr(old):
+        return
+    if type(old) is not type(new) or old is new:
+        setattr(owner, name, new)
+    elif isinstance(old, list):
+        old[:] = new
+    elif type(old) in (dict, set):
+        old.clear()
+        old.update(new)
+    elif is_record(old):
+        vars(old).clear()
+        vars(old).update(vars(new))
+    else:
+        setattr(owner, name, new)
+
+
+def is_record(value: object) -> bool:
+    """Returns whether `__dict__` is the whole state of an object."""
+    kind: Any = type(value)
+    is_usual = kind.__new__ is object.__new__ and kind.__reduce_ex__ is object.__reduce_ex__
+    is_usual = is_usual and kind.__reduce__ is object.__reduce__ and not hasattr(kind, '__setstate__')
+    return (is_usual or kind.__name__ == 'SimpleNamespace') and hasattr(value, '__dict__')

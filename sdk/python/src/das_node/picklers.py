@@ -1,0 +1,150 @@
+"""The picklers of the client. They refer to the functions and classes of the program by name."""
+
+from __future__ import annotations
+
+import sys
+import threading
+from collections.abc import Callable
+from types import CodeType, FunctionType
+from typing import IO, Any, Generic, TypeVar
+
+from . import job, namespace, wire
+from .definitions import Encoded, Snapshot, to_variable
+from .errors import publish
+from .namespace import MAIN, Key
+from .reducers import CACHED_FUNCTION, Pickler, has_name, reduce_sent_class
+from .variables import is_in_program, list_used, list_used_by_code
+from .vendor import cloudpickle
+
+T = TypeVar('T')
+
+ARGUMENTS_INLINE_MAX = 64 * 1024
+MUTABLE_TYPES = frozenset({list, dict, set, bytearray})
+LOCKS = {type(create()): create for create in (threading.Lock, threading.RLock)}
+
+
+@publish
+class Ref(Generic[T]):
+    """A value that `Cluster.put` has stored. A call receives the value, wherever the `Ref` is in its arguments."""
+
+    _is_shared_by_calls = True
+
+    def __init__(self, encoded: Encoded) -> None:
+        self._encoded = encoded
+
+    def __repr__(self) -> str:
+        return f'<Ref {self._encoded.text[1:13]}, {self._encoded.stored_bytes:,} bytes>'
+
+
+class _Invocation:
+    """Unpickles as the result of a function."""
+
+    def __init__(self, function: Callable[..., object], *args: object) -> None:
+        self._reduced = function, args
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return self._reduced
+
+
+MAIN_GLOBALS = _Invocation(namespace.get_main_globals)
+
+
+class CallPickler(Pickler):
+    """Pickles functions and arguments. Records the objects, the code and the variables that they need."""
+
+    def __init__(self, file: IO[bytes], buffer_callback: Callable[[Any], bool], snapshot: Snapshot) -> None:
+        super().__init__(file, wire.PROTOCOL, buffer_callback)
+        self.objects: list[str] = []
+        self.code: list[CodeType] = []
+        self.needs: list[Key] = []
+        self._snapshot = snapshot
+
+    def reducer_override(self, value: Any) -> Any:
+        kind = type(value)
+        if kind is Ref:
+            self._include(value._encoded)
+            # The stored value has the variables as they were at `put`.
+            return job.load_current_ref, (value._encoded.text, self._require(value._encoded.needs))
+        numpy = sys.modules.get('numpy')
+        if numpy and kind in (numpy.ndarray, numpy.memmap) and value.nbytes > ARGUMENTS_INLINE_MAX:
+            # numpy offers its memory as a buffer only for plain, contiguous arrays.
+            plain = numpy.asarray(value) if value.flags.forc else numpy.ascontiguousarray(value)
+            return self._refer(value) or plain.__reduce_ex__(wire.PROTOCOL)
+        return self._refer(value) or self._copy(value)
+
+    def _refer(self, value: Any) -> tuple[Any, ...] | None:
+        """Returns a reference to a variable. Arguments are copies, unless only their identity matters."""
+        key = self._snapshot.find_key(value) if type(value) is object else _find_definition(value)
+        if key is None or (key[0] == MAIN and self._snapshot.get_checksum(key) is None):
+            return None
+        manifest = self._require((to_variable(key),))
+        return (namespace.load, (manifest, *key)) if manifest else (namespace.find, key)
+
+    def _require(self, needs: tuple[Key, ...]) -> str:
+        """Returns the text of the manifest for variables. It is empty if they need none."""
+        self.needs += needs
+        manifest = self._snapshot.get_manifest(needs)
+        if manifest:
+            self._include(manifest)
+        return manifest.text if manifest else ''
+
+    def _include(self, encoded: Encoded) -> None:
+        self.objects += encoded.objects
+        self.code += encoded.code
+
+    def _copy(self, value: Any) -> Any:
+        reduced = super().reducer_override(value)
+        if reduced is NotImplemented:
+            return reduced
+        if reduced[-1] is cloudpickle._class_setstate:
+            return reduce_sent_class(value, reduced)
+        if reduced[-1] is not cloudpickle._function_setstate:
+            return reduced
+        self.code.append(value.__code__)
+        create, (code, variables, *arguments), (attributes, slots), *rest = reduced
+        if value.__globals__ is namespace.get_main_globals():
+            variables, slots['__globals__'] = MAIN_GLOBALS, {}
+        elif value.__globals__.get('__name__') == MAIN or cloudpickle._PICKLE_BY_VALUE_MODULES:
+            return reduced
+        if manifest := self._require(tuple(list_used_by_code(value))):
+            slots['_cloudpickle_submodules'].append(_Invocation(namespace.install, manifest))
+        return (create, (code, variables, *arguments), (attributes, slots), *rest)
+
+
+class VariablePickler(CallPickler):
+    """Pickles the value of a global variable. The manifest that contains it also contains its dependencies."""
+
+    def persistent_id(self, value: object) -> tuple[str, str, int] | None:
+        # pickle does not pass these types to `reducer_override`.
+        return self._find_variable(value) if type(value) in MUTABLE_TYPES else None
+
+    def _find_variable(self, value: object) -> tuple[str, str, int] | None:
+        """Returns the arguments of `namespace.find` for the value of another variable."""
+        key = self._snapshot.find_key(value)
+        checksum = self._snapshot.get_checksum(key) if key else None
+        if key is None or checksum is None:
+            return None
+        self.needs.append(to_variable(key))
+        return (*key, checksum)
+
+    def _refer(self, value: Any) -> tuple[Any, ...] | None:
+        if variable := self._find_variable(value):
+            return namespace.find, variable
+        if (key := _find_definition(value)) and key[0] != MAIN:
+            self.needs += list_used(value, set())
+        # As after a fork, each process has a lock of its own.
+        return (LOCKS[type(value)], ()) if type(value) in LOCKS else None
+
+    def _require(self, needs: tuple[Key, ...]) -> str:
+        self.needs += needs
+        return ''
+
+
+def _find_definition(value: Any) -> Key | None:
+    """Returns the name of a function or a class of the program."""
+    if type(value) not in (FunctionType, CACHED_FUNCTION) and not isinstance(value, type):
+        return None
+    module = value.__module__
+    if not is_in_program(module) or not has_name(value):
+        return None
+    return None if cloudpickle._is_registered_pickle_by_value(sys.modules[module]) else (module, value.__qualname__)
