@@ -36,8 +36,8 @@ def search(backend):
         return grid.fit(*load_iris(return_X_y=True)).cv_results_['mean_test_score'].tolist()
 
 
-def take_logarithm(n):
-    return float(numpy.log(n))
+# A sandbox cannot import this module, and a lambda is pickled by value.
+take_logarithm = lambda n: float(numpy.log(n))  # noqa: E731
 
 
 def run_in_loop(executor):
