@@ -16,19 +16,20 @@ const root = join(import.meta.dirname, '..');
 const addNotice = (page) => `<!-- Do not edit: \`node tools/generate-docs.mjs\` generates this page. -->\n\n${page}`;
 
 let outdated = 0;
-for (const [path, text] of [
-  ['docs/reference/cli.md', addNotice(formatCli())],
-  ['docs/reference/python.md', addNotice(formatPython())],
-  ['docs/reference/rest.md', addNotice(formatRest())],
-  ['docs/reference/settings.md', addNotice(formatSettings())],
-  ['docs/reference/options.md', addNotice(formatOptions())],
-  ['docs/reference/errors.md', addNotice(formatErrors())],
-  ['docs/adr/index.md', addNotice(formatDecisions())],
-  ['docs/reference/nats.md', updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
-  ['apps/cli/src/core/setting-names.ts', formatSettingNames()],
-  ['sdk/python/src/das_node/keywords.py', formatPythonKeywords()],
+for (const [path, generate] of [
+  ['docs/reference/cli.md', () => addNotice(formatCli())],
+  ['docs/reference/rest.md', () => addNotice(formatRest())],
+  ['docs/reference/settings.md', () => addNotice(formatSettings())],
+  ['docs/reference/options.md', () => addNotice(formatOptions())],
+  ['docs/reference/errors.md', () => addNotice(formatErrors())],
+  ['docs/adr/index.md', () => addNotice(formatDecisions())],
+  ['docs/reference/nats.md', () => updateNats(readFileSync(join(root, 'docs/reference/nats.md'), 'utf8'))],
+  ['apps/cli/src/core/setting-names.ts', () => formatSettingNames()],
+  ['sdk/python/src/das_node/keywords.py', () => formatPythonKeywords()],
+  // This page reads the module above.
+  ['docs/reference/python.md', () => addNotice(formatPython())],
 ]) {
-  const file = join(root, path);
+  const [file, text] = [join(root, path), generate()];
   const expected = path.endsWith('.py') ? text : await formatAs(file, text);
   if (!process.argv.includes('--check')) writeFileSync(file, expected);
   else if (readFileSync(file, 'utf8') !== expected) {

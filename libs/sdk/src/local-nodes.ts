@@ -19,7 +19,7 @@ export class LocalNodes {
     createConnection: (options: TcpNetConnectOpts, done: (error: unknown, socket?: Socket) => void): void =>
       void this.#connect(options).then((socket) => done(null, socket), done),
   });
-  /** Ends the checks of the processes. */
+  /** Stops the checks of the processes. */
   readonly close: Cancel;
   #asking: Promise<Processes> | undefined;
 

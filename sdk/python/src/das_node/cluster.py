@@ -183,7 +183,7 @@ class Cluster:
         path, entry = Path(os.path.abspath(script)), options.pop('entry', None)
         keywords = {**self._given, **options, 'params': dict(params) if params else None}
         if needs_sandbox(path):
-            if keywords['sandbox'] is False:
+            if keywords.get('sandbox') is False:
                 raise ValueError(f'{path.name} is an archive or WebAssembly, so it needs sandbox=True')
             keywords['sandbox'] = True
         return run_script(self._connection, select_mode(self._connection, keywords), path, entry, items)

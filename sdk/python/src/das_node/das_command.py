@@ -65,7 +65,7 @@ def _run(command: list[str], env: dict[str, str]) -> str:
         reader.join(NOTES_TIMEOUT)
         if code:
             raise NotReachable(f'no cluster found: {"".join(failure).strip() or f"`das` exited with {code}"}')
-        return output.readline(ANSWER_CHARS)
+        return str(output.readline(ANSWER_CHARS))
 
 
 def _show_notes(lines: IO[str], failure: list[str]) -> None:

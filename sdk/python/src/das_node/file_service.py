@@ -106,7 +106,7 @@ class FileService:
         while not self._stopped.is_set() and self._proof.path.exists():
             try:
                 if requests := json.loads(connection.repeat(poll, patience=0, may_start=False))['requests']:
-                    return requests
+                    return list(requests)
                 replies = []
             except NotReachable:
                 self._stopped.wait(POLL_PAUSE)

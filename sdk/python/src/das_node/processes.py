@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 import select
 import sys
+from collections.abc import Callable
 from contextlib import suppress
-from weakref import finalize
 
 
 class Process:
@@ -19,7 +19,11 @@ class Process:
             # An interpreter that was built for older kernels lacks the function.
             with suppress(OSError, AttributeError):
                 self._handle = os.pidfd_open(pid)
-                finalize(self, os.close, self._handle).atexit = False
+
+    def __del__(self, close: Callable[[int], None] = os.close) -> None:
+        # A `finalize` would close the handle at exit, while the last calls still need it.
+        if self._handle is not None:
+            close(self._handle)
 
     def is_running(self) -> bool:
         if self._handle is not None:
