@@ -74,7 +74,7 @@ describe('the installed package', () => {
     const lines = [
       '/usr/bin/python3 -m venv client && . client/bin/activate',
       `${line} --quiet --no-index`,
-      `export DAS_HOME=~/client/home && python3 -c '${program}'`,
+      `export DAS_HOME=~/client-home && python3 -c '${program}'`,
     ];
     expect(await installed.run(`${lines.join(' && ')}; das down >&2`)).toBe('32\n');
   });

@@ -1,10 +1,10 @@
 /** The package `@das-node/client` in Node.js. Read das.ts first. */
 import type { HttpInit, Reply } from '@das/client';
 import { readEnvironment, requestHttp } from '@das/platform/basics';
+import { LocalNodes, askDas } from '@das/supervisor';
 import { Connection } from './connection.js';
 import { Das } from './das.js';
-import { askDas, findCluster } from './discovery.js';
-import { LocalNodes } from './local-nodes.js';
+import { findCluster } from './discovery.js';
 import type { ConnectOptions } from './types.js';
 
 export * from './common.js';

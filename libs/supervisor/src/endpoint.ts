@@ -47,20 +47,6 @@ export interface Endpoint extends Trust {
   readonly home?: Home | undefined;
 }
 
-/** The output of `das open --credentials`. Clients of other versions read it, so fields may only be added. */
-export interface Credentials {
-  readonly urls: readonly string[];
-  readonly token?: string | undefined;
-  /** The only CA to trust (PEM). */
-  readonly ca?: string | undefined;
-  /** The names of the user's nodes on this machine. */
-  readonly ownNodes: readonly string[];
-  /** The home, if the cluster runs on this machine. */
-  readonly home?: string;
-  /** With `home`: the process ID of each running node, by its address. */
-  readonly processes?: Readonly<Record<string, number>>;
-}
-
 /** The homes in which `das up` and `das join` keep the token and the state of their nodes on this machine. */
 export type Homes = Readonly<Record<'up' | 'join', string>>;
 

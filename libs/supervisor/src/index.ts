@@ -38,7 +38,6 @@ export { checkToken } from './token.js';
 export { checkDiskSpace, diskNeededBytes, freeDiskBytes } from './disk-space.js';
 export { type SavedStart, readHomeRecord, updateHomeRecord } from './home/home-record.js';
 export {
-  type Credentials,
   type Endpoint,
   type EndpointOptions,
   type Home,
@@ -63,3 +62,5 @@ export const loadServerAdministration = () => import('./replication/administrati
 export { setUpDeployment } from './setup/deployment.js';
 export { setUpKubernetes } from './setup/kubernetes.js';
 export { setUpOwnNats } from './setup/nats-files.js';
+export { type Credentials, askDas } from './client/ask-das.js';
+export { LocalNodes } from './client/local-nodes.js';

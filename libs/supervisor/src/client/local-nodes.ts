@@ -30,7 +30,6 @@ export class LocalNodes {
   ) {
     // oxlint-disable-next-line no-restricted-globals -- The timers of a clock would keep the program alive.
     const timer = setInterval(() => this.#forgetEnded(), checkMs).unref();
-    // oxlint-disable-next-line no-restricted-globals -- See above.
     this.close = () => clearInterval(timer);
   }
 

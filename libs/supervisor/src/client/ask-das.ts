@@ -1,0 +1,45 @@
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+
+/** The output of `das open --credentials`. Clients of other versions read it, so fields may only be added. */
+export interface Credentials {
+  readonly urls: readonly string[];
+  readonly token?: string | undefined;
+  /** The only CA to trust (PEM). */
+  readonly ca?: string | undefined;
+  /** The names of the user's nodes on this machine. */
+  readonly ownNodes: readonly string[];
+  /** The home, if the cluster runs on this machine. */
+  readonly home?: string;
+  /** With `home`: the process ID of each running node, by its address. */
+  readonly processes?: Readonly<Record<string, number>>;
+}
+
+/** The first start in a clone installs packages and builds the project. */
+const startMs = 900_000;
+
+/** Runs `das open --credentials`. Resolves with undefined if there is no `das`. @throws Error with the message of `das`. */
+export async function askDas(
+  flags: readonly string[],
+  env: NodeJS.ProcessEnv,
+  note?: (message: string) => void,
+): Promise<Credentials | undefined> {
+  try {
+    const run = promisify(execFile)('das', ['open', '--credentials', ...flags], { env, timeout: startMs });
+    run.child.stdin?.end();
+    const { stdout, stderr } = await run;
+    for (const line of stderr.split('\n').filter(Boolean)) note?.(line.replace(/^note: /, ''));
+    return parseCredentials(stdout);
+  } catch (thrown) {
+    const { code, stderr, message } = thrown as NodeJS.ErrnoException & { stderr?: string };
+    if (code === 'ENOENT') return undefined;
+    throw new Error(stderr?.trim().replace(/^error: /, '') || message, { cause: thrown });
+  }
+}
+
+function parseCredentials(text: string): Credentials {
+  // The error of the parser could contain the token.
+  if (!text.startsWith('{"urls":["') || !text.endsWith('}\n'))
+    throw new Error('the `das` on the PATH has printed no addresses; check that it belongs to DAS Node');
+  return JSON.parse(text) as Credentials;
+}
