@@ -1,9 +1,11 @@
 import { spawn } from 'node:child_process';
 import { api } from '@das/contracts';
-import { writePrivateFile } from '@das/supervisor';
-import { describeCredentials } from '../client/credentials.js';
+import { type Credentials, listRunningProcesses, resolveHome, writePrivateFile } from '@das/supervisor';
+import type { CliClient } from '../client/cli-client.js';
 import type { GlobalOptions } from '../client/endpoint.js';
+import { listOwnNodes } from '../client/own-nodes.js';
 import type { Context } from '../context.js';
+import { createClusterUnknownError } from '../errors.js';
 
 /**
  * `das open`: opens the web page of the cluster in the browser, already signed in. Always prints the address, because the browser may run
@@ -20,6 +22,19 @@ export async function open(context: Context<GlobalOptions & { readonly credentia
   context.note(
     'this address signs in once, within ten minutes; paste it into a browser if no page opens, and do not share it',
   );
+}
+
+/**
+ * Returns the output of `das open --credentials`. Starts the local cluster if necessary, but sends no token to a node.
+ * @throws NoClusterError if no cluster runs and none may be started.
+ */
+async function describeCredentials(context: Context): Promise<Credentials> {
+  const { options, io } = context;
+  const { endpoint } = (await context.createClient()) as CliClient;
+  const { urls, token, ca, home } = endpoint;
+  if (urls.length === 0) throw createClusterUnknownError(home);
+  const local = home && { home: home.path, processes: await listRunningProcesses(resolveHome(options, io)) };
+  return { urls, token, ca, ownNodes: await listOwnNodes(endpoint, options, io), ...local };
 }
 
 /** All users of the machine can read the arguments of a process. So the browser gets a private file that leads to the address. */
