@@ -39,3 +39,34 @@ def test_a_traceback_shows_the_item_and_the_lines_of_the_cell(kernel):
     shown = kernel.show('list(cluster.map(invert, [2, 1, 0], progress=False))')
     for text in ('Item 2 of the map', 'invert(0) failed', '1 / n  # the line of the cell', 'ZeroDivisionError'):
         assert text in shown
+
+
+def test_a_map_with_a_name_survives_a_restart_of_its_kernel(tmp_path):
+    define = """
+        import dataclasses, os, time, das_node
+
+        @dataclasses.dataclass
+        class Fit:
+            number: int
+            tags: set
+
+        def fit(given):
+            while given.number > 0 and not os.path.exists('gate'):
+                time.sleep(0.01)
+            with open('runs', 'a') as file:
+                file.write(str(given.number))
+            return Fit(given.number * 10, given.tags)
+    """
+    start = """
+        results = das_node.Cluster().map(fit, [Fit(n, set('abcdef')) for n in range({})], name='fit', max_workers=1)
+    """
+    with open_kernel(tmp_path) as kernel:
+        kernel.run(define)
+        kernel.run(start.format(3))
+        kernel.wait_for(kernel.start('print("first", next(results).number, flush=True); next(results)'), 'first 0')
+        kernel.restart()
+        kernel.run('open("gate", "w").close()')
+        kernel.run('\n\n' + define)
+        kernel.run(start.format(4))
+        assert '[0, 10, 20, 30]' in kernel.show('[one.number for one in results if type(one) is Fit]')
+    assert sorted((tmp_path / 'runs').read_text()) == list('0123')

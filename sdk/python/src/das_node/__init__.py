@@ -15,6 +15,7 @@ __all__ = [
     'Cluster',
     'DasError',
     'DasWarning',
+    'DurableResults',
     'Executor',
     'Job',
     'NoPython',
@@ -33,6 +34,7 @@ __all__ = [
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from .cluster import Cluster
+    from .durable_results import DurableResults
     from .errors import (
         CallTimeout,
         DasError,
@@ -55,6 +57,7 @@ else:
     # Every worker imports this package. Its names are loaded on first use, so that workers do not load the client.
     _MODULES = {
         'Cluster': 'cluster',
+        'DurableResults': 'durable_results',
         'Executor': 'executor',
         'Job': 'scripts',
         'Options': 'keywords',

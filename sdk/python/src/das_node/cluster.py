@@ -16,6 +16,8 @@ from urllib.parse import quote
 from . import worker
 from .connection import Connection
 from .discovery import find_cluster
+from .durable import DurableMap
+from .durable_results import DurableResults
 from .errors import DasError, publish
 from .feeder import Feeder, count_calls
 from .forks import reset_now_and_after_fork
@@ -116,20 +118,37 @@ class Cluster:
         **options: Unpack[Options],
     ) -> Results[T | BaseException]: ...
 
+    @overload
     def map(
         self,
         fn: Callable[..., Any],
         *iterables: Iterable[Any],
+        name: str,
+        ordered: bool = ...,
+        errors: Literal['raise', 'return'] = ...,
+        timeout: float | None = ...,
+        progress: bool | None = ...,
+        max_workers: int | None = ...,
+        **options: Unpack[Options],
+    ) -> DurableResults[Any]: ...
+
+    def map(
+        self,
+        fn: Callable[..., Any],
+        *iterables: Iterable[Any],
+        name: str | None = None,
         ordered: bool = True,
         errors: Literal['raise', 'return'] = 'raise',
         timeout: float | None = None,
         progress: bool | None = None,
         max_workers: int | None = None,
         **options: Unpack[Options],
-    ) -> Results[Any]:
+    ) -> Results[Any] | DurableResults[Any]:
         """Like the built-in `map`. Reads at most 10,000 items or 8 MiB ahead of the results, so the input may be endless.
 
         Args:
+            name: Makes the map durable. It reads all items at once, and continues without this process. A later map
+                with this name computes only the calls that are new, have raised, or whose function has changed.
             ordered: With False, results arrive as they complete.
             errors: With `'return'`, the exception of a call takes the place of its result.
             timeout: Seconds from now after which waiting for a result raises `TimeoutError`.
@@ -140,13 +159,17 @@ class Cluster:
             raise TypeError('map needs at least one iterable')
         if errors not in ('raise', 'return'):
             raise ValueError(f"errors must be 'raise' or 'return', not {errors!r}")
-        keywords = check_keywords({**options, 'max_workers': max_workers})
+        keywords = check_keywords({**options, 'max_workers': max_workers, 'name': name})
+        raises, deadline = errors == 'raise', None if timeout is None else time.monotonic() + timeout
+        if name is not None:
+            with retry_until(deadline):
+                calls = DurableMap(self._create_launcher(None, keywords), fn, iterables)
+                return DurableResults(calls, ordered=ordered, raises=raises, deadline=deadline, progress=progress)
         total = count_calls(iterables)
         tally = Tally(total, create_bar(progress, getattr(fn, '__name__', 'map'), total))
-        with retry_until(None if timeout is None else time.monotonic() + timeout):
+        with retry_until(deadline):
             pool = self._take_spare_pool(keywords) or self._create_own_pool(keywords=keywords)
             feeder = Feeder(pool, tally, fn, iterables)
-        raises = errors == 'raise'
         return Results(
             feeder, ordered=ordered, raises=raises, timeout=timeout, on_end=lambda: self._spare_pools.append(pool)
         )
@@ -157,7 +180,7 @@ class Cluster:
         The call has the values and the code of this moment. Ctrl-C during `result()` stops all submitted calls.
         """
         with self._lock:
-            pool = self._submit_pool = self._submit_pool or self._create_own_pool()
+            pool = self._submit_pool = self._submit_pool or self._create_submit_pool()
         return pool.submit(fn, args, kwargs)
 
     def put(self, value: T) -> Ref[T]:
@@ -165,7 +188,7 @@ class Cluster:
 
         Do not change it: a worker passes it to all of its calls, and the `Ref` stores it again after a long pause.
         """
-        return Ref(encode(value, self._objects, time.monotonic(), 0, is_lasting=True))
+        return Ref(encode(value, self._objects, time.monotonic(), 0), value)
 
     def run(
         self,
@@ -222,6 +245,10 @@ class Cluster:
             pools = list(self._pools)
         shut_down(pools, abort=abort)
         self._connection.close()
+
+    def _create_submit_pool(self) -> Pool:
+        with retry_until(None):
+            return self._create_own_pool()
 
     def _take_spare_pool(self, keywords: Mapping[str, Any]) -> Pool | None:
         """Returns the pool of an earlier `map` with the same keywords."""

@@ -124,7 +124,7 @@ class Connection:
                 raise refused or NotReachable(self._describe_break(reason), hint=hint)
 
     def _pause(self, reason: Exception | None, failed_for: float, patience: float | None) -> bool:
-        """Waits before the next round of a request. Returns false instead if there shall be none."""
+        """Waits before the next round of a request. Returns false instead if the request must fail."""
         is_stopped = self.endpoint.home is not None and isinstance(reason, ConnectionRefusedError)
         retries = should_retry(failed_for, is_stopped=is_stopped) if patience is None else failed_for < patience
         if not (retries and self._has_responded):

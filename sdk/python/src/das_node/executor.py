@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import time
 import weakref
 from collections.abc import Callable, Iterable, Iterator
 from concurrent import futures
@@ -14,6 +15,7 @@ from .errors import publish
 from .feeder import Feeder, count_calls
 from .keywords import Options
 from .options import check_keywords
+from .patience import retry_until
 from .results import Results
 from .tally import Tally
 
@@ -71,7 +73,8 @@ class Executor(futures.Executor):
         if buffersize is not None and buffersize < 1:
             raise ValueError('buffersize must be None or > 0')
         tally = Tally(count_calls(iterables), None)
-        feeder = Feeder(self._pool, tally, fn, iterables, ahead=(buffersize or math.inf, math.inf))
+        with retry_until(None if timeout is None else time.monotonic() + timeout):
+            feeder = Feeder(self._pool, tally, fn, iterables, ahead=(buffersize or math.inf, math.inf))
         # The results keep this executor alive, because they may still have calls to schedule.
         return Results(feeder, timeout=timeout, on_end=lambda: self)
 

@@ -60,6 +60,11 @@ class FileService:
                 if self._proof.path.exists() and not self._is_private_cluster():
                     self._process = self._start(subprocess.DEVNULL)
 
+    def outlive_process(self) -> None:
+        """Starts the service at once, because this process may be killed before a node asks for it."""
+        if shutil.which('das'):
+            self.detach()
+
     def _stop_watching(self) -> subprocess.Popen[str] | None:
         # The child of a `fork` must leave the service of its parent alone.
         if self._owner != os.getpid():

@@ -68,12 +68,19 @@ class InPlace:
         return self._project.get_bundle(code)
 
     def submit_session(
-        self, spec: Mapping[str, Any], bundle: Bundle, surroundings: Surroundings | None, trace: Mapping[str, str]
+        self,
+        spec: Mapping[str, Any],
+        bundle: Bundle,
+        surroundings: Surroundings | None,
+        trace: Mapping[str, str],
+        items: Sequence[Part] = (),
     ) -> Accepted:
         fields = describe_surroundings(surroundings or self.capture(), self._variables)
         fields['code'] = {'language': 'python', 'filename': ENTRY, 'digest': bundle.digest}
         code, parts = attach_bundle(self._connection, bundle)
-        return self._submit({**merge_options(spec, self._options), 'code': code}, parts, fields, trace, is_session=True)
+        return self._submit(
+            {**merge_options(spec, self._options), 'code': code}, [*parts, *items], fields, trace, is_session=not items
+        )
 
     def submit_script(
         self, spec: Mapping[str, Any], script: Path, entry: str | None, parts: Sequence[Part]

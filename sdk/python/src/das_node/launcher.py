@@ -47,9 +47,7 @@ class Launcher:
         self._moment: Moment | None = None
         self._inspect_nodes()
         now = time.monotonic()
-        self._initializer = (
-            encode(initializer, objects, now, ARGUMENTS_INLINE_MAX, is_lasting=True) if initializer else None
-        )
+        self._initializer = encode(initializer, objects, now, ARGUMENTS_INLINE_MAX) if initializer else None
 
     def note_trace(self) -> None:
         """Remembers the active span of the calling thread. The trace of the next job continues it."""

@@ -45,7 +45,7 @@ class Objects:
         self._stored: dict[str, float] = {}
         self._arrays: dict[tuple[int, int], Seen] = {}
 
-    def store(self, data: bytes | PickleBuffer, since: float, is_lasting: bool) -> str:
+    def store(self, data: bytes | PickleBuffer, since: float) -> str:
         """Stores bytes and returns their digest. An array is not read again if it was read after `since`."""
         view = memoryview(data) if isinstance(data, bytes) else data.raw()
         array = memoryview(data).obj
@@ -77,7 +77,7 @@ class Objects:
         return digest
 
     def _ensure_stored(self, digest: str, view: memoryview) -> None:
-        # The monotonic clock stands still while the machine sleeps.
+        # The monotonic clock does not advance while the machine sleeps.
         now = time.time()
         if now - self._stored.get(digest, -TRUSTED_FOR) >= TRUSTED_FOR:
             if self._connection.call('POST', '/v1/objects/missing', {'sha256': [digest]})['sha256']:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 
-# Time for which a request is repeated if nobody waits for calls (s). A failover of the database takes up to 35 s.
+# Time for which a request is repeated if no caller waits for calls (s). A failover of the database takes up to 35 s.
 PATIENCE = 60.0
 
 _is_wanted: ContextVar[Callable[[], bool] | None] = ContextVar('das_is_wanted', default=None)

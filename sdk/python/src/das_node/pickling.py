@@ -53,14 +53,10 @@ def encode(
     since: float,
     inline_max: int,
     *,
-    is_lasting: bool = False,
     snapshot: Snapshot | None = None,
     kind: type[CallPickler] = CallPickler,
 ) -> Encoded:
-    """Pickles a value, and stores its large parts. Arrays are taken as they were at any time after `since`.
-
-    A value that `is_lasting` can serve later sessions too, because its parts stay in memory.
-    """
+    """Pickles a value, and stores its large parts. Arrays are taken as they were at any time after `since`."""
     variables = snapshot or _take_snapshot(store, since, FUNCTION_INLINE_MAX)
     picklers: list[CallPickler] = []
     objects: list[str] = []
@@ -73,7 +69,7 @@ def encode(
         return file.getvalue()
 
     def store_part(data: bytes | pickle.PickleBuffer) -> str:
-        objects.append(store.store(data, since, is_lasting))
+        objects.append(store.store(data, since))
         sizes.append(memoryview(data).nbytes)
         return objects[-1]
 
@@ -84,7 +80,7 @@ def encode(
 def _take_snapshot(store: Objects, since: float, manifest_inline_max: int) -> Snapshot:
     def encode_part(value: object, snapshot: Snapshot, key: Key | None) -> Encoded:
         inline_max = ARGUMENTS_INLINE_MAX if key else manifest_inline_max
-        return encode(value, store, since, inline_max, is_lasting=True, snapshot=snapshot, kind=VariablePickler)
+        return encode(value, store, since, inline_max, snapshot=snapshot, kind=VariablePickler)
 
     adopt_registered_modules()
     return Snapshot(encode_part)
@@ -98,7 +94,7 @@ def encode_function(function: object, store: Objects, since: float) -> Encoded:
         return known.encoded
     snapshot = _take_snapshot(store, since, FUNCTION_INLINE_MAX)
     value = (function, is_stateless(function), *settings)
-    encoded = encode(value, store, since, 2 * FUNCTION_INLINE_MAX, is_lasting=True, snapshot=snapshot)
+    encoded = encode(value, store, since, 2 * FUNCTION_INLINE_MAX, snapshot=snapshot)
     if stamp := snapshot.watched.take_stamp(function):
         if len(remembered) >= REMEMBERED_MAX:
             remembered.clear()
@@ -112,7 +108,7 @@ def encode_map_function(function: object, store: Objects, since: float) -> Encod
     # As in a loop, the calls of one map share a closure. `since` shows a worker that the next map has a new one.
     sharing = is_stateless(function) or (type(function) is FunctionType and since)
     value = (function, sharing, read_settings(), describe_filters())
-    encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, is_lasting=True, snapshot=snapshot)
+    encoded = encode(value, store, since, MAP_FUNCTION_INLINE_MAX, snapshot=snapshot)
     return encoded._replace(snapshot=snapshot)
 
 
@@ -129,10 +125,9 @@ def encode_call(
         body = pickle.dumps((args, kwargs), wire.PROTOCOL)
         if len(body) <= ARGUMENTS_INLINE_MAX:
             return Encoded(f'{function.text} {wire.encode_inline(body)}', function.objects, function.code)
-    # A submitted call can wait in its pool for longer than the cluster keeps an unused object.
     snapshot = function.snapshot
     text, objects, code, stored_bytes, *_ = encode(
-        (args, kwargs), store, since, ARGUMENTS_INLINE_MAX, is_lasting=snapshot is None, snapshot=snapshot
+        (args, kwargs), store, since, ARGUMENTS_INLINE_MAX, snapshot=snapshot
     )
     if len({*function.objects, *objects}) > OBJECTS_MAX:
         raise ValueError(f'a call can use at most {OBJECTS_MAX} stored values; put a list instead of its elements')

@@ -17,7 +17,7 @@ from .definitions import Encoded
 from .errors import NotReachable, warn
 from .forks import reset_now_and_after_fork
 from .launcher import Launcher
-from .patience import retry_while
+from .patience import retry_until, retry_while
 from .pickling import OBJECTS_MAX, encode_call, encode_function, name_unsent
 from .sessions import Sessions
 
@@ -58,7 +58,8 @@ class Pool:
         moment = self.launcher.capture()
         item: Encoded | BaseException
         try:
-            item = encode_call(encode_function(fn, objects, since), args, kwargs, objects, since)
+            with retry_until(None):
+                item = encode_call(encode_function(fn, objects, since), args, kwargs, objects, since)
         except (Exception, SystemExit) as error:
             item = name_unsent(error, f'the call of {getattr(fn, "__name__", "a function")}', (*args, *kwargs.values()))
         future: Future[Any] = Future(self.abort)

@@ -23,6 +23,7 @@ from .wire import REPORT_MARK
 
 # With these codes, the job has accepted none of the items, and will accept no others.
 CLOSED_CODES = ('JOB_CLOSED', 'JOB_NOT_FOUND')
+EXPIRED_CODE = 'JOB_LEASE_EXPIRED'
 # Time for which the end of a session is repeated (s). If it does not arrive, the lease ends the job.
 CLOSE_PATIENCE = 1.0
 # The cluster keeps all items, results and objects of a job until it ends. So a session that has had this many calls,
@@ -185,9 +186,13 @@ class Session:
                 self._cursor = line['cursor']
             elif 'end' in line:
                 failure = line['end'].get('error') or Failure(code='JOB_ENDED', message=line['end']['state'])
-                self.is_expired = failure['code'] == 'JOB_LEASE_EXPIRED'
+                self.is_expired = failure['code'] == EXPIRED_CODE
                 self.end = to_error(failure, SessionLost, f'the job {self.job} ended before the call: ')
         self._on_change()
+
+    def _has_lost_lease(self) -> bool:
+        """Raises `Refused` if the job is deleted."""
+        return self._connection.call('GET', f'/v1/jobs/{self.job}').get('failure', {}).get('code') == EXPIRED_CODE
 
     def _deliver(self, call: Call, line: dict[str, Any]) -> None:
         text = line.get('value')
@@ -196,8 +201,8 @@ class Session:
         value, error = decode_outcome(text, self._objects, call.owner.cell) if text else (None, to_error(line['error']))
         if error is not None and text:
             self._watcher.raised += 1
-        if isinstance(error, Refused) and error.code == 'OBJECT_NOT_FOUND':
-            # This raises if the job was deleted with its results during a break. The call is then sent again.
-            self._connection.request('GET', f'/v1/jobs/{self.job}')
+        if isinstance(error, Refused) and error.code == 'OBJECT_NOT_FOUND' and self._has_lost_lease():
+            # The cluster has deleted the result during a break. The call stays, so that it is sent again.
+            return
         if self.calls.pop(line['item'], None):
             call.owner.finish(call, value, error)

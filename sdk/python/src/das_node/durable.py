@@ -1,0 +1,144 @@
+"""A `map` with a name. Its calls are the items of ordinary jobs with that name, which outlive the caller.
+
+Each call has a key, which is made from the digest of its arguments. The parameter `durable` of a job has the digest of
+the function, and names an object with the keys of its items. So a later `map` can find out which calls a job has.
+"""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from hashlib import sha256
+from itertools import repeat
+from typing import Any, NamedTuple
+from urllib.parse import quote
+
+from .connection import Connection
+from .definitions import Encoded
+from .errors import warn
+from .fingerprints import Fingerprints
+from .launcher import Launcher
+from .models import ENDED, JobView
+from .outcome_lines import follow_outcomes, is_result
+from .pickling import encode_call, encode_map_function, name_unsent
+from .scripts import Job
+from .submission import get_trace_headers
+
+KEY_BYTES = 16
+# A submission names at most this many objects.
+OBJECTS_MAX = 1_000
+
+
+class Source(NamedTuple):
+    """A job that runs. `indexes` has the position in the `map` for each of its items that is still awaited."""
+
+    job: Job
+    indexes: dict[int, int]
+    # False if an earlier `map` has submitted the job.
+    is_own: bool
+
+
+class DurableMap:
+    """Finds the results of calls in earlier jobs, and submits the others. The constructor reads all of the input."""
+
+    def __init__(self, launcher: Launcher, fn: Callable[..., Any], iterables: Sequence[Iterable[Any]]) -> None:
+        self.launcher = launcher
+        # The jobs that have results of this map, or will have them.
+        self.jobs: list[Job] = []
+        self.keys: list[bytes] = []
+        self.name: str = launcher.keywords['name']
+        self._items: list[Encoded] = []
+        fingerprints, began = Fingerprints(), time.monotonic()
+        self._function = encode_map_function(fn, launcher.objects, began)
+        self._digest = fingerprints.compute_once(fn).hex()
+        self._read_input(iterables, fingerprints, began)
+        launcher.mode.get_bundle({code for item in self._items for code in item.code})
+        self._moment = launcher.capture()
+
+    def _read_input(self, iterables: Sequence[Iterable[Any]], fingerprints: Fingerprints, began: float) -> None:
+        # Other iterables, such as data loaders, can yield the same array again with other contents.
+        is_plain = all(type(iterable) in (list, tuple, range, repeat) for iterable in iterables)
+        computes = [fingerprints.compute_once if type(one) is repeat else fingerprints.compute for one in iterables]
+        counts = Counter[bytes]()
+        for args in zip(*iterables):
+            try:
+                since = began if is_plain else time.monotonic()
+                self._items.append(encode_call(self._function, args, {}, self.launcher.objects, since))
+            except Exception as error:
+                name_unsent(error, f'item {len(self.keys)}', args)
+                raise
+            digest = b''.join(compute(argument) for compute, argument in zip(computes, args))
+            # Equal calls can have different results, such as the repetitions of a random trial.
+            counts[digest] += 1
+            self.keys.append(sha256(b'%d %b' % (counts[digest], digest)).digest()[:KEY_BYTES])
+
+    def start(self) -> tuple[dict[int, dict[str, Any]], list[Source]]:
+        """Returns the stored outcomes by their position, and the jobs that will deliver the others."""
+        connection, missing = self.launcher.connection, {key: index for index, key in enumerate(self.keys)}
+        stored: dict[int, dict[str, Any]] = {}
+        sources: list[Source] = []
+        for view in sorted(_find_jobs(connection, self.name), key=lambda view: view['state'] not in ENDED):
+            job, keys = Job(connection, view, is_own=False), self._read_keys(view) if missing else []
+            indexes = {number: missing[key] for number, key in enumerate(keys) if key in missing}
+            if not indexes:
+                continue
+            self.jobs.append(job)
+            if view['state'] in ENDED:
+                lines = (line for line in follow_outcomes(connection, job.id) if is_result(line))
+                found = {indexes[line['item']]: line for line in lines if line['item'] in indexes}
+                stored.update(found)
+            else:
+                sources.append(Source(job, indexes, is_own=False))
+            for index in indexes.values():
+                if index in stored or view['state'] not in ENDED:
+                    del missing[self.keys[index]]
+        return stored, [*sources, self.submit(list(missing.values()))] if missing else sources
+
+    def _read_keys(self, view: JobView) -> list[bytes]:
+        """Returns the keys of the items of a job, or none if it has another function."""
+        durable = self.launcher.connection.call('GET', f'/v1/jobs/{view["id"]}/submission')['params'].get('durable')
+        if not isinstance(durable, dict):
+            return []
+        if durable.get('function') != self._digest:
+            if view['state'] not in ENDED:
+                warn(f'an earlier map {self.name!r} still runs another function. To stop it: das cancel {view["id"]}')
+            return []
+        data = bytes(self.launcher.objects.load(durable['keys']))
+        return [data[at : at + KEY_BYTES] for at in range(0, len(data), KEY_BYTES)]
+
+    def submit(self, indexes: Sequence[int]) -> Source:
+        """Creates a job for the calls at these positions. Raises `ValueError` if they have too many large values."""
+        launcher, items = self.launcher, [self._items[index] for index in indexes]
+        keys = launcher.objects.store(b''.join(self.keys[index] for index in indexes), 0)
+        objects = {keys, *(digest for item in items for digest in item.objects)}
+        if len(objects) > OBJECTS_MAX:
+            raise ValueError(f'a map with a name can have at most {OBJECTS_MAX} large values; pass paths instead')
+        launcher.objects.restore(objects)
+        spec = {**launcher.describe_job(), 'input': {'format': 'ndjson'}, 'tolerate': '100%', 'objects': list(objects)}
+        spec['params']['durable'] = {'function': self._digest, 'keys': keys}
+        lines = [b'"%b"\n' % item.text.encode() for item in items]
+        pieces = [b''.join(lines[at : at + 100]) for at in range(0, len(lines), 100)]
+        bundle, surroundings = self._moment
+        parts = [('input', 'calls.ndjson', pieces)]
+        accepted = launcher.mode.submit_session(spec, bundle, surroundings, get_trace_headers(), parts)
+        if accepted.service:
+            accepted.service.outlive_process()
+        self.jobs.append(job := Job(launcher.connection, accepted.view, is_own=True, service=accepted.service))
+        return Source(job, dict(enumerate(indexes)), is_own=True)
+
+
+def _find_jobs(connection: Connection, name: str) -> Iterator[JobView]:
+    """Yields the caller's complete jobs with this name, the newest first. Results of other users are never unpickled."""
+    user, after = connection.call('GET', '/v1/job-defaults')['user'], ''
+    while True:
+        page = connection.call('GET', f'/v1/jobs?view=row&search={quote(name, safe="")}{after}')
+        for row in page['rows']:
+            # A job has no number of items if its upload broke off.
+            if row['name'] == name and 'items' in row:
+                view = connection.call('GET', f'/v1/jobs/{row["id"]}')
+                if view.get('owner') == user:
+                    yield view
+        if 'next' not in page:
+            return
+        after = f'&cursor={quote(page["next"], safe="")}'
