@@ -15,7 +15,7 @@ TIMEOUT = 30
 
 
 def run_item(number, text):
-    function, (args, kwargs) = (wire.decode(part, None) for part in text.split())
+    (function, *_), (args, kwargs) = (wire.decode(part, None) for part in text.split())
     try:
         return {'item': number, 'value': wire.encode_inline(pickle.dumps(function(*args, **kwargs)))}
     except ZeroDivisionError as error:
